@@ -23,7 +23,7 @@ pub struct Digest {
     pub system: String,
     /// Digest of the overlay's rendered objects, before a provider adapts them.
     pub overlay: String,
-    /// Digest of the [real images](crate::supply::digest) that Gauntlet has supplied.
+    /// Digest of the [real images](crate::resolved_image::digest) that Gauntlet has supplied.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub images: Option<String>,
 }

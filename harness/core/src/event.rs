@@ -273,7 +273,7 @@ pub enum Event {
     },
     /// What runs for the images that have no stub, on a cluster to which Gauntlet supplies them.
     Images {
-        images: crate::supply::Supplies,
+        images: crate::resolved_image::ResolvedImages,
     },
     /// A note on the deployment, like those in the run header, that was only discovered later.
     Remark {

@@ -90,7 +90,7 @@ pub mod shard;
 pub mod startup;
 pub mod status;
 pub mod suggest;
-pub mod supply;
+pub mod resolved_image;
 pub mod terminal;
 pub mod timeline;
 pub mod verdict;

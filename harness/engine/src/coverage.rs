@@ -11,7 +11,7 @@ use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, stores};
-use gauntlet_core::supply::Supply;
+use gauntlet_core::resolved_image::ResolvedImage;
 use gauntlet_core::{CheckResult, Observations, Outcome, Subject};
 use gauntlet_histories::history::OperationGroup;
 use serde_json::Value;
@@ -69,9 +69,9 @@ pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Cover
 }
 
 fn program(ctx: &DeploymentContext, container: &Value) -> Program {
-    match ctx.deployed_release().system.supplies.get(container["image"].as_str().unwrap_or_default()) {
+    match ctx.deployed_release().system.resolved_images.get(container["image"].as_str().unwrap_or_default()) {
         _ if images::is_substitute(container, &ctx.release.system.contract.images) => Program::Stub,
-        Some(Supply::Packaged { .. }) => Program::Packaged,
+        Some(ResolvedImage::Packaged { .. }) => Program::Packaged,
         _ => Program::Real,
     }
 }

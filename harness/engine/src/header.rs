@@ -16,7 +16,7 @@ use gauntlet_core::event::{Promised, RunHeader};
 use gauntlet_core::built_in_check;
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::known_images::is_official;
-use gauntlet_core::supply::Supply;
+use gauntlet_core::resolved_image::ResolvedImage;
 use gauntlet_core::{Contract, Redactor, pattern};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -48,11 +48,11 @@ pub(crate) fn header(options: &Options) -> RunHeader {
     }
 }
 
-/// What is deployed of these rendered objects. The system must have its supplies.
+/// What is deployed of these rendered objects. The system must have its resolved images.
 pub(crate) fn contents(options: &Options, objects: &[Value]) -> Contents {
     let system = &options.system;
-    let is_real = |name: &&str| match system.supplies.get(*name) {
-        Some(supply) => matches!(supply, Supply::Real { .. }),
+    let is_real = |name: &&str| match system.resolved_images.get(*name) {
+        Some(resolved) => matches!(resolved, ResolvedImage::Real { .. }),
         None => options.provider.pulls_images() && !images::has_stub(name, &system.contract.images),
     };
     let names = || objects.iter().flat_map(images::names);

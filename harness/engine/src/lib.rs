@@ -82,7 +82,7 @@ mod spread;
 mod stages;
 pub mod startup;
 mod subjects;
-mod supplies;
+mod image_failures;
 pub mod system;
 pub mod trials;
 mod untested;

@@ -2,7 +2,7 @@
 
 use crate::diagnostics;
 use crate::phases;
-use crate::system::{System, used_supplies};
+use crate::system::{System, used_images};
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::chart::command::Ended;
 use gauntlet_cluster::chart::{Package, hooks};
@@ -21,7 +21,7 @@ use gauntlet_core::manifests::sync;
 use gauntlet_core::manifests::undeclared::{UndeclaredPort, undeclared_ports};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
-use gauntlet_core::supply::Supplies;
+use gauntlet_core::resolved_image::ResolvedImages;
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -136,10 +136,10 @@ impl Release {
     }
 
     /// The release of a system that is deployed before another.
-    pub(crate) async fn before(system: &System, provider: &dyn Provider, supplied: &Supplies) -> Result<Self, Error> {
+    pub(crate) async fn before(system: &System, provider: &dyn Provider, resolved_images: &ResolvedImages) -> Result<Self, Error> {
         let objects = adapted(provider, system.render().await?.objects.clone(), system);
         let mut system = system.clone().with_namespaces(&objects);
-        system.supplies = used_supplies(supplied, &system, &objects);
+        system.resolved_images = used_images(resolved_images, &system, &objects);
         Ok(Self::new(system, objects))
     }
 

@@ -13,7 +13,7 @@ use crate::retained::Keep;
 use crate::reuse::Reuse;
 use crate::shared::{GivenUp, Shared};
 use crate::stages::{Stages, elapsed_ms};
-use crate::system::used_supplies;
+use crate::system::used_images;
 use crate::worker;
 use gauntlet_chaos::Journal;
 use gauntlet_cluster::tokens;
@@ -23,7 +23,7 @@ use gauntlet_core::digest::{self, Digest, Expected};
 use gauntlet_core::event::{Consumer, Event, Stage};
 use gauntlet_core::manifests::placement::place_anywhere;
 use gauntlet_core::property::PropertyDifference;
-use gauntlet_core::supply::{self, Supplies};
+use gauntlet_core::resolved_image::{self, ResolvedImages};
 use gauntlet_core::words::by_kind;
 use gauntlet_core::{Error, ExitCode, Finding, findings};
 use parking_lot::Mutex;
@@ -87,7 +87,7 @@ fn digest(
     emitter: &Emitter,
     listing: &Result<String, Error>,
     objects: &[Value],
-    supplied: &Supplies,
+    resolved_images: &ResolvedImages,
     expected: &Expected,
 ) -> Option<Digest> {
     match listing {
@@ -95,7 +95,7 @@ fn digest(
             let digest = Digest {
                 system: digest::hash_bytes(listing.as_bytes()),
                 overlay: digest::hash_objects(objects),
-                images: supply::digest(supplied),
+                images: resolved_image::digest(resolved_images),
             };
             let differs = expected.differences(&digest);
             emitter.emit(Event::DeploymentDigest { digest: digest.clone(), differs });
@@ -158,12 +158,12 @@ async fn execute(
 ) -> ExitCode {
     let stages = Stages { emitter };
     let listing = listing::checksums(&options.system.directory);
-    let supplied = options.provider.supplies().await;
+    let resolved_images = options.provider.resolved_images().await;
     let render = stages.stage(Stage::Render, options.system.overlay.clone(), options.system.render());
     let (objects, rendered, setup_error) = match render.await {
         Ok(rendered) => {
             emitter.emit(Event::Note { scenario: None, text: rendered.by.to_string() });
-            let digest = digest(emitter, &listing, &rendered.objects, &supplied, &options.expected);
+            let digest = digest(emitter, &listing, &rendered.objects, &resolved_images, &options.expected);
             let objects = adapted(options.provider.as_ref(), rendered.objects.clone(), &options.system);
             let misfits = options.system.overlay_contract().and_then(|deployment| misfits(deployment, &rendered.objects));
             let placed = placed_anywhere(&rendered.objects, &objects);
@@ -179,7 +179,7 @@ async fn execute(
         Err(setup_error) => (vec![], vec![], Some(setup_error)),
     };
     options.system = options.system.with_containers(&objects).with_namespaces(&objects);
-    options.system.supplies = used_supplies(&supplied, &options.system, &objects);
+    options.system.resolved_images = used_images(&resolved_images, &options.system, &objects);
     options.redactor.learn(objects.iter().chain(&options.system.left_out));
     options.redactor.learn_requests(&options.system.contract);
     if setup_error.is_none() {
@@ -193,7 +193,7 @@ async fn execute(
     let needs = deployment.map(|deployment| plan::needs(&options.scenarios, deployment)).unwrap_or_default();
 
     let (previous, setup_error) = match (&options.system.previous, setup_error) {
-        (Some(previous), None) => match Release::before(previous, options.provider.as_ref(), &supplied).await {
+        (Some(previous), None) => match Release::before(previous, options.provider.as_ref(), &resolved_images).await {
             Ok(release) => (Some(Arc::new(release)), None),
             Err(error) => (None, Some(error)),
         },
@@ -201,7 +201,7 @@ async fn execute(
     };
     previous.iter().for_each(|release| options.redactor.learn(&release.objects));
     let systems = previous.iter().map(|release| &release.system).chain([&options.system]);
-    let images: Supplies = systems.flat_map(|system| system.supplies.clone()).collect();
+    let images: ResolvedImages = systems.flat_map(|system| system.resolved_images.clone()).collect();
     if !images.is_empty() {
         emitter.emit(Event::Images { images });
     }

@@ -405,7 +405,7 @@ impl Deployer<'_> {
         let created = judged(stages, Stage::SteadyState, detail, controllers.finish(progress)).await?;
         controllers.remarks(&created).into_iter().for_each(|remark| self.emitter.emit(Event::Remark { remark }));
         let mut release = Release { search: Some(Arc::new(search)), ..installed.with_created(created) };
-        release.system.supplies.extend(start.cluster.late_images().await?);
+        release.system.resolved_images.extend(start.cluster.late_images().await?);
         Ok(if self.is_upgraded { Release { deployed: installed.deployed, ..release } } else { release })
     }
 

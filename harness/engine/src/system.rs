@@ -13,7 +13,7 @@ use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::manifests::lines::Source;
 use gauntlet_core::manifests::{Manifest, Manifests, replacement, sops, sync};
-use gauntlet_core::supply::Supplies;
+use gauntlet_core::resolved_image::ResolvedImages;
 use gauntlet_core::{CheckResult, Contract, Error, Finding, Observations, findings};
 use gauntlet_proposal::{AbsentOperators, Model};
 use serde_json::Value;
@@ -69,7 +69,7 @@ pub struct System {
     pub sources: Arc<[Source]>,
     pub commit: Option<Commit>,
     /// What runs for its images, where Gauntlet supplies them.
-    pub(crate) supplies: Supplies,
+    pub(crate) resolved_images: ResolvedImages,
     rendered: Arc<OnceCell<Rendered>>,
 }
 
@@ -102,7 +102,7 @@ impl System {
             previous: None,
             sources: Arc::default(),
             commit: None,
-            supplies: Supplies::new(),
+            resolved_images: ResolvedImages::new(),
             rendered,
         }
     }
@@ -329,8 +329,8 @@ fn all_named(objects: &[Value]) -> Result<(), Error> {
     }
 }
 
-/// The supplies of the images that these objects and the later hooks of a system run under their own names.
-pub(crate) fn used_supplies(all: &Supplies, system: &System, objects: &[Value]) -> Supplies {
+/// The resolved images that these objects and the later hooks of a system run under their own names.
+pub(crate) fn used_images(all: &ResolvedImages, system: &System, objects: &[Value]) -> ResolvedImages {
     let hooks = images::listening(system.later_hooks(), &system.contract.images);
     let names = objects
         .iter()

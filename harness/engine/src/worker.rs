@@ -19,7 +19,7 @@ use crate::shared::{GivenUp, Shared, StartFailure};
 use crate::stages::{EventProgress, Stages, elapsed_ms};
 use crate::startup::{self, StartupFailure};
 use crate::subjects;
-use crate::supplies;
+use crate::image_failures;
 use crate::system::System;
 use crate::trials::{self, Trial, Trials};
 use crate::{coverage, decisions, untested};
@@ -139,7 +139,7 @@ impl Worker<'_> {
             return None;
         }
         let has_images =
-            supplies::missing(&shared.release).is_empty() && supplies::unavailable(&shared.release).is_none();
+            image_failures::missing(&shared.release).is_empty() && image_failures::unavailable(&shared.release).is_none();
         if self.current.is_none() && has_images {
             let id = self.next_cluster_id();
             match Box::pin(deploy(shared, id, planned)).await {

@@ -142,7 +142,7 @@ fn workloads(run: &RunModel) -> String {
 }
 
 fn notes(run: &RunModel) -> String {
-    let images = run.images().map(|(image, supply)| format!("{image}: {supply}"));
+    let images = run.images().map(|(image, resolved)| format!("{image}: {resolved}"));
     let notes = items(run.caveats().into_iter().chain(images));
     if notes.is_empty() {
         return notes;

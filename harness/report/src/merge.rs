@@ -5,7 +5,7 @@ use gauntlet_core::digest::abbreviated;
 use gauntlet_core::event::{Event, Record, RunHeader};
 use gauntlet_core::run::judged_nothing;
 use gauntlet_core::shard::{self, Inputs, Whole};
-use gauntlet_core::supply::Supply;
+use gauntlet_core::resolved_image::ResolvedImage;
 use gauntlet_core::{ExitCode, Finding, RunId, Verdict, digest, findings};
 use std::collections::BTreeSet;
 
@@ -96,9 +96,9 @@ fn inputs(run: &RunModel, header: &RunHeader, whole: &Whole) -> Inputs {
         ("the rendered overlay", digest.filter(|_| !whole.has_chart).map(|digest| abbreviated(&digest.overlay).to_owned())),
         ("their objects", objects.map(|all| short(&format!("{all:?}")))),
     ];
-    let of_images = run.supplies.iter().filter_map(|(name, supply)| match supply {
-        Supply::Real { digest, .. } => Some((format!("the image {name}"), digest.clone())),
-        Supply::Packaged { .. } => Some((format!("the image {name}"), "a packaged program".to_owned())),
+    let of_images = run.resolved_images.iter().filter_map(|(name, resolved)| match resolved {
+        ResolvedImage::Real { digest, .. } => Some((format!("the image {name}"), digest.clone())),
+        ResolvedImage::Packaged { .. } => Some((format!("the image {name}"), "a packaged program".to_owned())),
         _ => None,
     });
     named.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).chain(of_images).collect()

@@ -9,7 +9,7 @@ use gauntlet_core::contents::Contents;
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
 use gauntlet_core::search::Searched;
-use gauntlet_core::supply::{Supplies, Supply};
+use gauntlet_core::resolved_image::{ResolvedImages, ResolvedImage};
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::{CheckResult, ExitCode, Finding, Metric, Observations, Outcome, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +24,7 @@ pub struct RunModel {
     pub deployed: Option<(Digest, Vec<String>)>,
     pub contents: Option<Contents>,
     /// What was supplied for the images without a stub.
-    pub supplies: Supplies,
+    pub resolved_images: ResolvedImages,
     pub kubernetes: Option<String>,
     pub nodes: Vec<String>,
     /// Features detected on, or missing from, an existing cluster.
@@ -99,7 +99,7 @@ impl RunModel {
                 self.timelines.retain(|timeline| timeline.name != *scenario);
             }
             Event::Placement { .. } | Event::SearchAdvanced { .. } => {}
-            Event::Images { images } => self.supplies.extend(images.clone()),
+            Event::Images { images } => self.resolved_images.extend(images.clone()),
             // Several scenarios may emit the same remark.
             Event::Remark { remark } if self.remarks.contains(remark) => {}
             Event::Remark { remark } => self.remarks.push(remark.clone()),
@@ -247,8 +247,8 @@ impl RunModel {
     pub fn images(&self) -> impl Iterator<Item = (&str, String)> {
         // Packaged programs that a contract has asked for need no explanation.
         let listed =
-            self.supplies.iter().filter(|(_, supply)| !matches!(supply, Supply::Packaged { because: None, .. }));
-        listed.map(|(name, supply)| (name.as_str(), text::supply::supply(supply)))
+            self.resolved_images.iter().filter(|(_, resolved)| !matches!(resolved, ResolvedImage::Packaged { because: None, .. }));
+        listed.map(|(name, resolved)| (name.as_str(), text::resolved_image::describe(resolved)))
     }
 
     /// Whether a cluster was started. Otherwise nothing ran, and no stub either.
@@ -266,9 +266,9 @@ impl RunModel {
             let list: Vec<String> = header.stubs.iter().map(|(image, runs)| format!("{image}: {runs}")).collect();
             caveats.push(format!("the real programs of these images were not run: {}", list.join("; ")));
         }
-        let packaged = self.supplies.iter().filter(|(_, supply)| matches!(supply, Supply::Packaged { .. }));
-        let version = |(image, supply): (&String, &Supply)| match supply {
-            Supply::Packaged { version: Some(version), .. } => format!("{version} for {image}"),
+        let packaged = self.resolved_images.iter().filter(|(_, resolved)| matches!(resolved, ResolvedImage::Packaged { .. }));
+        let version = |(image, resolved): (&String, &ResolvedImage)| match resolved {
+            ResolvedImage::Packaged { version: Some(version), .. } => format!("{version} for {image}"),
             _ => image.clone(),
         };
         let packaged: Vec<String> = packaged.map(version).collect();

@@ -295,8 +295,8 @@ fn images_and_packaged_programs_are_in_every_report() {
     const SAYS: &str = "redis-server 7.0.15 for redis:7.2";
     const REAL: &str = "sha256:0123 from the local docker";
     let held = observations(Outcome::Held);
-    let packaged = Supply::Packaged { version: Some("redis-server 7.0.15".to_owned()), because: None };
-    let real = Supply::Real { digest: "sha256:0123".to_owned(), source: "the local docker".to_owned() };
+    let packaged = ResolvedImage::Packaged { version: Some("redis-server 7.0.15".to_owned()), because: None };
+    let real = ResolvedImage::Real { digest: "sha256:0123".to_owned(), source: "the local docker".to_owned() };
     let images = [("redis:7.2".to_owned(), packaged), ("web:1".to_owned(), real)].into();
     let events = [header(&["a"]), cluster_ready(), Event::Images { images }, finished("a", held.judge(), held)];
     let run = model(events);

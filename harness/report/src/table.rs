@@ -75,7 +75,7 @@ pub fn render(run: &RunModel, directory: &Path, colour: bool) -> String {
 
 /// How the deployment was run, where that differs from its manifests.
 fn notes(run: &RunModel) -> String {
-    let images = run.images().map(|(image, supply)| format!("{image}: {supply}"));
+    let images = run.images().map(|(image, resolved)| format!("{image}: {resolved}"));
     let unexpected = run.unexpected().map(|differs| format!("note: {differs}"));
     let notes = run.caveats().into_iter().chain(images).chain(unexpected);
     let lines: Vec<String> = notes.flat_map(|note| wrapped_to(&note, 0, OF_ONE_CAVEAT)).collect();

@@ -81,7 +81,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         () = interrupted.cancelled() => return Ok(ExitCode::Interrupted),
     };
     if arguments.stubs {
-        system = deployment::images::with_stubs(system, &provider.supplies().await).await;
+        system = deployment::images::with_stubs(system, &provider.resolved_images().await).await;
     }
     let id = super::run_id::unused(&arguments.report);
     let seed = arguments.seed.map_or_else(|| Seed::short(uuid::Uuid::new_v4().as_u64_pair().1), Seed);

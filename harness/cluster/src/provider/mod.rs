@@ -14,7 +14,7 @@ use beyond_api::{ApiLifecycle, Containers, NodeLifecycle, PodLoad, Traffic, Volu
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::coverage::ContainerFile;
 use gauntlet_core::startup::Delay;
-use gauntlet_core::supply::Supplies;
+use gauntlet_core::resolved_image::ResolvedImages;
 use gauntlet_core::{Capability, Contract, Error, Finding, Seed};
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_programs::Kubernetes;
@@ -92,8 +92,8 @@ pub trait Provider: Send + Sync {
     }
 
     /// What runs for each image, where Gauntlet and not the nodes has fetched them.
-    async fn supplies(&self) -> Supplies {
-        Supplies::new()
+    async fn resolved_images(&self) -> ResolvedImages {
+        ResolvedImages::new()
     }
 
     /// The objects as such a cluster can run them. `images` says what runs under the names of the system's images.
@@ -143,7 +143,7 @@ pub trait Provider: Send + Sync {
         Ok(vec![])
     }
 
-    /// Lets new containers run this run's [supplies](Provider::supplies) on the cluster `wanted.id`,
+    /// Lets new containers run this run's [resolved images](Provider::resolved_images) on the cluster `wanted.id`,
     /// which an earlier run has launched.
     ///
     /// # Errors
@@ -235,8 +235,8 @@ pub trait Cluster: Send + Sync {
     }
 
     /// What has run for images that no manifest names, such as those of an operator's pods.
-    async fn late_images(&self) -> Result<Supplies, Error> {
-        Ok(Supplies::new())
+    async fn late_images(&self) -> Result<ResolvedImages, Error> {
+        Ok(ResolvedImages::new())
     }
 
     /// The files in the places to which a running container may write, as far as its node tells.

@@ -64,7 +64,7 @@ impl ScenarioContext {
             let earlier = &self.release.created;
             let created = Created { objects: [earlier.objects.clone(), objects].concat(), ..Created::clone(earlier) };
             let mut release = self.release.with_created(created);
-            release.system.supplies.extend(self.cluster().late_images().await?);
+            release.system.resolved_images.extend(self.cluster().late_images().await?);
             self.upgraded.get_or_init(|| Arc::new(release));
         }
         Ok(())

@@ -12,7 +12,7 @@ use gauntlet_cluster::{Access, Cluster};
 use gauntlet_core::Error;
 use gauntlet_core::digest::hash_objects;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::supply::Supply;
+use gauntlet_core::resolved_image::ResolvedImage;
 use k8s_openapi::jiff::Timestamp;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ use std::collections::BTreeMap;
 pub async fn check(cluster: &dyn Cluster, record: &Record, release: &Release, changes: &Changes) -> Result<(), Error> {
     let access = cluster.access();
     let late = cluster.late_images().await?;
-    if let Some((image, _)) = late.iter().find(|(_, supply)| matches!(supply, Supply::Real { .. })) {
+    if let Some((image, _)) = late.iter().find(|(_, resolved)| matches!(resolved, ResolvedImage::Real { .. })) {
         return Err(Error::harness(format!(
             "{image} has run, which no manifest names and which may have been rebuilt"
         )));

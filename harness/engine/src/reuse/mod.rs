@@ -26,7 +26,7 @@ use gauntlet_core::event::Event;
 use gauntlet_core::manifests::pod_template::spec_path;
 use gauntlet_core::manifests::sync;
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::supply::Supply;
+use gauntlet_core::resolved_image::ResolvedImage;
 use gauntlet_core::{Capability, Error, Finding, Info, findings};
 use parking_lot::Mutex;
 use record::{Record, RecordFile};
@@ -213,13 +213,13 @@ async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSp
         .push(("a namespace or another prerequisite", json!(prerequisites::described(deployment, &system.directory)?)));
     fixed.push(("a PVC of a StatefulSet", json!(pvcs)));
     fixed.push(("a hook of a chart", json!(system.later_hooks())));
-    let version = |supply: &Supply| match supply {
-        Supply::Real { digest, .. } => digest.clone(),
-        Supply::Packaged { version: Some(version), .. } => version.clone(),
+    let version = |resolved: &ResolvedImage| match resolved {
+        ResolvedImage::Real { digest, .. } => digest.clone(),
+        ResolvedImage::Packaged { version: Some(version), .. } => version.clone(),
         _ => String::new(),
     };
     let images: BTreeMap<String, String> =
-        system.supplies.iter().map(|(name, supply)| (name.clone(), version(supply))).collect();
+        system.resolved_images.iter().map(|(name, supply)| (name.clone(), version(supply))).collect();
     let is_ordered = |object: &Value| phases::is_synced(object, &system.inputs) && (sync::is_hook(object) || sync::wave(object) != 0);
     let synced = release.objects.iter().any(is_ordered).then_some((&release.objects, &images));
     fixed.push(("something that is synced with hooks or in waves", json!(synced)));

@@ -6,7 +6,7 @@ use gauntlet_cluster::Access;
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
-use gauntlet_core::supply::Supply;
+use gauntlet_core::resolved_image::ResolvedImage;
 use k8s_openapi::api::core::v1::{Namespace, Pod};
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, ListParams};
@@ -24,8 +24,8 @@ pub async fn delete_clients(access: &Access) -> Result<(), Error> {
 
 /// Checks that the nodes report this run's digest for every container that runs a real image.
 pub fn check_images(start: Start<'_>) -> Result<(), Error> {
-    let digest = |image: &str| match start.system.supplies.get(image)? {
-        Supply::Real { digest, .. } => Some(digest.clone()),
+    let digest = |image: &str| match start.system.resolved_images.get(image)? {
+        ResolvedImage::Real { digest, .. } => Some(digest.clone()),
         _ => None,
     };
     let snapshot = start.view.snapshot();

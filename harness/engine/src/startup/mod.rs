@@ -14,7 +14,7 @@ use crate::generated::{mark_dependents_inconclusive, unless_generated};
 use crate::killed;
 use crate::overload::Processors;
 use crate::release::Release;
-use crate::supplies::{self, Failing};
+use crate::image_failures::{self, Failing};
 use crate::system::System;
 use dependents::Patience;
 use gauntlet_cluster::apply::Refusal;
@@ -34,7 +34,7 @@ use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::manifests::known_images::official_image_meant;
 use gauntlet_core::manifests::{list, room};
 use gauntlet_core::startup::{Delay, NotStarted, StartupCause};
-use gauntlet_core::supply::Supply;
+use gauntlet_core::resolved_image::ResolvedImage;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, built_in_check, findings};
 use k8s_openapi::api::core::v1::Pod;
 use logs::StartLogs;
@@ -100,11 +100,11 @@ impl From<Error> for StartupFailure {
 pub(crate) fn check_images(scenario: &str, release: &Release, emitter: &Emitter) -> Result<(), StartupFailure> {
     let deployment = release.system.known_deployment()?;
     let broken = |problem| result(scenario, deployment, problem, Outcome::Broken, vec![], (false, vec![]));
-    let missing: Vec<CheckResult> = supplies::missing(release).into_iter().map(broken).collect();
+    let missing: Vec<CheckResult> = image_failures::missing(release).into_iter().map(broken).collect();
     if !missing.is_empty() {
         return Err(StartupFailure::Broken(missing));
     }
-    let Some(error) = supplies::unavailable(release) else { return Ok(()) };
+    let Some(error) = image_failures::unavailable(release) else { return Ok(()) };
     emitter.emit(Event::Error { stage: Stage::Cluster, message: error.message.clone(), hints: error.hints.clone() });
     Err(error.into())
 }
@@ -187,9 +187,9 @@ impl Start<'_> {
     }
 
     fn startup(&self, within: Duration) -> Startup {
-        let is_unknown = |supply: &Supply| !matches!(supply, Supply::Packaged { because: None, .. });
+        let is_unknown = |resolved: &ResolvedImage| !matches!(resolved, ResolvedImage::Packaged { because: None, .. });
         let startup = Startup::new(self.cluster.is_simulated(), within).with_objects(self.system.known_objects());
-        startup.with_unknown_programs(self.system.supplies.values().any(is_unknown))
+        startup.with_unknown_programs(self.system.resolved_images.values().any(is_unknown))
     }
 
     /// Waits for startup problems that will not resolve by themselves.
@@ -357,20 +357,20 @@ impl Start<'_> {
         }
         let lines: Vec<String> = log.iter().cloned().chain(message).collect();
         let missed_hosts = self.cluster.missed_hosts(&problem.workload.namespace, name).await;
-        let mut supplied = self.system.supplies.clone();
+        let mut resolved_images = self.system.resolved_images.clone();
         if !self.system.contract.packaged_programs {
             // Without them, no failure of a controller's pod is inconclusive.
-            supplied.extend(self.cluster.late_images().await.unwrap_or_default());
+            resolved_images.extend(self.cluster.late_images().await.unwrap_or_default());
         }
         // Higher codes are those of signals.
         let exits = matches!(problem.cause, StartupCause::CrashLoop { exit_code: Some(1..128), .. });
         let is_meant = |container: &&Value| problem.container.as_ref().is_none_or(|name| container["name"] == *name);
         images::containers(&pod).filter(is_meant).find_map(|container| {
             if let Some(error) = self.cluster.shortcoming(&pod["spec"], container, &lines) {
-                return Some(Error { message: error.message + &supplies::quoted(&lines), ..error });
+                return Some(Error { message: error.message + &image_failures::quoted(&lines), ..error });
             }
-            let supply = supplied.get(container["image"].as_str()?)?;
-            Failing { container, supply, lines: &lines, missed_hosts: &missed_hosts, exits }
+            let resolved = resolved_images.get(container["image"].as_str()?)?;
+            Failing { container, resolved, lines: &lines, missed_hosts: &missed_hosts, exits }
                 .why_inconclusive(self.system.known_objects())
         })
     }
@@ -511,7 +511,7 @@ fn limit_of_simulation(problem: &Problem, should_fit: bool) -> Option<Error> {
                 Some(official) => format!("this cluster cannot run the image {image}; did you mean {official}?"),
                 None => format!("this cluster cannot run the image {image}: {message}"),
             },
-            supplies::WAYS_OUT[0],
+            image_failures::WAYS_OUT[0],
         ),
         StartupCause::NotScheduled { message } if is_about_nodes(message) => (
             format!("the pod cannot be scheduled on this cluster: {message}"),

@@ -15,7 +15,7 @@ use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::coverage::ContainerFile;
 use gauntlet_core::duration::micros;
 use gauntlet_core::startup::{Delay, DelayKind};
-use gauntlet_core::supply::{Supplies, Supply};
+use gauntlet_core::resolved_image::{ResolvedImages, ResolvedImage};
 use gauntlet_core::{Capability, Error};
 use gauntlet_embedded::admin::{Client, ContainerId, Kill};
 use gauntlet_embedded::network_faults::{Dial, DialResult};
@@ -275,21 +275,21 @@ impl Cluster for Running {
         with_timeout("cannot empty the record of connections".to_owned(), self.admin().forget_activity()).await
     }
 
-    async fn late_images(&self) -> Result<Supplies, Error> {
-        let mut supplies = Supplies::new();
+    async fn late_images(&self) -> Result<ResolvedImages, Error> {
+        let mut resolved_images = ResolvedImages::new();
         for (name, image) in
             with_timeout("cannot list the images that ran".to_owned(), self.admin().late_images()).await?
         {
-            let supply = match image {
-                Some(image) => Supply::Real { digest: image.digest, source: image.origin.to_string() },
-                None => Supply::Packaged {
+            let resolved = match image {
+                Some(image) => ResolvedImage::Real { digest: image.digest, source: image.origin.to_string() },
+                None => ResolvedImage::Packaged {
                     version: programs::packaged_version(&name).await,
                     because: Some("for a pod that is not in the manifests".to_owned()),
                 },
             };
-            supplies.insert(name, supply);
+            resolved_images.insert(name, resolved);
         }
-        Ok(supplies)
+        Ok(resolved_images)
     }
 
     async fn files(&self, namespace: &str, pod: &str, container: &str) -> Result<Vec<ContainerFile>, Error> {

@@ -31,7 +31,7 @@ use gauntlet_cluster::{Access, Cluster, Provider};
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::manifests::placement::place_anywhere;
 use gauntlet_core::manifests::pod_template::spec_path;
-use gauntlet_core::supply::Supplies;
+use gauntlet_core::resolved_image::ResolvedImages;
 use gauntlet_core::{Contract, Error, Finding, Seed};
 use gauntlet_embedded::{ClusterInfo, ClusterStatus, Config};
 use pulls::Pulled;
@@ -164,17 +164,17 @@ impl Provider for Embedded {
 
     async fn versions(&self, system: &Contract) -> Result<BTreeMap<String, String>, Error> {
         let mut versions = programs::versions(system).await;
-        // Which of the others run is then part of the supplies.
+        // Which of the others run is then part of the resolved images.
         if self.pulled.0.get().is_some_and(|pulled| !pulled.real().is_empty()) {
             versions.retain(|name, _| programs::CLUSTER.iter().any(|program| program.name == name));
         }
         Ok(versions)
     }
 
-    async fn supplies(&self) -> Supplies {
+    async fn resolved_images(&self) -> ResolvedImages {
         match self.pulled.0.get() {
-            Some(pulled) => pulled.supplies().await,
-            None => Supplies::new(),
+            Some(pulled) => pulled.resolved_images().await,
+            None => ResolvedImages::new(),
         }
     }
 
@@ -291,7 +291,7 @@ pub struct Listed {
 
 impl Embedded {
     /// Gets images into the cache, and lets all later clusters pull further ones with the same settings.
-    /// [`Provider::supplies`] has the result. Only the first call counts.
+    /// [`Provider::resolved_images`] has the result. Only the first call counts.
     ///
     /// # Errors
     /// The cache cannot be used. Invalid input: an archive is damaged or unsafe.

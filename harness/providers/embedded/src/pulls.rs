@@ -9,7 +9,7 @@ use gauntlet_core::contract::workload::Image as Entry;
 use gauntlet_core::manifests::known_images::{is_available_locally, is_packaged};
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::pod_template::{service_account, spec_path};
-use gauntlet_core::supply::{Supplies, Supply};
+use gauntlet_core::resolved_image::{ResolvedImages, ResolvedImage};
 use gauntlet_core::{Error, bytes};
 use gauntlet_embedded::Catalogue;
 use gauntlet_embedded::images::{Failure, Image, Puller, Settings, cache};
@@ -148,22 +148,22 @@ impl Pulled {
         matches!(failure, Failure::Unavailable(_)) && (is_packaged(name) || (is_asked_for && has_recipe()))
     }
 
-    pub async fn supplies(&self) -> Supplies {
-        let supply = async |name: &str, pulled: Result<Image, Failure>| match pulled {
-            Ok(image) => Supply::Real { digest: image.digest, source: image.origin.to_string() },
-            Err(failure) if self.is_packaged(name, &failure) => Supply::Packaged {
+    pub async fn resolved_images(&self) -> ResolvedImages {
+        let resolved = async |name: &str, pulled: Result<Image, Failure>| match pulled {
+            Ok(image) => ResolvedImage::Real { digest: image.digest, source: image.origin.to_string() },
+            Err(failure) if self.is_packaged(name, &failure) => ResolvedImage::Packaged {
                 version: programs::packaged_version(name).await,
                 because: self.settings.as_ref().filter(|settings| settings.asks_engines).map(|_| failure.to_string()),
             },
-            Err(Failure::Missing(message)) => Supply::Missing { message },
-            Err(Failure::Unavailable(message)) => Supply::Unavailable { message },
-            Err(Failure::Unusable(message)) => Supply::Unusable { message },
+            Err(Failure::Missing(message)) => ResolvedImage::Missing { message },
+            Err(Failure::Unavailable(message)) => ResolvedImage::Unavailable { message },
+            Err(Failure::Unusable(message)) => ResolvedImage::Unusable { message },
         };
-        let mut supplies = Supplies::new();
+        let mut resolved_images = ResolvedImages::new();
         for (name, pulled) in &self.images {
-            supplies.insert(name.clone(), supply(name, pulled.clone()).await);
+            resolved_images.insert(name.clone(), resolved(name, pulled.clone()).await);
         }
-        supplies
+        resolved_images
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::model::RunModel;
 use gauntlet_core::digest::abbreviated;
-use gauntlet_core::supply::Supply;
+use gauntlet_core::resolved_image::ResolvedImage;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most objects that one change names.
@@ -26,11 +26,11 @@ impl<'a> Inputs<'a> {
     pub fn from_run(run: &'a RunModel) -> Self {
         let header = run.header.as_ref();
         let digest = run.deployed.as_ref().map(|(digest, _)| digest);
-        let images = run.supplies.iter().filter_map(|(name, supply)| match supply {
-            Supply::Real { digest, .. } => {
+        let images = run.resolved_images.iter().filter_map(|(name, resolved)| match resolved {
+            ResolvedImage::Real { digest, .. } => {
                 Some((format!("image {name}"), abbreviated(digest.trim_start_matches("sha256:")).to_owned()))
             }
-            Supply::Packaged { .. } => Some((format!("image {name}"), "a packaged program".to_owned())),
+            ResolvedImage::Packaged { .. } => Some((format!("image {name}"), "a packaged program".to_owned())),
             _ => None,
         });
         let mut others: BTreeMap<String, String> =
@@ -42,7 +42,7 @@ impl<'a> Inputs<'a> {
             objects: run.contents.as_ref().map(|contents| &contents.objects),
             overlay: digest.map(|digest| digest.overlay.as_str()),
             options: header.iter().flat_map(|header| header.options.split(" --").skip(1)).collect(),
-            knows_images: !run.supplies.is_empty(),
+            knows_images: !run.resolved_images.is_empty(),
             others,
         }
     }

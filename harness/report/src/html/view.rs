@@ -289,8 +289,8 @@ fn facts(run: &RunModel) -> Vec<(String, String)> {
         for (image, runs) in header.stubs.iter().filter(|_| run.has_cluster()) {
             fact(&format!("in place of {image}"), format!("{runs}; the real program was not run"));
         }
-        for (image, supply) in &run.supplies {
-            fact(image, text::supply::supply(supply));
+        for (image, resolved) in &run.resolved_images {
+            fact(image, text::resolved_image::describe(resolved));
         }
         if !header.unconfirmed().is_empty() {
             fact("unconfirmed", format!("{}: these affect no verdict", header.unconfirmed().join(", ")));

@@ -4,12 +4,12 @@
 //! - [`verdict`]: reasons for a scenario's verdict; controls
 //! - [`metric`]: names of metrics
 //! - [`promise`]: results of promises, and why some were not judged
-//! - [`supply`]: what ran for an image
+//! - [`resolved_image`]: what ran for an image
 //! - [`action`]: what Gauntlet did apart from faults
 
 pub mod action;
 pub mod check;
 pub mod metric;
 pub mod promise;
-pub mod supply;
+pub mod resolved_image;
 pub mod verdict;

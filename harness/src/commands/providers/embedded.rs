@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::{Provider, host};
-use gauntlet_core::supply::{Supplies, Supply};
+use gauntlet_core::resolved_image::{ResolvedImages, ResolvedImage};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::plan;
@@ -50,8 +50,8 @@ impl CommandLineProvider for Embedded {
         }
         let can_pull = settings.policy != Policy::Never;
         self.pull(wanted, settings).await?;
-        let supplies = self.supplies().await;
-        let real = never_packaged(&supplies);
+        let resolved_images = self.resolved_images().await;
+        let real = never_packaged(&resolved_images);
         let ensured = match host::ensure(contract, &objects, &tools, &real, arguments.no_install).await {
             // The tools of scenarios have images too.
             Err(error) if can_pull && !tools.is_empty() && error.exit_code() == ExitCode::BadInput => {
@@ -59,7 +59,7 @@ impl CommandLineProvider for Embedded {
             }
             ensured => ensured,
         };
-        ensured.map_err(|error| image_hints(&supplies).fold(error, Error::hint))
+        ensured.map_err(|error| image_hints(&resolved_images).fold(error, Error::hint))
     }
 
     /// Cleans clusters of kind too, since both live on this machine.
@@ -82,15 +82,15 @@ impl CommandLineProvider for Embedded {
 }
 
 /// The images that run as themselves or not at all, and so need no package.
-fn never_packaged(supplies: &Supplies) -> Vec<String> {
-    let kept = supplies.iter().filter(|(_, supply)| !matches!(supply, Supply::Packaged { .. } | Supply::Unavailable { .. }));
+fn never_packaged(resolved_images: &ResolvedImages) -> Vec<String> {
+    let kept = resolved_images.iter().filter(|(_, supply)| !matches!(supply, ResolvedImage::Packaged { .. } | ResolvedImage::Unavailable { .. }));
     kept.map(|(name, _)| name.clone()).collect()
 }
 
 /// Why packaged programs are needed in place of images.
-fn image_hints(supplies: &Supplies) -> impl Iterator<Item = String> {
-    supplies.iter().filter_map(|(name, supply)| match supply {
-        Supply::Packaged { because: Some(why), .. } => {
+fn image_hints(resolved_images: &ResolvedImages) -> impl Iterator<Item = String> {
+    resolved_images.iter().filter_map(|(name, resolved)| match resolved {
+        ResolvedImage::Packaged { because: Some(why), .. } => {
             Some(format!("or supply the image {name}, by a registry or --image-archive: {why}"))
         }
         _ => None,

@@ -8,7 +8,7 @@ use gauntlet_core::Error;
 use gauntlet_core::manifests::known_images::official_image_meant;
 use gauntlet_core::manifests::{list, replacement};
 use gauntlet_core::startup::{StartupCause, exit_reason};
-use gauntlet_core::supply::Supply;
+use gauntlet_core::resolved_image::ResolvedImage;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -50,7 +50,7 @@ const SHELL: &str = "busybox";
 pub(crate) fn missing(release: &Release) -> Vec<Problem> {
     let pull_problem = |object: &Value, container: &Value| {
         let image = container["image"].as_str()?;
-        let Supply::Missing { message } = release.system.supplies.get(image)? else { return None };
+        let ResolvedImage::Missing { message } = release.system.resolved_images.get(image)? else { return None };
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let namespace = object["metadata"]["namespace"].as_str().unwrap_or("default");
         Some(Problem {
@@ -76,10 +76,10 @@ pub(crate) fn unavailable(release: &Release) -> Option<Error> {
     // A contract with packaged programs has chosen what runs, and may leave out a job that only runs on a schedule.
     let is_left_out = |object: &Value| object["kind"] == "CronJob" && release.system.contract.packaged_programs;
     let started = release.objects.iter().filter(|object| object["spec"]["replicas"] != 0);
-    let is_unusable = |name: &str| matches!(release.system.supplies.get(name), Some(Supply::Unusable { .. }));
+    let is_unusable = |name: &str| matches!(release.system.resolved_images.get(name), Some(ResolvedImage::Unusable { .. }));
     let needed = started.flat_map(|object| images::names(object).filter(|name| !is_left_out(object) || is_unusable(name)));
     let line = |name: &str| {
-        let (Supply::Unavailable { message } | Supply::Unusable { message }) = release.system.supplies.get(name)?
+        let (ResolvedImage::Unavailable { message } | ResolvedImage::Unusable { message }) = release.system.resolved_images.get(name)?
         else {
             return None;
         };
@@ -95,7 +95,7 @@ pub(crate) fn unavailable(release: &Release) -> Option<Error> {
 pub(crate) struct Failing<'a> {
     /// Its specification.
     pub container: &'a Value,
-    pub supply: &'a Supply,
+    pub resolved: &'a ResolvedImage,
     /// Its last log lines, and the message of the kubelet.
     pub lines: &'a [String],
     /// The names outside of the cluster that its pod has looked for.
@@ -108,7 +108,7 @@ impl Failing<'_> {
     /// Why its failure says nothing about the deployment, whose manifests are `objects`.
     /// A contract that asks for packaged programs is judged with them.
     pub fn why_inconclusive(&self, objects: &[Value]) -> Option<Error> {
-        if matches!(self.supply, Supply::Packaged { because: None, .. }) {
+        if matches!(self.resolved, ResolvedImage::Packaged { because: None, .. }) {
             return None;
         }
         let last = quoted(self.lines);
@@ -121,7 +121,7 @@ impl Failing<'_> {
             );
             return Some(replace.into_iter().chain([allow]).fold(error, Error::hint));
         }
-        let Supply::Packaged { version, .. } = self.supply else { return None };
+        let ResolvedImage::Packaged { version, .. } = self.resolved else { return None };
         let image = self.container["image"].as_str().unwrap_or_default();
         let program = version.as_deref().unwrap_or("a packaged program");
         let why = if self.lacks_file() {
@@ -247,12 +247,12 @@ mod tests {
 
     #[test]
     fn a_failure_is_inconclusive_for_a_host_outside_or_for_what_a_packaged_program_lacks() {
-        let real = Supply::Real { digest: String::new(), source: String::new() };
-        let packaged = |because: Option<&str>| Supply::Packaged { version: None, because: because.map(str::to_owned) };
+        let real = ResolvedImage::Real { digest: String::new(), source: String::new() };
+        let packaged = |because: Option<&str>| ResolvedImage::Packaged { version: None, because: because.map(str::to_owned) };
         let container =
             json!({"image": "redis:7", "args": ["192.0.2.7"], "volumeMounts": [{"mountPath": "/settings"}]});
         let objects = [json!({"kind": "Service", "metadata": {"name": "db"}})];
-        for (supply, line, host, expected) in [
+        for (resolved, line, host, expected) in [
             (&real, "sh: gosu: not found", None, None),
             (&real, "cannot log in", Some("login.example"), Some("looked for login.example")),
             (&real, "unknown host", Some("db.shpo"), None),
@@ -266,7 +266,7 @@ mod tests {
         ] {
             let lines = &[line.to_owned()];
             let missed_hosts = &Vec::from_iter(host.map(str::to_owned));
-            let found = Failing { container: &container, supply, lines, missed_hosts, exits: false }
+            let found = Failing { container: &container, resolved, lines, missed_hosts, exits: false }
                 .why_inconclusive(&objects)
                 .map(|excuse| excuse.message);
             assert_eq!(
@@ -279,7 +279,7 @@ mod tests {
 
     #[test]
     fn a_file_that_is_absent_from_a_volume_is_not_blamed_on_the_packaged_program() {
-        let supply = &Supply::Packaged { version: None, because: Some("offline".to_owned()) };
+        let resolved = &ResolvedImage::Packaged { version: None, because: Some("offline".to_owned()) };
         for (directory, script, log, is_of_image) in [
             ("/", "", "cat: can't open '/data/a.csv': No such file or directory", false),
             ("/", "", "/bin/sh: 1: /data/run: not found", false),
@@ -295,7 +295,7 @@ mod tests {
             let container = &json!({"workingDir": directory, "command": ["sh", "-c", script],
                 "volumeMounts": [{"mountPath": "/data/"}]});
             let lines = &Vec::from_iter(log.lines().map(str::to_owned));
-            let failing = Failing { container, supply, lines, missed_hosts: &[], exits: false };
+            let failing = Failing { container, resolved, lines, missed_hosts: &[], exits: false };
             assert_eq!(failing.lacks_file(), is_of_image, "{log}");
         }
     }
@@ -322,10 +322,10 @@ mod tests {
             ("postgres 15.8", "postgres:17", "unrecognized configuration parameter", true),
             ("busybox 1.35.0", "alpine:3.20", "the settings are incomplete", false),
         ] {
-            let supply = &Supply::Packaged { version: Some(program.to_owned()), because: Some("offline".to_owned()) };
+            let resolved = &ResolvedImage::Packaged { version: Some(program.to_owned()), because: Some("offline".to_owned()) };
             let container = &json!({"image": image});
             let lines = &Vec::from_iter(log.lines().map(str::to_owned));
-            let failing = Failing { container, supply, lines, missed_hosts: &[], exits: true };
+            let failing = Failing { container, resolved, lines, missed_hosts: &[], exits: true };
             let names_both = |error: Error| error.message.contains(program) && error.message.contains(image);
             assert_eq!(
                 failing.why_inconclusive(&[]).map(names_both),

@@ -4,12 +4,12 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 /// By the names of the images in the manifests.
-pub type Supplies = BTreeMap<String, Supply>;
+pub type ResolvedImages = BTreeMap<String, ResolvedImage>;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
-pub enum Supply {
+pub enum ResolvedImage {
     /// The image itself, and where it came from.
     Real { digest: String, source: String },
     /// The program of the same name from this machine's packages.
@@ -29,9 +29,9 @@ pub enum Supply {
 }
 
 /// One digest of the names and digests of all real images; `None` if there are none.
-pub fn digest(supplies: &Supplies) -> Option<String> {
-    let real = supplies.iter().filter_map(|(name, supply)| match supply {
-        Supply::Real { digest, .. } => Some((name.clone(), digest.clone())),
+pub fn digest(resolved_images: &ResolvedImages) -> Option<String> {
+    let real = resolved_images.iter().filter_map(|(name, resolved)| match resolved {
+        ResolvedImage::Real { digest, .. } => Some((name.clone(), digest.clone())),
         _ => None,
     });
     let listing = crate::digest::listing(&real.collect());
