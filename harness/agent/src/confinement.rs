@@ -27,7 +27,7 @@ pub fn read(proc: &Path) -> Result<Confinement> {
         bail!("the first process has exited");
     }
     let has_read_only_root = has_read_only_root(&mountinfo).context("no root file system is mounted")?;
-    let token = mounts(&mountinfo).map(|(place, _)| place).find(|place| place.ends_with(TOKEN)).map(str::to_owned);
+    let token = mounts(&mountinfo).map(|mount| mount.path).find(|place| place.ends_with(TOKEN)).map(str::to_owned);
     Ok(Confinement { processes, has_read_only_root, token, attempts: None })
 }
 
@@ -90,21 +90,27 @@ fn process(id: u32, status: &str) -> Option<(u32, Process)> {
     Some((field("PPid")?.parse().ok()?, process))
 }
 
-/// Mount points, and whether each is read-only by its mount options or its superblock options.
-fn mounts(mountinfo: &str) -> impl Iterator<Item = (&str, bool)> {
+/// A line of `mountinfo`.
+struct MountPoint<'a> {
+    path: &'a str,
+    /// By its mount options or its superblock options.
+    is_read_only: bool,
+}
+
+fn mounts(mountinfo: &str) -> impl Iterator<Item = MountPoint<'_>> {
     mountinfo.lines().filter_map(|line| {
         let (mount, file_system) = line.split_once(" - ")?;
         let mut fields = mount.split(' ').skip(4);
         let place = fields.next()?;
         let options = fields.next()?;
         let of_all = file_system.rsplit(' ').next()?;
-        Some((place, options.split(',').chain(of_all.split(',')).any(|option| option == "ro")))
+        Some(MountPoint { path: place, is_read_only: options.split(',').chain(of_all.split(',')).any(|option| option == "ro") })
     })
 }
 
 /// The last mount on `/` hides earlier ones.
 fn has_read_only_root(mountinfo: &str) -> Option<bool> {
-    mounts(mountinfo).filter(|(place, _)| *place == "/").map(|(_, is_read_only)| is_read_only).last()
+    mounts(mountinfo).filter(|mount| mount.path == "/").map(|mount| mount.is_read_only).last()
 }
 
 #[cfg(test)]

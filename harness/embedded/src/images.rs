@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 
 use embedded_images::cache::{self, Cache, worker};
-pub use embedded_images::{Failure, Image, Mirror, Origin, Policy, Puller, Settings, decompressed};
+pub use embedded_images::{Decompressed, Failure, Image, Mirror, Origin, Policy, Puller, Settings, decompressed};
 use nix::sys::socket::{MsgFlags, recv};
 use serde::{Deserialize, Serialize};
 

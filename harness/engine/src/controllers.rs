@@ -1,7 +1,7 @@
 //! Waits until what the controllers of a deployment create is up. They may create more only then.
 
 use crate::overload::Processors;
-use crate::release::{Created, Release};
+use crate::release::{Created, Release, UnservedResource};
 use crate::startup::{Start, StartupFailure};
 use gauntlet_cluster::apply::{self, name_of};
 use gauntlet_cluster::diagnostics::learn_secrets;
@@ -79,6 +79,13 @@ pub(crate) struct Controllers<'a> {
     pub is_wanted: &'a (dyn Fn(&Value) -> bool + Sync),
 }
 
+/// What the controllers have done so far.
+struct ControllerState {
+    created: Created,
+    /// Whether the work on a resource may not have begun.
+    is_silent: bool,
+}
+
 impl Controllers<'_> {
     /// # Errors
     /// A created workload does not come up, or the controllers do not come to rest.
@@ -110,7 +117,7 @@ impl Controllers<'_> {
         let (running, ended): (Vec<_>, Vec<_>) =
             ending(&created.objects).into_iter().partition(|workload| workload.is_pending(&snapshot));
         let remark = |names: Vec<String>, new: fn(Vec<String>) -> Finding| (!names.is_empty()).then(|| new(names));
-        let unserved = created.unserved.iter().map(|(resource, _)| resource.clone()).collect();
+        let unserved = created.unserved.iter().map(|unserved| unserved.resource.clone()).collect();
         let remarks = [
             remark(names(long_running(&created.objects)), |workloads| CreatedByControllers { workloads }.into()),
             remark(names(ended), |workloads| OnlyAwaited { workloads }.into()),
@@ -135,7 +142,7 @@ impl Controllers<'_> {
         let mut known = Vec::new();
         let mut was_unfinished = false;
         loop {
-            let (created, is_silent) = self.look().await?;
+            let ControllerState { created, is_silent } = self.look().await?;
             let snapshot = self.start.view.snapshot();
             let ending = ending(&created.objects);
             let present: Vec<String> = created.objects.iter().map(name_of).collect();
@@ -155,8 +162,8 @@ impl Controllers<'_> {
         }
     }
 
-    /// The present state, and whether the work on a resource may not have begun.
-    async fn look(&self) -> Result<(Created, bool), Error> {
+    /// The present state.
+    async fn look(&self) -> Result<ControllerState, Error> {
         let mut created = Created { objects: self.objects().await?, ..Created::default() };
         let resources = self.live_resources().await?;
         let mut objects = Manifest::rendered(&created.objects);
@@ -172,11 +179,11 @@ impl Controllers<'_> {
                 is_done => {
                     let has_status = resource.object["status"].as_object().is_some_and(|status| !status.is_empty());
                     is_silent |= is_done.is_none();
-                    created.unserved.push((name, has_status));
+                    created.unserved.push(UnservedResource { resource: name, has_status });
                 }
             }
         }
-        Ok((created, is_silent))
+        Ok(ControllerState { created, is_silent })
     }
 
     /// The resources with their status. On a cluster of the run, also the others of their kinds and namespaces:

@@ -27,7 +27,8 @@ pub(crate) fn files(run: &Path, directory: &Path, known: &mut BTreeSet<String>) 
     let files: Vec<(PathBuf, u64)> = news.map(sized).collect();
     let shares = shares(&files);
     let with_excerpt = |((path, bytes), share): ((PathBuf, u64), u64)| {
-        let (excerpt, truncated) = excerpt(&run.join(&path), bytes, share).unwrap_or_else(|_| (String::new(), true));
+        let unreadable = |_| Excerpt { text: String::new(), is_truncated: true };
+        let Excerpt { text: excerpt, is_truncated: truncated } = excerpt(&run.join(&path), bytes, share).unwrap_or_else(unreadable);
         DiagnosticsFile { path: path.display().to_string(), bytes, excerpt, truncated }
     };
     files.into_iter().zip(shares).map(with_excerpt).collect()
@@ -71,8 +72,14 @@ fn below(run: &Path, directory: &Path) -> Vec<PathBuf> {
     paths.into_iter().flat_map(|path| if run.join(&path).is_dir() { below(run, &path) } else { vec![path] }).collect()
 }
 
+/// The part of a file that a report shows.
+struct Excerpt {
+    text: String,
+    is_truncated: bool,
+}
+
 /// The last lines of a log, the first ones of anything else.
-fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<(String, bool)> {
+fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<Excerpt> {
     let mut file = File::open(path)?;
     let is_log = path.extension().is_some_and(|extension| extension == "log");
     if is_log && bytes > limit {
@@ -82,7 +89,7 @@ fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<(String, bool
     file.take(limit).read_to_end(&mut read)?;
     let text = String::from_utf8_lossy(&read).into_owned();
     if bytes <= limit {
-        return Ok((text, false));
+        return Ok(Excerpt { text, is_truncated: false });
     }
     // A truncated line misleads.
     let whole = if is_log {
@@ -90,7 +97,7 @@ fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<(String, bool
     } else {
         text.rsplit_once('\n').map_or("", |(start, _)| start)
     };
-    Ok((whole.to_owned(), true))
+    Ok(Excerpt { text: whole.to_owned(), is_truncated: true })
 }
 
 #[cfg(test)]

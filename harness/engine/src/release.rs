@@ -27,13 +27,21 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+/// A custom resource for which no controller has created anything.
+#[derive(Debug, Clone)]
+pub struct UnservedResource {
+    /// As `Kind namespace/name`.
+    pub resource: String,
+    pub has_status: bool,
+}
+
 /// What the controllers of a deployment have done. Custom resources are given as `Kind namespace/name`.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Created {
     /// As [`Search::created`] returns them.
     pub objects: Vec<Value>,
-    /// The custom resources for which nothing was created, and whether each has a status.
-    pub unserved: Vec<(String, bool)>,
+    /// The custom resources for which nothing was created.
+    pub unserved: Vec<UnservedResource>,
     /// Those whose status says that they are not done.
     pub unfinished: Vec<String>,
     /// Those for which nothing is expected.

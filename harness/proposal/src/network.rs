@@ -202,7 +202,7 @@ impl Proposed {
         let mut rule_ports = RulePorts::default();
         let asked: Vec<&Value> = list(rule.rule, "ports").collect();
         for port in &asked {
-            let (numbers, is_clear) = to.ports(manifests, port);
+            let parties::MatchedPorts { numbers, is_complete: is_clear } = to.ports(manifests, port);
             let what = || format!("port {} of {}", flow(port), to.name());
             if !numbers.is_empty() {
                 rule_ports.ports.numbers.extend(numbers);

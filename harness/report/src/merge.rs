@@ -36,7 +36,7 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
         shards.push((part.directory.clone(), whole.shard, inputs(model, header, whole)));
     }
     shard::check_complete(&shards)?;
-    let (header, allow_empty) = header(&models, run).ok_or("there is no shard")?;
+    let MergedHeader { header, allow_empty } = header(&models, run).ok_or("there is no shard")?;
     let mut symptoms = BTreeSet::new();
     for part in &mut parts {
         part.records.iter_mut().for_each(|record| discard_known_finding(&mut record.event, &mut symptoms));
@@ -104,8 +104,14 @@ fn inputs(run: &RunModel, header: &RunHeader, whole: &Whole) -> Inputs {
     named.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).chain(of_images).collect()
 }
 
-/// The header of the whole, and whether that may be empty.
-fn header(shards: &[RunModel], run: RunId) -> Option<(RunHeader, bool)> {
+/// The header of the run that the shards form.
+struct MergedHeader {
+    header: RunHeader,
+    /// Whether that run may be empty.
+    allow_empty: bool,
+}
+
+fn header(shards: &[RunModel], run: RunId) -> Option<MergedHeader> {
     let mut all: Vec<(&RunHeader, &Whole)> = shards.iter().filter_map(header_of).collect();
     all.sort_by_key(|(_, whole)| whole.shard.number);
     let (first, whole) = *all.first()?;
@@ -124,7 +130,7 @@ fn header(shards: &[RunModel], run: RunId) -> Option<(RunHeader, bool)> {
         let seeds = all.iter().map(|(other, _)| other.seed.to_string()).collect();
         header.remarks.push(Finding::from(SeveralSeeds { seeds }));
     }
-    Some((header, whole.allow_empty))
+    Some(MergedHeader { header, allow_empty: whole.allow_empty })
 }
 
 /// A shard on which the deployment does not come up reports that under a scenario that it has not planned.

@@ -41,7 +41,7 @@ pub fn render(run: &RunModel, directory: &Path, colour: bool) -> String {
     let (skipped, run_or_tried): (Vec<&ScenarioOutcome>, Vec<&ScenarioOutcome>) =
         run.outcomes.iter().partition(|outcome| matches!(outcome.verdict, Verdict::Skipped { .. }));
     for outcome in run_or_tried {
-        line(&mut rows, run, outcome, (width, colour));
+        line(&mut rows, run, outcome, width, colour);
     }
     let mut text = reasons_of_skips(run, &skipped);
     for name in run.unjudged() {
@@ -144,7 +144,7 @@ fn first_lines(mut lines: Vec<String>) -> Vec<String> {
     lines
 }
 
-fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, (width, colour): (usize, bool)) {
+fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, width: usize, colour: bool) {
     let took = HumanDuration(Duration::from_millis(outcome.took_ms)).to_string();
     let name = printable(&outcome.scenario);
     let start = |word: &str| format!("  {name:width$}  {word} {took:>7}  ");

@@ -15,7 +15,7 @@ pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
     let mut files = Vec::new();
     let mut seen = BTreeSet::new();
     inputs.iter().for_each(|input| collect(input, &mut files, &mut seen));
-    let source = |(path, has_patches): (PathBuf, bool)| {
+    let source = |SourceFile { path, has_patches }: SourceFile| {
         let file = relative(&path, &here);
         let objects =
             known.iter().filter(|manifest| manifest.file == file).map(|manifest| [manifest.kind(), manifest.name()].map(str::to_owned)).collect();
@@ -26,20 +26,26 @@ pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
     files.into_iter().filter_map(source).collect()
 }
 
-/// Adds the files of one input, each with whether it has patches.
-fn collect(input: &Path, files: &mut Vec<(PathBuf, bool)>, seen: &mut BTreeSet<PathBuf>) {
+/// A file that manifests are rendered from.
+struct SourceFile {
+    path: PathBuf,
+    has_patches: bool,
+}
+
+/// Adds the files of one input.
+fn collect(input: &Path, files: &mut Vec<SourceFile>, seen: &mut BTreeSet<PathBuf>) {
     let Some(path) = input.canonicalize().ok().filter(|path| seen.insert(path.clone())) else { return };
     if path.is_file() {
-        files.push((path, false));
+        files.push(SourceFile { path, has_patches: false });
     } else if let Some(own) = Kustomization::read(&path) {
         files.extend(
-            own.patches.into_iter().rev().chain([own.file]).filter_map(|file| Some((file.canonicalize().ok()?, true))),
+            own.patches.into_iter().rev().chain([own.file]).filter_map(|file| Some(SourceFile { path: file.canonicalize().ok()?, has_patches: true })),
         );
         own.components.iter().rev().chain(&own.resources).for_each(|part| collect(part, files, seen));
     } else {
         let is_manifest = |file: &PathBuf| {
             file.extension().is_some_and(|extension| ["yaml", "yml", "json", "tpl"].iter().any(|known| extension == *known))
         };
-        files.extend(files_in(&path).into_iter().flatten().filter(is_manifest).map(|file| (file, false)));
+        files.extend(files_in(&path).into_iter().flatten().filter(is_manifest).map(|path| SourceFile { path, has_patches: false }));
     }
 }

@@ -127,7 +127,7 @@ impl ServicesClient {
         for (process, (service, keeps)) in both.enumerate() {
             let process = u32::try_from(process).unwrap_or(u32::MAX);
             recorder.expect(OperationGroup::Service(service.name.clone()));
-            let work = self.clone().work(recorder.clone(), process, (service.clone(), keeps), running.clone());
+            let work = self.clone().work(recorder.clone(), process, service.clone(), keeps, running.clone());
             workers.spawn(work);
         }
         workers
@@ -137,7 +137,8 @@ impl ServicesClient {
         self: Arc<Self>,
         recorder: Arc<Recorder>,
         process: u32,
-        (service, keeps): (ServiceConfig, bool),
+        service: ServiceConfig,
+        keeps: bool,
         running: CancellationToken,
     ) -> Result<()> {
         self.admitted(&service).await;

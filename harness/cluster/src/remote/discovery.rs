@@ -32,14 +32,20 @@ where
     match Api::<K>::all(access.client.clone()).list(&ListParams::default()).await {
         Ok(list) => {
             let is_default = |class: &K| class.annotations().get(mark).is_some_and(|value| value == "true");
-            named(list.items.iter().map(|class| (class.name_any(), is_default(class))))
+            named(list.items.iter().map(|class| ClassEntry { name: class.name_any(), is_default: is_default(class) }))
         }
         Err(error) => format!("query failed: {}", error_message(&error)),
     }
 }
 
-fn named(classes: impl Iterator<Item = (String, bool)>) -> String {
-    let names = classes.map(|(name, is_default)| if is_default { format!("{name} (default)") } else { name });
+/// A StorageClass or an IngressClass.
+struct ClassEntry {
+    name: String,
+    is_default: bool,
+}
+
+fn named(classes: impl Iterator<Item = ClassEntry>) -> String {
+    let names = classes.map(|ClassEntry { name, is_default }| if is_default { format!("{name} (default)") } else { name });
     match names.collect::<Vec<String>>() {
         names if names.is_empty() => "none".to_owned(),
         names => names.join(", "),
@@ -79,6 +85,6 @@ mod tests {
     fn classes_are_named_and_the_default_one_is_marked() {
         assert_eq!(named([].into_iter()), "none");
         let classes = [("fast".to_owned(), false), ("standard".to_owned(), true)];
-        assert_eq!(named(classes.into_iter()), "fast, standard (default)");
+        assert_eq!(named(classes.into_iter().map(|(name, is_default)| ClassEntry { name, is_default })), "fast, standard (default)");
     }
 }

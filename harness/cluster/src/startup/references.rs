@@ -205,8 +205,8 @@ fn references(spec: &PodSpec) -> Vec<(&'static str, String)> {
         volume.projected = None;
     }
     let written = json!(spec);
-    let needed = workload::references(&written).into_iter().filter(|(_, is_optional)| !is_optional);
-    let needed = needed.map(|(object, _)| (object.kind, object.name.to_owned()));
+    let needed = workload::references(&written).into_iter().filter(|reference| !reference.is_optional);
+    let needed = needed.map(|reference| (reference.object.kind, reference.object.name.to_owned()));
     let account = spec.service_account_name.filter(|name| !name.is_empty()).map(|name| (ACCOUNT, name));
     // Only a driver whose CSIDriver says so has volumes that live as long as their pod.
     let drivers = spec.volumes.into_iter().flatten().filter_map(|volume| Some((DRIVER, volume.csi?.driver)));

@@ -13,8 +13,20 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A pod's name, whether it is ready, and for each container whether it runs and how often it restarted.
-pub(super) type PodState = (String, bool, Vec<(bool, i32)>);
+/// What changes while a pod makes progress.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct PodState {
+    name: String,
+    is_ready: bool,
+    containers: Vec<ContainerProgress>,
+}
+
+/// What changes while a container makes progress.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct ContainerProgress {
+    is_running: bool,
+    restarts: i32,
+}
 
 /// Something that a workload has reached.
 #[derive(Debug, PartialEq, Eq, Hash)]
@@ -161,7 +173,9 @@ fn steps(workload: &WorkloadRef, snapshot: &Snapshot) -> HashSet<Step> {
 }
 
 pub(super) fn pod_state(pod: &Pod) -> PodState {
-    (pod.name_any(), is_ready(pod), statuses(pod).map(|status| (is_running(status), status.restart_count)).collect())
+    let containers =
+        statuses(pod).map(|status| ContainerProgress { is_running: is_running(status), restarts: status.restart_count });
+    PodState { name: pod.name_any(), is_ready: is_ready(pod), containers: containers.collect() }
 }
 
 /// How long an unchanged pod may take to become ready: the time that its probes allow once its containers run.

@@ -25,7 +25,7 @@ pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value
                     && path["backend"]["service"]["name"] == *endpoint.service
             };
             let Some(backend) = direct.iter().find(is_behind) else { continue };
-            let (url, is_probed) = url(ingress, host, path, backend, service);
+            let RouteUrl { url, is_probed } = url(ingress, host, path, backend, service);
             let number = found.iter().filter(|endpoint| endpoint.service == backend.service).count() + 1;
             let name =
                 format!("{}-by-ingress{}", backend.name, if number > 1 { format!("-{number}") } else { String::new() });
@@ -74,14 +74,20 @@ fn port(service: &Manifest, usual: u64) -> Option<u64> {
     ports.find(|port| port["port"] == usual || names.iter().any(|name| port["name"] == *name))?["port"].as_u64()
 }
 
-/// The URL of a route, and whether it must succeed: it does if it is the backend's probe and no annotation changes it.
+/// The URL at which clients request a route.
+struct RouteUrl {
+    url: String,
+    /// Whether the request must succeed: the path is that of the backend's probe, and no annotation changes it.
+    is_probed: bool,
+}
+
 fn url(
     ingress: &Manifest,
     host: Option<&str>,
     route: &Value,
     backend: &Endpoint,
     service: &Manifest,
-) -> (String, bool) {
+) -> RouteUrl {
     let is_tls = list(&ingress.object["spec"], "tls").any(|tls| list(tls, "hosts").any(|listed| listed.as_str() == host));
     let secure = port(service, 443).filter(|_| is_tls).map(|port| ("https", port));
     let (scheme, port) = secure.unwrap_or(("http", port(service, 80).unwrap_or(80)));
@@ -95,7 +101,7 @@ fn url(
     let mut annotations = ingress.object["metadata"]["annotations"].as_object().into_iter().flatten();
     let is_plain = !annotations.any(|(name, _)| name.contains("ingress"));
     let probed = probed.filter(is_below);
-    (format!("{scheme}://{host}:{port}{}", probed.unwrap_or(prefix)), probed.is_some() && is_plain)
+    RouteUrl { url: format!("{scheme}://{host}:{port}{}", probed.unwrap_or(prefix)), is_probed: probed.is_some() && is_plain }
 }
 
 #[cfg(test)]

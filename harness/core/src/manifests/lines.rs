@@ -71,12 +71,12 @@ pub fn locate(sources: &[Source], field: &Field) -> Option<Line> {
     let line = |source: &Source, number| Line { file: source.file.clone(), number };
     let found = candidates.iter().map(|(source, document)| (*source, document, follow(document, field)));
     let found: Vec<_> = found.collect();
-    if let Some((source, _, (number, _))) = found.iter().find(|(.., (_, is_whole))| *is_whole) {
+    if let Some((source, _, FieldLine { number, .. })) = found.iter().find(|(.., field_line)| field_line.is_exact) {
         return Some(line(source, *number));
     }
     let mut patches = sources.iter().filter(|source| source.has_patches);
     let in_patch = patches.find_map(|source| Some(line(source, line_in_patch(&source.text, field)?)));
-    in_patch.or_else(|| found.last().map(|(source, _, (number, _))| line(source, *number)))
+    in_patch.or_else(|| found.last().map(|(source, _, FieldLine { number, .. })| line(source, *number)))
 }
 
 /// The documents that fit the field's object best.
@@ -131,8 +131,14 @@ fn own_name<'a>(lines: &[Numbered<'a>]) -> Option<Numbered<'a>> {
     names.min().map(|(_, number, name)| (number, name))
 }
 
-/// The deepest line of the field's path, and whether that is the field itself with its rendered value.
-fn follow(document: &Document<'_>, field: &Field) -> (usize, bool) {
+/// The deepest line of a field's path in a document.
+struct FieldLine {
+    number: usize,
+    /// Whether the line has the field itself, with its rendered value.
+    is_exact: bool,
+}
+
+fn follow(document: &Document<'_>, field: &Field) -> FieldLine {
     let lines = &document.lines;
     let mut at = 0;
     let mut number = document.named_on;
@@ -153,8 +159,8 @@ fn follow(document: &Document<'_>, field: &Field) -> (usize, bool) {
     let is_as_rendered =
         |value: &String| written.iter().any(|written| written.is_empty() || written.contains("{{") || value.starts_with(written));
     match field.value.as_ref().is_none_or(is_as_rendered) {
-        true => (number, is_whole),
-        false => (number, false),
+        true => FieldLine { number, is_exact: is_whole },
+        false => FieldLine { number, is_exact: false },
     }
 }
 

@@ -187,27 +187,34 @@ impl<'a> Workload<'a> {
 
     /// Secrets, ConfigMaps and PVCs that its pods cannot start without.
     pub fn needs(&self) -> Vec<RequiredObject<'a>> {
-        references(self.spec()).into_iter().filter(|(_, is_optional)| !is_optional).map(|(needed, _)| needed).collect()
+        references(self.spec()).into_iter().filter(|reference| !reference.is_optional).map(|reference| reference.object).collect()
     }
 
     /// Secrets that the pods use, including optional ones.
     pub fn secrets(&self) -> impl Iterator<Item = RequiredObject<'a>> {
-        references(self.spec()).into_iter().map(|(needed, _)| needed).filter(|needed| needed.kind == "Secret")
+        references(self.spec()).into_iter().map(|reference| reference.object).filter(|needed| needed.kind == "Secret")
     }
 
     /// Optional Secrets of the pods.
     pub fn optional_secrets(&self) -> impl Iterator<Item = RequiredObject<'a>> {
         let all = references(self.spec()).into_iter();
-        all.filter(|(needed, is_optional)| *is_optional && needed.kind == "Secret").map(|(needed, _)| needed)
+        all.filter(|reference| reference.is_optional && reference.object.kind == "Secret").map(|reference| reference.object)
     }
 }
 
-/// The objects that the spec of a pod refers to, and whether each is optional.
-pub fn references<'a>(spec: &'a Value) -> Vec<(RequiredObject<'a>, bool)> {
+/// A reference from the spec of a pod to a Secret, a ConfigMap or a PVC.
+#[derive(Debug, Clone, Copy)]
+pub struct PodReference<'a> {
+    pub object: RequiredObject<'a>,
+    pub is_optional: bool,
+}
+
+/// The objects that the spec of a pod refers to.
+pub fn references<'a>(spec: &'a Value) -> Vec<PodReference<'a>> {
     let mut needs = Vec::new();
     let mut need = |kind, source: &'a Value, field: &str, key: Option<&'a str>| {
         let name = source[field].as_str().filter(|name| !name.is_empty());
-        needs.extend(name.map(|name| (RequiredObject { kind, name, key }, source["optional"] == true)));
+        needs.extend(name.map(|name| PodReference { object: RequiredObject { kind, name, key }, is_optional: source["optional"] == true }));
     };
     let volumes = || list(spec, "volumes");
     let projected = volumes().flat_map(|volume| list(&volume["projected"], "sources"));

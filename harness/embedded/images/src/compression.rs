@@ -10,19 +10,26 @@ const XZ_MEMORY_KIB: u32 = 256 << 10;
 
 pub(crate) const BUFFER: usize = 128 << 10;
 
-/// The content of a stream, and whether it was compressed. Media types are often wrong, so the first bytes decide.
-pub fn decompressed<'a>(mut stream: impl Read + 'a) -> io::Result<(Box<dyn Read + 'a>, bool)> {
+/// The content of a stream that may have been compressed.
+pub struct Decompressed<'a> {
+    pub content: Box<dyn Read + 'a>,
+    pub is_compressed: bool,
+}
+
+/// The content of a stream. Media types are often wrong, so the first bytes decide.
+pub fn decompressed<'a>(mut stream: impl Read + 'a) -> io::Result<Decompressed<'a>> {
     let mut magic = Vec::new();
     stream.by_ref().take(10).read_to_end(&mut magic)?;
     let stream = BufReader::with_capacity(BUFFER, io::Cursor::new(magic.clone()).chain(stream));
+    let decoded = |content: Box<dyn Read + 'a>| Decompressed { content, is_compressed: true };
     Ok(match magic[..] {
-        [0x1f, 0x8b, ..] => (Box::new(flate2::bufread::MultiGzDecoder::new(stream)), true),
+        [0x1f, 0x8b, ..] => decoded(Box::new(flate2::bufread::MultiGzDecoder::new(stream))),
         // The second is a frame that decoders skip.
         [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => {
-            (Box::new(zstd::Decoder::with_buffer(stream)?), true)
+            decoded(Box::new(zstd::Decoder::with_buffer(stream)?))
         }
-        [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => (Box::new(XzReader::new_mem_limit(stream, true, XZ_MEMORY_KIB)), true),
-        [b'B', b'Z', b'h', _, b'1', b'A', b'Y', b'&', b'S', b'Y'] => (Box::new(MultiBzDecoder::new(stream)), true),
-        _ => (Box::new(stream), false),
+        [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => decoded(Box::new(XzReader::new_mem_limit(stream, true, XZ_MEMORY_KIB))),
+        [b'B', b'Z', b'h', _, b'1', b'A', b'Y', b'&', b'S', b'Y'] => decoded(Box::new(MultiBzDecoder::new(stream))),
+        _ => Decompressed { content: Box::new(stream), is_compressed: false },
     })
 }

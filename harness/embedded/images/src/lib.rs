@@ -21,7 +21,7 @@ pub mod service;
 mod settings;
 mod source;
 
-pub use compression::decompressed;
+pub use compression::{Decompressed, decompressed};
 pub use image::{Failure, Image, Origin};
 pub use puller::Puller;
 pub use settings::{Mirror, Policy, Settings};

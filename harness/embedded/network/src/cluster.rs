@@ -25,7 +25,7 @@ use crate::address::{
 };
 use crate::delays::Delays;
 use crate::diverted::{self, Diverted};
-use crate::egress::{AllowedHost, Egress};
+use crate::egress::{AllowedHost, Egress, HostAddress};
 use crate::error::{Doing, Error, Result};
 use crate::faults::Faults;
 use crate::ipam::Pool;
@@ -231,7 +231,7 @@ impl ClusterNetwork {
 
     /// Lets pods reach a port of a host outside of the cluster, for as long as this process runs.
     pub async fn allow_host(&self, allowed: &AllowedHost) -> Result<()> {
-        let (address, is_new) = self.shared.egress.allow(&allowed.host);
+        let HostAddress { address, is_new } = self.shared.egress.allow(&allowed.host);
         if is_new {
             self.shared.socket.lock().add_address(LOOPBACK, address)?;
         }

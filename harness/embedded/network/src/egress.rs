@@ -74,13 +74,20 @@ pub struct Egress {
     unreachable: Arc<Mutex<BTreeSet<String>>>,
 }
 
+/// The address that pods use for an allowed host.
+pub(crate) struct HostAddress {
+    pub address: Ipv4Addr,
+    /// Whether the host was not allowed before.
+    pub is_new: bool,
+}
+
 impl Egress {
-    /// The address that pods use for a host, and whether the host is new.
-    pub(crate) fn allow(&self, host: &str) -> (Ipv4Addr, bool) {
+    /// The address that pods use for a host.
+    pub(crate) fn allow(&self, host: &str) -> HostAddress {
         let mut addresses = self.addresses.lock();
         let next = Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + u32::try_from(addresses.len()).unwrap_or(0));
         let is_new = !addresses.contains_key(host);
-        (*addresses.entry(host.to_owned()).or_insert(host.parse().unwrap_or(next)), is_new)
+        HostAddress { address: *addresses.entry(host.to_owned()).or_insert(host.parse().unwrap_or(next)), is_new }
     }
 
     pub(crate) fn address(&self, name: &str) -> Option<Ipv4Addr> {

@@ -2,7 +2,7 @@
 
 use crate::confirmed::{Confirmed, Unusable};
 use crate::connections::Connections;
-use crate::release::Release;
+use crate::release::{Release, UnservedResource};
 use gauntlet_cluster::poll::{TimedOut, poll_until};
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::{Snapshot, View};
@@ -179,8 +179,8 @@ impl DeploymentContext {
         &self.release.undeclared_ports
     }
 
-    /// The custom resources for which nothing was created, as `Kind namespace/name`, and whether each has a status.
-    pub fn unserved_resources(&self) -> &[(String, bool)] {
+    /// The custom resources for which nothing was created.
+    pub fn unserved_resources(&self) -> &[UnservedResource] {
         &self.release.created.unserved
     }
 

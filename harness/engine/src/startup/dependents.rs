@@ -1,7 +1,7 @@
 //! The start of workloads that depend on an absent operator. They are not awaited for long, and only their own
 //! mistakes count. All other workloads are judged as usual.
 
-use super::{NAMED, Start, last_lines, result};
+use super::{StartupDelays, NAMED, Start, last_lines, result};
 use crate::generated::may_depend_on_values;
 use crate::system::System;
 use gauntlet_cluster::connections;
@@ -39,7 +39,7 @@ impl Start<'_> {
             };
             if results.len() < NAMED && named.insert(problem.workload.clone()) {
                 let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
-                let seen = result(self.scenario, deployment, problem, Outcome::Unknown, log, (false, vec![]));
+                let seen = result(self.scenario, deployment, problem, Outcome::Unknown, log, StartupDelays::default());
                 let finding = Finding::from(OperatorAbsent { seen: Some(seen.finding), ..reason.clone() });
                 results.push(CheckResult { finding, ..seen });
             }

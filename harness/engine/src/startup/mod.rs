@@ -99,7 +99,7 @@ impl From<Error> for StartupFailure {
 /// One does not exist, which breaks a check of `scenario`; or one cannot be had, which is also emitted.
 pub(crate) fn check_images(scenario: &str, release: &Release, emitter: &Emitter) -> Result<(), StartupFailure> {
     let deployment = release.system.known_deployment()?;
-    let broken = |problem| result(scenario, deployment, problem, Outcome::Broken, vec![], (false, vec![]));
+    let broken = |problem| result(scenario, deployment, problem, Outcome::Broken, vec![], StartupDelays::default());
     let missing: Vec<CheckResult> = image_failures::missing(release).into_iter().map(broken).collect();
     if !missing.is_empty() {
         return Err(StartupFailure::Broken(missing));
@@ -321,7 +321,7 @@ impl Start<'_> {
                 None => None,
             };
             let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
-            let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
+            let late = StartupDelays { may_be_too_early: may_be_too_early(&problem, &snapshot, &policies), delays };
             let busy = self.why_late(&problem, &snapshot, processors).await;
             let generated = self.system.generated_values(&problem, &snapshot);
             let mut result =
@@ -553,7 +553,7 @@ fn result(
     problem: Problem,
     outcome: Outcome,
     log: Vec<String>,
-    late: (bool, Vec<Delay>),
+    late: StartupDelays,
 ) -> CheckResult {
     let WorkloadRef { kind, namespace, name, .. } = problem.workload.clone();
     let mut promised = deployment.workloads().filter(|workload| {
@@ -569,8 +569,18 @@ fn result(
     check.with_outcome(outcome, not_started(problem, log, late))
 }
 
+/// The delays of the cluster that may explain why a pod has not started.
+#[derive(Default)]
+pub struct StartupDelays {
+    /// The container exited so early that NetworkPolicies may not have admitted its pod yet.
+    pub may_be_too_early: bool,
+    /// The delays that affected the pod.
+    pub delays: Vec<Delay>,
+}
+
 /// The finding of a problem, with the container's last log lines and the delays of the cluster that it has met.
-pub fn not_started(problem: Problem, log: Vec<String>, (may_be_too_early, delays): (bool, Vec<Delay>)) -> Finding {
+pub fn not_started(problem: Problem, log: Vec<String>, late: StartupDelays) -> Finding {
+    let StartupDelays { may_be_too_early, delays } = late;
     let Problem { pod, container, cause, .. } = problem;
     NotStarted { pod, container, cause, log, may_be_too_early, delays, generated: vec![] }.into()
 }
@@ -592,7 +602,7 @@ mod tests {
         let deployment = contract.for_overlay(None).unwrap();
         for (name, promise) in [("cordum-scheduler", "inventory"), ("unknown", built_in_check::STARTS.id)] {
             let problem = problem(name, StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) });
-            let result = result("redis.failover", deployment, problem, Outcome::Broken, vec![], (false, vec![]));
+            let result = result("redis.failover", deployment, problem, Outcome::Broken, vec![], StartupDelays::default());
             assert_eq!(result.check.promise, promise);
             let seen = gauntlet_core::Observations { checks: vec![result], ..Default::default() };
             assert_eq!(seen.judge(), gauntlet_core::Verdict::Failed);

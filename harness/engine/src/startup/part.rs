@@ -1,6 +1,6 @@
 //! The start of a part of a deployment, for which the rest waits.
 
-use super::{Start, StartupFailure, result};
+use super::{StartupDelays, Start, StartupFailure, result};
 use crate::phases::{input_of, is_synced};
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::Snapshot;
@@ -48,7 +48,7 @@ impl Start<'_> {
             if found.definitions.iter().all(|definition| input_of(&definition.object, inputs) == own && is_generated(definition)) {
                 let cause = StartupCause::MissingObject { object: found.object };
                 let problem = Problem { workload: found.workload.into(), pod: None, container: None, cause };
-                let mut result = result(self.scenario, deployment, problem, Outcome::Broken, vec![], (false, vec![]));
+                let mut result = result(self.scenario, deployment, problem, Outcome::Broken, vec![], StartupDelays::default());
                 result.finding =
                     result.finding.hint("Argo CD applies its source only later: move that to an earlier wave");
                 results.push(result);

@@ -82,7 +82,7 @@ pub async fn observe(ctx: &ScenarioContext, target: &Target) -> Result<(), Error
             ctx.note(format!("pods of {} report {step}", target.scaled.name));
             target.scaled.replace_load(ctx.cluster(), step.cpu, step.memory).await?;
         }
-        decisions.push((step, await_decision(ctx, target, step).await.map_err(Undecided::finding)));
+        decisions.push((step, await_decision(ctx, target, step).await.map_err(Undecided::at_timeout)));
     }
     ctx.check_input(Decisions { check: target.check(ctx, THRESHOLDS), decisions });
     Ok(())
@@ -125,9 +125,8 @@ enum Undecided {
 }
 
 impl Undecided {
-    /// Whether only more time was needed, and the finding.
-    fn finding(late: TimedOut<Self>) -> (bool, Finding) {
-        (late.last_seen == Self::Delayed, late.finding(None))
+    fn at_timeout(late: TimedOut<Self>) -> NoDecision {
+        NoDecision { is_delayed: late.last_seen == Self::Delayed, finding: late.finding(None) }
     }
 }
 
@@ -161,8 +160,16 @@ fn decision(
     }
 }
 
-/// Whether pods were added. Without a decision: whether only more time was needed, and the finding.
-type Decision = Result<bool, (bool, Finding)>;
+/// The autoscaler has not decided in time.
+#[derive(Clone, Serialize, Deserialize)]
+struct NoDecision {
+    /// Whether only more time was needed.
+    is_delayed: bool,
+    finding: Finding,
+}
+
+/// Whether pods were added.
+type Decision = Result<bool, NoDecision>;
 
 #[derive(Serialize, Deserialize)]
 pub struct Decisions {
@@ -190,10 +197,10 @@ fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
             Err(why) => open.push(why),
         }
     }
-    match open.into_iter().min_by_key(|(is_delayed, _)| *is_delayed) {
+    match open.into_iter().min_by_key(|undecided| undecided.is_delayed) {
         _ if !differences.is_empty() => check.broken(Compared { properties, differences }),
-        Some((false, why)) => check.unknown(why),
-        Some((true, why)) => check.not_judged(why),
+        Some(NoDecision { is_delayed: false, finding: why }) => check.unknown(why),
+        Some(NoDecision { is_delayed: true, finding: why }) => check.not_judged(why),
         None => check.held(Compared { properties, differences }),
     }
 }
@@ -266,7 +273,7 @@ mod tests {
 
     #[test]
     fn thresholds_hold_only_if_every_step_was_decided_as_promised() {
-        let open = |is_delayed: bool| (is_delayed, Finding::quote("late"));
+        let open = |is_delayed: bool| NoDecision { is_delayed, finding: Finding::quote("late") };
         for (low, high, outcome) in [
             (Ok(false), Ok(true), Outcome::Held),
             (Ok(true), Err(open(false)), Outcome::Broken),

@@ -26,27 +26,34 @@ pub fn check(history: &History, faults: Option<&[TimeWindow]>) -> Vec<Anomaly> {
         }
     }
     let judged = by_job.into_iter().filter_map(|(job, runs)| {
-        let (at_us, after_end) = first_rerun(runs, faults)?;
+        let Rerun { at_us, after_end } = first_rerun(runs, faults)?;
         Some(Anomaly::RepeatedRun { what: Item::Job { id: job.to_owned() }, at_us, after_end })
     });
     judged.collect()
 }
 
-/// The time of a job's first unnecessary rerun, and whether the job had already completed.
-fn first_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<(u64, bool)> {
+/// An unnecessary run of a job.
+struct Rerun {
+    at_us: u64,
+    /// Whether the job had already completed.
+    after_end: bool,
+}
+
+/// A job's first unnecessary rerun.
+fn first_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<Rerun> {
     let mut runs = runs.to_vec();
     runs.sort_unstable();
     let rerun = |(place, later): (usize, &JobRun)| {
         let at_us = later.began_us;
         let earlier = &runs[..place];
         if earlier.iter().any(|run| is_confirmed_before(run, later, faults.unwrap_or_default())) {
-            return Some((at_us, true));
+            return Some(Rerun { at_us, after_end: true });
         }
         let goes_on = |run: &JobRun| run.given_back_us.is_none_or(|given_back_us| given_back_us > at_us);
         let was_interrupted = |run: &JobRun| {
             faults.is_none_or(|faults| faults.iter().any(|fault| fault.from_us <= at_us && run.began_us <= fault.to_us))
         };
-        earlier.iter().any(|run| goes_on(run) && !was_interrupted(run)).then_some((at_us, false))
+        earlier.iter().any(|run| goes_on(run) && !was_interrupted(run)).then_some(Rerun { at_us, after_end: false })
     };
     runs.iter().enumerate().find_map(rerun)
 }

@@ -33,7 +33,8 @@ use gauntlet_core::startup::StartupCause;
 use gauntlet_core::words::human_duration;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Outcome, Situation, Subject, built_in_check, findings};
 use gauntlet_engine::generated::unless_generated;
-use gauntlet_engine::startup::{self, last_lines, not_started};
+use gauntlet_engine::release::UnservedResource;
+use gauntlet_engine::startup::{self, StartupDelays, last_lines, not_started};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
 use gauntlet_stores::driver::survey::may_be_replicated;
 use gauntlet_stores::driver::watch::check_replication;
@@ -224,7 +225,7 @@ async fn unless_crashed_with_generated(
         return result;
     }
     let log = last_lines(ctx.access(), &snapshot, &ctx.redactor, &crash).await;
-    unless_generated(CheckResult { finding: not_started(crash, log, (false, vec![])), ..result }, generated)
+    unless_generated(CheckResult { finding: not_started(crash, log, StartupDelays::default()), ..result }, generated)
 }
 
 /// A scenario begins only once the API has accepted every object and every workload that serves is ready.
@@ -243,7 +244,7 @@ fn record_unserved_resources(ctx: &InspectionContext) {
         let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
         ctx.record(check.about(Subject::object(resource)).unknown(NotDone { resource: resource.clone() }));
     }
-    for (resource, has_status) in ctx.unserved_resources() {
+    for UnservedResource { resource, has_status } in ctx.unserved_resources() {
         let check = ctx
             .check(WORKLOAD_STARTS, built_in_check::STARTS.id)
             .when(Situation::NoFault)
@@ -310,7 +311,7 @@ async fn check_running_jobs(ctx: &InspectionContext) {
         let policies = late_policies(ctx.cluster()).await;
         for problem in found {
             let delays = met_delays(ctx.cluster(), &problem, &snapshot, &policies).await;
-            let late = (may_be_too_early(&problem, &snapshot, &policies), delays);
+            let late = StartupDelays { may_be_too_early: may_be_too_early(&problem, &snapshot, &policies), delays };
             let log = last_lines(ctx.access(), &snapshot, &ctx.redactor, &problem).await;
             let check = check.clone().about(Subject::workload(&problem.workload.name));
             let generated = ctx.generated_values(&problem, &snapshot);
@@ -365,7 +366,7 @@ fn still_runs(
     }
     let awaited = WorkloadRef { may_run_on: false, ..job.clone() };
     let found = unready(std::slice::from_ref(&awaited), snapshot, &Existing::default(), &[], age);
-    found.into_iter().map(|problem| check.broken(not_started(problem, vec![], (false, vec![])))).collect()
+    found.into_iter().map(|problem| check.broken(not_started(problem, vec![], StartupDelays::default()))).collect()
 }
 
 /// The pods behind Services, each as its own endpoint: a few of a headless Service, and all of any other that has

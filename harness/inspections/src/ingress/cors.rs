@@ -75,18 +75,25 @@ fn is_understood(origin: &str) -> bool {
         && port.chars().all(|c| c.is_ascii_digit())
 }
 
-/// Origins to send preflights for, and whether each should be allowed. Empty if CORS is not enabled.
-pub fn preflights(wanted: &Annotations) -> Vec<(String, bool)> {
+/// An origin to send a preflight for.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Preflight {
+    pub origin: String,
+    pub should_be_allowed: bool,
+}
+
+/// The preflights to send. Empty if CORS is not enabled.
+pub fn preflights(wanted: &Annotations) -> Vec<Preflight> {
     if wanted.get("enable-cors").is_none_or(|value| means_no(value)) {
         return vec![];
     }
     let text = wanted.get("cors-allow-origin").map_or("*", String::as_str);
     let named: Vec<&str> = text.split(',').map(str::trim).filter(|origin| !origin.is_empty()).collect();
     if named.is_empty() || named.contains(&"*") {
-        return vec![(FOREIGN.to_owned(), true)];
+        return vec![Preflight { origin: FOREIGN.to_owned(), should_be_allowed: true }];
     }
-    let named = named.into_iter().map(|origin| (example(origin), true));
-    named.chain([(FOREIGN.to_owned(), false)]).collect()
+    let named = named.into_iter().map(|origin| Preflight { origin: example(origin), should_be_allowed: true });
+    named.chain([Preflight { origin: FOREIGN.to_owned(), should_be_allowed: false }]).collect()
 }
 
 /// The mistake if an Ingress has CORS annotations but no `enable-cors`, neither true nor false.
@@ -103,7 +110,9 @@ fn example(origin: &str) -> String {
 }
 
 /// What is wrong with the answer to a preflight from that origin.
-pub fn mistake(wanted: &Annotations, (origin, is_meant): (&str, bool), answer: &Response) -> Option<Finding> {
+pub fn mistake(wanted: &Annotations, preflight: &Preflight, answer: &Response) -> Option<Finding> {
+    let origin = preflight.origin.as_str();
+    let is_meant = preflight.should_be_allowed;
     let allows_origin = |allowed: &&String| *allowed == "*" || allowed.eq_ignore_ascii_case(origin);
     match answer.allow_origin.as_ref().filter(allows_origin) {
         None if is_meant => {
@@ -156,11 +165,11 @@ mod tests {
     fn preflights_follow_the_intended_origins() {
         let preflights_for =
             |origins: &str| preflights(&annotations(&[("enable-cors", "true"), ("cors-allow-origin", origins)]));
-        assert_eq!(preflights_for("*"), [(FOREIGN.to_owned(), true)]);
+        assert_eq!(preflights_for("*"), [Preflight { origin: FOREIGN.to_owned(), should_be_allowed: true }]);
         let expected = [("https://any.shop.example", true), ("https://b.example", true), (FOREIGN, false)];
         assert_eq!(
             preflights_for("https://*.shop.example/, b.example"),
-            expected.map(|(origin, is)| (origin.to_owned(), is))
+            expected.map(|(origin, should_be_allowed)| Preflight { origin: origin.to_owned(), should_be_allowed })
         );
         assert!(preflights(&annotations(&[("enable-cors", "false")])).is_empty());
         assert!(preflights(&annotations(&[])).is_empty());
@@ -207,7 +216,7 @@ mod tests {
             let answer = json!({"status": 204, "allow_origin": allow_origin, "allow_methods": methods});
             let answer: Response = serde_json::from_value(answer).unwrap();
             let wanted = annotations(&[("cors-allow-methods", "GET, POST")]);
-            let found = mistake(&wanted, (origin, is_meant), &answer);
+            let found = mistake(&wanted, &Preflight { origin: origin.to_owned(), should_be_allowed: is_meant }, &answer);
             assert_eq!(found, expected, "{origin} {allow_origin:?} {methods}");
         }
     }

@@ -117,7 +117,7 @@ pub async fn answers_preflights(
     proxy: &Proxy<'_>,
     check: &Check,
     wanted: &Annotations,
-    preflights: &[(String, bool)],
+    preflights: &[cors::Preflight],
     routes: &[&Route],
 ) -> CheckResult {
     let mut hosts = BTreeSet::new();
@@ -125,12 +125,12 @@ pub async fn answers_preflights(
     let urls: Vec<String> =
         routes.iter().filter(|route| hosts.insert(route.host.as_deref())).map(|route| route.url()).collect();
     for url in urls {
-        for (origin, is_meant) in preflights {
-            let answer = match proxy.preflight(&url, origin).await {
+        for preflight in preflights {
+            let answer = match proxy.preflight(&url, &preflight.origin).await {
                 Ok(answer) => answer,
                 Err(message) => return check.unknown(RequestFailed { url, message }),
             };
-            if let Some(mistake) = cors::mistake(wanted, (origin.as_str(), *is_meant), &answer) {
+            if let Some(mistake) = cors::mistake(wanted, preflight, &answer) {
                 mistakes.entry(url.clone()).or_insert_with(|| vec![mistake]);
             }
         }

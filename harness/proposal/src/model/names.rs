@@ -102,8 +102,8 @@ impl<'a> Names<'a> {
         let namespace = Some(workload.namespace.as_str());
         let spec = client.pod_spec();
         let secrets =
-            references(&spec).into_iter().filter(|(object, is_optional)| object.kind == "Secret" && !is_optional);
-        secrets.filter_map(|(secret, _)| self.check_secret(&client.name, namespace, secret.name, secret.key)).collect()
+            references(&spec).into_iter().filter(|reference| reference.object.kind == "Secret" && !reference.is_optional);
+        secrets.map(|reference| reference.object).filter_map(|secret| self.check_secret(&client.name, namespace, secret.name, secret.key)).collect()
     }
 
     fn check_endpoint(&self, entry: &Serving) -> Option<Problem> {

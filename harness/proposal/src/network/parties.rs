@@ -26,24 +26,31 @@ impl Party<'_, '_> {
         }
     }
 
-    /// The party's ports that match a rule's port, and whether they represent it completely.
-    pub fn ports(&self, manifests: &Manifests<'_>, port: &Value) -> (BTreeSet<u16>, bool) {
+    /// The party's ports that match a rule's port.
+    pub fn ports(&self, manifests: &Manifests<'_>, port: &Value) -> MatchedPorts {
         let first = port["port"].as_u64().and_then(|number| u16::try_from(number).ok());
         let last = port["endPort"].as_u64().and_then(|number| u16::try_from(number).ok());
         match (self, last) {
             (Self::Workload(workload), None) => {
                 let known = manifests.ports(workload);
                 let number = workload.port(&port["port"]);
-                (number.filter(|number| known.iter().any(|(_, port)| port == number)).into_iter().collect(), true)
+                MatchedPorts { numbers: number.filter(|number| known.iter().any(|(_, port)| port == number)).into_iter().collect(), is_complete: true }
             }
             (Self::Workload(workload), Some(last)) => {
                 let among = |number: &u16| first.is_some_and(|first| (first..=last).contains(number));
-                (manifests.ports(workload).into_iter().map(|(_, number)| number).filter(among).collect(), false)
+                MatchedPorts { numbers: manifests.ports(workload).into_iter().map(|(_, number)| number).filter(among).collect(), is_complete: false }
             }
-            (Self::Named(_), None) => (first.into_iter().collect(), first.is_some()),
-            (Self::Named(_), Some(_)) => (BTreeSet::new(), false),
+            (Self::Named(_), None) => MatchedPorts { numbers: first.into_iter().collect(), is_complete: first.is_some() },
+            (Self::Named(_), Some(_)) => MatchedPorts { numbers: BTreeSet::new(), is_complete: false },
         }
     }
+}
+
+/// The ports of a party that match a rule's port.
+pub struct MatchedPorts {
+    pub numbers: BTreeSet<u16>,
+    /// Whether they represent the rule's port completely.
+    pub is_complete: bool,
 }
 
 impl Proposed {

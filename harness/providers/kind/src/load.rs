@@ -7,7 +7,7 @@ use gauntlet_cluster::images;
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::pod_template;
-use gauntlet_embedded::images::decompressed;
+use gauntlet_embedded::images::{Decompressed, decompressed};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -121,7 +121,7 @@ impl Nodes<'_> {
 
 /// Writes the content of an archive to a file if it is compressed, which nodes refuse. Returns whether it is.
 fn expand(archive: &Path, to: &Path) -> std::io::Result<bool> {
-    let (mut content, is_compressed) = decompressed(File::open(archive)?)?;
+    let Decompressed { mut content, is_compressed } = decompressed(File::open(archive)?)?;
     if is_compressed {
         std::io::copy(&mut content, &mut File::create(to)?)?;
     }

@@ -45,7 +45,22 @@ pub struct Scenario {
     pub files: Vec<FileView>,
     pub searched: SearchCoverage,
     pub notes: Vec<(String, String)>,
-    pub events: Vec<(String, String, bool)>,
+    pub events: Vec<EventRow>,
+}
+
+/// A Kubernetes event.
+pub struct EventRow {
+    pub at: String,
+    pub text: String,
+    pub is_warning: bool,
+}
+
+/// One part of the proof of a fault.
+pub struct ProofRow {
+    pub label: &'static str,
+    pub is_proven: bool,
+    /// What was observed.
+    pub text: String,
 }
 
 pub struct MetricView {
@@ -74,7 +89,7 @@ pub struct CheckView {
 pub struct FaultView {
     pub fault: String,
     /// Each claim, whether it was proven, and the observation.
-    pub pieces: Vec<(&'static str, bool, String)>,
+    pub pieces: Vec<ProofRow>,
 }
 
 /// The moment of a broken promise with the operations around it, if any.
@@ -176,7 +191,7 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
             .events
             .iter()
             .map(|(at, e)| {
-                (offset(*at, timeline.zero_ms()), format!("{} {}: {}", e.about, e.reason, e.message), e.warning)
+                EventRow { at: offset(*at, timeline.zero_ms()), text: format!("{} {}: {}", e.about, e.reason, e.message), is_warning: e.warning }
             })
             .collect(),
     }
@@ -268,7 +283,7 @@ fn fault(fault: &FaultRecord) -> FaultView {
     ];
     FaultView {
         fault: fault.description.clone(),
-        pieces: pieces.into_iter().map(|(claim, shown, text)| (claimed(claim), shown, text)).collect(),
+        pieces: pieces.into_iter().map(|(claim, shown, text)| ProofRow { label: claimed(claim), is_proven: shown, text }).collect(),
     }
 }
 

@@ -184,7 +184,7 @@ pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repo
     for path in candidates::passed_over(&directory, &candidates)? {
         notice(format!("note: {} was not read; name it to check it", relative(&path, options.here)));
     }
-    let (nodes, is_whole) = roots::followed(&directory, candidates, options).await?;
+    let roots::Applications { nodes, is_whole } = roots::followed(&directory, candidates, options).await?;
     Ok(Some(relations::repository(nodes, is_whole)).filter(|repository| !repository.applications.is_empty()))
 }
 

@@ -19,8 +19,15 @@ const APPLIED_FIRST: [&str; 3] = ["bootstrap", "cluster", "clusters"];
 /// Directories whose content supplies nothing to a real deployment.
 const EXAMPLES: [&str; 8] = ["docs", "example", "examples", "samples", "test", "tests", "fixtures", "e2e"];
 
-/// All applications below a directory, and whether that is the top of the repository.
-pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) -> Result<(Vec<Node>, bool), Error> {
+/// The applications below a directory.
+pub struct Applications {
+    pub nodes: Vec<Node>,
+    /// Whether the directory is the top of the repository.
+    pub is_whole: bool,
+}
+
+/// All applications below a directory.
+pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) -> Result<Applications, Error> {
     let is_base = |own: &Candidate| own.form != Form::Files && found.all.iter().any(|candidate| candidate.reads.contains(&own.path));
     let (mut declaring, others): (Vec<_>, Vec<_>) = found.all.iter().partition(|candidate| !is_base(candidate) && candidate.declares());
     let boundary = Directory { top: repository_of(input).unwrap_or_else(|| input.to_owned()) };
@@ -47,7 +54,7 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
     let mut roots = search.entrances(&declaring).await;
     let deployed = search.follow(roots.clone()).await;
     roots.extend(search.remaining(&[declaring, others].concat(), &deployed).await);
-    Ok((search.follow(roots).await, checkout.top == input))
+    Ok(Applications { nodes: search.follow(roots).await, is_whole: checkout.top == input })
 }
 
 struct Search<'a> {

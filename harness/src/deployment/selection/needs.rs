@@ -71,7 +71,7 @@ pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
         let calls = declared::graph(&whole);
         for own in members {
             let references = references(&Manifests::new(manifests_of(&all[own])), &whole, &calls);
-            for (wanted, is_required) in references.into_iter().filter(|(reference, _)| !offers[own].contains(reference)) {
+            for Dependency { wanted, is_required } in references.into_iter().filter(|dependency| !offers[own].contains(&dependency.wanted)) {
                 let certain = siblings.iter().copied().find(|at| offers[*at].contains(&wanted));
                 let found = certain.or_else(|| likely(all, &siblings, &wanted)).filter(|at| *at != own);
                 let doubt = if certain.is_some() { "" } else { ", which it may supply" };
@@ -118,28 +118,38 @@ fn definition(kind: &str, group: &str) -> Reference {
     Reference::new(DEFINITION, "", &format!("{kind}.{group}"))
 }
 
-/// What an application refers to, each with whether it [is required](Supplier::is_required).
-fn references(own: &Manifests<'_>, whole: &Manifests<'_>, calls: &Graph) -> BTreeSet<(Reference, bool)> {
+/// An object that an application refers to.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Dependency {
+    wanted: Reference,
+    /// See [`Supplier::is_required`].
+    is_required: bool,
+}
+
+/// What an application refers to.
+fn references(own: &Manifests<'_>, whole: &Manifests<'_>, calls: &Graph) -> BTreeSet<Dependency> {
+    let required = |wanted: Reference| Dependency { wanted, is_required: true };
+    let optional = |wanted: Reference| Dependency { wanted, is_required: false };
     let mut found = BTreeSet::new();
     for workload in declared::workloads(own) {
-        found.extend(of_pods(&workload, whole, calls).into_iter().map(|reference| (reference, true)));
-        found.insert((Reference::new("PriorityClass", "", text(&workload.spec()["priorityClassName"])), false));
+        found.extend(of_pods(&workload, whole, calls).into_iter().map(required));
+        found.insert(optional(Reference::new("PriorityClass", "", text(&workload.spec()["priorityClassName"]))));
     }
     for manifest in own.all.iter().filter(|manifest| !gauntlet_gitops::is_of_controller(manifest)) {
         let Manifest { object, .. } = manifest;
         let beside = |kind: &str, name: &Value| Reference::new(kind, manifest.namespace(), text(name));
-        found.insert((beside(text(&object["roleRef"]["kind"]), &object["roleRef"]["name"]), true));
+        found.insert(required(beside(text(&object["roleRef"]["kind"]), &object["roleRef"]["name"])));
         let paths = list(&object["spec"], "rules").flat_map(|rule| list(&rule["http"], "paths"));
-        found.extend(paths.map(|path| (beside("Service", &path["backend"]["service"]["name"]), true)));
+        found.extend(paths.map(|path| required(beside("Service", &path["backend"]["service"]["name"]))));
         let pvcs = list(&object["spec"], "volumeClaimTemplates").chain([object]);
-        found.extend(pvcs.map(|pvc| (beside("StorageClass", &pvc["spec"]["storageClassName"]), false)));
+        found.extend(pvcs.map(|pvc| optional(beside("StorageClass", &pvc["spec"]["storageClassName"]))));
         if !is_of_kubernetes(manifest.group()) {
             let wanted =
                 [definition(manifest.kind(), manifest.group()), Reference::new(OPERATOR, "", manifest.group())];
-            found.extend(wanted.map(|reference| (reference, !custom::is_passive(manifest))));
+            found.extend(wanted.map(|wanted| Dependency { wanted, is_required: !custom::is_passive(manifest) }));
         }
     }
-    found.retain(|(reference, _)| !reference.name.is_empty() && !BUILT_IN.contains(&(reference.kind.as_str(), reference.name.as_str())));
+    found.retain(|Dependency { wanted, .. }| !wanted.name.is_empty() && !BUILT_IN.contains(&(wanted.kind.as_str(), wanted.name.as_str())));
     found
 }
 

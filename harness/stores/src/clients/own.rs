@@ -7,7 +7,7 @@ use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::own_client::OwnClient;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::manifests::workload::{RequiredObject, references};
+use gauntlet_core::manifests::workload::{PodReference, RequiredObject, references};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_engine::InspectionContext;
 use serde_json::{Value, json};
@@ -50,7 +50,7 @@ pub async fn settings(ctx: &InspectionContext, client: &OwnClient) -> Result<Vec
     let namespace = namespace(ctx.overlay_contract(), client);
     let spec = client.pod_spec();
     let mut copies = Vec::new();
-    for (RequiredObject { kind, name, .. }, is_optional) in references(&spec) {
+    for PodReference { object: RequiredObject { kind, name, .. }, is_optional } in references(&spec) {
         let doing = || format!("cannot read {kind} {namespace}/{name} for the client {}", client.name.value);
         let mut copy = json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": name, "namespace": namespace}});
         let api = apply::api_of(ctx.access(), &copy).await?.ok_or("its kind is not served").with_context(doing)?;

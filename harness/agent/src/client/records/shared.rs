@@ -26,8 +26,20 @@ const RESERVE: usize = 10;
 /// The statuses with which a change is refused because of a concurrent one.
 const CONFLICTS: [u16; 2] = [409, 412];
 
-/// The races in turn: the number of updates, and whether there is a delete.
-const RACES: [(usize, bool); 4] = [(3, false), (0, true), (3, false), (1, true)];
+/// The concurrent changes of one record.
+#[derive(Clone, Copy)]
+struct RaceShape {
+    updates: usize,
+    deletes: bool,
+}
+
+/// The races in turn.
+const RACES: [RaceShape; 4] = [
+    RaceShape { updates: 3, deletes: false },
+    RaceShape { updates: 0, deletes: true },
+    RaceShape { updates: 3, deletes: false },
+    RaceShape { updates: 1, deletes: true },
+];
 
 /// The records that no change is under way for.
 #[derive(Default)]
@@ -148,7 +160,7 @@ impl RecordsClient {
     fn changes(&self, record: &Record, race: usize) -> Vec<(&Request, Step)> {
         let delete = self.config.delete.as_ref().map(|request| (request, Step::Delete));
         let Some(update) = &self.config.update else { return Vec::from_iter(delete) };
-        let (updates, deletes) = RACES[if delete.is_some() { race % RACES.len() } else { 0 }];
+        let RaceShape { updates, deletes } = RACES[if delete.is_some() { race % RACES.len() } else { 0 }];
         let is_condition = |name: &String| name == "previous" || self.config.read.save.contains_key(name);
         // The only update of a race finds the first value or nothing.
         let needs_first_value = deletes && self.update_needs_record.get() == Some(&true);

@@ -8,7 +8,7 @@ use gauntlet_core::dataset::tables::{OWN, Relation, TablesDump};
 use mysql_async::Error;
 use mysql_async::prelude::Queryable;
 
-use super::dataset::{connect, fill_database, quoted, read, tables};
+use super::dataset::{TableEntry, connect, fill_database, quoted, read, tables};
 use crate::output;
 
 pub const DATABASES: &str = "SELECT schema_name FROM information_schema.schemata
@@ -40,7 +40,7 @@ pub async fn print() -> Result<()> {
     for database in databases {
         connection.query_drop(format!("USE {}", quoted(&database))).await?;
         let mut relations = BTreeMap::new();
-        for (name, _) in tables(&mut connection).await?.into_iter().filter(|(name, _)| name.starts_with(OWN)) {
+        for TableEntry { name, .. } in tables(&mut connection).await?.into_iter().filter(|table| table.name.starts_with(OWN)) {
             let (_, contents) = read(&mut connection, &name).await.with_context(|| format!("{name} cannot be read"))?;
             let schema = database.clone();
             relations.insert(name, Relation { schema, definition: String::new(), contents });

@@ -31,11 +31,18 @@ pub async fn connect() -> Result<Conn> {
     Ok(connection)
 }
 
-/// The name of each table and view of the database, with whether it is a view.
-pub async fn tables(connection: &mut Conn) -> Result<Vec<(String, bool)>> {
+/// A table or a view.
+pub struct TableEntry {
+    pub name: String,
+    pub is_view: bool,
+}
+
+/// The tables and views of the database.
+pub async fn tables(connection: &mut Conn) -> Result<Vec<TableEntry>> {
     let select =
         "SELECT table_name, table_type = 'VIEW' FROM information_schema.tables WHERE table_schema = DATABASE()";
-    Ok(connection.query(select).await?)
+    let rows: Vec<(String, bool)> = connection.query(select).await?;
+    Ok(rows.into_iter().map(|(name, is_view)| TableEntry { name, is_view }).collect())
 }
 
 pub fn quoted(name: &str) -> String {
@@ -43,7 +50,7 @@ pub fn quoted(name: &str) -> String {
 }
 
 async fn drop_all(connection: &mut Conn, prefix: &str) -> Result<()> {
-    for (name, is_view) in tables(connection).await?.into_iter().filter(|(name, _)| name.starts_with(prefix)) {
+    for TableEntry { name, is_view } in tables(connection).await?.into_iter().filter(|table| table.name.starts_with(prefix)) {
         let drop = format!("DROP {} IF EXISTS {}", if is_view { "VIEW" } else { "TABLE" }, quoted(&name));
         connection.query_drop(drop).await.with_context(|| format!("{name} cannot be dropped"))?;
     }
@@ -90,7 +97,7 @@ pub async fn dump() -> Result<()> {
     let schema: String = connection.query_first("SELECT DATABASE()").await?.context("no database is selected")?;
     connection.query_drop("START TRANSACTION WITH CONSISTENT SNAPSHOT").await?;
     let mut relations = BTreeMap::new();
-    for (name, is_view) in tables(&mut connection).await? {
+    for TableEntry { name, is_view } in tables(&mut connection).await? {
         if !is_view && name.starts_with(OWN) {
             let (definition, contents) =
                 read(&mut connection, &name).await.with_context(|| format!("{name} cannot be read"))?;

@@ -36,7 +36,7 @@ pub async fn read() -> Result<Inventory> {
         let server = Server(redis::cmd("INFO").arg("all").query_async(&mut observer).await.unwrap_or_default());
         inventory.extensions = modules(&mut observer).await;
         let mut connection = router.connect(owner).await?;
-        for (number, has_expiries) in server.databases() {
+        for Keyspace { number, has_expiries } in server.databases() {
             if number > 0 {
                 redis::cmd("SELECT").arg(number).exec_async(&mut connection).await?;
             }
@@ -59,6 +59,13 @@ async fn modules(connection: &mut MultiplexedConnection) -> Vec<String> {
     paths.filter(|path| path.contains('/')).collect()
 }
 
+/// A database of a server.
+struct Keyspace {
+    number: u32,
+    /// Whether some of its keys expire.
+    has_expiries: bool,
+}
+
 /// A server's answer to `INFO`.
 struct Server(String);
 
@@ -71,11 +78,11 @@ impl Server {
         self.fields().find(|(name, _)| *name == wanted).map(|(_, value)| value)
     }
 
-    /// The number of each database with keys in ascending order, and whether some of its keys expire.
-    fn databases(&self) -> Vec<(u32, bool)> {
+    /// The databases with keys, in ascending order.
+    fn databases(&self) -> Vec<Keyspace> {
         let database =
-            |(name, value): (&str, &str)| Some((name.strip_prefix("db")?.parse().ok()?, !value.contains("expires=0,")));
-        if self.0.is_empty() { vec![(0, true)] } else { self.fields().filter_map(database).collect() }
+            |(name, value): (&str, &str)| Some(Keyspace { number: name.strip_prefix("db")?.parse().ok()?, has_expiries: !value.contains("expires=0,") });
+        if self.0.is_empty() { vec![Keyspace { number: 0, has_expiries: true }] } else { self.fields().filter_map(database).collect() }
     }
 
     /// Whether it evicts keys without a TTL when its memory is full.

@@ -84,7 +84,7 @@ fn run(job: &Job) -> io::Result<()> {
 
 fn read_layer(layer: &str, blob: Option<&str>, limit: u64) -> io::Result<u64> {
     let mut input = digest::Reader::new(io::stdin().lock());
-    let mut content = digest::Reader::new(decompressed(&mut input)?.0.take(limit));
+    let mut content = digest::Reader::new(decompressed(&mut input)?.content.take(limit));
     let size = unpack(&mut content, limit)?;
     content.finish(layer)?;
     blob.map_or(Ok(()), |blob| input.finish(blob)).map(|()| size)

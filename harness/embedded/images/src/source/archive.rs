@@ -15,7 +15,7 @@ use serde::Deserialize;
 use tokio::io::{AsyncReadExt, BufReader};
 
 use super::{AvailableImage, Blob, Content, Source, offer, read, resolve};
-use crate::compression::decompressed;
+use crate::compression::{Decompressed, decompressed};
 use crate::{Failure, Origin, digest};
 
 /// The annotations of an index that name an image: containerd's, and the specification's, which may be a tag alone.
@@ -243,7 +243,7 @@ fn plain(path: &Path) -> PathBuf {
 
 /// The file itself, or an expanded copy without a name.
 fn uncompressed(file: File, scratch: &Path, limit: u64) -> io::Result<File> {
-    let (content, is_compressed) = decompressed(&file)?;
+    let Decompressed { content, is_compressed } = decompressed(&file)?;
     if !is_compressed {
         return file.try_clone();
     }

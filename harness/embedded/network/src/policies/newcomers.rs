@@ -8,6 +8,8 @@ use std::time::Duration;
 use embedded_apimachinery::delays::DelaySampler;
 use tokio::time::Instant;
 
+use super::pods::PodStart;
+
 /// The minimum delay; no policy agent is faster.
 const SHORTEST: Duration = Duration::from_millis(50);
 
@@ -37,16 +39,15 @@ impl Newcomers {
         }
     }
 
-    /// Updates the state from all attached pods: for each, the name of its template, its address, and whether it has
-    /// started. Returns whether the set of newcomers changed.
-    pub fn update<'a>(&mut self, pods: impl Iterator<Item = (&'a str, Ipv4Addr, bool)>, now: Instant) -> bool {
+    /// Updates the state from all attached pods. Returns whether the set of newcomers changed.
+    pub fn update<'a>(&mut self, pods: impl Iterator<Item = PodStart<'a>>, now: Instant) -> bool {
         if self.longest.is_zero() {
             return false;
         }
         let before = std::mem::take(&mut self.peer_from);
         let mut addresses = BTreeSet::new();
         self.drawn.clear();
-        for (template, address, has_started) in pods {
+        for PodStart { template, address, has_started } in pods {
             let mut peer_from = before.get(&address).copied();
             if has_started && peer_from.is_none() {
                 let delay = self.delay(template);
@@ -125,19 +126,19 @@ mod tests {
             (late * 2, true, false, false, Duration::MAX),
         ] {
             let now = start + after;
-            assert_eq!(newcomers.update([("web-", POD, has_started)].into_iter(), now), has_changed, "{after:?}");
+            assert_eq!(newcomers.update([PodStart { template: "web-", address: POD, has_started }].into_iter(), now), has_changed, "{after:?}");
             assert_eq!(newcomers.addresses().contains(&POD), is_new, "{after:?}");
             assert_eq!(newcomers.next_within(now), next, "{after:?}");
             assert_eq!(newcomers.drawn_delay(POD), (after == late).then_some(delay), "{after:?}");
         }
         assert!(!newcomers.update(std::iter::empty(), start + late * 3));
-        assert!(newcomers.update([("other", POD, true)].into_iter(), start + late * 3), "the address has a new owner");
+        assert!(newcomers.update([PodStart { template: "other", address: POD, has_started: true }].into_iter(), start + late * 3), "the address has a new owner");
     }
 
     #[test]
     fn without_a_delay_there_are_no_newcomers() {
         let mut newcomers = newcomers(Duration::ZERO);
-        assert!(!newcomers.update([("web-", POD, false)].into_iter(), Instant::now()));
+        assert!(!newcomers.update([PodStart { template: "web-", address: POD, has_started: false }].into_iter(), Instant::now()));
         assert!(newcomers.addresses().is_empty());
         assert_eq!(newcomers.next_within(Instant::now()), Duration::MAX);
     }

@@ -13,6 +13,15 @@ use super::model::Pod;
 use crate::address::NodeIndex;
 use crate::faults::PodAddresses;
 
+/// Whether an attached pod has started.
+pub(super) struct PodStart<'a> {
+    /// The name of the pod's template.
+    pub template: &'a str,
+    pub address: Ipv4Addr,
+    /// As the API reports it.
+    pub has_started: bool,
+}
+
 #[derive(Default)]
 pub(super) struct AttachedPods {
     /// Every pod that the API has, by uid.
@@ -26,13 +35,13 @@ impl AttachedPods {
         self.attached.values()
     }
 
-    /// For each pod: the name of its template, its address, and whether the API reports it as started.
-    pub fn starts(&self) -> impl Iterator<Item = (&str, Ipv4Addr, bool)> {
+    /// Whether each pod has started.
+    pub fn starts(&self) -> impl Iterator<Item = PodStart<'_>> {
         self.attached.iter().map(move |(uid, pod)| {
             let object = self.objects.get(uid);
             let template = object.map_or("", |object| object::str_at(object, "/metadata/generateName"));
             let template = if template.is_empty() { pod.name.as_str() } else { template };
-            (template, pod.address, object.is_none_or(|object| has_started(object)))
+            PodStart { template, address: pod.address, has_started: object.is_none_or(|object| has_started(object)) }
         })
     }
 

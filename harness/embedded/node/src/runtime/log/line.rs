@@ -33,20 +33,27 @@ pub fn decode(line: &[u8]) -> Option<Line<'_>> {
     Some(Line { time: std::str::from_utf8(&line[..time]).ok()?, text: line.get(tag + 1..end)? })
 }
 
-/// Cuts what was read so far into parts of lines: the range of each in `buffer`, and whether its line ends with it.
+/// A line, or a part of one, in a buffer.
+#[derive(Debug, PartialEq, Eq)]
+pub struct LinePart {
+    pub range: Range<usize>,
+    pub ends_line: bool,
+}
+
+/// Cuts what was read so far into parts of lines.
 /// What is left belongs to a line that is not complete.
-pub fn split(buffer: &[u8]) -> (Vec<(Range<usize>, bool)>, usize) {
+pub fn split(buffer: &[u8]) -> (Vec<LinePart>, usize) {
     let mut parts = Vec::new();
     let mut start = 0;
     while let Some(rest) = buffer.get(start..).filter(|rest| !rest.is_empty()) {
         let window = &rest[..rest.len().min(PART_LIMIT)];
         match window.iter().position(|byte| *byte == b'\n') {
             Some(at) => {
-                parts.push((start..start + at, true));
+                parts.push(LinePart { range: start..start + at, ends_line: true });
                 start += at + 1;
             }
             None if window.len() == PART_LIMIT => {
-                parts.push((start..start + PART_LIMIT, false));
+                parts.push(LinePart { range: start..start + PART_LIMIT, ends_line: false });
                 start += PART_LIMIT;
             }
             None => break,
@@ -72,9 +79,9 @@ mod tests {
 
     #[test]
     fn lines_are_cut_at_newlines_and_at_the_limit() {
-        assert_eq!(split(b"one\ntwo\nthr"), (vec![(0..3, true), (4..7, true)], 8));
+        assert_eq!(split(b"one\ntwo\nthr"), (vec![LinePart { range: 0..3, ends_line: true }, LinePart { range: 4..7, ends_line: true }], 8));
         let long = vec![b'x'; PART_LIMIT + 2];
-        assert_eq!(split(&long), (vec![(0..PART_LIMIT, false)], PART_LIMIT));
+        assert_eq!(split(&long), (vec![LinePart { range: 0..PART_LIMIT, ends_line: false }], PART_LIMIT));
     }
 
     #[test]

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::sync::watch;
 
-use super::line::{encode, split};
+use super::line::{LinePart, encode, split};
 use super::{FILE_LIMIT, rotated_path};
 
 /// The logs that are being written, so that readers can wait for more.
@@ -86,7 +86,7 @@ impl Sink {
         let (mut parts, mut used) = split(buffer);
         if ended && used < buffer.len() {
             // A last line without its newline is a part, so that reading it adds none.
-            parts.push((used..buffer.len(), false));
+            parts.push(LinePart { range: used..buffer.len(), ends_line: false });
             used = buffer.len();
         }
         if parts.is_empty() {
@@ -94,8 +94,8 @@ impl Sink {
         }
         let mut out = Vec::with_capacity(used + 64 * parts.len());
         let now = Utc::now();
-        for (range, whole) in parts {
-            encode(&mut out, now, stream, whole, &buffer[range]);
+        for LinePart { range, ends_line } in parts {
+            encode(&mut out, now, stream, ends_line, &buffer[range]);
         }
         buffer.drain(..used);
         self.append(&out)
