@@ -18,7 +18,7 @@ pub const ZONE: &str = "topology.kubernetes.io/zone";
 
 /// A workload of which a further pod fits only on the spare node of [`nodes_needed`].
 #[derive(Clone, Copy)]
-pub struct Cramped<'a> {
+pub struct NeedsSpareNode<'a> {
     pub workload: Workload<'a>,
     /// The number of nodes or zones that are taken.
     pub places: u64,
@@ -35,9 +35,9 @@ pub fn nodes_needed(objects: &[Value]) -> u8 {
 }
 
 /// The workloads whose pods take every node but the spare one, or at least as many zones as a region usually has.
-pub fn cramped<'a>(manifests: &Manifests<'a>) -> Vec<Cramped<'a>> {
+pub fn cramped<'a>(manifests: &Manifests<'a>) -> Vec<NeedsSpareNode<'a>> {
     let nodes = nodes_taken(manifests).max(MIN_NODES);
-    let fills = |cramped: &Cramped<'a>| cramped.places >= if cramped.is_by_zone { MIN_NODES } else { nodes };
+    let fills = |cramped: &NeedsSpareNode<'a>| cramped.places >= if cramped.is_by_zone { MIN_NODES } else { nodes };
     let strictest = |workload| exclusions(manifests, workload).into_iter().filter(fills).max_by_key(|exclusion| exclusion.excludes_next_revision);
     movable(manifests).filter_map(strictest).collect()
 }
@@ -56,13 +56,13 @@ fn movable<'m, 'a>(manifests: &'m Manifests<'a>) -> impl Iterator<Item = &'m Wor
 
 /// One entry for each rule and each host port by which no two of a workload's pods may share a node.
 /// On clusters created for a run, each node is a zone.
-pub fn exclusions<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<Cramped<'a>> {
+pub fn exclusions<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<NeedsSpareNode<'a>> {
     let rules = &workload.spec()["affinity"]["podAntiAffinity"];
     let rules = list(rules, "requiredDuringSchedulingIgnoredDuringExecution").filter(|rule| {
         let topology = rule["topologyKey"].as_str().unwrap_or_default();
         [HOSTNAME, ZONE].contains(&topology) && selects(&rule["labelSelector"], &workload.labels())
     });
-    let by_rules = rules.map(|rule| Cramped {
+    let by_rules = rules.map(|rule| NeedsSpareNode {
         workload: *workload,
         places: workload.initial_replicas(),
         is_by_zone: rule["topologyKey"] == ZONE,
@@ -71,7 +71,7 @@ pub fn exclusions<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec
     let by_ports = host_ports(workload).map(|port| {
         let users = movable(manifests).filter(|other| host_ports(other).any(|used| used == port));
         let places = users.map(Workload::initial_replicas).fold(0, u64::saturating_add);
-        Cramped { workload: *workload, places, is_by_zone: false, excludes_next_revision: true }
+        NeedsSpareNode { workload: *workload, places, is_by_zone: false, excludes_next_revision: true }
     });
     by_rules.chain(by_ports).collect()
 }

@@ -6,7 +6,7 @@ use gauntlet_cluster::nodes::pods_to_evict;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::built_in_check::{DRAINS, RESTARTS};
-use gauntlet_core::manifests::apart::{self, Cramped};
+use gauntlet_core::manifests::apart::{self, NeedsSpareNode};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::words::plural;
 use gauntlet_core::{Finding, Subject, check_kinds, findings};
@@ -55,7 +55,7 @@ pub(crate) fn check_rollouts(ctx: &ScenarioContext, before: &Snapshot) {
 pub(super) fn check_drain(ctx: &ScenarioContext, node: &str, before: &Snapshot) {
     let evicted = pods_to_evict(&before.pods, node);
     let evicted_of =
-        |cramped: &Cramped<'_>| WorkloadRef::from(cramped.workload).pods(before).find(|pod| evicted.contains(pod)).cloned();
+        |cramped: &NeedsSpareNode<'_>| WorkloadRef::from(cramped.workload).pods(before).find(|pod| evicted.contains(pod)).cloned();
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let all = with_spare(ctx, &Manifests::new(&manifests));
     let unplaced: Vec<Arc<Pod>> = all.iter().filter_map(evicted_of).collect();
@@ -76,7 +76,7 @@ pub(super) fn check_drain(ctx: &ScenarioContext, node: &str, before: &Snapshot) 
 }
 
 /// The workloads that have room for a further pod only because Gauntlet has chosen the size of the cluster.
-fn with_spare<'a>(ctx: &ScenarioContext, manifests: &Manifests<'a>) -> Vec<Cramped<'a>> {
+fn with_spare<'a>(ctx: &ScenarioContext, manifests: &Manifests<'a>) -> Vec<NeedsSpareNode<'a>> {
     if ctx.has_given_nodes || ctx.overlay_contract().overlay.nodes.is_some() || ctx.access().is_shared {
         return vec![];
     }
@@ -84,13 +84,13 @@ fn with_spare<'a>(ctx: &ScenarioContext, manifests: &Manifests<'a>) -> Vec<Cramp
     apart::cramped(manifests).into_iter().filter(|cramped| cramped.places < nodes).collect()
 }
 
-fn places(cramped: &Cramped<'_>) -> String {
+fn places(cramped: &NeedsSpareNode<'_>) -> String {
     plural(cramped.places as usize, if cramped.is_by_zone { "zone" } else { "node" })
 }
 
 /// Whether a new pod has to be ready before an old one goes. Kubernetes rounds a share of unavailable pods down,
 /// and lets one go if there is no surge either.
-fn rollout_needs_spare(cramped: &Cramped<'_>) -> bool {
+fn rollout_needs_spare(cramped: &NeedsSpareNode<'_>) -> bool {
     let workload = cramped.workload;
     let strategy = &workload.manifest.object["spec"]["strategy"];
     let hundredths_of_pods = |key: &str| {
