@@ -2,7 +2,7 @@
 
 use super::settings::Settings;
 use super::shrinker::{Candidate, Shrinker};
-use super::trial_result::{Gravity, Symptom, TrialResult, is_time_limit};
+use super::trial_result::{SymptomSeverity, Symptom, TrialResult, is_time_limit};
 use super::wording;
 use crate::schedule::{self, Schedule, Step};
 use gauntlet_core::search::Found;
@@ -73,8 +73,8 @@ impl Inquiry {
     pub fn new(symptom: Symptom, first: TrialResult) -> Self {
         let mut shrinker = Shrinker::new();
         let stage = match symptom.gravity {
-            Gravity::Final | Gravity::Accepted => Stage::Done,
-            Gravity::Proven | Gravity::Suspected if first.course.steps.len() > 1 => {
+            SymptomSeverity::Final | SymptomSeverity::Accepted => Stage::Done,
+            SymptomSeverity::Proven | SymptomSeverity::Suspected if first.course.steps.len() > 1 => {
                 let alone = shrinker.next(&first.course.steps, first.suspect(&symptom));
                 alone.map_or(Stage::Confirm, |candidate| Stage::Guess(candidate.steps))
             }
@@ -108,7 +108,7 @@ impl Inquiry {
     /// Takes the result of [`Self::replay`], and returns the trial that it has no use for: this one, or the one that
     /// was the best. `now` is the time since the search began.
     pub fn learn(&mut self, tried: TrialResult, now: Duration, settings: Settings) -> TrialResult {
-        let is_telling = tried.trial.verdict == Verdict::Failed || self.symptom.gravity == Gravity::Undecided;
+        let is_telling = tried.trial.verdict == Verdict::Failed || self.symptom.gravity == SymptomSeverity::Undecided;
         let shows = is_telling && tried.symptoms().contains(&self.symptom);
         self.has_recurred |= shows;
         let is_best = match &mut self.stage {
@@ -141,12 +141,12 @@ impl Inquiry {
 
     fn next_stage(&mut self, now: Duration, settings: Settings) -> Stage {
         // A proven symptom fails whatever further replays show.
-        let is_late = self.symptom.gravity == Gravity::Proven && now >= settings.length;
+        let is_late = self.symptom.gravity == SymptomSeverity::Proven && now >= settings.length;
         let tries = self.replays + self.undecided.saturating_sub(MOST_UNDECIDED);
         let may_replay = if is_late { self.replays + self.undecided == 0 } else { tries < REPLAYS };
         let after_shrinking = if tries < REPLAYS { Stage::Count } else { Stage::Done };
         let until = match self.stage {
-            _ if self.symptom.gravity == Gravity::Undecided => return Stage::Done,
+            _ if self.symptom.gravity == SymptomSeverity::Undecided => return Stage::Done,
             Stage::Guess(_) | Stage::Confirm if !self.has_recurred && may_replay => return Stage::Confirm,
             Stage::Guess(_) | Stage::Confirm => match settings.shrink_for.filter(|_| self.has_recurred) {
                 Some(limit) => now + limit,
@@ -165,13 +165,13 @@ impl Inquiry {
 
     /// Whether it counts only if it recurs, and has not.
     pub fn is_unconfirmed(&self) -> bool {
-        matches!(self.symptom.gravity, Gravity::Suspected | Gravity::Undecided) && !self.has_recurred
+        matches!(self.symptom.gravity, SymptomSeverity::Suspected | SymptomSeverity::Undecided) && !self.has_recurred
     }
 
     /// The best trial as it is reported, and the text of the file `NAME.yaml` if faults have caused the symptom.
     pub fn report(self, name: &str) -> (Trial, Option<String>) {
         let steps = &self.best.course.steps;
-        if steps.is_empty() || (self.symptom.gravity == Gravity::Final && self.best.failure(&self.symptom).is_some()) {
+        if steps.is_empty() || (self.symptom.gravity == SymptomSeverity::Final && self.best.failure(&self.symptom).is_some()) {
             return (self.best.trial, None);
         }
         let found = Found {

@@ -43,7 +43,7 @@ pub struct TrialResult {
 
 /// What follows from a symptom, from the gravest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Gravity {
+pub enum SymptomSeverity {
     /// It counts once it was seen, as a proven loss does.
     Proven,
     /// A time limit was missed, or a check only looks broken. Unless that recurs as a failure, it is inconclusive.
@@ -59,18 +59,18 @@ pub enum Gravity {
 /// What has gone wrong, without all that differs between replays.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Symptom {
-    pub gravity: Gravity,
+    pub gravity: SymptomSeverity,
     /// The name of a check, or a word for what else has gone wrong.
     what: String,
     subject: Option<Subject>,
 }
 
 impl Symptom {
-    fn of_check(gravity: Gravity, check: &Check) -> Self {
+    fn of_check(gravity: SymptomSeverity, check: &Check) -> Self {
         Self { gravity, what: check.id.name().to_owned(), subject: check.subject.as_ref().map(Subject::role) }
     }
 
-    fn other(gravity: Gravity, what: &str) -> Self {
+    fn other(gravity: SymptomSeverity, what: &str) -> Self {
         Self { gravity, what: what.to_owned(), subject: None }
     }
 }
@@ -106,7 +106,7 @@ impl TrialResult {
             Verdict::Skipped { .. } => BTreeSet::new(),
         };
         if seen.faults.iter().any(|fault| !fault.healed.is_shown()) {
-            symptoms.insert(Symptom::other(Gravity::Final, "healing"));
+            symptoms.insert(Symptom::other(SymptomSeverity::Final, "healing"));
         }
         symptoms
     }
@@ -121,12 +121,12 @@ impl TrialResult {
     /// Checks that look broken where a proof or a clean control is missing. A replay must not explain them away.
     fn doubtful(&self) -> impl Iterator<Item = Symptom> {
         let broken = self.trial.observations.checks.iter().filter(|result| result.is_broken());
-        broken.flat_map(|result| self.of_failure(result)).map(|symptom| Symptom { gravity: Gravity::Suspected, ..symptom })
+        broken.flat_map(|result| self.of_failure(result)).map(|symptom| Symptom { gravity: SymptomSeverity::Suspected, ..symptom })
     }
 
     /// Whether its verdict says something about the deployment.
     pub fn is_judged(&self) -> bool {
-        self.trial.verdict == Verdict::Failed || self.symptoms().iter().all(|symptom| symptom.gravity == Gravity::Accepted)
+        self.trial.verdict == Verdict::Failed || self.symptoms().iter().all(|symptom| symptom.gravity == SymptomSeverity::Accepted)
     }
 
     /// With those that are accepted.
@@ -139,10 +139,10 @@ impl TrialResult {
     fn of_failure(&self, result: &CheckResult) -> Vec<Symptom> {
         let check = &result.check;
         let gravity = match is_time_limit(check) {
-            _ if result.outcome == Outcome::Accepted => Gravity::Accepted,
-            _ if check.situation == Some(Situation::NoFault) || self.course.steps.is_empty() => Gravity::Final,
-            true => Gravity::Suspected,
-            false => Gravity::Proven,
+            _ if result.outcome == Outcome::Accepted => SymptomSeverity::Accepted,
+            _ if check.situation == Some(Situation::NoFault) || self.course.steps.is_empty() => SymptomSeverity::Final,
+            true => SymptomSeverity::Suspected,
+            false => SymptomSeverity::Proven,
         };
         let symptom = Symptom::of_check(gravity, check);
         if !check.is(STEADY_STATE) || self.course.unready.is_empty() {
@@ -176,9 +176,9 @@ impl TrialResult {
 
 fn of_reason(reason: &Reason) -> Option<Symptom> {
     match reason {
-        Reason::Undecided { check } => (!is_untested(check)).then(|| Symptom::of_check(Gravity::Undecided, check)),
-        Reason::Unproven { claim: Claim::Control, .. } => Some(Symptom::other(Gravity::Undecided, "control")),
-        Reason::Error { .. } => Some(Symptom::other(Gravity::Undecided, "error")),
+        Reason::Undecided { check } => (!is_untested(check)).then(|| Symptom::of_check(SymptomSeverity::Undecided, check)),
+        Reason::Unproven { claim: Claim::Control, .. } => Some(Symptom::other(SymptomSeverity::Undecided, "control")),
+        Reason::Error { .. } => Some(Symptom::other(SymptomSeverity::Undecided, "error")),
         _ => None,
     }
 }
