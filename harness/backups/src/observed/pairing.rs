@@ -21,7 +21,7 @@ struct Database {
 
 /// How much a restored database resembles one of a store. Earlier fields weigh more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Resemblance {
+struct Similarity {
     by_dataset: usize,
     has_same_name: bool,
     by_items: usize,
@@ -74,12 +74,12 @@ impl Database {
     }
 
     /// `None` if they have nothing in common.
-    fn resemblance(&self, source: &Self) -> Option<Resemblance> {
+    fn resemblance(&self, source: &Self) -> Option<Similarity> {
         let sizes: BTreeMap<_, _> = source.items.iter().map(|item| ((item.kind, &item.name), item.size)).collect();
         let score = |item: &Item| Some(1 + usize::from(*sizes.get(&(item.kind, &item.name))? == item.size));
         let by_items = self.items.iter().filter_map(score).sum();
         let by_dataset = overlap(&self.dataset, &source.dataset);
-        (by_dataset + by_items > 0).then_some(Resemblance {
+        (by_dataset + by_items > 0).then_some(Similarity {
             by_dataset,
             has_same_name: self.name == source.name,
             by_items,
