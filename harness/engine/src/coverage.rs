@@ -48,7 +48,7 @@ pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Cover
     let manifests = Manifests::new(&rendered);
     let running = ctx.confirmed.get().map(Confirmed::with_unusable);
     let planned = ctx.overlay_contract();
-    let scene = Scene {
+    let scene = ScenarioFacts {
         deployment: OverlayContract { contract: running.as_ref().unwrap_or(planned.contract), ..planned },
         manifests: &manifests,
         endpoints: &ctx.endpoints,
@@ -85,7 +85,7 @@ pub(crate) fn faults_on(seen: &Observations, namespace: &str, workload: &str) ->
 }
 
 /// What has happened in a scenario.
-struct Scene<'a> {
+struct ScenarioFacts<'a> {
     deployment: OverlayContract<'a>,
     manifests: &'a Manifests<'a>,
     endpoints: &'a [Endpoint],
@@ -96,7 +96,7 @@ struct Scene<'a> {
     seen: &'a Observations,
 }
 
-impl<'a> Scene<'a> {
+impl<'a> ScenarioFacts<'a> {
     fn coverage(&self, workload: &'a Workload<'a>, programs: BTreeSet<Program>) -> Coverage {
         let writers = self.writers(workload);
         let faults = faults_on(self.seen, workload.namespace, workload.name);
@@ -247,7 +247,7 @@ mod tests {
         let text = format!("name: shop\noverlays: {{base: {{path: ., default: true}}}}\n{contract}");
         let contract = Contract::parse_with("system.yaml", &text, &[]).unwrap();
         let asked = [OperationGroup::Service("web".into())].into();
-        let scene = Scene {
+        let scene = ScenarioFacts {
             deployment: contract.for_overlay(None).unwrap(),
             manifests: &manifests,
             endpoints: &endpoints(&objects),
