@@ -89,7 +89,7 @@ type Key = (WorkloadRef, Option<String>, Option<String>, Discriminant<StartupCau
 
 /// What a deployment that is not up can still be waiting for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Stands {
+enum StartupState {
     /// A workload without problems makes progress.
     Starting,
     /// A container that crashes has not tried again since the last progress. Others may be waiting for it.
@@ -190,7 +190,7 @@ impl Startup {
         jobs.filter(|job| self.standstill.has_stalled(now, job, snapshot)).cloned().collect()
     }
 
-    fn stands(&self, now: Instant, workloads: &[WorkloadRef], snapshot: &Snapshot, problems: &[Problem]) -> Stands {
+    fn stands(&self, now: Instant, workloads: &[WorkloadRef], snapshot: &Snapshot, problems: &[Problem]) -> StartupState {
         let standstill = &self.standstill;
         let progress = self.standstill.progress();
         let is_starting = |workload: &&WorkloadRef| {
@@ -200,13 +200,13 @@ impl Startup {
         };
         let starting: Vec<&WorkloadRef> = workloads.iter().filter(is_starting).collect();
         if !starting.iter().all(|workload| standstill.has_stalled(now, workload, snapshot)) {
-            return Stands::Starting;
+            return StartupState::Starting;
         }
         let changed = starting.iter().filter_map(|workload| standstill.last_change(workload, snapshot)).max();
         let mut crashes = problems.iter().filter(|problem| problem.is_crash());
         match crashes.all(|crash| standstill.has_failed_after(&crash.workload, changed.max(progress))) {
-            true => Stands::Still,
-            false => Stands::Retrying,
+            true => StartupState::Still,
+            false => StartupState::Retrying,
         }
     }
 
@@ -246,7 +246,7 @@ impl Startup {
         }
     }
 
-    fn is_certain(&self, problem: &Problem, lasts: Duration, stands: Stands, snapshot: &Snapshot) -> bool {
+    fn is_certain(&self, problem: &Problem, lasts: Duration, stands: StartupState, snapshot: &Snapshot) -> bool {
         match &problem.cause {
             StartupCause::MissingObject { .. } | StartupCause::ContainerNotCreated { .. } => {
                 let has_creators = snapshot.pods.iter().any(|pod| self.creators.include(pod, problem));
@@ -255,14 +255,14 @@ impl Startup {
             StartupCause::Image { .. } => {
                 self.is_simulated() || problem.cause.has_invalid_image_name() || lasts >= IMAGE_FAILS_FOR
             }
-            StartupCause::PodsRefused { .. } => lasts >= REFUSED_FOR && stands != Stands::Starting,
+            StartupCause::PodsRefused { .. } => lasts >= REFUSED_FOR && stands != StartupState::Starting,
             StartupCause::VolumeInUse { .. } => lasts >= IN_USE_FOR,
             StartupCause::JobFailed { .. } => true,
             // A program may exit until its dependencies answer: a crash counts only if it started after everything
             // else.
-            StartupCause::CrashLoop { .. } => stands == Stands::Still && crashes_repeatedly(problem, snapshot),
+            StartupCause::CrashLoop { .. } => stands == StartupState::Still && crashes_repeatedly(problem, snapshot),
             StartupCause::NotScheduled { .. } => {
-                self.is_simulated() && lasts >= NO_ROOM_FOR && stands != Stands::Starting
+                self.is_simulated() && lasts >= NO_ROOM_FOR && stands != StartupState::Starting
             }
             // Probes may still succeed before the deadline: see [`Self::stalled_problems`].
             StartupCause::NotReady { .. } => false,
