@@ -47,7 +47,7 @@ use crate::view::Snapshot;
 use creators::Creators;
 use gauntlet_core::startup::{Delay, DelayKind, StartupCause};
 use k8s_openapi::api::core::v1::Pod;
-use standstill::{PodState, Standstill, pod_state};
+use standstill::{PodState, ProgressTracker, pod_state};
 use std::collections::{HashMap, HashSet};
 use std::mem::{Discriminant, discriminant};
 use std::time::Duration;
@@ -103,7 +103,7 @@ enum StartupState {
 pub struct Startup {
     creators: Creators,
     since: HashMap<Key, Instant>,
-    standstill: Standstill,
+    standstill: ProgressTracker,
     /// The time of the first observation.
     begun: Option<Instant>,
     /// The pods' last observed state, and when it last changed.
@@ -117,7 +117,7 @@ impl Startup {
     /// may take: a job that shows no sign of work gets half of it, since a program that waits for the job needs about
     /// as long again for its next attempt.
     pub fn new(is_simulated: bool, within: Duration) -> Self {
-        Self { standstill: Standstill::new(is_simulated, within / 2), ..Self::default() }
+        Self { standstill: ProgressTracker::new(is_simulated, within / 2), ..Self::default() }
     }
 
     /// Unknown programs may take long to start. Beside a crash they have the time of a job,

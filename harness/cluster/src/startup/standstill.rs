@@ -55,7 +55,7 @@ struct WorkloadProgress {
 
 /// Follows the progress of workloads.
 #[derive(Debug, Default)]
-pub(super) struct Standstill {
+pub(super) struct ProgressTracker {
     pub is_simulated: bool,
     /// Some programs may take long to start, also on a simulated cluster.
     pub has_unknown_programs: bool,
@@ -67,7 +67,7 @@ pub(super) struct Standstill {
     begun: Option<Instant>,
 }
 
-impl Standstill {
+impl ProgressTracker {
     pub fn new(is_simulated: bool, job_quiet_for: Duration) -> Self {
         Self { is_simulated, job_quiet_for, ..Self::default() }
     }
