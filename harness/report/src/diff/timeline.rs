@@ -87,12 +87,12 @@ fn faults(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline
 
 /// An event that can be matched across runs. Pod names are the stable ones.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-enum Happening {
+enum ComparableEvent {
     Action(Action),
     Pod(String, PodState),
 }
 
-impl Happening {
+impl ComparableEvent {
     fn describe(&self) -> String {
         match self {
             Self::Action(action) => crate::text::action::action(action),
@@ -102,7 +102,7 @@ impl Happening {
 }
 
 /// The times of each event, in milliseconds since the first fault.
-type Moments = BTreeMap<Happening, Vec<i64>>;
+type Moments = BTreeMap<ComparableEvent, Vec<i64>>;
 
 /// The times of one event in both runs.
 #[derive(Debug, PartialEq)]
@@ -126,8 +126,8 @@ impl Pair {
 /// Pairs the nth occurrence of each event in one run with the nth in the other.
 fn pairs(before: &Moments, after: &Moments) -> Vec<Pair> {
     let none = vec![];
-    let nth_moment = |moments: &Moments, what: &Happening, n: usize| moments.get(what).unwrap_or(&none).get(n).copied();
-    let all: BTreeSet<&Happening> = before.keys().chain(after.keys()).collect();
+    let nth_moment = |moments: &Moments, what: &ComparableEvent, n: usize| moments.get(what).unwrap_or(&none).get(n).copied();
+    let all: BTreeSet<&ComparableEvent> = before.keys().chain(after.keys()).collect();
     let mut pairs: Vec<Pair> = Vec::new();
     for what in all {
         let count = |moments: &Moments| moments.get(what).map_or(0, Vec::len);
@@ -141,7 +141,7 @@ fn pairs(before: &Moments, after: &Moments) -> Vec<Pair> {
     pairs
 }
 
-fn moments_of(timeline: &ScenarioTimeline, list: impl Iterator<Item = (u64, Happening)>) -> Moments {
+fn moments_of(timeline: &ScenarioTimeline, list: impl Iterator<Item = (u64, ComparableEvent)>) -> Moments {
     let mut moments = Moments::new();
     for (at_ms, what) in list {
         moments.entry(what).or_default().push(since(at_ms, timeline.zero_ms()));
@@ -156,7 +156,7 @@ fn actions(timeline: &ScenarioTimeline) -> Moments {
             Action::Eviction { namespace: namespace.clone(), pod: stable_name(pod), granted: *granted }
         }
     };
-    moments_of(timeline, timeline.actions.iter().map(|(at_ms, action)| (*at_ms, Happening::Action(stable(action)))))
+    moments_of(timeline, timeline.actions.iter().map(|(at_ms, action)| (*at_ms, ComparableEvent::Action(stable(action)))))
 }
 
 /// Pod state changes. A pod that is already up when first seen is not a change. Gauntlet's client pods are excluded.
@@ -167,7 +167,7 @@ fn changes(timeline: &ScenarioTimeline) -> Moments {
         let mut last = None;
         for (at_ms, seen) in seen {
             if last.map_or(is_new(seen.state), |last| last != seen.state) {
-                changes.push((*at_ms, Happening::Pod(stable_name(pod), seen.state)));
+                changes.push((*at_ms, ComparableEvent::Pod(stable_name(pod), seen.state)));
             }
             last = Some(seen.state);
         }
