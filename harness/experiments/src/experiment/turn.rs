@@ -8,7 +8,7 @@ use super::step_settings::StepSettings;
 use crate::fault::{dns, releases, victims};
 use crate::replacement::configuration::Configuration;
 use crate::replacement::new_client::dismiss_refused;
-use crate::schedule::timeline::{Halt, Timeline};
+use crate::schedule::timeline::{StopReason, Timeline};
 use crate::schedule::{Action, Fault, Step};
 use futures::FutureExt;
 use futures::future::try_join;
@@ -44,7 +44,7 @@ struct InjectionOutcome {
     injections_us: BTreeMap<usize, u64>,
     /// Why a fault has found no target.
     target_error: Option<Error>,
-    halt: Option<Halt>,
+    halt: Option<StopReason>,
 }
 
 impl Turn<'_> {
@@ -96,7 +96,7 @@ impl Turn<'_> {
         if let Some(probe_pod) = probe_pod {
             probe_pod.remove().await?;
         }
-        if injected.halt == Some(Halt::Unproven) && !settings.may_skip_faults {
+        if injected.halt == Some(StopReason::Unproven) && !settings.may_skip_faults {
             return Ok(None);
         }
         let is_fit = self.recover(checks).boxed().await?;
@@ -140,8 +140,8 @@ impl Turn<'_> {
         let (halt, effective_us) = ended?;
         healed?;
         checks.set_times(Times { effective_us, observed_us, healed_us: now_us(), ..injector.times() });
-        let halt = if injector.has_failed() { Some(Halt::Failed) } else { halt };
-        if halt == Some(Halt::Failed) {
+        let halt = if injector.has_failed() { Some(StopReason::Failed) } else { halt };
+        if halt == Some(StopReason::Failed) {
             checks.fail();
         }
         Ok(InjectionOutcome { halt, injections_us: injector.injections_us(), target_error: injector.target_error() })
@@ -195,7 +195,7 @@ impl Turn<'_> {
     /// # Errors
     /// A fault was not injected, and no result says why.
     fn explain_halt(&self, injected: &InjectionOutcome) -> Result<(), Error> {
-        if let Some(Halt::NeverDue(index)) = injected.halt {
+        if let Some(StopReason::NeverDue(index)) = injected.halt {
             let place = format!("fault {} of step {}", index + 1, self.number + 1);
             let error = Error::harness(format!("{place} was not injected, since its `after` never held"));
             return Err(error.hint("give it a longer `atMost`, or another condition"));

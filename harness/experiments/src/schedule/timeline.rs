@@ -38,7 +38,7 @@ pub trait Injector: Sync {
 
 /// Why the rest of a step's faults were not injected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Halt {
+pub enum StopReason {
     /// A fault had no proven effect.
     Unproven,
     /// A check has failed.
@@ -59,7 +59,7 @@ struct State {
     /// Those that are healed without a proof so far.
     unproven: Vec<usize>,
     is_over: bool,
-    halt: Option<Halt>,
+    halt: Option<StopReason>,
 }
 
 /// One run of a step.
@@ -80,7 +80,7 @@ impl<'a> Timeline<'a> {
     ///
     /// # Errors
     /// A fault could not be injected or healed.
-    pub async fn play(&self) -> Result<Option<Halt>, Error> {
+    pub async fn play(&self) -> Result<Option<StopReason>, Error> {
         let faults: Vec<_> = (0..self.step.faults.len()).map(|index| self.play_fault(index)).collect();
         try_join_all(faults).await?;
         self.state.send_modify(|state| state.is_over = true);
@@ -117,12 +117,12 @@ impl<'a> Timeline<'a> {
 
     async fn play_fault(&self, index: usize) -> Result<(), Error> {
         if self.unless_halted(self.await_begin(index)).await != Some(true) {
-            self.halt(Halt::NeverDue(index));
+            self.halt(StopReason::NeverDue(index));
             return Ok(());
         }
         let Some(began) = self.begin(index).await? else { return Ok(()) };
         if !self.injector.complete(index).await? {
-            self.halt(Halt::Failed);
+            self.halt(StopReason::Failed);
         }
         let timed = &self.step.faults[index];
         if !timed.fault.lasts() {
@@ -160,7 +160,7 @@ impl<'a> Timeline<'a> {
     /// Returns when the fault was injected, if it has had its effect.
     async fn begin(&self, index: usize) -> Result<Option<Instant>, Error> {
         if !self.injector.resolve_targets(index).await? {
-            self.halt(Halt::NoTarget(index));
+            self.halt(StopReason::NoTarget(index));
             return Ok(None);
         }
         let proving = self.proving.lock().await;
@@ -175,7 +175,7 @@ impl<'a> Timeline<'a> {
             self.reach(Moment::Began(index));
         }
         if !self.injector.prove_effect(index).await {
-            self.state.send_modify(|state| state.halt = Some(Halt::Unproven));
+            self.state.send_modify(|state| state.halt = Some(StopReason::Unproven));
             return Ok(None);
         }
         self.state.send_modify(|state| state.proven.extend([index]));
@@ -245,7 +245,7 @@ impl<'a> Timeline<'a> {
         self.state.send_modify(|state| state.moments.extend([moment]));
     }
 
-    fn halt(&self, reason: Halt) {
+    fn halt(&self, reason: StopReason) {
         self.state.send_modify(|state| state.halt = state.halt.or(Some(reason)));
     }
 }

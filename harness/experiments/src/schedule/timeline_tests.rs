@@ -55,7 +55,7 @@ impl Injector for Fake {
 }
 
 /// The log has `+` for an injection, `-` for a healing and `?` for its proof, each with the fault and the second.
-async fn play(faults: &str) -> (String, Option<Halt>) {
+async fn play(faults: &str) -> (String, Option<StopReason>) {
     let step = yaml::parse("step", &format!("faults: [{faults}]")).unwrap();
     let fake = Fake { step, began: Instant::now(), log: Mutex::default() };
     let timeline = Timeline::new(&fake.step, &fake);
@@ -83,9 +83,9 @@ async fn faults_begin_and_end_at_their_moments_and_no_healing_is_proven_under_an
 #[tokio::test(start_paused = true)]
 async fn nothing_begins_after_a_fault_without_an_effect_or_a_target_or_after_a_condition_that_never_holds() {
     for (faults, expected, halt) in [
-        ("{crash: a, for: 60s}, {crash: numb}, {kill: b}", "+0@0 +1@1 -1@2 -0@2 ?1@2 ?0@2", Halt::Unproven),
-        ("{crash: a}, {kill: b, after: {ready: numb}}, {kill: c}", "+0@0 -0@8 ?0@8", Halt::NeverDue(1)),
-        ("{crash: a, for: 60s}, {kill: gone}, {kill: c}", "+0@0 -0@1 ?0@1", Halt::NoTarget(1)),
+        ("{crash: a, for: 60s}, {crash: numb}, {kill: b}", "+0@0 +1@1 -1@2 -0@2 ?1@2 ?0@2", StopReason::Unproven),
+        ("{crash: a}, {kill: b, after: {ready: numb}}, {kill: c}", "+0@0 -0@8 ?0@8", StopReason::NeverDue(1)),
+        ("{crash: a, for: 60s}, {kill: gone}, {kill: c}", "+0@0 -0@1 ?0@1", StopReason::NoTarget(1)),
     ] {
         assert_eq!(play(faults).await, (expected.to_owned(), Some(halt)), "{faults}");
     }
