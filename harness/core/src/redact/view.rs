@@ -7,12 +7,12 @@ use super::spans::Span;
 /// A decoded text.
 pub struct View {
     pub bytes: Vec<u8>,
-    jumps: Vec<Jump>,
+    jumps: Vec<OffsetMapping>,
 }
 
 /// An offset mapping: at view offset `at`, the preceding part ends at text offset `before` and the next starts at
 /// `after`.
-struct Jump {
+struct OffsetMapping {
     at: usize,
     before: usize,
     after: usize,
@@ -36,12 +36,12 @@ impl View {
                 continue;
             };
             view.bytes.extend_from_slice(&text[copied..at]);
-            view.jumps.push(Jump { at: view.bytes.len(), before: at, after: at });
+            view.jumps.push(OffsetMapping { at: view.bytes.len(), before: at, after: at });
             view.bytes.extend(read);
             at += taken;
             let before =
                 if view.jumps.last().is_some_and(|jump| jump.at == view.bytes.len()) { at - taken } else { at };
-            view.jumps.push(Jump { at: view.bytes.len(), before, after: at });
+            view.jumps.push(OffsetMapping { at: view.bytes.len(), before, after: at });
             copied = at;
         }
         view.bytes.extend_from_slice(&text[copied..]);
