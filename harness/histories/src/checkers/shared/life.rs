@@ -55,7 +55,7 @@ impl Event<'_> {
 
 /// What has happened to one record.
 #[derive(Default)]
-pub struct Life<'a> {
+pub struct RecordHistory<'a> {
     /// The id under which an API has it.
     pub id: Option<&'a str>,
     pub changes: Vec<Event<'a>>,
@@ -66,9 +66,9 @@ pub struct Life<'a> {
 
 /// The shared records of a history, by their names.
 /// An operation that was under way at a `tolerated` time counts as unanswered.
-pub fn lives<'a>(history: &'a History, tolerated: &[TimeWindow]) -> BTreeMap<&'a str, Life<'a>> {
+pub fn lives<'a>(history: &'a History, tolerated: &[TimeWindow]) -> BTreeMap<&'a str, RecordHistory<'a>> {
     let clock = Clock::new(history);
-    let mut lives: BTreeMap<&str, Life<'_>> = BTreeMap::new();
+    let mut lives: BTreeMap<&str, RecordHistory<'_>> = BTreeMap::new();
     for attempt in &history.attempts {
         let Operation::Shared { record, step } = &attempt.op else { continue };
         let life = lives.entry(record).or_default();
@@ -102,7 +102,7 @@ pub fn lives<'a>(history: &'a History, tolerated: &[TimeWindow]) -> BTreeMap<&'a
     lives
 }
 
-impl<'a> Life<'a> {
+impl<'a> RecordHistory<'a> {
     pub fn has_acknowledged(&self, is_wanted: impl Fn(&Step) -> bool) -> bool {
         self.changes.iter().any(|change| change.ended_us.is_some() && is_wanted(change.step))
     }

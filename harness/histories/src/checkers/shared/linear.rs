@@ -5,14 +5,14 @@
 
 use std::collections::BTreeSet;
 
-use super::life::{Event, Life};
+use super::life::{Event, RecordHistory};
 use crate::history::Step;
 
 /// The values of a record.
 type State<'a> = BTreeSet<&'a String>;
 
 /// The changes of the record and those of its reads without which there would be an order. `None` if there is one.
-pub fn violation<'a>(life: &Life<'a>) -> Option<Vec<Event<'a>>> {
+pub fn violation<'a>(life: &RecordHistory<'a>) -> Option<Vec<Event<'a>>> {
     let mut proof = [life.changes.as_slice(), &life.reads].concat();
     if has_order(&State::new(), proof.clone()) {
         return None;

@@ -16,7 +16,7 @@ use super::TimeWindow;
 use super::anomaly::{Anomaly, AnomalyKind, Found, Shortfall};
 use crate::history::{History, Step};
 use crate::item::Item;
-use life::{Event, Life, lives};
+use life::{Event, RecordHistory, lives};
 
 /// What is demanded of reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,7 +77,7 @@ pub struct Unsettled {
 
 /// The records that a client has to read in the end, or to read again.
 pub fn unsettled(history: &History) -> Vec<Unsettled> {
-    let is_open = |life: &Life<'_>| life.final_read().is_none_or(|read| life.missed(read).is_some());
+    let is_open = |life: &RecordHistory<'_>| life.final_read().is_none_or(|read| life.missed(read).is_some());
     let open = lives(history, &[]).into_iter().filter(|(_, life)| is_created(life) && is_open(life));
     let described = open.map(|(name, life)| Unsettled {
         record: name.to_owned(),
@@ -88,7 +88,7 @@ pub fn unsettled(history: &History) -> Vec<Unsettled> {
     described.collect()
 }
 
-fn is_created(life: &Life<'_>) -> bool {
+fn is_created(life: &RecordHistory<'_>) -> bool {
     life.has_acknowledged(|step| matches!(step, Step::Create { .. }))
 }
 
@@ -99,7 +99,7 @@ impl Report {
         all.map(|found| found.anomalies.as_slice()).concat()
     }
 
-    fn judge(&mut self, what: &Item, life: &Life<'_>, consistency: Consistency) {
+    fn judge(&mut self, what: &Item, life: &RecordHistory<'_>, consistency: Consistency) {
         if let Some((read, value)) = life.reads.iter().find_map(|read| Some((read, life.unwritten(read)?))) {
             let found = Item::Value { value: value.clone() };
             let anomaly = Anomaly::Phantom { what: what.clone(), found, refused: life.refused.contains(&value) };
@@ -117,7 +117,7 @@ impl Report {
     }
 
     /// What the final state lacks too is lost. An old value in place of an overwrite is stale even then.
-    fn judge_reads(&mut self, what: &Item, life: &Life<'_>, consistency: Consistency) {
+    fn judge_reads(&mut self, what: &Item, life: &RecordHistory<'_>, consistency: Consistency) {
         let last = life.final_read().and_then(|read| Some((*life.missed(read)?, *read)));
         let mut judged = life.reads.iter().filter(|_| consistency != Consistency::Eventual);
         let first = judged.find_map(|read| Some((*life.missed(read)?, *read)));
