@@ -44,12 +44,12 @@ pub struct Difference {
 /// One source's row. A cell is `None` if the matrix does not have it.
 pub struct Row {
     pub from: String,
-    pub cells: Vec<Option<Sign>>,
+    pub cells: Vec<Option<CellStyle>>,
 }
 
 /// A cell's appearance: a CSS class for colour, and a shape for colour-blind readers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Sign {
+pub struct CellStyle {
     pub class: &'static str,
     pub shape: &'static str,
 }
@@ -145,7 +145,7 @@ fn verdict(cell: &Cell) -> (&'static str, &'static str) {
     }
 }
 
-fn sign(cell: &Cell) -> Sign {
+fn sign(cell: &Cell) -> CellStyle {
     let (class, shape) = match (cell.outcome, &cell.expected) {
         (Some(Outcome::Broken | Outcome::Accepted), _) => ("broken", "✕"),
         (Some(Outcome::Warning), _) => ("unknown", "!"),
@@ -154,7 +154,7 @@ fn sign(cell: &Cell) -> Sign {
         (Some(Outcome::Held), _) => ("denied", "·"),
         (None, _) => ("open", "○"),
     };
-    Sign { class, shape }
+    CellStyle { class, shape }
 }
 
 fn expected(cell: &Cell) -> String {
