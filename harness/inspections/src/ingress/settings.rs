@@ -200,13 +200,13 @@ fn record_absent_certificate(ctx: &ResultContext, ingress: Owner<'_>) -> bool {
 
 /// The hosts of one Ingress that have no good certificate.
 #[derive(Default)]
-struct Unfit {
+struct HostsWithoutCertificate {
     mistakes: BTreeMap<String, Vec<Finding>>,
     /// Hosts whose Secret is absent or unreadable.
     unread: Vec<String>,
 }
 
-impl Unfit {
+impl HostsWithoutCertificate {
     /// The check holds only if the certificate of every host was read.
     fn judge(self, check: &Check) -> CheckResult {
         match self.mistakes.is_empty() && !self.unread.is_empty() {
@@ -217,8 +217,8 @@ impl Unfit {
 }
 
 /// Groups hosts by their Ingress. Each comes with its mistakes, or `None` if its certificate was not read.
-fn by_ingress(judged: Vec<(&Host, Option<Vec<Finding>>)>) -> BTreeMap<Owner<'_>, Unfit> {
-    let mut found: BTreeMap<_, Unfit> = BTreeMap::new();
+fn by_ingress(judged: Vec<(&Host, Option<Vec<Finding>>)>) -> BTreeMap<Owner<'_>, HostsWithoutCertificate> {
+    let mut found: BTreeMap<_, HostsWithoutCertificate> = BTreeMap::new();
     for (host, mistakes) in judged {
         let of_ingress = found.entry(host.owner()).or_default();
         match mistakes {
