@@ -11,7 +11,7 @@ use crate::plan;
 use crate::release::{Release, adapted};
 use crate::retained::Keep;
 use crate::reuse::Reuse;
-use crate::shared::{GivenUp, Shared};
+use crate::shared::{AbortReason, Shared};
 use crate::stages::{Stages, elapsed_ms};
 use crate::system::used_images;
 use crate::worker;
@@ -227,7 +227,7 @@ async fn execute(
         state: Mutex::default(),
     });
     if let Some(error) = setup_error {
-        shared.give_up(GivenUp::Error(error));
+        shared.give_up(AbortReason::Error(error));
     }
     tokio::select! {
     () = run_scenarios(&shared) => {}

@@ -121,9 +121,9 @@ impl Shared {
             return Some(Verdict::error("interrupted before it started"));
         }
         self.state.lock().given_up.as_ref().map(|why| match why {
-            GivenUp::Error(_) => Verdict::error("not run: the system could not be set up for an earlier scenario"),
-            GivenUp::NotStarted => Verdict::Skipped { reason: SkipReason::NotStarted },
-            GivenUp::ClusterEnded(error) => Verdict::error(format!("not run: {error}")),
+            AbortReason::Error(_) => Verdict::error("not run: the system could not be set up for an earlier scenario"),
+            AbortReason::NotStarted => Verdict::Skipped { reason: SkipReason::NotStarted },
+            AbortReason::ClusterEnded(error) => Verdict::error(format!("not run: {error}")),
         })
     }
 
@@ -133,9 +133,9 @@ impl Shared {
             return Some("interrupted".to_owned());
         }
         self.state.lock().given_up.as_ref().map(|why| match why {
-            GivenUp::Error(error) => format!("the system could not be set up: {error}"),
-            GivenUp::NotStarted => "the deployment did not start".to_owned(),
-            GivenUp::ClusterEnded(error) => error.to_string(),
+            AbortReason::Error(error) => format!("the system could not be set up: {error}"),
+            AbortReason::NotStarted => "the deployment did not start".to_owned(),
+            AbortReason::ClusterEnded(error) => error.to_string(),
         })
     }
 
@@ -173,7 +173,7 @@ impl Shared {
         state.queue = positions.map(queued).collect();
         state.abandoned = self.stopped.child_token();
         state.controls.clear();
-        state.given_up.take_if(|why| matches!(why, GivenUp::NotStarted));
+        state.given_up.take_if(|why| matches!(why, AbortReason::NotStarted));
     }
 
     /// Keeps a scenario's placement for the command that repeats it.
@@ -186,7 +186,7 @@ impl Shared {
     }
 
     /// Aborts the run. The first reason counts.
-    pub fn give_up(&self, why: GivenUp) {
+    pub fn give_up(&self, why: AbortReason) {
         let mut state = self.state.lock();
         state.given_up.get_or_insert(why);
         state.abandoned.cancel();
@@ -195,10 +195,10 @@ impl Shared {
     /// Aborts the run, and keeps the failure until it is reported. Other workers meet the same one.
     pub fn fail_start(&self, failure: StartFailure) {
         let mut state = self.state.lock();
-        if !matches!(state.given_up, Some(GivenUp::NotStarted)) {
+        if !matches!(state.given_up, Some(AbortReason::NotStarted)) {
             state.start_failure.get_or_insert(failure);
         }
-        state.given_up.get_or_insert(GivenUp::NotStarted);
+        state.given_up.get_or_insert(AbortReason::NotStarted);
         state.abandoned.cancel();
     }
 
@@ -232,7 +232,7 @@ impl Shared {
         let open = state.left_something || is_disallowed_empty_run(&state.verdicts, self.options.allow_empty);
         let exit = ExitCode::from_verdicts(&state.verdicts, open, self.interrupted.is_cancelled());
         match (&state.given_up, exit) {
-            (Some(GivenUp::Error(error)), ExitCode::Inconclusive) => error.exit_code(),
+            (Some(AbortReason::Error(error)), ExitCode::Inconclusive) => error.exit_code(),
             _ => exit,
         }
     }
@@ -248,7 +248,7 @@ pub(crate) struct State {
     controls: BTreeMap<u32, Arc<Controls>>,
     verdicts: Vec<Verdict>,
     /// If set, no further scenario runs.
-    given_up: Option<GivenUp>,
+    given_up: Option<AbortReason>,
     left_something: bool,
     /// The scenarios that have a verdict.
     judged: BTreeSet<String>,
@@ -267,7 +267,7 @@ pub(crate) struct StartFailure {
 }
 
 /// Why the remaining scenarios are not run.
-pub(crate) enum GivenUp {
+pub(crate) enum AbortReason {
     /// Setup failed with an error.
     Error(Error),
     /// The deployment does not come up.

@@ -15,7 +15,7 @@ use crate::release::{self, Release};
 use crate::retained;
 use crate::reuse::Reuse;
 use crate::setup::{self, Deployed, Deployer, Failed};
-use crate::shared::{GivenUp, Shared, StartFailure};
+use crate::shared::{AbortReason, Shared, StartFailure};
 use crate::stages::{EventProgress, Stages, elapsed_ms};
 use crate::startup::{self, StartupFailure};
 use crate::subjects;
@@ -294,7 +294,7 @@ fn not_up(shared: &Shared, planned: &Planned, cause: StartupFailure, facts: Fact
     match cause {
         StartupFailure::Error(error) => {
             let verdict = Verdict::error(format!("the system could not be set up: {error}"));
-            shared.give_up(GivenUp::Error(error));
+            shared.give_up(AbortReason::Error(error));
             let diagnostics = collected(shared, planned);
             finish(shared, (&planned.name(), planned), verdict, Observations::default(), 0, diagnostics);
         }
@@ -675,7 +675,7 @@ async fn cluster_ended(shared: &Shared, planned: &Planned, deployed: &Deployed, 
         let _ = shared.journal.healed(fault.id);
     }
     finish_without_running(shared, planned, Verdict::error(error.to_string()));
-    shared.give_up(GivenUp::ClusterEnded(error));
+    shared.give_up(AbortReason::ClusterEnded(error));
     if let Some(reuse) = &shared.reuse {
         reuse.used(deployed.cluster.id(), planned.scenario.info(), false);
     }
