@@ -134,7 +134,7 @@ async fn serve(args: ServeArgs) -> Result<()> {
 /// A line that the agent receives. Requests about single processes are the same as for embedded nodes.
 #[derive(Deserialize)]
 #[serde(untagged)]
-enum Asked {
+enum AgentRequest {
     Node(Request),
     Process(ProcessRequest<Container>),
 }
@@ -197,7 +197,7 @@ impl Node {
         let (reader, mut writer) = stream.into_split();
         let mut line = String::new();
         BufReader::new(reader).read_line(&mut line).await.context("the request could not be read")?;
-        let answer = match serde_json::from_str::<Asked>(&line) {
+        let answer = match serde_json::from_str::<AgentRequest>(&line) {
             Err(error) => Response::Failed(format!("the request cannot be parsed: {error}")),
             Ok(request) => {
                 *self.renewed_at.lock() = Instant::now();
@@ -212,10 +212,10 @@ impl Node {
         writer.write_all(format!("{answer}\n").as_bytes()).await.context("the client has disconnected")
     }
 
-    fn handle(&self, asked: Asked) -> Result<Response> {
+    fn handle(&self, asked: AgentRequest) -> Result<Response> {
         let request = match asked {
-            Asked::Node(request) => request,
-            Asked::Process(request) => {
+            AgentRequest::Node(request) => request,
+            AgentRequest::Process(request) => {
                 let is_kept_down = self.crashes.lock().has(&request.container);
                 return self.pauses.lock().handle(&self.proc, is_kept_down, request);
             }
