@@ -3,7 +3,7 @@
 use super::generator::Generator;
 use super::inquiry::{Inquiry, Replay};
 use super::settings::Settings;
-use super::space::Space;
+use super::space::SearchSpace;
 use super::tally::Tally;
 use super::trial_result::{SymptomSeverity, Symptom, TrialResult};
 use crate::schedule::Step;
@@ -36,7 +36,7 @@ pub struct Campaign {
     settings: Settings,
     generator: Generator,
     /// That of the latest round.
-    space: Space,
+    space: SearchSpace,
     rounds: usize,
     /// The rounds since the last one that had a proven fault and could be judged.
     barren_rounds: usize,
@@ -55,7 +55,7 @@ impl Campaign {
         Self {
             settings,
             generator: Generator::default(),
-            space: Space::default(),
+            space: SearchSpace::default(),
             rounds: 0,
             barren_rounds: 0,
             inquiries: VecDeque::new(),
@@ -90,7 +90,7 @@ impl Campaign {
     }
 
     /// The steps of the round that is under way.
-    pub fn draw(&mut self, space: Space, seed: Seed) -> Vec<Step> {
+    pub fn draw(&mut self, space: SearchSpace, seed: Seed) -> Vec<Step> {
         self.tally.add_space(&space);
         self.space = space;
         self.generator.round(&self.space, seed.derive(&format!("round {}", self.rounds + 1)))

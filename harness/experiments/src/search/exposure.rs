@@ -1,6 +1,6 @@
 //! Which faults and which pairs of them each workload has met, by the proofs and the times that were recorded. Pure.
 
-use super::space::{Space, may_share_step};
+use super::space::{SearchSpace, may_share_step};
 use super::trial_result::TrialResult;
 use crate::schedule::{Fault, Step, Target};
 use gauntlet_core::FaultRecord;
@@ -20,7 +20,7 @@ pub struct Proven<'a> {
 }
 
 /// All that the workloads could meet, with the count 0.
-pub fn possible(space: &Space) -> Exposures {
+pub fn possible(space: &SearchSpace) -> Exposures {
     let faults: Vec<Fault> = space.faults().into_values().flatten().collect();
     let kinds: BTreeMap<String, &Fault> = faults.iter().map(|fault| (fault.key(), fault)).collect();
     let mut all = Exposures::new();
@@ -37,7 +37,7 @@ pub fn possible(space: &Space) -> Exposures {
 }
 
 /// The proven faults of a trial, step by step. The records of a fault are those between its injection and the next.
-pub fn proven<'a>(tried: &'a TrialResult, space: &'a Space) -> Vec<Vec<Proven<'a>>> {
+pub fn proven<'a>(tried: &'a TrialResult, space: &'a SearchSpace) -> Vec<Vec<Proven<'a>>> {
     let course = &tried.course;
     let begins_us = || course.injections_us.iter().flat_map(BTreeMap::values).copied();
     let of_fault = |step: &'a Step, index: usize, from_us: u64| {
@@ -61,7 +61,7 @@ fn times_us(fault: &Fault, record: &FaultRecord) -> Option<Range<u64>> {
     Some(interval.window.from_us..returns.fold(over_us, u64::max))
 }
 
-fn targets_of<'a>(space: &'a Space, step: &'a Step, index: usize) -> Vec<&'a str> {
+fn targets_of<'a>(space: &'a SearchSpace, step: &'a Step, index: usize) -> Vec<&'a str> {
     let fault = &step.faults[index].fault;
     let earlier = fault.targets().find_map(|target| if let Target::SamePod(id) = target { step.position(id) } else { None });
     earlier.map_or_else(|| space.targets_of(fault), |earlier| targets_of(space, step, earlier))

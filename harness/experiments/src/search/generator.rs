@@ -3,7 +3,7 @@
 //! A step is a chain of two to four faults, each of which begins while the one before it is in place or its pods
 //! return. Neighbours are drawn as a pair of [sites](Site): close and harsh ones first, and much less often once tried.
 
-use super::space::{Effect, Site, Space, Workload, may_share_step};
+use super::space::{Effect, Site, SearchSpace, Workload, may_share_step};
 use super::timing;
 use crate::schedule::{Fault, Step, Target, TimedFault};
 use gauntlet_core::Seed;
@@ -36,7 +36,7 @@ pub struct Generator {
 
 impl Generator {
     /// The steps of the next round; none if the space has no fault.
-    pub fn round(&mut self, space: &Space, seed: Seed) -> Vec<Step> {
+    pub fn round(&mut self, space: &SearchSpace, seed: Seed) -> Vec<Step> {
         let mut draw = Draw { generator: self, faults: space.faults(), space: space.clone(), rng: seed.rng() };
         let mut steps = Vec::new();
         for _ in 0..MOST_STEPS {
@@ -52,7 +52,7 @@ impl Generator {
 struct Draw<'a> {
     generator: &'a mut Generator,
     /// With the restarts that the round adds.
-    space: Space,
+    space: SearchSpace,
     faults: BTreeMap<Site, Vec<Fault>>,
     rng: StdRng,
 }
@@ -211,7 +211,7 @@ fn without_conflicts(mut step: Step) -> Step {
 }
 
 /// The workload whose pods start at the second site, if the first is DNS or a workload that they call.
-fn starting_without<'a>(space: &'a Space, first: &Site, second: &Site) -> Option<&'a Workload> {
+fn starting_without<'a>(space: &'a SearchSpace, first: &Site, second: &Site) -> Option<&'a Workload> {
     let caller = second.workload.as_ref().filter(|_| second.effect.starts_pods())?;
     let is_needed = first.workload.as_ref().is_none_or(|callee| space.calls.contains(&(caller.clone(), callee.clone())));
     space.workloads.get(caller).filter(|_| is_needed)
@@ -226,7 +226,7 @@ fn harshness(site: &Site) -> f64 {
 }
 
 /// How likely two faults in this order are to affect each other.
-fn closeness(space: &Space, first: &Site, second: &Site) -> f64 {
+fn closeness(space: &SearchSpace, first: &Site, second: &Site) -> f64 {
     let (one, other) = match (&first.workload, &second.workload) {
         (Some(one), Some(other)) => (one, other),
         // A new pod has to look up names, and has an address that others must look up.

@@ -13,7 +13,7 @@ const DELAY: HumanDuration = HumanDuration::from_secs(2);
 
 /// A deployment and its cluster, as far as a search needs to know them. Names are those of a schedule.
 #[derive(Debug, Clone, Default)]
-pub struct Space {
+pub struct SearchSpace {
     pub workloads: BTreeMap<String, Workload>,
     /// Each caller with one of its callees.
     pub calls: BTreeSet<(String, String)>,
@@ -73,7 +73,7 @@ pub struct Site {
     pub workload: Option<String>,
 }
 
-impl Space {
+impl SearchSpace {
     /// The faults that the cluster can inject, by their sites. Each has one pod as its target.
     pub fn faults(&self) -> BTreeMap<Site, Vec<Fault>> {
         let mut all: Vec<(Effect, Option<&String>, Fault)> = vec![(Effect::Outage, None, Fault::DnsOutage)];

@@ -1,6 +1,6 @@
-//! Reads the [`Space`] of a search from the running deployment.
+//! Reads the [`SearchSpace`] of a search from the running deployment.
 
-use super::space::{Space, Workload};
+use super::space::{SearchSpace, Workload};
 use crate::calls;
 use crate::fault::releases;
 use crate::fault::victims::{name_in, name_of, store_of};
@@ -17,15 +17,15 @@ use std::time::Duration;
 
 /// # Errors
 /// The cluster does not answer.
-pub async fn space(ctx: &ScenarioContext) -> Result<Space, Error> {
+pub async fn space(ctx: &ScenarioContext) -> Result<SearchSpace, Error> {
     let snapshot = ctx.view().snapshot();
     let all = ctx.current_workloads();
     let running = all.iter().filter(|workload| workload.is_serving() && workload.pods(&snapshot).next().is_some());
-    let mut space = Space {
+    let mut space = SearchSpace {
         workloads: running.map(|serving| (name_of(ctx, serving), workload(ctx, serving, &snapshot))).collect(),
         capabilities: ctx.cluster().capabilities(),
         nodes: ctx.cluster().workers().len(),
-        ..Space::default()
+        ..SearchSpace::default()
     };
     for dependency in calls::find(ctx).await? {
         let ends = [&dependency.caller, &dependency.callee].map(|workload| name_of(ctx, workload));

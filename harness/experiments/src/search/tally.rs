@@ -1,7 +1,7 @@
 //! The sum of a search's rounds, from which its own verdict follows. Pure.
 
 use super::exposure;
-use super::space::Space;
+use super::space::SearchSpace;
 use super::trial_result::TrialResult;
 use gauntlet_core::search::Searched;
 use gauntlet_core::{CheckResult, Observations, Outcome, Subject, Verdict, check, coverage};
@@ -17,14 +17,14 @@ pub struct Tally {
 
 impl Tally {
     /// Notes what the workloads could meet.
-    pub fn add_space(&mut self, space: &Space) {
+    pub fn add_space(&mut self, space: &SearchSpace) {
         for (workload, possible) in exposure::possible(space) {
             self.searched.exposure.entry(workload).or_default().add(&possible);
         }
     }
 
     /// Counts a round that could be judged, and returns the number of its proven faults.
-    pub fn add_round(&mut self, round: &TrialResult, space: &Space) -> usize {
+    pub fn add_round(&mut self, round: &TrialResult, space: &SearchSpace) -> usize {
         let steps = exposure::proven(round, space);
         steps.iter().for_each(|step| exposure::add(&mut self.searched.exposure, step));
         let proven: usize = steps.iter().map(Vec::len).sum();

@@ -3,7 +3,7 @@
 use super::campaign::{Campaign, Task};
 use super::generator::Generator;
 use super::settings::Settings;
-use super::space::{Space, Workload};
+use super::space::{SearchSpace, Workload};
 use super::trial_result::{Course, TrialResult};
 use super::{USES, timing};
 use crate::schedule::{Calls, Fault, Schedule, Step, Target};
@@ -30,10 +30,10 @@ const TEN_MINUTES: Settings =
     Settings { length: Duration::from_secs(600), shrink_for: Some(Duration::from_secs(900)), shard: None };
 
 /// `web` calls `db`, which fails over.
-fn space() -> Space {
+fn space() -> SearchSpace {
     let web = Workload { pods: 2, rolls: true, moves: true, starts_in: Duration::from_secs(5), ..Workload::default() };
     let db = Workload { pods: 3, store: Some("db".into()), fails_over: true, ..web.clone() };
-    Space {
+    SearchSpace {
         workloads: [("web".into(), web), ("db".into(), db)].into(),
         calls: [("web".into(), "db".into())].into(),
         backups: vec![],
@@ -303,18 +303,18 @@ fn a_loss_is_followed_in_place_of_the_stale_reads_that_come_with_it() {
 
 #[test]
 fn the_seed_decides_the_steps_and_they_use_only_what_the_cluster_allows() {
-    let rounds = |space: &Space, seed: u64| {
+    let rounds = |space: &SearchSpace, seed: u64| {
         let mut generator = Generator::default();
         (0..30).flat_map(|round| generator.round(space, Seed(seed).derive(&round.to_string()))).collect::<Vec<Step>>()
     };
-    let keys = |space: &Space| -> BTreeSet<String> {
+    let keys = |space: &SearchSpace| -> BTreeSet<String> {
         rounds(space, 1).iter().flat_map(|step| &step.faults).map(|timed| timed.fault.key()).collect()
     };
     assert_eq!(json!(rounds(&space(), 1)), json!(rounds(&space(), 1)));
     assert_ne!(json!(rounds(&space(), 1)), json!(rounds(&space(), 2)));
     assert!((0..20).flat_map(|seed| rounds(&space(), seed)).all(|step| step.can_run() && step.faults.len() > 1));
     assert_eq!(keys(&space()).len(), 10, "{:?}", keys(&space()));
-    let without_consent = Space { capabilities: [Capability::RestoreData].into(), ..space() };
+    let without_consent = SearchSpace { capabilities: [Capability::RestoreData].into(), ..space() };
     assert_eq!(Vec::from_iter(keys(&without_consent)), ["kill", "restart", "stop"]);
     let lengths: Vec<u64> = rounds(&space(), 1)
         .iter()

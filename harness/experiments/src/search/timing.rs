@@ -1,6 +1,6 @@
 //! Draws how long faults last, and at which moment of one fault the next begins. Pure.
 
-use super::space::{Space, Workload};
+use super::space::{SearchSpace, Workload};
 use crate::schedule::{Condition, Fault, Step, Target, TimedFault};
 use gauntlet_core::duration::HumanDuration;
 use rand::Rng;
@@ -21,7 +21,7 @@ const OVERLAP: RangeInclusive<u64> = 2..=4;
 
 /// The time between a fault and the next.
 pub struct Gap<'a> {
-    pub space: &'a Space,
+    pub space: &'a SearchSpace,
     /// The workload that the earlier one hits.
     pub workload: Option<&'a Workload>,
     /// The workload whose pods the later one starts, if the earlier one takes away what those need.
@@ -84,7 +84,7 @@ fn start_of(workload: Option<&Workload>) -> u64 {
 }
 
 /// From an instant to beyond the deployment's time-outs. Long ones are rare, since they cost the time of others.
-pub fn any_length(space: &Space, rng: &mut StdRng) -> HumanDuration {
+pub fn any_length(space: &SearchSpace, rng: &mut StdRng) -> HumanDuration {
     let longest = space.workloads.values().map(|workload| workload.longest_timeout.as_secs()).max().unwrap_or(0);
     let longest = longest.clamp(*TIMEOUTS.start(), *TIMEOUTS.end());
     let seconds = match rng.random_range(0..10) {
