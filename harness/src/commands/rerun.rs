@@ -33,7 +33,7 @@ fn whole(time: Duration) -> String {
 
 /// The command of the run that this one is a shard of. It has nothing in which shards may differ.
 pub fn unsharded_command(arguments: &RunArgs, rerun: &RerunCommand) -> String {
-    let mut words = Words(vec![rerun.whole()]);
+    let mut words = QuotedArgs(vec![rerun.whole()]);
     words.options("--seed", arguments.seed);
     words.0.extend(Some(scenarios(arguments)).filter(|options| !options.is_empty()));
     words.joined()
@@ -48,7 +48,7 @@ pub fn redact<'a>(set: &mut [String], objects: impl IntoIterator<Item = &'a Valu
 
 /// The options that affect how a scenario runs.
 fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
-    let mut words = Words(vec!["gauntlet run".to_owned()]);
+    let mut words = QuotedArgs(vec!["gauntlet run".to_owned()]);
     let cluster = &arguments.cluster;
     let kind = &arguments.kind;
     words.0.extend(arguments.deployments.iter().map(|deployment| quoted(deployment)));
@@ -97,7 +97,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
 
 /// The options for the share of this machine, and those of [`scenarios`].
 fn selection(arguments: &RunArgs) -> String {
-    let mut words = Words(vec![]);
+    let mut words = QuotedArgs(vec![]);
     words.options("--shard", arguments.shard);
     words.options("--parallel", arguments.parallel);
     words.0.push(scenarios(arguments));
@@ -106,7 +106,7 @@ fn selection(arguments: &RunArgs) -> String {
 
 /// The options for scenario selection, repetitions and retained clusters.
 fn scenarios(arguments: &RunArgs) -> String {
-    let mut words = Words(vec![]);
+    let mut words = QuotedArgs(vec![]);
     words.options("--kubernetes", has_several_versions(arguments).then(|| arguments.kind.kubernetes.join(",")));
     words.options("--repeat", arguments.repeat);
     words.flag("--fail-fast", arguments.fail_fast);
@@ -127,9 +127,9 @@ fn has_several_versions(arguments: &RunArgs) -> bool {
 }
 
 /// The arguments of a command, each quoted for a shell.
-struct Words(Vec<String>);
+struct QuotedArgs(Vec<String>);
 
-impl Words {
+impl QuotedArgs {
     fn flag(&mut self, flag: &str, is_given: bool) {
         if is_given {
             self.0.push(flag.to_owned());
