@@ -97,13 +97,13 @@ fn peer(WorkloadRef { kind, namespace, name, .. }: &WorkloadRef) -> Peer {
 
 /// Decides when only dependents are left to wait for.
 #[derive(Default)]
-pub(super) struct Patience {
+pub(super) struct DependentsTimer {
     /// Workloads that have crashed for a reason of their own.
     crashed: BTreeSet<WorkloadRef>,
     others_up_since: Option<Instant>,
 }
 
-impl Patience {
+impl DependentsTimer {
     /// The workloads that are awaited, and the problems that no absent operator explains.
     pub async fn judged(&mut self, start: &Start<'_>, mut problems: Vec<Problem>) -> (Vec<WorkloadRef>, Vec<Problem>) {
         let dependents = start.dependents().await;

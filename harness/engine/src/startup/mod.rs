@@ -16,7 +16,7 @@ use crate::overload::Processors;
 use crate::release::Release;
 use crate::image_failures::{self, Failing};
 use crate::system::System;
-use dependents::Patience;
+use dependents::DependentsTimer;
 use gauntlet_cluster::apply::Refusal;
 use gauntlet_cluster::diagnostics::learn_secrets;
 use gauntlet_cluster::exec::{self, ContainerRef};
@@ -204,7 +204,7 @@ impl Start<'_> {
     ) -> Result<Vec<Problem>, Error> {
         let mut startup = self.startup(within);
         let mut logs = StartLogs::default();
-        let mut patience = Patience::default();
+        let mut patience = DependentsTimer::default();
         let begun = Instant::now();
         self.view.complete().await;
         loop {
