@@ -219,7 +219,7 @@ fn not_null<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<
 
 /// For how long and how often something is tried.
 #[derive(Debug, Clone, Copy)]
-pub struct Patience {
+pub struct RetryLimits {
     pub timeout: Duration,
     pub retries: bool,
     pub throughout: Option<Duration>,
@@ -281,7 +281,7 @@ impl Action {
         }
     }
 
-    pub fn patience(&self) -> Patience {
+    pub fn patience(&self) -> RetryLimits {
         let (timeout, retry, throughout) = match self {
             Self::Apply(change) | Self::Patch(change) | Self::Delete(change) => (change.timeout, None, None),
             Self::Assert(assertion) | Self::Error(assertion) => (assertion.timeout, None, assertion.throughout),
@@ -291,7 +291,7 @@ impl Action {
             Self::Wait(time) | Self::AwaitReady { within: time, .. } => (Some(*time), None, None),
             Self::Scale { .. } | Self::AwaitSteady => (None, None, None),
         };
-        Patience {
+        RetryLimits {
             timeout: timeout.map_or(TIMEOUT, |time| time.0),
             retries: retry.unwrap_or_default(),
             throughout: throughout.map(|time| time.0),

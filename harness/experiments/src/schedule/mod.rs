@@ -28,7 +28,7 @@ mod timing;
 mod validation;
 
 pub use crate::fault::{BadRelease, Calls, CallsAre, Partition, DamagedFiles, Fault, Pause, Sidecar, Target, Targets};
-pub use action::{Action, Change, Exec, ExpectedOutput, Http, HttpToken, PatchType, Patience};
+pub use action::{Action, Change, Exec, ExpectedOutput, Http, HttpToken, PatchType, RetryLimits};
 pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check};
 pub use impact::Impact;
 pub use loss::Loss;

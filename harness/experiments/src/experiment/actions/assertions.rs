@@ -3,7 +3,7 @@
 use super::attempts::Ending;
 use super::objects::{Selection, description};
 use crate::matching::{self, Difference};
-use crate::schedule::{Action, Patience};
+use crate::schedule::{Action, RetryLimits};
 use futures::StreamExt;
 use futures::future::try_join_all;
 use gauntlet_cluster::view::watches;
@@ -47,7 +47,7 @@ async fn watch(
     ctx: &ScenarioContext,
     selection: &Selection,
     is_wanted: bool,
-    patience: Patience,
+    patience: RetryLimits,
 ) -> Result<Ending, Error> {
     let ListParams { label_selector, field_selector, .. } = selection.parameters();
     let config = watcher::Config { label_selector, field_selector, ..watches() };

@@ -1,7 +1,7 @@
 //! Tries a command or a request once, until it passes, or throughout a time.
 
 use crate::matching;
-use crate::schedule::Patience;
+use crate::schedule::RetryLimits;
 use futures::future::BoxFuture;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::words::plural;
@@ -17,7 +17,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 /// An attempt gets the whole `timeout`, so that the last one shows what is wrong and not only that time ran out.
 pub(super) async fn repeat<'a>(
-    patience: Patience,
+    patience: RetryLimits,
     attempt: impl Fn() -> BoxFuture<'a, Result<Ending, Error>>,
 ) -> Result<Ending, Error> {
     let began = Instant::now();
@@ -69,7 +69,7 @@ mod tests {
                 let has_passed = results.as_bytes()[count.fetch_add(1, Ordering::Relaxed)] == b'+';
                 async move { Ok(has_passed.then_some(()).ok_or_else(String::new)) }.boxed()
             };
-            let ending = repeat(Patience { timeout: five, retries, throughout }, attempt).await.unwrap();
+            let ending = repeat(RetryLimits { timeout: five, retries, throughout }, attempt).await.unwrap();
             assert_eq!((ending.is_ok(), count.into_inner()), (passes, attempts), "{results}");
         }
     }

@@ -6,7 +6,7 @@ use crate::experiment::roles::Search;
 use crate::experiment::running::RunningExperiment;
 use crate::fault::victims::{self, Victim, is_named};
 use crate::fault::{Target, main_container};
-use crate::schedule::{Exec, ExpectedOutput, Patience};
+use crate::schedule::{Exec, ExpectedOutput, RetryLimits};
 use futures::stream::select_all;
 use futures::{FutureExt, StreamExt};
 use gauntlet_cluster::diagnostics::learn_secrets;
@@ -37,7 +37,7 @@ const LOG: &str = "commands.log";
 const SHOWN_LINES: usize = 20;
 const SHOWN_LETTERS: usize = 400;
 
-pub(super) async fn exec(experiment: &RunningExperiment<'_>, exec: &Exec, patience: Patience) -> Result<Ending, Error> {
+pub(super) async fn exec(experiment: &RunningExperiment<'_>, exec: &Exec, patience: RetryLimits) -> Result<Ending, Error> {
     let attempt = async || {
         for target in &exec.pods.0 {
             let look = || pods(experiment, target);
@@ -112,7 +112,7 @@ pub(super) async fn run(
     experiment: &RunningExperiment<'_>,
     words: &[String],
     expected: Option<&ExpectedOutput>,
-    patience: Patience,
+    patience: RetryLimits,
 ) -> Result<Ending, Error> {
     let ctx = experiment.ctx;
     let (program, arguments) = words.split_first().ok_or_else(|| Error::input("the command is empty"))?;

@@ -2,7 +2,7 @@
 
 use super::attempts::{Ending, compare, repeat};
 use super::objects::default_namespace;
-use crate::schedule::{Http, HttpToken, Patience};
+use crate::schedule::{Http, HttpToken, RetryLimits};
 use futures::FutureExt;
 use gauntlet_clients::Client;
 use gauntlet_clients::tool::ToolPod;
@@ -22,7 +22,7 @@ const OVERHEAD: Duration = Duration::from_secs(20);
 /// An attempt that is repeated waits at most this long, so that one lost packet does not use up the `timeout`.
 const ONE_OF_SEVERAL_WITHIN: Duration = Duration::from_secs(10);
 
-pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: Patience) -> Result<Ending, Error> {
+pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: RetryLimits) -> Result<Ending, Error> {
     let within = if patience.retries { patience.timeout.min(ONE_OF_SEVERAL_WITHIN) } else { patience.timeout };
     let namespace_of = |name: &str| {
         let is_named_service = |object: &&Value| object["kind"] == "Service" && object["metadata"]["name"] == name;
