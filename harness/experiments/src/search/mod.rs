@@ -43,7 +43,7 @@ use gauntlet_engine::trials::{Decision, Trial, Trials};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
-use trial_result::{Course, TrialResult};
+use trial_result::{TrialObservation, TrialResult};
 
 findings! {
     AvailabilityNotJudged = "availability-not-judged"
@@ -73,12 +73,12 @@ struct State {
     campaign: Campaign,
     /// Those of the current trial.
     task: Option<Task>,
-    course: Course,
+    course: TrialObservation,
 }
 
 impl Search {
     pub fn new(settings: Settings) -> Self {
-        let state = State { campaign: Campaign::new(settings), task: None, course: Course::default() };
+        let state = State { campaign: Campaign::new(settings), task: None, course: TrialObservation::default() };
         Self { settings, began: OnceLock::new(), state: Mutex::new(state) }
     }
 
@@ -111,7 +111,7 @@ impl Search {
         experiment.finish(recovery).await.map(drop)
     }
 
-    /// Records the [`Course`] of a trial, and returns whether the system has recovered. Only the first step begins
+    /// Records the [`TrialObservation`] of a trial, and returns whether the system has recovered. Only the first step begins
     /// later than `until`.
     async fn take_steps(&self, experiment: &RunningExperiment<'_>, steps: &[Step], until: Duration) -> Result<bool, Error> {
         let ctx = experiment.ctx;

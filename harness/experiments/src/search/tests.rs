@@ -4,7 +4,7 @@ use super::campaign::{Campaign, Task};
 use super::generator::Generator;
 use super::settings::Settings;
 use super::space::{SearchSpace, Workload};
-use super::trial_result::{Course, TrialResult};
+use super::trial_result::{TrialObservation, TrialResult};
 use super::{USES, timing};
 use crate::schedule::{Calls, Fault, Schedule, Step, Target};
 use gauntlet_core::check::Moment;
@@ -91,7 +91,7 @@ impl Fake {
         self.trials += 1;
         self.now += Duration::from_secs(15);
         let mut seen = Observations::default();
-        let mut course = Course::default();
+        let mut course = TrialObservation::default();
         for step in steps {
             assert!(step.can_run(), "{}", json!(step));
             let reaction = react(self.trials, &step);

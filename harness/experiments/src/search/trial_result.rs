@@ -25,7 +25,7 @@ pub fn is_time_limit(check: &Check) -> bool {
 
 /// What an observer has seen of a trial.
 #[derive(Debug, Clone, Default)]
-pub struct Course {
+pub struct TrialObservation {
     /// The steps that were begun.
     pub steps: Vec<Step>,
     /// As in [`Record`](crate::experiment::Record); empty if an error has ended the trial.
@@ -38,7 +38,7 @@ pub struct Course {
 #[derive(Debug, Clone)]
 pub struct TrialResult {
     pub trial: Trial,
-    pub course: Course,
+    pub course: TrialObservation,
 }
 
 /// What follows from a symptom, from the gravest.
@@ -85,7 +85,7 @@ impl fmt::Display for Symptom {
 }
 
 impl TrialResult {
-    pub fn new(mut trial: Trial, course: Course) -> Self {
+    pub fn new(mut trial: Trial, course: TrialObservation) -> Self {
         let faults = &mut trial.observations.faults;
         let all = faults.len();
         faults.retain(|fault| fault.effect.is_shown());
