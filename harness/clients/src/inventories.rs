@@ -29,7 +29,7 @@ pub struct Inventories<'a> {
 }
 
 /// How an experiment has gone, as far as the judgement of inventories depends on that.
-pub struct Course {
+pub struct ExperimentProgress {
     started_us: u64,
     /// That of its steps, if they all have the same.
     situation: Option<Situation>,
@@ -38,7 +38,7 @@ pub struct Course {
     clients: Vec<String>,
 }
 
-impl Course {
+impl ExperimentProgress {
     /// `is_steady` says whether the deployment has recovered from the last step.
     pub fn new(fleet: &Fleet<'_>, is_steady: bool) -> Self {
         let situations: BTreeSet<_> = fleet.state().periods.iter().map(|period| period.situation.clone()).collect();
@@ -73,7 +73,7 @@ impl<'a> Inventories<'a> {
     }
 
     /// Takes the inventories after the experiment, and records a result for each store with data of the application.
-    pub async fn judge(mut self, course: &Course) {
+    pub async fn judge(mut self, course: &ExperimentProgress) {
         let ctx = self.ctx;
         self.before.retain(|(store, _)| course.clients.contains(&store.name.value));
         let judgements = self.before.into_iter().map(|(store, before)| async move {
@@ -92,7 +92,7 @@ async fn sample(ctx: &InspectionContext, store: &Store, within: Duration) -> Res
     Ok(Sample { inventory: inventory::read(ctx, store, within).await?, at_us: now_us() })
 }
 
-fn input(ctx: &InspectionContext, store: &Store, check: Check, before: Vec<Sample>, course: &Course) -> DataKept {
+fn input(ctx: &InspectionContext, store: &Store, check: Check, before: Vec<Sample>, course: &ExperimentProgress) -> DataKept {
     let mut transient = section::patterns(ctx.overlay_contract(), store, &[Declared::Transient]);
     let may_lose_all = may_lose_all(ctx, store, course.started_us);
     if may_lose_all && is_cache(ctx.overlay_contract(), store) {
@@ -107,7 +107,7 @@ fn input(ctx: &InspectionContext, store: &Store, check: Check, before: Vec<Sampl
     DataKept { check, workload, transient, doubt: doubt.map(str::to_owned), before, after: vec![] }
 }
 
-async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, course: &Course) {
+async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, course: &ExperimentProgress) {
     let within = if course.is_steady { READ_WITHIN } else { UNSTEADY_READ_WITHIN };
     let lasted = Duration::from_micros(now_us().saturating_sub(course.started_us));
     let began = Instant::now();

@@ -3,7 +3,7 @@
 use super::reversals::Reversals;
 use crate::drain::watch::Watcher;
 use crate::replacement::configuration::Configuration;
-use gauntlet_clients::inventories::{Course, Inventories};
+use gauntlet_clients::inventories::{ExperimentProgress, Inventories};
 use gauntlet_clients::{Fleet, Histories, Load, Started};
 use gauntlet_core::event::Phase;
 use gauntlet_core::{Control, Error};
@@ -72,7 +72,7 @@ impl<'a> RunningExperiment<'a> {
     pub async fn finish(self, recovery: Result<bool, Error>) -> Result<Histories, Error> {
         let ctx = self.ctx;
         let is_steady = if ctx.fault_intervals().is_empty() { recovery.clone()? } else { matches!(recovery, Ok(true)) };
-        let course = (!self.faults().is_empty()).then(|| Course::new(&self.fleet, is_steady));
+        let course = (!self.faults().is_empty()).then(|| ExperimentProgress::new(&self.fleet, is_steady));
         let histories = Box::pin(self.fleet.finish_after_recovery(is_steady)).await;
         if let Some(course) = course {
             Box::pin(self.inventories.judge(&course)).await;
