@@ -32,7 +32,7 @@ use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::workload::Image;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::Event;
-use gauntlet_core::manifests::apart::nodes_needed;
+use gauntlet_core::manifests::node_count::nodes_needed;
 use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::verdict::{Reason, SkipReason};
 use gauntlet_core::{Capability, CheckResult, Error, Observations, Outcome, Verdict, findings};

@@ -3,7 +3,7 @@
 use super::{Lint, Problem};
 use gauntlet_core::built_in_check::{BuiltInCheck, RESTARTS};
 use gauntlet_core::findings;
-use gauntlet_core::manifests::apart::{HOSTNAME, MIN_NODES, ZONE, exclusions};
+use gauntlet_core::manifests::node_count::{HOSTNAME, MIN_NODES, ZONE, exclusions};
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::workload::Workload;
 use serde_json::Value;

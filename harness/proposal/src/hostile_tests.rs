@@ -2,7 +2,7 @@
 
 use crate::{Model, Source, propose};
 use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::manifests::{Manifest, apart, endpoint};
+use gauntlet_core::manifests::{Manifest, node_count, endpoint};
 use gauntlet_core::{Contract, Redactor, yaml};
 use serde_json::{Value, json};
 
@@ -64,7 +64,7 @@ fn no_value_at_any_place_of_a_manifest_panics() {
             gauntlet_lint::check(&manifests, &[], |_| None);
             propose(source, &manifests, &[]);
             let _ = Model::new(empty.for_overlay(None).unwrap(), &manifests, true, &[]);
-            apart::nodes_needed(objects);
+            node_count::nodes_needed(objects);
             endpoint::endpoints(objects);
             Redactor::default().learn(objects);
         }

@@ -35,7 +35,7 @@ use gauntlet_cluster::render::is_kustomization;
 use gauntlet_cluster::render::references::References;
 use gauntlet_core::accepted::Accepted;
 use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::manifests::apart;
+use gauntlet_core::manifests::node_count;
 use gauntlet_core::{Contract, Error, built_in_check, findings, suggest};
 use gauntlet_engine::system::System;
 use gauntlet_lint::acceptance::Acceptance;
@@ -60,9 +60,9 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     system.check_replacements(!pulls_images)?;
     check_names(&system).await?;
     system.remarks.extend(unread::remarks(unread::of_overlay(&system.left_out), &arguments.accept)?);
-    let nodes = apart::nodes_needed(&system.render().await?.objects);
+    let nodes = node_count::nodes_needed(&system.render().await?.objects);
     let has_size = arguments.nodes.is_some() || system.overlay_contract().is_some_and(|deployment| deployment.overlay.nodes.is_some());
-    if !has_size && u64::from(nodes) > apart::MIN_NODES {
+    if !has_size && u64::from(nodes) > node_count::MIN_NODES {
         system.remarks.push(NodesNeeded { nodes }.into());
     }
     system.is_strict = arguments.strict;

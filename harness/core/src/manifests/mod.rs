@@ -5,7 +5,7 @@
 //! [`quantity`] and [`selector`], and have no parsers of their own.
 
 pub mod absent;
-pub mod apart;
+pub mod node_count;
 pub mod autoscaler;
 pub mod bare_pods;
 pub mod pdb;

@@ -6,7 +6,7 @@ use gauntlet_cluster::nodes::pods_to_evict;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::built_in_check::{DRAINS, RESTARTS};
-use gauntlet_core::manifests::apart::{self, NeedsSpareNode};
+use gauntlet_core::manifests::node_count::{self, NeedsSpareNode};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::words::plural;
 use gauntlet_core::{Finding, Subject, check_kinds, findings};
@@ -81,7 +81,7 @@ fn with_spare<'a>(ctx: &ScenarioContext, manifests: &Manifests<'a>) -> Vec<Needs
         return vec![];
     }
     let nodes = ctx.cluster().workers().len() as u64;
-    apart::cramped(manifests).into_iter().filter(|cramped| cramped.places < nodes).collect()
+    node_count::cramped(manifests).into_iter().filter(|cramped| cramped.places < nodes).collect()
 }
 
 fn places(cramped: &NeedsSpareNode<'_>) -> String {
@@ -140,7 +140,7 @@ mod tests {
         ] {
             let other = deployment("other", of_other, host.clone(), &recreate);
             let manifests = Manifest::rendered(&[deployment("web", replicas, rule.clone(), &strategy), other]);
-            let found = apart::cramped(&Manifests::new(&manifests)).iter().any(rollout_needs_spare);
+            let found = node_count::cramped(&Manifests::new(&manifests)).iter().any(rollout_needs_spare);
             assert_eq!(found, expected, "{replicas} {rule} {strategy} beside {of_other}");
         }
     }
