@@ -14,7 +14,7 @@ use nix::mount::{MsFlags, mount};
 use nix::sys::stat::{Mode, SFlag, fstat};
 use serde_json::Value;
 
-use super::beneath::{self, Links};
+use super::safe_paths::{self, Links};
 
 /// Directories that every node has, for volumes that require an existing one.
 const DIRECTORIES: [&str; 20] = [
@@ -131,14 +131,14 @@ fn open(root: &Path, spec: &Value) -> Result<OwnedFd, String> {
     let path = object::str_at(spec, "/path");
     let kind = object::str_at(spec, "/type");
     let failed = |error: io::Error| format!("hostPath {path}: {error}");
-    let root = beneath::directory(root).map_err(failed)?;
+    let root = safe_paths::directory(root).map_err(failed)?;
     let relative = Path::new(path.trim_start_matches('/'));
-    let found = match (beneath::find(&root, relative, Links::InRoot), kind) {
+    let found = match (safe_paths::find(&root, relative, Links::InRoot), kind) {
         (Err(error), "" | "DirectoryOrCreate") if error.kind() == ErrorKind::NotFound => {
-            beneath::find_or_make(&root, relative, Links::InRoot, NEW_DIRECTORY)
+            safe_paths::find_or_make(&root, relative, Links::InRoot, NEW_DIRECTORY)
         }
         (Err(error), "FileOrCreate") if error.kind() == ErrorKind::NotFound => {
-            beneath::make_file(&root, relative, Links::InRoot)
+            safe_paths::make_file(&root, relative, Links::InRoot)
         }
         (found, _) => found,
     };

@@ -3,13 +3,13 @@
 //! - [`payload`], `write`: files of ConfigMap, Secret, downward API and projected volumes
 //! - `pvc`, [`host_path`]: persistent volumes and files of the node
 //! - [`attached`]: which pods use the volumes that attach to one node at a time
-//! - `beneath`, [`binds`]: safe resolution of paths that pods can change
+//! - `safe_paths`, [`binds`]: safe resolution of paths that pods can change
 //! - `ownership`: `fsGroup`
 //! - [`synced`]: what persistent volumes keep when their node loses power; `coalesced`: one copy for concurrent syncs;
 //!   `processes`: files that change without a system call
 
 pub mod attached;
-mod beneath;
+mod safe_paths;
 pub mod binds;
 mod pvc;
 mod coalesced;
@@ -36,7 +36,7 @@ use nix::mount::{MntFlags, MsFlags, mount, umount2};
 use nix::sys::stat::Mode;
 use serde_json::{Value, json};
 
-use beneath::Links;
+use safe_paths::Links;
 use binds::Binds;
 pub use pvc::await_binding;
 use host_path::HostPaths;
@@ -139,9 +139,9 @@ impl Volumes {
     /// The path of a `subPath`; missing directories are created with the permissions of the volume. `user` identifies
     /// the container's mount, so that the container's next run replaces the previous bind.
     pub fn sub_path(&self, volume: &Volume, sub_path: &str, user: &str) -> io::Result<PathBuf> {
-        let root = beneath::directory(&volume.path)?;
+        let root = safe_paths::directory(&volume.path)?;
         let mode = Mode::from_bits_truncate(fs::metadata(&volume.path)?.mode() & 0o7777);
-        let found = beneath::find_or_make(&root, Path::new(sub_path), Links::Beneath, mode);
+        let found = safe_paths::find_or_make(&root, Path::new(sub_path), Links::Beneath, mode);
         let found = found.map_err(|error| match error.raw_os_error().map(Errno::from_raw) {
             Some(Errno::EXDEV | Errno::ELOOP) => {
                 io::Error::other(format!("subPath {sub_path:?} leads out of the volume"))

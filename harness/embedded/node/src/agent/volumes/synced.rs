@@ -17,7 +17,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use parking_lot::Mutex;
 
-use super::beneath::{self, Links};
+use super::safe_paths::{self, Links};
 use super::coalesced::Coalesced;
 use super::processes::{self, Mappings};
 use crate::runtime::SyncObserver;
@@ -120,7 +120,7 @@ impl SyncedFiles {
     /// # Errors
     /// `path` is not a directory, or the directory for copies cannot be created. The volume then never loses data.
     pub fn attach(&self, node: &str, path: &Path) -> io::Result<()> {
-        let root = Arc::new(beneath::directory(path)?);
+        let root = Arc::new(safe_paths::directory(path)?);
         let found = fs::metadata(place(&root))?;
         let id = (found.dev(), found.ino());
         fs::create_dir_all(&self.directory)?;
@@ -322,7 +322,7 @@ fn files_below(root: &OwnedFd) -> Vec<PathBuf> {
     let mut directories = vec![PathBuf::new()];
     let mut files = Vec::new();
     while let Some(directory) = directories.pop() {
-        let Ok(found) = beneath::find(root, &directory, Links::Refused) else { continue };
+        let Ok(found) = safe_paths::find(root, &directory, Links::Refused) else { continue };
         for entry in fs::read_dir(place(&found)).into_iter().flatten().flatten() {
             let path = directory.join(entry.file_name());
             match entry.file_type() {
@@ -337,7 +337,7 @@ fn files_below(root: &OwnedFd) -> Vec<PathBuf> {
 
 /// Opens a regular file. Whatever else a pod may have put in its place is not touched.
 fn open(root: &OwnedFd, path: &Path, options: &OpenOptions) -> io::Result<Option<File>> {
-    let found = beneath::find(root, path, Links::Refused)?;
+    let found = safe_paths::find(root, path, Links::Refused)?;
     let place = place(&found);
     if fs::metadata(&place)?.is_file() { options.open(place).map(Some) } else { Ok(None) }
 }
