@@ -1,16 +1,16 @@
 //! The checks that a step names for the loss of nodes. The nodes stay out until the cluster has detected that.
 //!
-//! - `avoided`: whether clients are still routed to lost pods after the cluster has detected the loss
+//! - `lost_pod_routing`: whether clients are still routed to lost pods after the cluster has detected the loss
 //! - `pdbs`: whether PDBs protect the pods that are left
 //! - `volumes`: whether volumes that are bound to a lost node keep their pods from the others
 //! - `replacement`: whether the lost pods are replaced, and none is left over
 
-mod avoided;
+mod lost_pod_routing;
 mod pdbs;
 mod replacement;
 mod volumes;
 
-pub use avoided::LostPodsAvoided;
+pub use lost_pod_routing::LostPodsAvoided;
 pub use pdbs::FurtherEviction;
 pub use volumes::Scheduled;
 
@@ -18,7 +18,7 @@ use super::moments::{Moments, Stop};
 use super::running::RunningExperiment;
 use super::unjudged::noted;
 use crate::schedule::{Fault, Loss, Step, StepCheck, Target};
-use avoided::AfterNotice;
+use lost_pod_routing::AfterNotice;
 use futures::future::join_all;
 use gauntlet_cluster::node_loss;
 use gauntlet_cluster::view::Snapshot;
