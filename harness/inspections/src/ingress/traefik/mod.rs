@@ -3,10 +3,10 @@
 //!
 //! - `instance`: the deployment's Traefik
 //! - `table`: the routing table built from its custom resources
-//! - `meant`: the intended behaviour of middlewares
+//! - `intended`: the intended behaviour of middlewares
 
 mod instance;
-mod meant;
+mod intended;
 mod table;
 
 use super::answers::{SilentRoutes, silent, undeclared};
@@ -200,13 +200,13 @@ impl IngressRoute<'_> {
         let check = |check: CheckKind| {
             object_check(self.ctx, (MIDDLEWARE, (namespace, name)), &self.subject, check, built_in_check::INGRESS_SETTINGS)
         };
-        let wanted = meant::cors(promised, deployed);
+        let wanted = intended::cors(promised, deployed);
         let preflights = cors::preflights(&wanted);
         if !preflights.is_empty() {
             let check = check(CORS_AS_SET);
             self.record(answers_preflights(self.proxy, &check, &wanted, &preflights, answering).await);
         }
-        match meant::limit(promised, deployed) {
+        match intended::limit(promised, deployed) {
             Some(limit) if limit.can_be_exceeded() && limit.has_room() && limit.rate > 0 => {
                 self.rate(&check(RATE_LIMITED), limit, &first.url()).await;
             }
