@@ -23,7 +23,7 @@ findings! {
 const KEYS: [(&[&str], &[&str]); 4] = [
     (&["no-eviction", "no-eviction-at-minimum", "no-quorum"], &["minAvailable", "maxUnavailable"]),
     (
-        &["selects-none", "two-pdbs", "uncounted-pods", "selects-bystander", "selects-other-release"],
+        &["selects-none", "two-pdbs", "uncounted-pods", "selects-unrelated-workload", "selects-other-release"],
         &["selector", "podSelector"],
     ),
     (&["replicas-beside-autoscaler"], &["replicas"]),
