@@ -103,7 +103,7 @@ jobs:
           report_paths: gauntlet-reports/*/junit.xml
           # A separate check run would need a permission that callers may not have.
           annotate_only: true
-          # The step before has already failed the job if a promise was broken.
+          # The step before has already failed the job if a promise failed.
           fail_on_failure: false
   merge:
     needs: [prepare, run]

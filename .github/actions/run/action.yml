@@ -4,7 +4,7 @@
 #     with: {args: deploy/overlays/production --fail-fast}
 # Inputs reach steps.sh only through the environment, so none is read as a script.
 name: gauntlet
-description: Deploys manifests on a cluster, breaks them on purpose, and fails when a promise was broken
+description: Deploys manifests on a cluster, breaks them on purpose, and fails when a promise failed
 inputs:
   command:
     description: One of run, audit, merge (the shards of earlier jobs) and install (only puts gauntlet on the PATH)

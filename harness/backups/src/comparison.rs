@@ -56,17 +56,17 @@ pub async fn is_complete(
             later: vec![],
         }),
         (Err(why), _) => {
-            ctx.record(check.not_judged(InventoryNotRead { why }));
+            ctx.record(check.skipped(InventoryNotRead { why }));
             return true;
         }
         (_, Err(why)) => {
-            ctx.record(check.unknown(InventoryNotRead { why }));
+            ctx.record(check.inconclusive(InventoryNotRead { why }));
             return true;
         }
     };
     input.lock().keep_needed_samples();
     let look = async || {
-        if !input.lock().check().is_broken() {
+        if !input.lock().check().is_failed() {
             return Ok(());
         }
         let inventory = inventory::read(ctx, store, READ_WITHIN).await?;
@@ -76,17 +76,17 @@ pub async fn is_complete(
     // Without such signs, the check fails.
     let _ = ctx.poll_until("signs that what the backup lacks also shrinks by itself", WATCHED_FOR, look).await;
     let results = ctx.check_input(input.into_inner()).results;
-    let held = results.iter().find(|result| result.outcome == Outcome::Held);
+    let held = results.iter().find(|result| result.outcome == Outcome::Passed);
     let of_store = ctx.results().into_iter().filter(|result| result.check.is(BACKUP_COMPLETE));
     let is_first = of_store.filter(|result| result.check.subject == restored.check.subject).count() == 1;
     if let Some(result) = held.filter(|_| is_first && restored.has_test_data) {
         ctx.remark(BackupCompared { store: store.name.value.clone(), compared: result.finding.clone() });
     }
-    !results.iter().any(CheckResult::is_broken)
+    !results.iter().any(CheckResult::is_failed)
 }
 
 /// Checks that the test data that was read equals that before the backup, and returns whether it does.
 pub fn is_restored(ctx: &ScenarioContext, check: Check, read: Read) -> bool {
     let checked = ctx.check_input(Dataset { check, read });
-    checked.results.iter().all(|result| result.outcome == Outcome::Held)
+    checked.results.iter().all(|result| result.outcome == Outcome::Passed)
 }

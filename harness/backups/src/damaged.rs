@@ -62,8 +62,8 @@ pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, k
     let intact = restore::restore(ctx, target, time, "intact").await?;
     let is_restorable = intact.is_ok();
     ctx.record(match intact {
-        Ok(()) => check.held(AsExpected),
-        Err(finding) => check.unknown(finding),
+        Ok(()) => check.passed(AsExpected),
+        Err(finding) => check.inconclusive(finding),
     });
     for (damage, result) in tried {
         let accepted = Finding::from(RestoredDamaged { file: file.clone(), damage });
@@ -90,9 +90,9 @@ pub(super) fn refused(
     is_restorable: bool,
 ) -> CheckResult {
     match tried {
-        Ok(()) => check.broken(accepted),
-        Err(finding) if is_restorable => check.held(finding),
-        Err(finding) => check.unknown(finding),
+        Ok(()) => check.failed(accepted),
+        Err(finding) if is_restorable => check.passed(finding),
+        Err(finding) => check.inconclusive(finding),
     }
 }
 
@@ -128,10 +128,10 @@ mod tests {
     #[test]
     fn a_refusal_counts_only_where_the_complete_backup_is_restored() {
         for (tried, is_restorable, expected) in [
-            (Ok(()), true, Outcome::Broken),
-            (Ok(()), false, Outcome::Broken),
-            (Err(Finding::quote("end of file")), true, Outcome::Held),
-            (Err(Finding::quote("no such role")), false, Outcome::Unknown),
+            (Ok(()), true, Outcome::Failed),
+            (Ok(()), false, Outcome::Failed),
+            (Err(Finding::quote("end of file")), true, Outcome::Passed),
+            (Err(Finding::quote("no such role")), false, Outcome::Inconclusive),
         ] {
             let result =
                 refused(&Check::new("s", "refused", "p"), tried, Finding::from(NoCompleteBackup), is_restorable);

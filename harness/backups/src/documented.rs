@@ -164,7 +164,7 @@ impl<'a> Backups<'a> for Documented<'a> {
         let (ended, entries) = attempt(self.ctx, self.target, &format!("gauntlet-{}-outage", self.ctx.slug())).await?;
         let left = named_like_backups(&self.target.patterns(), &entries);
         let result = incomplete(check, ended.as_ref(), Ok(left), self.target.backup.within.0);
-        let has_failed_openly = !result.is_broken();
+        let has_failed_openly = !result.is_failed();
         self.ctx.record(result);
         Ok(has_failed_openly)
     }
@@ -375,10 +375,10 @@ mod tests {
     fn only_a_restore_that_works_from_a_backup_whose_job_succeeded_gives_a_metric() {
         let check = Check::new("backup.redis", RESTORE_WORKS, "redis.backup");
         for (restored, backup_succeeded, outcome, metrics) in [
-            (Ok(()), true, Outcome::Held, 1),
-            (Ok(()), false, Outcome::Held, 0),
-            (Err(NoCompleteBackup.into()), true, Outcome::Broken, 0),
-            (Err(NoCompleteBackup.into()), false, Outcome::Broken, 0),
+            (Ok(()), true, Outcome::Passed, 1),
+            (Ok(()), false, Outcome::Passed, 0),
+            (Err(NoCompleteBackup.into()), true, Outcome::Failed, 0),
+            (Err(NoCompleteBackup.into()), false, Outcome::Failed, 0),
         ] {
             let took = Metric::seconds(names::RESTORE_TIME_AFTER_DELETION, 9.0);
             let result = restore_result(&check, restored, backup_succeeded, took).check();

@@ -63,10 +63,10 @@ pub fn incomplete(
         Err(message) => LeftFiles::Unknown { message },
     };
     let outcome = match (&end, &files) {
-        (JobEnd::Succeeded, _) => Outcome::Broken,
-        (_, LeftFiles::Unknown { .. }) => Outcome::Unknown,
-        (_, LeftFiles::Listed { names }) if names.is_empty() => Outcome::Held,
-        (_, LeftFiles::Listed { .. }) => Outcome::Broken,
+        (JobEnd::Succeeded, _) => Outcome::Failed,
+        (_, LeftFiles::Unknown { .. }) => Outcome::Inconclusive,
+        (_, LeftFiles::Listed { names }) if names.is_empty() => Outcome::Passed,
+        (_, LeftFiles::Listed { .. }) => Outcome::Failed,
     };
     check.with_outcome(outcome, BackupJobEnded { end, files })
 }
@@ -147,13 +147,13 @@ mod tests {
         let nothing = Ok(BTreeSet::new());
         let something = Ok(BTreeSet::from(["r.rdb".to_owned()]));
         for (ended, left, expected) in [
-            (Some(ended(true)), &nothing, Outcome::Broken),
-            (Some(ended(true)), &something, Outcome::Broken),
-            (Some(ended(false)), &nothing, Outcome::Held),
-            (Some(ended(false)), &something, Outcome::Broken),
-            (None, &nothing, Outcome::Held),
-            (None, &something, Outcome::Broken),
-            (Some(ended(false)), &Err("w".to_owned()), Outcome::Unknown),
+            (Some(ended(true)), &nothing, Outcome::Failed),
+            (Some(ended(true)), &something, Outcome::Failed),
+            (Some(ended(false)), &nothing, Outcome::Passed),
+            (Some(ended(false)), &something, Outcome::Failed),
+            (None, &nothing, Outcome::Passed),
+            (None, &something, Outcome::Failed),
+            (Some(ended(false)), &Err("w".to_owned()), Outcome::Inconclusive),
         ] {
             let result = incomplete(&check, ended.as_ref(), left.clone(), Duration::from_secs(1));
             assert_eq!(result.outcome, expected, "{ended:?} {left:?}");

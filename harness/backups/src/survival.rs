@@ -46,11 +46,11 @@ impl Survival {
         let lost = before.needed.iter().filter(|(fingerprint, _)| !after.needed.contains_key(*fingerprint));
         let files = Vec::from_iter(lost.map(|(_, path)| path.clone()).collect::<BTreeSet<_>>());
         if files.is_empty() {
-            check.held(BackupUntouched)
+            check.passed(BackupUntouched)
         } else if !before.dated.is_empty() && before.dated.is_subset(&after.dated) {
             check.warning(BackupOfSameDayOverwritten { files })
         } else {
-            check.broken(BackupDestroyed { files })
+            check.failed(BackupDestroyed { files })
         }
     }
 }
@@ -58,7 +58,7 @@ impl Survival {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Outcome::{Broken, Held, Warning};
+    use gauntlet_core::Outcome::{Failed, Passed, Warning};
 
     /// One file, with the fingerprint of its content. A name with a digit has a date.
     fn listing((path, fingerprint): (&str, &str)) -> Listing {
@@ -69,10 +69,10 @@ mod tests {
     #[test]
     fn a_backup_may_be_renamed_but_neither_deleted_nor_overwritten() {
         for (before, after, expected) in [
-            (("latest", "rows"), ("latest", "rows"), Held),
-            (("latest", "rows"), ("previous", "rows"), Held),
-            (("latest", "rows"), ("latest", "nothing"), Broken),
-            (("day-1", "rows"), ("day-2", "nothing"), Broken),
+            (("latest", "rows"), ("latest", "rows"), Passed),
+            (("latest", "rows"), ("previous", "rows"), Passed),
+            (("latest", "rows"), ("latest", "nothing"), Failed),
+            (("day-1", "rows"), ("day-2", "nothing"), Failed),
             (("day-1", "rows"), ("day-1", "nothing"), Warning),
         ] {
             let check = Check::new("backup.jobs", BACKUP_SURVIVES, "p");

@@ -140,7 +140,7 @@ impl Setting {
 
     pub fn check(&self) -> CheckResult {
         let finding = OtherValue { expected: self.expected.to_string(), found: self.found.to_string() };
-        if self.expected == self.found { self.check.held(finding) } else { self.check.broken(finding) }
+        if self.expected == self.found { self.check.passed(finding) } else { self.check.failed(finding) }
     }
 }
 
@@ -280,7 +280,7 @@ mod tests {
             let results = Setting::all(&check, backup, &cron_job).map(|setting| setting.check());
             // Otherwise a wrong schedule would count only once the loss of data is proven.
             assert!(results.iter().all(|result| result.check.situation == Some(Situation::NoFault)));
-            results.iter().filter(|result| result.is_broken()).count()
+            results.iter().filter(|result| result.is_failed()).count()
         };
         assert_eq!(broken(json!({})), 0);
         for change in [json!({"schedule": "0 0 * * *"}), json!({"suspend": true})] {

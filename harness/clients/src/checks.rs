@@ -44,13 +44,13 @@ findings! {
 /// Whether every accepted job has ended once and in the promised state, without a time limit.
 /// Results have the situation of `check`.
 pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &Check) -> bool {
-    let mut are_done = !histories.is_broken;
+    let mut are_done = !histories.is_failed;
     for pipeline in ctx.overlay_contract().pipelines() {
         let client = pipeline.name.value.clone();
         let check = check.named("jobs").about(Subject::client(&client));
         let seen = histories.get(&client).and_then(|history| not_done(history, &pipeline.done_state, pipeline.done_within.0));
         if let Some(finding) = seen.filter(|finding| finding.read::<JobsNotDone>().is_some_and(|not_done| !not_done.states.is_empty())) {
-            ctx.record(check.named(JOBS_DONE).broken(finding));
+            ctx.record(check.named(JOBS_DONE).failed(finding));
             are_done = false;
         }
     }
@@ -64,7 +64,7 @@ pub fn jobs_done_without_fault(ctx: &InspectionContext, histories: &Histories) {
 }
 
 /// Checks that jobs were accepted, and that at most `tolerated_percent` of them were late or ended in another state
-/// than promised. Records only a broken result.
+/// than promised. Records only a failed result.
 pub fn jobs_done(ctx: &InspectionContext, histories: &Histories, situation: &Situation, tolerated_percent: u64) {
     for pipeline in ctx.overlay_contract().pipelines() {
         let promise = pipeline.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
@@ -99,7 +99,7 @@ impl JobsDone {
         let refused =
             refusal(history?).map(|answer| RequestFailed { url: self.url.clone(), message: answer.to_owned() });
         let found = refused.map(Finding::from).or_else(|| not_done(history?, &self.done_state, self.done_within))?;
-        (!is_tolerated(&found, self.tolerated_percent)).then(|| self.check.broken(found))
+        (!is_tolerated(&found, self.tolerated_percent)).then(|| self.check.failed(found))
     }
 }
 
@@ -209,13 +209,13 @@ pub fn services_answer(ctx: &InspectionContext, histories: &Histories) -> Vec<En
         let Some(name) = objective.service().filter(|name| !is_there(name)) else { continue };
         let promise = objective.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
         let check = ctx.check(SERVICE_ANSWERS, promise).when(Situation::NoFault).about(Subject::client(name));
-        ctx.record(check.unknown(NoSuchService));
+        ctx.record(check.inconclusive(NoSuchService));
     }
     // Otherwise their promise would hold because its other endpoints answer.
     for endpoint in ctx.endpoints_without_address.iter() {
         let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
         let why = Finding::from(NoAddress { host: endpoint.host().to_owned() });
-        ctx.record(check.about(Subject::client(&endpoint.name)).not_judged(why));
+        ctx.record(check.about(Subject::client(&endpoint.name)).skipped(why));
     }
     if histories.get(SERVICES).is_none() {
         return vec![];
@@ -254,11 +254,11 @@ fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, 
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {
         // Proxies answer for hosts that they do not serve, too.
-        ctx.record(check.broken(RequestFailed { url: endpoint.url.clone(), message: why.clone() }));
+        ctx.record(check.failed(RequestFailed { url: endpoint.url.clone(), message: why.clone() }));
         return false;
     }
     // A port may be closed on purpose, or opened by a policy that is deployed elsewhere, unless it is promised.
-    let outcome = if endpoint.is_from_contract { Outcome::Broken } else { Outcome::NotJudged };
+    let outcome = if endpoint.is_from_contract { Outcome::Failed } else { Outcome::Skipped };
     let input = Answers {
         check,
         client: SERVICES.to_owned(),

@@ -84,8 +84,8 @@ pub(super) struct Survey {
 /// The recorded histories of a fleet's clients.
 pub struct Histories {
     pub stream: String,
-    /// Whether the judge has found a broken check in them.
-    pub is_broken: bool,
+    /// Whether the judge has found a failed check in them.
+    pub is_failed: bool,
     by_client: ClientHistories,
 }
 
@@ -460,7 +460,7 @@ impl<'a> Fleet<'a> {
             serde_json::from_str(&output).map_err(|error| format!("the client of {name} gave no status: {error}"))?;
         if let Some(defect) = status["defect"].as_str() {
             let check = self.ctx.check(CLIENT_WORKS, built_in_check::KEEPS_DATA.id).about(Subject::client(name));
-            let why = check.unknown(Finding::quote(defect.to_owned()));
+            let why = check.inconclusive(Finding::quote(defect.to_owned()));
             self.dismiss(name, why).await.map_err(|error| error.message)?;
         }
         Ok(status)
@@ -482,7 +482,7 @@ impl<'a> Fleet<'a> {
             self.ctx.client_series(client.name(), &self.part, &history);
             by_client.insert(client.name().to_owned(), (file, history));
         }
-        Ok(Histories { stream: self.session.stream(), is_broken: false, by_client })
+        Ok(Histories { stream: self.session.stream(), is_failed: false, by_client })
     }
 
     /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail:
@@ -513,7 +513,7 @@ impl<'a> Fleet<'a> {
             let name = format!("{}-{part}", self.session.name(client));
             by_client.insert(client.name().to_owned(), self.history(client, &name).await?);
         }
-        Ok(Histories { stream: self.session.stream(), is_broken: false, by_client })
+        Ok(Histories { stream: self.session.stream(), is_failed: false, by_client })
     }
 
     /// Fetches a client's history and returns it with its file name. The client's file is authoritative; a copy that

@@ -81,7 +81,7 @@ impl<'a> Inventories<'a> {
             let check = Check { situation: course.situation.clone(), ..check.about(Subject::store(&store.name.value)) };
             match before {
                 Ok(before) => judge_store(ctx, store, input(ctx, store, check, before, course), course).await,
-                Err(why) => ctx.record(check.not_judged(InventoryNotRead { why })),
+                Err(why) => ctx.record(check.skipped(InventoryNotRead { why })),
             }
         });
         join_all(Vec::from_iter(judgements)).await;
@@ -116,8 +116,8 @@ async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, co
         let sample = sample(ctx, store, within).await?;
         let mut input = input.lock();
         input.after.push(sample);
-        let Some(result) = input.check().filter(|result| result.outcome != Outcome::Held) else { return Ok(()) };
-        let watch = if result.is_broken() { lasted.clamp(SHORTEST_WATCH, LONGEST_WATCH) } else { SHORTEST_WATCH };
+        let Some(result) = input.check().filter(|result| result.outcome != Outcome::Passed) else { return Ok(()) };
+        let watch = if result.is_failed() { lasted.clamp(SHORTEST_WATCH, LONGEST_WATCH) } else { SHORTEST_WATCH };
         let first_line = result.finding.message.lines().next().unwrap_or_default().to_owned();
         if began.elapsed() >= watch { Ok(()) } else { Err(first_line) }
     };
@@ -127,10 +127,10 @@ async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, co
     match watched {
         // The checks of the recovery have failed already.
         Err(late) if input.after.is_empty() && !course.is_steady => {
-            ctx.record(input.check.not_judged(InventoryNotRead { why: late.last_seen }));
+            ctx.record(input.check.skipped(InventoryNotRead { why: late.last_seen }));
         }
         Err(late) if input.after.is_empty() => {
-            ctx.record(input.check.unknown(InventoryNotRead { why: late.last_seen }))
+            ctx.record(input.check.inconclusive(InventoryNotRead { why: late.last_seen }))
         }
         _ => drop(ctx.check_input(input)),
     }

@@ -208,7 +208,7 @@ async fn check_new_jobs(
     let promise = pipeline.promise.as_ref().map_or(built_in_check::REPLACES.id, |promise| promise.as_str());
     let check = ctx.check(NEW_JOBS_SUCCEED, promise).about(Subject::client(name));
     let input = NewJobs { check, client: name.to_owned(), done_state: pipeline.done_state.clone() };
-    let succeed = |histories: &Histories| input.check(histories.get(name)).outcome == Outcome::Held;
+    let succeed = |histories: &Histories| input.check(histories.get(name)).outcome == Outcome::Passed;
     let mut later: Option<Histories> = None;
     let mut samples = 1;
     // The first sample may be from the first seconds, even if reading it took until the limit.

@@ -69,7 +69,7 @@ impl Fleet<'_> {
         self.surveys.get(store)?.status.as_ref()
     }
 
-    /// Records a result for each store of the survey, and returns whether none is broken.
+    /// Records a result for each store of the survey, and returns whether none has failed.
     pub(super) async fn check_redundancy(&self) -> bool {
         let situation = self.situation();
         let surveys = self.clients().into_iter().filter_map(|client| self.surveys.get_key_value(client.name()));
@@ -87,16 +87,16 @@ impl Fleet<'_> {
         let check = question.check(REDUNDANCY_RETURNS, replicated::promise(deployment, store));
         let check = Check { situation: situation.cloned(), ..check };
         let Some(status) = &survey.status else {
-            self.ctx.record(check.not_judged(NotCounted { why: "no command is known that asks them".to_owned() }));
+            self.ctx.record(check.skipped(NotCounted { why: "no command is known that asks them".to_owned() }));
             return None;
         };
         let mut before = status.copies();
         before.retain(|_, count| *count > 1);
         if let Some(why) = status.silence() {
             let hint = "a Redis or PostgreSQL is asked with the `cli` of its entry under `stores`";
-            self.ctx.record(check.unknown(Finding::from(NotCounted { why }).hint(hint)));
+            self.ctx.record(check.inconclusive(Finding::from(NotCounted { why }).hint(hint)));
         } else if members.pods().len() < survey.members {
-            self.ctx.record(check.not_judged(Resized { before: survey.members, now: members.pods().len() }));
+            self.ctx.record(check.skipped(Resized { before: survey.members, now: members.pods().len() }));
         } else if !before.is_empty() {
             let within = replicated::rejoins_within(deployment, store);
             return Some(question.judge(expect(check, Condition::Copies(before), within)).await);

@@ -70,7 +70,7 @@ pub fn mismatches(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<(St
     misfits
 }
 
-/// Workloads that have fewer replicas than promised, as broken results of that scenario.
+/// Workloads that have fewer replicas than promised, as failed results of that scenario.
 pub fn too_few_replicas(scenario: &str, deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     workload::too_few_replicas(&Context { scenario, deployment, manifests: &Manifests::new(&all) })

@@ -37,13 +37,13 @@ pub fn check(context: &Context<'_>, all: &[Manifest], answers: &Answers) -> Vec<
         let compared = compare_objects(context, promised, &stored, Assumed::Nothing);
         Some(match answers {
             _ if compared.differences.is_empty() => match pdb_without_pods(context, promised) {
-                Some(pdb) => check.not_judged(NoPodsSelected { pdb }),
+                Some(pdb) => check.skipped(NoPodsSelected { pdb }),
                 None => compared.result(&check),
             },
-            _ if holds(Assumed::Tags) => check.not_judged(TagUnknown),
+            _ if holds(Assumed::Tags) => check.skipped(TagUnknown),
             Err(error) if holds(Assumed::Defaults) => {
                 let fields = compared.differences.into_iter().map(|difference| difference.property).collect();
-                check.unknown(DefaultsUnknown { fields, error: error.to_string() })
+                check.inconclusive(DefaultsUnknown { fields, error: error.to_string() })
             }
             _ => compared.result(&check),
         })

@@ -42,7 +42,7 @@ fn at_maximum(context: &Context<'_>, quota: &Manifest, name: &str) -> Vec<CheckR
     let results = room_at_maximum(context.manifests, quota).into_iter().filter_map(|(counted, room)| {
         let check = context.check(QUOTA_AT_MAXIMUM, Subject::entry(format!("{counted} of {name}")), promise)?;
         let RoomAtMaximum::Known { fits, wanted, allowed } = room else {
-            return Some(check.not_judged(QuotaUseUnknown));
+            return Some(check.skipped(QuotaUseUnknown));
         };
         let mut comparison = Comparison::default();
         comparison.expect("use at the autoscalers' maximum", fits, format!("<= {allowed}"), wanted);

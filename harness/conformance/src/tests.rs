@@ -1,4 +1,4 @@
-//! Tests of each compared property, held and broken.
+//! Tests of each compared property, passed and failed.
 
 use super::*;
 use gauntlet_core::accepted::counted;
@@ -14,8 +14,8 @@ fn objects() -> Vec<Value> {
 
 /// Promise, check and subject of everything that is judged, not as promised and not accepted,
 /// with the first difference.
-fn broken(objects: &[Value]) -> Vec<String> {
-    with_outcome(objects, |outcome| ![Outcome::Held, Outcome::Accepted, Outcome::NotJudged].contains(&outcome))
+fn failed(objects: &[Value]) -> Vec<String> {
+    with_outcome(objects, |outcome| ![Outcome::Passed, Outcome::Accepted, Outcome::Skipped].contains(&outcome))
 }
 
 fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<String> {
@@ -25,19 +25,19 @@ fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<S
     let accepted = deployment.accepted();
     let results =
         check("deployment.conformance", deployment, objects, &Ok(vec![])).into_iter().map(|result| counted(&accepted, result));
-    let broken = results.filter(|result| is_wanted(result.outcome)).map(|result| {
+    let failed = results.filter(|result| is_wanted(result.outcome)).map(|result| {
         let Some(Compared { differences, .. }) = result.finding.read() else { panic!("{result:?}") };
         let PropertyDifference { property, expected, found } = &differences[0];
         let Some(subject) = result.check.subject.as_ref().and_then(Subject::name) else { panic!("{result:?}") };
         let check = result.check.id.name();
         format!("{} {check} {subject}: {property} is {found}, promised {expected}", result.check.promise)
     });
-    broken.collect()
+    failed.collect()
 }
 
 #[test]
 fn the_production_overlay_of_cordum_is_as_its_document_says() {
-    assert_eq!(broken(&objects()), [""; 0]);
+    assert_eq!(failed(&objects()), [""; 0]);
 }
 
 #[test]
@@ -49,7 +49,7 @@ promises: [{id: available, says: One pod is evicted at a time}]
 objects: [{kind: PodDisruptionBudget, name: web, has: {spec: {maxUnavailable: 1}}, promise: available}]
 ";
     let contract = Contract::parse("system.yaml", text).unwrap();
-    for (label, expected) in [("web", Outcome::Held), ("wbe", Outcome::NotJudged)] {
+    for (label, expected) in [("web", Outcome::Passed), ("wbe", Outcome::Skipped)] {
         let objects = [
             json!({"kind": "Deployment", "metadata": {"name": "web"},
                 "spec": {"template": {"metadata": {"labels": {"app": "web"}}, "spec": {"containers": []}}}}),
@@ -89,7 +89,7 @@ fn only_a_quota_with_scopes_is_not_judged() {
         let mut objects = objects();
         objects.iter_mut().find(|object| object["kind"] == "ResourceQuota").unwrap()["spec"]["scopes"] = scopes;
         let results = check("deployment.conformance", contract.for_overlay(None).unwrap(), &objects, &Ok(vec![]));
-        assert_eq!(results.iter().filter(|result| result.outcome == Outcome::NotJudged).count(), expected);
+        assert_eq!(results.iter().filter(|result| result.outcome == Outcome::Skipped).count(), expected);
     }
 }
 
@@ -218,8 +218,8 @@ fn every_kind_of_difference_is_found_for_its_promise() {
         let found = objects.iter_mut().find(|object| object["kind"] == kind && object["metadata"]["name"] == name);
         let found = found.unwrap_or_else(|| panic!("there is no {object}"));
         *found.pointer_mut(pointer).unwrap_or_else(|| panic!("{object} has no {pointer}")) = value;
-        let broken = broken(&objects);
-        assert!(broken.iter().any(|one| one.starts_with(expected)), "{expected:?} is not in {broken:#?}");
+        let failed = failed(&objects);
+        assert!(failed.iter().any(|one| one.starts_with(expected)), "{expected:?} is not in {failed:#?}");
     }
 }
 
@@ -232,7 +232,7 @@ fn unlisted_workloads_must_meet_the_security_context() {
         json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "helper", "namespace": "cordum"}, "spec": pod}),
     );
     let expected = "security.token security helper: runAsNonRoot of main is nothing, promised true";
-    assert_eq!(broken(&objects), [expected]);
+    assert_eq!(failed(&objects), [expected]);
 }
 
 #[test]
@@ -243,7 +243,7 @@ fn an_account_that_needs_no_api_has_no_roles() {
         "subjects": [{"kind": "ServiceAccount", "name": "cordum", "namespace": "cordum"}]}));
     let expected = "security.hardened security cordum-scheduler: roles of its ServiceAccount is cluster-admin \
                     (ClusterRoleBinding all), promised none";
-    assert!(broken(&objects).iter().any(|one| one == expected), "{:#?}", broken(&objects));
+    assert!(failed(&objects).iter().any(|one| one == expected), "{:#?}", failed(&objects));
 }
 
 #[test]
@@ -255,7 +255,7 @@ fn required_secret_must_not_be_optional() {
     let key = env.unwrap().iter_mut().find(|variable| variable["name"] == "API_KEY");
     key.unwrap()["valueFrom"]["secretKeyRef"]["optional"] = json!(true);
     let expected = "secrets secret cordum-api-key: pods that start without it is cordum-dashboard, promised none";
-    assert_eq!(broken(&objects), [expected]);
+    assert_eq!(failed(&objects), [expected]);
 }
 
 #[test]
@@ -265,12 +265,12 @@ fn a_workload_of_another_kind_or_none_is_found() {
         objects.iter_mut().find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "cordum-dashboard");
     dashboard.unwrap()["kind"] = json!("DaemonSet");
     assert!(
-        broken(&objects)
+        failed(&objects)
             .contains(&"inventory workload cordum-dashboard: kind is DaemonSet, promised Deployment".to_owned())
     );
     objects.retain(|object| object["metadata"]["name"] != "cordum-dashboard");
     assert!(
-        broken(&objects)
+        failed(&objects)
             .contains(&"inventory workload cordum-dashboard: Deployment is nothing, promised to exist".to_owned())
     );
 }
@@ -286,7 +286,7 @@ fn workload_of_other_overlays_must_be_absent() {
         added["kind"] = json!(kind);
         added["metadata"]["namespace"] = json!(namespace);
         objects.push(added);
-        broken(&objects)
+        failed(&objects)
     };
     let found = "in production";
     let promised = "only in base and local";
@@ -325,7 +325,7 @@ fn misfits_are_found_without_a_promise() {
 fn the_host_selects_among_ingresses_of_one_name() {
     let spec = json!({"rules": [{"host": "other.example"}]});
     let other = json!({"kind": "Ingress", "metadata": {"name": "cordum", "namespace": "a"}, "spec": spec});
-    assert_eq!(broken(&[vec![other], objects()].concat()), [""; 0]);
+    assert_eq!(failed(&[vec![other], objects()].concat()), [""; 0]);
 }
 
 #[test]
@@ -338,7 +338,7 @@ workloads: [{name: web, kind: Deployment, labels: {app: web}, namespace: default
 ";
     let contract = Contract::parse("system.yaml", text).unwrap();
     let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [{"name": "web"}]}});
-    for (replicas, expected) in [(2, Outcome::Held), (1, Outcome::Broken)] {
+    for (replicas, expected) in [(2, Outcome::Passed), (1, Outcome::Failed)] {
         let spec = json!({"replicas": replicas, "template": template});
         let web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec});
         let results = check("deployment.conformance", contract.for_overlay(None).unwrap(), &[web], &Ok(vec![]));

@@ -78,11 +78,11 @@ pub fn mismatches(context: &Context<'_>) -> Vec<(String, PropertyDifference)> {
     named.collect()
 }
 
-/// A broken result for each workload that has fewer replicas than promised, unless the promise is accepted as failing
+/// A failed result for each workload that has fewer replicas than promised, unless the promise is accepted as failing
 /// or unconfirmed.
 pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
     let OverlayContract { contract, overlay_name, .. } = context.deployment;
-    let broken = context.deployment.workloads().filter_map(|promised| {
+    let failed = context.deployment.workloads().filter_map(|promised| {
         let Comparison { properties, differences } = fewer_replicas(context, promised)?;
         let own = promised.replicas_promise.as_ref().filter(|_| promised.replicas_in.contains_key(overlay_name));
         let promise = own.or(promised.promise.as_ref()).map_or(built_in_check::STARTS.id, |promise| promise.as_str());
@@ -90,9 +90,9 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
             contract.is_unconfirmed(promise) || contract.accepted.iter().any(|accepted| accepted.promise.value == promise);
         let check = Check::new(context.scenario, REPLICAS, promise).when(Situation::NoFault);
         let check = check.about(Subject::workload(promised.name.as_str()));
-        (!differences.is_empty() && !is_tolerated).then(|| check.broken(Compared { properties, differences }))
+        (!differences.is_empty() && !is_tolerated).then(|| check.failed(Compared { properties, differences }))
     });
-    broken.collect()
+    failed.collect()
 }
 
 /// A difference where the manifests have fewer replicas than promised. `None` where they lack the workload.

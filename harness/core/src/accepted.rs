@@ -129,14 +129,14 @@ accepted:
         let refused = |message: &str| Finding::from(StartupCause::PodsRefused { message: message.into() });
         for (cause, finding, expected) in [
             ("stale-dns", stale.clone(), Outcome::Accepted),
-            ("stale-dns", unavailable, Outcome::Broken),
+            ("stale-dns", unavailable, Outcome::Failed),
             ("quota", refused("pods is forbidden: exceeded quota: shop"), Outcome::Accepted),
-            ("quota", refused("violates PodSecurity"), Outcome::Broken),
-            ("quota", stale, Outcome::Broken),
+            ("quota", refused("violates PodSecurity"), Outcome::Failed),
+            ("quota", stale, Outcome::Failed),
         ] {
             let entry = format!("  - {{promise: updates, cause: {cause}, reason: known}}\n");
             let known = accepted(&entry, "base");
-            let result = counted(&known, Check::new("release.restart", "served", "updates").broken(finding));
+            let result = counted(&known, Check::new("release.restart", "served", "updates").failed(finding));
             assert_eq!(result.outcome, expected, "{cause}: {:?}", result.finding);
         }
     }

@@ -6,7 +6,7 @@ use crate::manifests::field::Field;
 use crate::manifests::lines::Line;
 use serde::{Deserialize, Serialize};
 
-/// What is known of one broken check beyond its own finding.
+/// What is known of one failed check beyond its own finding.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Explanation {

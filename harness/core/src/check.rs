@@ -26,7 +26,7 @@ pub struct CheckKind {
     pub name: &'static str,
     /// What is expected.
     pub title: &'static str,
-    /// One sentence that says that the check is broken, for findings without a summary of their own.
+    /// One sentence that says that the check fails, for findings without a summary of their own.
     pub failure: Option<&'static str>,
 }
 
@@ -336,12 +336,12 @@ impl Check {
         Self { subject, situation, ..Self::new(self.id.scenario(), kind, &self.promise) }
     }
 
-    pub fn held(&self, finding: impl Into<Finding>) -> CheckResult {
-        self.with_outcome(Outcome::Held, finding)
+    pub fn passed(&self, finding: impl Into<Finding>) -> CheckResult {
+        self.with_outcome(Outcome::Passed, finding)
     }
 
-    pub fn broken(&self, finding: impl Into<Finding>) -> CheckResult {
-        self.with_outcome(Outcome::Broken, finding)
+    pub fn failed(&self, finding: impl Into<Finding>) -> CheckResult {
+        self.with_outcome(Outcome::Failed, finding)
     }
 
     /// Probably a defect: it fails only a run with `--strict`.
@@ -349,12 +349,12 @@ impl Check {
         self.with_outcome(Outcome::Warning, finding)
     }
 
-    pub fn unknown(&self, finding: impl Into<Finding>) -> CheckResult {
-        self.with_outcome(Outcome::Unknown, finding)
+    pub fn inconclusive(&self, finding: impl Into<Finding>) -> CheckResult {
+        self.with_outcome(Outcome::Inconclusive, finding)
     }
 
-    pub fn not_judged(&self, why: impl Into<Finding>) -> CheckResult {
-        self.with_outcome(Outcome::NotJudged, why)
+    pub fn skipped(&self, why: impl Into<Finding>) -> CheckResult {
+        self.with_outcome(Outcome::Skipped, why)
     }
 
     pub fn with_outcome(&self, outcome: Outcome, finding: impl Into<Finding>) -> CheckResult {
@@ -425,10 +425,10 @@ pub struct CheckResult {
     pub finding: Finding,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub metrics: Vec<Metric>,
-    /// When the promise was broken, where that is known.
+    /// When the promise failed, where that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moment: Option<Moment>,
-    /// When a broken result was recorded, in milliseconds since 1970. Nothing that happened later has caused it.
+    /// When a failed result was recorded, in milliseconds since 1970. Nothing that happened later has caused it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recorded_ms: Option<u64>,
 }
@@ -440,7 +440,7 @@ impl CheckResult {
         self
     }
 
-    /// Broken at that time, in milliseconds since 1970.
+    /// Failed at that time, in milliseconds since 1970.
     #[must_use]
     pub fn at(self, at_ms: u64) -> Self {
         self.at_moment(Moment { at_ms, ..Moment::default() })
@@ -451,43 +451,43 @@ impl CheckResult {
         Self { moment: Some(moment), ..self }
     }
 
-    /// This result under an unconfirmed promise: neither held nor broken.
+    /// This result under an unconfirmed promise: neither passed nor failed.
     #[must_use]
     pub fn unconfirmed(self) -> Self {
         Self { unconfirmed_outcome: Some(self.outcome), outcome: Outcome::Unconfirmed, ..self }
     }
 
-    /// This result in a run that may be strict: a warning is then broken.
+    /// This result in a run that may be strict: a warning then fails.
     #[must_use]
     pub fn strict(self, is_strict: bool) -> Self {
-        let outcome = if is_strict && self.outcome == Outcome::Warning { Outcome::Broken } else { self.outcome };
+        let outcome = if is_strict && self.outcome == Outcome::Warning { Outcome::Failed } else { self.outcome };
         Self { outcome, ..self }
     }
 
-    /// This result when failures of the promise are accepted: a broken outcome or a warning no longer counts.
+    /// This result when failures of the promise are accepted: a failed outcome or a warning no longer counts.
     #[must_use]
     pub fn accepted(self) -> Self {
-        let is_failure = matches!(self.outcome, Outcome::Broken | Outcome::Warning);
+        let is_failure = matches!(self.outcome, Outcome::Failed | Outcome::Warning);
         let outcome = if is_failure { Outcome::Accepted } else { self.outcome };
         Self { outcome, ..self }
     }
 
-    /// This result when a cause outside of the deployment may explain it: unknown, with what was seen wrapped in the
+    /// This result when a cause outside of the deployment may explain it: inconclusive, with what was seen wrapped in the
     /// finding of that cause. Its metrics are dropped, so that other runs are not compared with them.
     #[must_use]
     pub fn inconclusive_because(self, cause: impl Into<Finding>) -> Self {
         let finding = ExternalCause { cause: cause.into(), seen: self.finding }.into();
-        Self { outcome: Outcome::Unknown, finding, metrics: vec![], ..self }
+        Self { outcome: Outcome::Inconclusive, finding, metrics: vec![], ..self }
     }
 
-    /// How the check or its finding says in one sentence what is broken, if either does.
+    /// How the check or its finding says in one sentence what has failed, if either does.
     pub fn failure(&self) -> Option<String> {
         let sentence = self.finding.summary.as_deref().or(self.check.failure.as_deref())?;
         let sentence = self.check.filled(&sentence.replace("{title}", &self.check.title));
         Some(sentence.replace("{finding}", &self.finding.message.replace('\n', "; ")))
     }
 
-    /// Says what happened at the moment at which the promise was broken, if it has one.
+    /// Says what happened at the moment at which the promise failed, if it has one.
     #[must_use]
     pub fn labelled(mut self, label: impl Into<String>) -> Self {
         if let Some(moment) = &mut self.moment {
@@ -501,12 +501,12 @@ impl CheckResult {
         self.unconfirmed_outcome.unwrap_or(self.outcome)
     }
 
-    pub fn is_broken(&self) -> bool {
-        self.outcome == Outcome::Broken
+    pub fn is_failed(&self) -> bool {
+        self.outcome == Outcome::Failed
     }
 }
 
-/// The moment at which a promise was broken, and any client operations around it.
+/// The moment at which a promise failed, and any client operations around it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Moment {

@@ -22,16 +22,16 @@ fn an_id_has_the_scenario_and_the_name() {
 
 #[test]
 fn a_result_is_flat_in_its_event() {
-    let result = result("c", Some(Subject::pod("r-1")), Outcome::Held).with(Metric::seconds("t", 1.5).limit(2.0));
+    let result = result("c", Some(Subject::pod("r-1")), Outcome::Passed).with(Metric::seconds("t", 1.5).limit(2.0));
     let text = serde_json::to_string(&result).unwrap();
-    let expected = r#"{"id":"s/c","promise":"p","subject":{"kind":"pod","name":"r-1"},"title":"c","outcome":"held","finding":{"code":"as-expected","values":{},"message":"as expected"},"metrics":[{"id":"t","value":1.5,"unit":"s","limit":2.0}]}"#;
+    let expected = r#"{"id":"s/c","promise":"p","subject":{"kind":"pod","name":"r-1"},"title":"c","outcome":"passed","finding":{"code":"as-expected","values":{},"message":"as expected"},"metrics":[{"id":"t","value":1.5,"unit":"s","limit":2.0}]}"#;
     assert_eq!(text, expected);
     assert_eq!(serde_json::from_str::<CheckResult>(&text).unwrap(), result);
 }
 
 #[test]
 fn equal_subjects_pair_before_interchangeable_ones() {
-    let pods = |names: [&str; 3]| names.map(|name| result("c", Some(Subject::pod(name)), Outcome::Held));
+    let pods = |names: [&str; 3]| names.map(|name| result("c", Some(Subject::pod(name)), Outcome::Passed));
     let old = pods(["a", "b", "c"]);
     let new = pods(["b", "d", "a"]);
     let pairs = pairs(&old, &new);
@@ -43,8 +43,8 @@ fn equal_subjects_pair_before_interchangeable_ones() {
 #[test]
 fn subjects_that_have_names_of_their_own_pair_only_with_themselves() {
     let source = |name: &str| Some(Subject::Source(name.into()));
-    let old = [result("c", source("api"), Outcome::Held)];
-    let new = [result("c", source("web"), Outcome::Held)];
+    let old = [result("c", source("api"), Outcome::Passed)];
+    let new = [result("c", source("web"), Outcome::Passed)];
     let api = source("api").unwrap();
     let web = source("web").unwrap();
     assert_eq!(subjects(&pairs(&old, &new)), [(None, Some(&web)), (Some(&api), None)]);
@@ -52,20 +52,20 @@ fn subjects_that_have_names_of_their_own_pair_only_with_themselves() {
 
 #[test]
 fn results_without_a_subject_pair_in_order() {
-    let old = [result("c", None, Outcome::Broken), result("c", None, Outcome::Held)];
-    let new = [result("c", None, Outcome::Held)];
+    let old = [result("c", None, Outcome::Failed), result("c", None, Outcome::Passed)];
+    let new = [result("c", None, Outcome::Passed)];
     let pairs = pairs(&old, &new);
-    assert_eq!(pairs[0].0.unwrap().outcome, Outcome::Broken);
+    assert_eq!(pairs[0].0.unwrap().outcome, Outcome::Failed);
     assert_eq!(pairs[1], (Some(&old[1]), None));
 }
 
 #[test]
 fn interchangeable_subjects_keep_the_worst_metric() {
     let drained = |node: &str, value: f64| {
-        result("drain", Some(Subject::Node(node.into())), Outcome::Held).with(Metric::seconds("drain-time", value))
+        result("drain", Some(Subject::Node(node.into())), Outcome::Passed).with(Metric::seconds("drain-time", value))
     };
     let lost = |client: &str, value: f64| {
-        result("lost", Some(Subject::client(client)), Outcome::Held).with(Metric::new("lost", value, Unit::Percent))
+        result("lost", Some(Subject::client(client)), Outcome::Passed).with(Metric::new("lost", value, Unit::Percent))
     };
     let checks = [drained("n1", 30.0), drained("n2", 44.0), lost("a", 0.5), lost("b", 0.1), drained("n3", 20.0)];
     let others = [Metric::seconds("probe-time", 9.0)];

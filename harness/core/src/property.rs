@@ -17,9 +17,9 @@ findings! {
 }
 
 impl Compared {
-    /// The check holds if nothing differs, and is broken otherwise.
+    /// The check passes if nothing differs, and fails otherwise.
     pub fn result(self, check: &Check) -> CheckResult {
-        if self.differences.is_empty() { check.held(self) } else { check.broken(self) }
+        if self.differences.is_empty() { check.passed(self) } else { check.failed(self) }
     }
 }
 

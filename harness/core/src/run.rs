@@ -46,11 +46,11 @@ impl fmt::Display for RunId {
 pub enum ExitCode {
     /// Every scenario passed or was skipped with a reason.
     Passed = 0,
-    /// At least one promise was broken.
+    /// At least one check failed.
     Failed = 1,
     /// Invalid input: nothing was started.
     BadInput = 2,
-    /// Nothing was shown to be broken, but not everything could be judged.
+    /// Nothing was shown to fail, but not everything could be judged.
     Inconclusive = 3,
     /// Stopped by the user, after cleaning up.
     Interrupted = 130,
@@ -62,7 +62,7 @@ pub fn judged_nothing<'a>(verdicts: impl IntoIterator<Item = &'a Verdict>) -> bo
 }
 
 impl ExitCode {
-    /// The exit code of a run. A broken promise takes precedence over an error in another scenario, since it needs
+    /// The exit code of a run. A failed promise takes precedence over an error in another scenario, since it needs
     /// action. Skips are allowed; the caller decides whether a run that skipped everything passes: see
     /// [`judged_nothing`].
     pub fn from_verdicts<'a>(

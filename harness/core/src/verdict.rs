@@ -1,7 +1,7 @@
 //! Proofs and results of one scenario, and the verdict that follows from them.
 //!
 //! [`Observations::judge`] is the only way to `passed`. It requires proof that every fault took effect and was healed,
-//! a clean control for each fault, and at least one check that held, warned or whose failure is accepted.
+//! a clean control for each fault, and at least one check that passed, warned or whose failure is accepted.
 //! If any of these is missing, the verdict is inconclusive, unless a failure was proven before.
 
 mod proven;
@@ -150,7 +150,7 @@ pub struct Observations {
     /// Why the scenario does not apply to the deployment, if that is only known at run time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inapplicable: Option<Finding>,
-    /// What is known of the causes of broken checks.
+    /// What is known of the causes of failed checks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,
     /// Errors that ended the scenario early, or left a fault in place. What was seen before them stands.
@@ -172,13 +172,13 @@ pub struct Observations {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Passed {
-    held: usize,
+    checks: usize,
 }
 
 impl Passed {
-    /// How many checks held.
-    pub fn held(&self) -> usize {
-        self.held
+    /// How many checks passed.
+    pub fn checks(&self) -> usize {
+        self.checks
     }
 }
 
@@ -188,7 +188,7 @@ impl Passed {
 #[serde(rename_all = "kebab-case", tag = "verdict")]
 pub enum Verdict {
     Passed(Passed),
-    /// At least one check is broken, and the faults up to then were proven. A search fails with its findings.
+    /// At least one check has failed, and the faults up to then were proven. A search fails with its findings.
     Failed,
     /// Neither a pass nor a failure could be established.
     Inconclusive {
@@ -214,7 +214,7 @@ pub enum Reason {
     NoCheck,
     /// No person has confirmed any of the promises that were checked.
     NothingConfirmed,
-    /// A check whose outcome is unknown.
+    /// A check whose outcome is inconclusive.
     Undecided {
         check: Check,
     },
@@ -236,7 +236,7 @@ pub enum SkipReason {
     /// The deployment does not have what the scenario is about.
     NotApplicable { cause: Finding },
     /// No check could be judged, for these reasons.
-    NotJudged { reasons: Vec<Finding> },
+    AllChecksSkipped { reasons: Vec<Finding> },
     /// The provider's clusters cannot do what the scenario needs.
     MissingCapabilities { provider: String, capabilities: Vec<MissingCapability> },
     /// The cluster turned out to lack the capability at run time.
@@ -299,22 +299,22 @@ impl Observations {
         if !self.errors.is_empty() {
             return Verdict::Inconclusive { reasons: self.unproven() };
         }
-        let is_broken = self.checks.iter().any(CheckResult::is_broken);
+        let is_failed = self.checks.iter().any(CheckResult::is_failed);
         if let Some(capability) = self.lacking
-            && !is_broken
+            && !is_failed
         {
             return Verdict::Skipped { reason: SkipReason::Unsuited { capability } };
         }
         if let Some(cause) = &self.inapplicable
-            && !is_broken
+            && !is_failed
             && self.faults.is_empty()
         {
             return Verdict::Skipped { reason: SkipReason::NotApplicable { cause: cause.clone() } };
         }
-        let judged = || self.checks.iter().filter(|result| result.outcome != Outcome::NotJudged);
+        let judged = || self.checks.iter().filter(|result| result.outcome != Outcome::Skipped);
         let is_nothing_judged = judged().next().is_none();
         if is_nothing_judged && !self.checks.is_empty() && self.faults.is_empty() {
-            return Verdict::Skipped { reason: self.not_judged() };
+            return Verdict::Skipped { reason: self.skip_reason() };
         }
         let mut reasons = self.unproven();
         if self.faults.is_empty() && !self.without_fault {
@@ -326,21 +326,21 @@ impl Observations {
         } else if confirmed == 0 {
             reasons.push(Reason::NothingConfirmed);
         }
-        let unknown = self.checks.iter().filter(|result| result.outcome == Outcome::Unknown);
-        reasons.extend(unknown.map(|result| Reason::Undecided { check: result.check.clone() }));
-        let held = self.checks.iter().filter(|result| result.outcome == Outcome::Held).count();
-        if reasons.is_empty() { Verdict::Passed(Passed { held }) } else { Verdict::Inconclusive { reasons } }
+        let inconclusive = self.checks.iter().filter(|result| result.outcome == Outcome::Inconclusive);
+        reasons.extend(inconclusive.map(|result| Reason::Undecided { check: result.check.clone() }));
+        let checks = self.checks.iter().filter(|result| result.outcome == Outcome::Passed).count();
+        if reasons.is_empty() { Verdict::Passed(Passed { checks }) } else { Verdict::Inconclusive { reasons } }
     }
 
     /// Why none of the checks could be judged.
-    fn not_judged(&self) -> SkipReason {
+    fn skip_reason(&self) -> SkipReason {
         let mut reasons = Vec::new();
         for result in &self.checks {
             if !reasons.contains(&result.finding) {
                 reasons.push(result.finding.clone());
             }
         }
-        SkipReason::NotJudged { reasons }
+        SkipReason::AllChecksSkipped { reasons }
     }
 
     /// The errors, or else the proofs that faults lack. After an error, missing proofs are only its consequence.

@@ -26,13 +26,13 @@ fn judged(faults: Vec<FaultRecord>, outcomes: &[Outcome]) -> &'static str {
 }
 
 #[test]
-fn all_proofs_and_every_check_held_passes() {
-    assert_eq!(judged(vec![proven()], &[Outcome::Held, Outcome::Held]), "passed");
+fn all_proofs_and_every_check_passed_passes() {
+    assert_eq!(judged(vec![proven()], &[Outcome::Passed, Outcome::Passed]), "passed");
 }
 
 #[test]
-fn a_broken_promise_under_a_proven_fault_fails() {
-    assert_eq!(judged(vec![proven()], &[Outcome::Held, Outcome::Broken, Outcome::Unknown]), "failed");
+fn a_failed_promise_under_a_proven_fault_fails() {
+    assert_eq!(judged(vec![proven()], &[Outcome::Passed, Outcome::Failed, Outcome::Inconclusive]), "failed");
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn any_missing_proof_is_inconclusive_if_no_failure_is_known_to_precede_it() {
     for gap in gaps {
         let mut fault = proven();
         gap(&mut fault);
-        for outcome in [Outcome::Held, Outcome::Broken] {
+        for outcome in [Outcome::Passed, Outcome::Failed] {
             assert_eq!(judged(vec![proven(), fault.clone()], &[outcome]), "inconclusive");
         }
     }
@@ -53,17 +53,17 @@ fn any_missing_proof_is_inconclusive_if_no_failure_is_known_to_precede_it() {
 
 #[test]
 fn no_fault_or_no_check_is_inconclusive() {
-    assert_eq!(judged(vec![], &[Outcome::Held]), "inconclusive");
+    assert_eq!(judged(vec![], &[Outcome::Passed]), "inconclusive");
     assert_eq!(judged(vec![proven()], &[]), "inconclusive");
 }
 
 #[test]
-fn on_a_cluster_that_is_unsuited_it_is_skipped_unless_something_was_broken() {
+fn on_a_cluster_that_is_unsuited_it_is_skipped_unless_something_failed() {
     for (outcomes, word) in [
         (&[][..], "skipped"),
-        (&[Outcome::Held], "skipped"),
-        (&[Outcome::Unknown], "skipped"),
-        (&[Outcome::Broken], "failed"),
+        (&[Outcome::Passed], "skipped"),
+        (&[Outcome::Inconclusive], "skipped"),
+        (&[Outcome::Failed], "failed"),
     ] {
         let checks = outcomes.iter().copied().map(check).collect();
         let lacking = Some(Capability::EnforcePolicies);
@@ -73,12 +73,12 @@ fn on_a_cluster_that_is_unsuited_it_is_skipped_unless_something_was_broken() {
 }
 
 #[test]
-fn inapplicable_scenario_is_skipped_unless_faulted_or_broken() {
+fn inapplicable_scenario_is_skipped_unless_faulted_or_failed() {
     for (faults, outcomes, word) in [
         (vec![], vec![], "skipped"),
-        (vec![], vec![Outcome::Held], "skipped"),
-        (vec![], vec![Outcome::Broken], "inconclusive"),
-        (vec![proven()], vec![Outcome::Broken], "failed"),
+        (vec![], vec![Outcome::Passed], "skipped"),
+        (vec![], vec![Outcome::Failed], "inconclusive"),
+        (vec![proven()], vec![Outcome::Failed], "failed"),
         (vec![proven()], vec![], "inconclusive"),
     ] {
         let checks = outcomes.iter().copied().map(check).collect();
@@ -90,18 +90,18 @@ fn inapplicable_scenario_is_skipped_unless_faulted_or_broken() {
 
 #[test]
 fn an_unconfirmed_promise_counts_for_nothing_whatever_was_seen() {
-    for seen in [Outcome::Held, Outcome::Broken, Outcome::Unknown] {
+    for seen in [Outcome::Passed, Outcome::Failed, Outcome::Inconclusive] {
         for (confirmed, word) in [
             (vec![], "inconclusive"),
-            (vec![check(Outcome::Held)], "passed"),
-            (vec![check(Outcome::Broken)], "failed"),
-            (vec![check(Outcome::Unknown)], "inconclusive"),
+            (vec![check(Outcome::Passed)], "passed"),
+            (vec![check(Outcome::Failed)], "failed"),
+            (vec![check(Outcome::Inconclusive)], "inconclusive"),
         ] {
             let checks = confirmed.iter().cloned().chain([check(seen).unconfirmed()]).collect();
             let verdict = Observations { faults: vec![proven()], checks, ..Observations::default() }.judge();
             assert_eq!(verdict.word(), word, "{confirmed:?} with an unconfirmed one that is {seen:?}");
             if let Verdict::Passed(passed) = verdict {
-                assert_eq!(passed.held(), confirmed.len());
+                assert_eq!(passed.checks(), confirmed.len());
             }
         }
     }
@@ -109,13 +109,13 @@ fn an_unconfirmed_promise_counts_for_nothing_whatever_was_seen() {
 
 #[test]
 fn an_accepted_failure_decides_nothing_and_hides_no_other() {
-    let accepted = || check(Outcome::Broken).accepted();
-    assert_eq!(check(Outcome::Unknown).accepted().outcome, Outcome::Unknown);
+    let accepted = || check(Outcome::Failed).accepted();
+    assert_eq!(check(Outcome::Inconclusive).accepted().outcome, Outcome::Inconclusive);
     for (others, word) in [
         (vec![], "passed"),
-        (vec![check(Outcome::Held)], "passed"),
-        (vec![check(Outcome::Broken)], "failed"),
-        (vec![check(Outcome::Unknown)], "inconclusive"),
+        (vec![check(Outcome::Passed)], "passed"),
+        (vec![check(Outcome::Failed)], "failed"),
+        (vec![check(Outcome::Inconclusive)], "inconclusive"),
     ] {
         let checks = others.iter().cloned().chain([accepted()]).collect();
         let verdict = Observations { faults: vec![proven()], checks, ..Observations::default() }.judge();
@@ -124,29 +124,29 @@ fn an_accepted_failure_decides_nothing_and_hides_no_other() {
 }
 
 #[test]
-fn not_judged_checks_do_not_affect_the_verdict() {
+fn skipped_checks_do_not_affect_the_verdict() {
     for (faults, others, word) in [
-        (vec![proven()], vec![Outcome::Held], "passed"),
-        (vec![proven()], vec![Outcome::Broken], "failed"),
-        (vec![proven()], vec![Outcome::Unknown], "inconclusive"),
+        (vec![proven()], vec![Outcome::Passed], "passed"),
+        (vec![proven()], vec![Outcome::Failed], "failed"),
+        (vec![proven()], vec![Outcome::Inconclusive], "inconclusive"),
         (vec![proven()], vec![], "inconclusive"),
         (vec![], vec![], "skipped"),
     ] {
-        let outcomes: Vec<Outcome> = others.into_iter().chain([Outcome::NotJudged]).collect();
+        let outcomes: Vec<Outcome> = others.into_iter().chain([Outcome::Skipped]).collect();
         assert_eq!(judged(faults, &outcomes), word, "{outcomes:?}");
     }
 }
 
 #[test]
 fn where_nothing_is_confirmed_the_verdict_says_so() {
-    let checks = vec![check(Outcome::Broken).unconfirmed()];
+    let checks = vec![check(Outcome::Failed).unconfirmed()];
     let verdict = Observations { faults: vec![proven()], checks, ..Observations::default() }.judge();
     assert_eq!(verdict, Verdict::Inconclusive { reasons: vec![Reason::NothingConfirmed] });
 }
 
 #[test]
-fn an_unknown_check_is_inconclusive() {
-    assert_eq!(judged(vec![proven()], &[Outcome::Held, Outcome::Unknown]), "inconclusive");
+fn an_inconclusive_check_makes_the_scenario_inconclusive() {
+    assert_eq!(judged(vec![proven()], &[Outcome::Passed, Outcome::Inconclusive]), "inconclusive");
 }
 
 #[test]
@@ -154,10 +154,10 @@ fn an_error_prevents_a_pass_and_leaves_a_proven_failure() {
     let in_place = FaultRecord { healed: Proof::unchecked(), ..proven() };
     let without_control = FaultRecord { control: Control::NotRun, ..proven() };
     for (fault, outcome, expected) in [
-        (proven(), Outcome::Held, Verdict::error("late")),
-        (proven(), Outcome::Broken, Verdict::Failed),
-        (in_place, Outcome::Broken, Verdict::Failed),
-        (without_control, Outcome::Broken, Verdict::error("late")),
+        (proven(), Outcome::Passed, Verdict::error("late")),
+        (proven(), Outcome::Failed, Verdict::Failed),
+        (in_place, Outcome::Failed, Verdict::Failed),
+        (without_control, Outcome::Failed, Verdict::error("late")),
     ] {
         let checks = vec![CheckResult { recorded_ms: Some(15), ..check(outcome) }];
         let seen = Observations { faults: vec![fault], checks, errors: vec!["late".into()], ..Observations::default() };
@@ -174,7 +174,7 @@ fn a_missing_proof_leaves_the_failures_before_it() {
         FaultRecord { healed: Proof::unchecked(), ..second.clone() },
         FaultRecord { control: Control::NotRun, ..second },
     ];
-    let recorded = |at_ms| CheckResult { recorded_ms: Some(at_ms), ..check(Outcome::Broken) };
+    let recorded = |at_ms| CheckResult { recorded_ms: Some(at_ms), ..check(Outcome::Failed) };
     let written = history(vec![set("k", "v", 0, history::Outcome::Ok)], vec![], Dump::Values);
     let loss = Moment { loss: Loss::from_history(&written, &[5]), ..Moment::default() };
     for (result, expected) in [
@@ -197,10 +197,10 @@ fn a_missing_proof_leaves_the_failures_before_it() {
 #[test]
 fn a_skip_has_each_reason_once() {
     let checks =
-        ["one node", "a stub", "one node"].map(|why| Check::new("a", "b", "p").not_judged(Finding::quote(why)));
+        ["one node", "a stub", "one node"].map(|why| Check::new("a", "b", "p").skipped(Finding::quote(why)));
     let verdict = Observations { checks: checks.into(), without_fault: true, ..Observations::default() }.judge();
     let reasons = vec![Finding::quote("one node"), Finding::quote("a stub")];
-    assert_eq!(verdict, Verdict::Skipped { reason: SkipReason::NotJudged { reasons } });
+    assert_eq!(verdict, Verdict::Skipped { reason: SkipReason::AllChecksSkipped { reasons } });
 }
 
 #[test]

@@ -202,13 +202,13 @@ impl<'a> ScenarioFacts<'a> {
                 return (subject == workload.name).then_some(Data::FilesOnly);
             }
             if writers.contains_key(subject) && INTEGRITY.contains(&result.check.id.name()) {
-                return matches!(result.seen_outcome(), Outcome::Broken | Outcome::Accepted).then_some(Data::Wrong);
+                return matches!(result.seen_outcome(), Outcome::Failed | Outcome::Accepted).then_some(Data::Wrong);
             }
             let is_read_back = writers.contains_key(subject) && READ_BACK.contains(&result.check.id.name());
             is_read_back.then(|| match result.seen_outcome() {
-                Outcome::Held => Data::Verified,
-                Outcome::Broken | Outcome::Warning | Outcome::Accepted => Data::Lost,
-                Outcome::Unknown | Outcome::Unconfirmed | Outcome::NotJudged => Data::LossNotJudged,
+                Outcome::Passed => Data::Verified,
+                Outcome::Failed | Outcome::Warning | Outcome::Accepted => Data::Lost,
+                Outcome::Inconclusive | Outcome::Unconfirmed | Outcome::Skipped => Data::LossNotJudged,
             })
         };
         self.seen.checks.iter().filter_map(shown).max()
@@ -271,12 +271,12 @@ mod tests {
     #[test]
     fn data_is_verified_only_by_reading_back_what_its_own_client_wrote() {
         for (name, client, outcome, expected) in [
-            ("records-kept", "notes", Outcome::Held, Data::Verified),
+            ("records-kept", "notes", Outcome::Passed, Data::Verified),
             ("records-kept", "notes", Outcome::Accepted, Data::Lost),
-            ("records-intact", "notes", Outcome::Broken, Data::Wrong),
-            ("records-kept", "notes", Outcome::Unknown, Data::LossNotJudged),
-            ("records-kept", "others", Outcome::Held, Data::NotVerified),
-            ("client-recovers", "notes", Outcome::Held, Data::NotVerified),
+            ("records-intact", "notes", Outcome::Failed, Data::Wrong),
+            ("records-kept", "notes", Outcome::Inconclusive, Data::LossNotJudged),
+            ("records-kept", "others", Outcome::Passed, Data::NotVerified),
+            ("client-recovers", "notes", Outcome::Passed, Data::NotVerified),
         ] {
             let result = Check::new("a", name, "p").about(Subject::client(client)).with_outcome(outcome, AsExpected);
             let found = web("shop/web", RECORDS, vec![result]);

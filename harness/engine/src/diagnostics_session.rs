@@ -49,7 +49,7 @@ impl ByteBudget {
 /// Reasons to collect diagnostics before a fault is healed, while the cause is still visible.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 struct Reasons {
-    /// Something looks broken, and nothing was collected since.
+    /// Something seems to fail, and nothing was collected since.
     suspicion: bool,
     collected: usize,
 }
@@ -149,7 +149,7 @@ impl DiagnosticsSession {
 mod tests {
     use super::*;
 
-    /// What was collected before each heal. `s`: something looks broken, `h`: a fault is healed.
+    /// What was collected before each heal. `s`: something seems to fail, `h`: a fault is healed.
     fn collected(steps: &str) -> Vec<String> {
         let mut reasons = Reasons::default();
         let mut collected = Vec::new();

@@ -17,10 +17,10 @@ use std::time::Duration;
 
 const LISTED_WITHIN: Duration = Duration::from_secs(10);
 
-/// Explains the broken checks of a failure. The engine adds the lines of their fields.
+/// Explains the failed checks of a failure. The engine adds the lines of their fields.
 pub type Explain = fn(Failure<'_>) -> Vec<Explanation>;
 
-/// A scenario with broken checks.
+/// A scenario with failed checks.
 #[derive(Clone, Copy)]
 pub struct Failure<'a> {
     pub deployment: OverlayContract<'a>,

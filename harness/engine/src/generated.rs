@@ -50,7 +50,7 @@ impl System {
 pub fn unless_generated(result: CheckResult, generated: Vec<String>) -> CheckResult {
     match result.finding.read::<NotStarted>().filter(|_| !generated.is_empty()) {
         Some(seen) => {
-            CheckResult { outcome: Outcome::Unknown, finding: NotStarted { generated, ..seen }.into(), ..result }
+            CheckResult { outcome: Outcome::Inconclusive, finding: NotStarted { generated, ..seen }.into(), ..result }
         }
         None => result,
     }
@@ -67,7 +67,7 @@ pub(crate) fn mark_dependents_inconclusive(results: &mut [CheckResult], isolated
         let Some(NotStarted { cause, .. }) = not_started(result) else { continue };
         let is_own = matches!(cause, StartupCause::CrashLoop { .. }) && isolated.contains(result.check.subject_name());
         if may_depend_on_values(&cause) && !is_own {
-            result.outcome = Outcome::Unknown;
+            result.outcome = Outcome::Inconclusive;
         }
     }
 }
@@ -110,11 +110,11 @@ mod tests {
     fn the_generated_values_of_others_do_not_explain_a_crash_without_calls() {
         let crash = |name: &str| {
             let check = Check::new("a.b", "workload-starts", "p").about(gauntlet_core::Subject::workload(name));
-            check.broken(StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) })
+            check.failed(StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) })
         };
         let mut results = [unless_generated(crash("db"), vec!["db/user".to_owned()]), crash("web"), crash("mailer")];
         mark_dependents_inconclusive(&mut results, &["db".to_owned(), "mailer".to_owned()].into());
-        assert_eq!(results.map(|result| result.is_broken()), [false, false, true]);
+        assert_eq!(results.map(|result| result.is_failed()), [false, false, true]);
     }
 
     #[test]
@@ -135,13 +135,13 @@ mod tests {
 
     #[test]
     fn a_generated_value_explains_programs_that_failed_and_nothing_else() {
-        let broken = |cause| Check::new("a.b", "workload-starts", "p").broken(cause);
-        let crash = |code| broken(StartupCause::CrashLoop { restarts: 2, exit_code: Some(code) });
+        let failed = |cause| Check::new("a.b", "workload-starts", "p").failed(cause);
+        let crash = |code| failed(StartupCause::CrashLoop { restarts: 2, exit_code: Some(code) });
         for (values, is_inconclusive) in [(vec!["db/user".to_owned()], true), (vec![], false)] {
-            let missing = broken(StartupCause::MissingObject { object: "ConfigMap a".into() });
+            let missing = failed(StartupCause::MissingObject { object: "ConfigMap a".into() });
             let mut results = [unless_generated(crash(1), values), crash(1), crash(127), missing];
             mark_dependents_inconclusive(&mut results, &BTreeSet::new());
-            assert_eq!(results.map(|result| result.outcome == Outcome::Unknown), [is_inconclusive, is_inconclusive, false, false]);
+            assert_eq!(results.map(|result| result.outcome == Outcome::Inconclusive), [is_inconclusive, is_inconclusive, false, false]);
         }
     }
 }

@@ -24,7 +24,7 @@ use std::net::IpAddr;
 
 findings! {
     EndpointWithoutAddress { endpoint: String, host: String } = "endpoint-without-address"
-        => format!("not judged: the endpoint {endpoint}, since no controller has published an address for {host}");
+        => format!("skipped: the endpoint {endpoint}, since no controller has published an address for {host}");
     GatewaysNotListed { resource: String } = "gateways-not-listed"
         => format!("hosts of Gateways are looked up by DNS alone: no permission to list {resource}");
 }

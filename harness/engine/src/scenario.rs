@@ -101,7 +101,7 @@ type Work<'a> = Box<dyn FnOnce(&'a ScenarioContext) -> BoxFuture<'a, Result<(), 
 pub struct Plan<'a> {
     /// `None` stands for the whole deployment.
     pub subject: Option<Subject>,
-    /// Reports count a promise as held only once every scenario that plans to judge it has.
+    /// Reports count a promise as passed only once every scenario that plans to judge it has.
     pub promises: BTreeSet<String>,
     pub(crate) work: Result<Work<'a>, Finding>,
     pub(crate) is_untestable: bool,
@@ -110,7 +110,7 @@ pub struct Plan<'a> {
 impl<'a> Plan<'a> {
     /// A plan that runs `work`, which records its observations in the context. The system starts in its steady state,
     /// and the engine heals faults that are still open at the end. An error means that nothing could be judged:
-    /// a broken promise is a result.
+    /// a failed promise is a result.
     pub fn new<F>(work: impl FnOnce(&'a ScenarioContext) -> F + Send + 'a) -> Self
     where
         F: Future<Output = Result<(), Error>> + Send + 'a,

@@ -432,7 +432,7 @@ impl Deployer<'_> {
         if refusals.is_empty() {
             return Ok(());
         }
-        Err(StartupFailure::Broken(vec![startup::not_accepted(self.scenario, refusals)]))
+        Err(StartupFailure::Failed(vec![startup::not_accepted(self.scenario, refusals)]))
     }
 }
 

@@ -101,10 +101,10 @@ impl Shared {
         is_usual.then(|| self.state.lock().controls.entry(planned.repetition).or_default().clone())
     }
 
-    /// The explanations of the broken checks, with the lines of their fields.
+    /// The explanations of the failed checks, with the lines of their fields.
     pub fn explain(&self, observations: &Observations, facts: &Facts) -> Vec<Explanation> {
-        let is_broken = observations.checks.iter().any(CheckResult::is_broken);
-        let Some(deployment) = self.options.system.overlay_contract().filter(|_| is_broken) else { return vec![] };
+        let is_failed = observations.checks.iter().any(CheckResult::is_failed);
+        let Some(deployment) = self.options.system.overlay_contract().filter(|_| is_failed) else { return vec![] };
         let manifests = &Manifest::rendered(&self.rendered);
         let endpoints = &self.release.endpoints;
         let mut explanations =

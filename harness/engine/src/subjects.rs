@@ -72,7 +72,7 @@ pub(crate) async fn run(
     ctx.observe(|seen| {
         // That is why the scenario had nothing to do, if it had not.
         let is_reason = |result: &CheckResult| {
-            result.check.is(ONE_SYSTEM) || (is_untested(&result.check) && result.outcome == Outcome::Unknown)
+            result.check.is(ONE_SYSTEM) || (is_untested(&result.check) && result.outcome == Outcome::Inconclusive)
         };
         if seen.checks.iter().any(is_reason) {
             seen.without_fault |= seen.inapplicable.take().is_some();
@@ -154,7 +154,7 @@ fn might_be_subject(scenario: &dyn Scenario, ctx: &InspectionContext, store: &St
 }
 
 /// Brings the system to its steady state before each subject. The promises of a subject that is left out are recorded
-/// as not judged, so that the others do not stand for it.
+/// as skipped, so that the others do not stand for it.
 async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(), Error> {
     let count = match scenario.plan(first.overlay_contract()) {
         Ok(plans) => plans.len(),
@@ -209,7 +209,7 @@ async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(
 async fn prepare(ctx: &mut ScenarioContext) -> Result<bool, Error> {
     ctx.phase(Phase::SteadyState);
     if let Err(error) = ctx.steady_state(STEADY_WITHIN).await {
-        let has_failed = ctx.observe(|observations| observations.checks.iter().any(CheckResult::is_broken));
+        let has_failed = ctx.observe(|observations| observations.checks.iter().any(CheckResult::is_failed));
         return if has_failed {
             Ok(false)
         } else {
@@ -226,6 +226,6 @@ async fn prepare(ctx: &mut ScenarioContext) -> Result<bool, Error> {
 fn record_untested(ctx: &ResultContext, subject: Option<Subject>, promises: &BTreeSet<String>, why: &Finding) {
     ctx.note(format!("{} is not tested: {why}", subject.as_ref().and_then(Subject::name).unwrap_or("a subject")));
     for promise in promises {
-        ctx.record(Check { subject: subject.clone(), ..ctx.check(TESTED, promise) }.not_judged(why.clone()));
+        ctx.record(Check { subject: subject.clone(), ..ctx.check(TESTED, promise) }.skipped(why.clone()));
     }
 }

@@ -26,8 +26,8 @@ impl ResultContext {
         let is_accepted = accepted.is_some();
         let finding = Finding::from(NotTested { subject: check.subject_name().to_owned(), why: why.into(), accepted });
         self.record(match is_accepted {
-            true => check.not_judged(finding),
-            false => check.unknown(finding.hint(&format!("to go on without it: --accept '{}=REASON'", COMPLETE.id))),
+            true => check.skipped(finding),
+            false => check.inconclusive(finding.hint(&format!("to go on without it: --accept '{}=REASON'", COMPLETE.id))),
         });
     }
 
@@ -39,7 +39,7 @@ impl ResultContext {
     /// Records a subject that is not tested and does not affect the verdict.
     pub fn record_gap(&self, subject: Subject, why: Finding) {
         let check = self.tested(subject);
-        self.record(check.not_judged(NotTested { subject: check.subject_name().to_owned(), why, accepted: None }));
+        self.record(check.skipped(NotTested { subject: check.subject_name().to_owned(), why, accepted: None }));
     }
 
     fn tested(&self, subject: Subject) -> Check {

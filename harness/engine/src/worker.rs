@@ -144,8 +144,8 @@ impl Worker<'_> {
             let id = self.next_cluster_id();
             match Box::pin(deploy(shared, id, planned)).await {
                 Ok(deployed) => self.current = Some(deployed),
-                Err(Failed { cause: StartupFailure::Broken(checks), facts, .. })
-                    if checks.iter().any(CheckResult::is_broken) =>
+                Err(Failed { cause: StartupFailure::Failed(checks), facts, .. })
+                    if checks.iter().any(CheckResult::is_failed) =>
                 {
                     shared.fail_start(StartFailure { planned: *planned, checks, facts });
                 }
@@ -191,8 +191,8 @@ impl Worker<'_> {
         };
         match cause {
             _ if shared.abandoned().is_cancelled() && is_settled(shared, planned) => {}
-            StartupFailure::Broken(checks)
-                if !checks.iter().any(CheckResult::is_broken) && shared.capacity.was_crowded_since(mark) =>
+            StartupFailure::Failed(checks)
+                if !checks.iter().any(CheckResult::is_failed) && shared.capacity.was_crowded_since(mark) =>
             {
                 postpone(shared, queued, "the deployment did not start".to_owned());
             }
@@ -235,16 +235,16 @@ fn postpone(shared: &Shared, queued: Queued, verdict: String) {
     shared.postpone(queued);
 }
 
-/// What a busy machine may have left undecided in a scenario in which nothing looks broken.
+/// What a busy machine may have left undecided in a scenario in which nothing seems to fail.
 fn left_open(verdict: &Verdict, observations: &Observations) -> Option<String> {
     let Verdict::Inconclusive { reasons } = verdict else { return None };
     let open = reasons.iter().find_map(|reason| match reason {
         Reason::Unproven { fault, .. } => Some(format!("a proof of {fault} is missing")),
-        Reason::Undecided { check } => Some(format!("unknown: {}", check.title())),
+        Reason::Undecided { check } => Some(format!("inconclusive: {}", check.title())),
         Reason::Error { message } => message.lines().next().map(str::to_owned),
         Reason::NoFault | Reason::NoCheck | Reason::NothingConfirmed | Reason::NotRun { .. } => None,
     });
-    open.filter(|_| !observations.checks.iter().any(CheckResult::is_broken))
+    open.filter(|_| !observations.checks.iter().any(CheckResult::is_failed))
 }
 
 /// Whether a scenario would have the same result on this cluster as on a new one. A leftover is noted.
@@ -298,7 +298,7 @@ fn not_up(shared: &Shared, planned: &Planned, cause: StartupFailure, facts: Fact
             let diagnostics = collected(shared, planned);
             finish(shared, (&planned.name(), planned), verdict, Observations::default(), 0, diagnostics);
         }
-        StartupFailure::Broken(checks) => {
+        StartupFailure::Failed(checks) => {
             shared.fail_start(StartFailure { planned: *planned, checks, facts });
             not_started(shared, planned);
         }
@@ -330,10 +330,10 @@ fn previous_not_up(shared: &Shared, planned: &Planned, cause: StartupFailure) {
             let verdict = Verdict::error(format!("the previous release could not be set up: {error}"));
             finish_without_running(shared, planned, verdict);
         }
-        StartupFailure::Broken(checks) => {
+        StartupFailure::Failed(checks) => {
             let text = "the previous release does not come up, so there is nothing to upgrade".to_owned();
             shared.emitter.emit(Event::Note { scenario: Some(planned.name()), text });
-            let checks = checks.into_iter().map(|result| CheckResult { outcome: Outcome::Unknown, ..result }).collect();
+            let checks = checks.into_iter().map(|result| CheckResult { outcome: Outcome::Inconclusive, ..result }).collect();
             let seen = Observations { checks, ..Observations::default() };
             finish_with(shared, (&planned.name(), planned), seen, collected(shared, planned), &Facts::default());
         }
@@ -606,9 +606,9 @@ fn namespaces(shared: &Shared, ctx: &ScenarioContext) -> BTreeSet<String> {
 }
 
 /// Fails if something other than the deployment may be why checks did not hold. What has ended a scenario may have
-/// broken its last checks too: the loss of the cluster, or Ctrl-C, which also reaches the programs that it runs.
+/// failed its last checks too: the loss of the cluster, or Ctrl-C, which also reaches the programs that it runs.
 async fn check_surroundings(shared: &Shared, ctx: &ScenarioContext, observations: &Observations) -> Result<(), Error> {
-    if !observations.errors.is_empty() && observations.checks.iter().any(CheckResult::is_broken) {
+    if !observations.errors.is_empty() && observations.checks.iter().any(CheckResult::is_failed) {
         let answer = shared.interrupted.run_until_cancelled(ctx.access().version()).await;
         answer.ok_or_else(|| Error::harness("interrupted"))??;
     }
@@ -617,7 +617,7 @@ async fn check_surroundings(shared: &Shared, ctx: &ScenarioContext, observations
 
 /// Checks that did not hold say nothing about the deployment if a node could not create one of its containers.
 fn check_runtime(ctx: &ScenarioContext, observations: &Observations) -> Result<(), Error> {
-    if !observations.checks.iter().any(|check| check.is_broken() || check.outcome == Outcome::Unknown) {
+    if !observations.checks.iter().any(|check| check.is_failed() || check.outcome == Outcome::Inconclusive) {
         return Ok(());
     }
     let snapshot = ctx.view().snapshot();
@@ -776,7 +776,7 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
     let overdue = tokio::time::sleep(deadline.0);
     let off = |why: String| Broken::Off(Error::harness(why));
-    let broken = tokio::select! {
+    let failed = tokio::select! {
         ended = &mut task => return match ended {
             Ok(result) => result.map_err(Broken::Off),
             Err(error) => Err(off(format!("the scenario panicked: {}", panic_message(error)))),
@@ -788,7 +788,7 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
     };
     task.abort();
     let _ = task.await;
-    Err(broken)
+    Err(failed)
 }
 
 fn panic_message(error: tokio::task::JoinError) -> String {
@@ -850,14 +850,14 @@ mod tests {
     }
 
     #[test]
-    fn only_a_scenario_in_which_nothing_looks_broken_may_run_again() {
+    fn only_a_scenario_in_which_nothing_seems_to_fail_may_run_again() {
         let check = gauntlet_core::Check::new("a", "in-time", "p");
         let finding = || gauntlet_core::Finding::quote("late");
         let seen = |checks| Observations { checks, without_fault: true, ..Observations::default() };
-        let unknown = seen(vec![check.unknown(finding())]);
-        assert_eq!(left_open(&unknown.judge(), &unknown).as_deref(), Some("unknown: in-time"));
-        assert_eq!(left_open(&Verdict::error("late"), &seen(vec![check.broken(finding())])), None);
-        for decided in [seen(vec![check.broken(finding())]), seen(vec![check.held(finding()).unconfirmed()])] {
+        let unknown = seen(vec![check.inconclusive(finding())]);
+        assert_eq!(left_open(&unknown.judge(), &unknown).as_deref(), Some("inconclusive: in-time"));
+        assert_eq!(left_open(&Verdict::error("late"), &seen(vec![check.failed(finding())])), None);
+        for decided in [seen(vec![check.failed(finding())]), seen(vec![check.passed(finding()).unconfirmed()])] {
             assert_eq!(left_open(&decided.judge(), &decided), None);
         }
     }

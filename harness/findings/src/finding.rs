@@ -22,7 +22,7 @@ pub struct Finding {
     pub values: BTreeMap<String, Value>,
     /// The values as a sentence, in lower case and without a full stop. Further lines have details and hints.
     pub message: String,
-    /// How to say in one sentence that a check is broken by this finding, with the placeholders of its kind.
+    /// How to say in one sentence that a check fails by this finding, with the placeholders of its kind.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
 }

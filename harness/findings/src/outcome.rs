@@ -6,16 +6,16 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
-    Held,
-    Broken,
-    /// Probably broken. It is reported and decides nothing; a run with `--strict` records it as broken.
+    Passed,
+    Failed,
+    /// Probably a failure. It is reported and decides nothing; a run with `--strict` records it as a failure.
     Warning,
     /// The outcome could not be determined.
-    Unknown,
+    Inconclusive,
     /// No person has confirmed the promise, so what was seen is reported and decides nothing.
     Unconfirmed,
-    /// Broken, which is known and accepted, so that it decides nothing.
+    /// Failed, which is known and accepted, so that it decides nothing.
     Accepted,
     /// A stub ran, and only the real program could decide: it is reported and decides nothing.
-    NotJudged,
+    Skipped,
 }

@@ -21,8 +21,8 @@ pub struct Setting {
 /// The result, or *not judged* if the real controller could give another one with these settings.
 pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoIterator<Item = Setting>) -> CheckResult {
     let could_change = |setting: &Setting| match result.outcome {
-        Outcome::Held => true,
-        Outcome::Broken => setting.can_repair,
+        Outcome::Passed => true,
+        Outcome::Failed => setting.can_repair,
         _ => false,
     };
     let names: BTreeSet<String> =
@@ -32,7 +32,7 @@ pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoItera
     }
     let controller = controller.to_owned();
     let settings = names.into_iter().collect();
-    result.check.not_judged(UnimplementedSettings { controller, settings })
+    result.check.skipped(UnimplementedSettings { controller, settings })
 }
 
 /// The fields of an object that are set and not `known`, as settings that can change a result either way.

@@ -10,7 +10,7 @@ function palette() {
   };
 }
 
-// Background and overlay of every chart: fault windows and the times of broken promises.
+// Background and overlay of every chart: fault windows and the times of failed promises.
 function overlays(data, colours) {
   const behind = (u) => {
     const { left, top, width, height } = u.bbox;
@@ -114,7 +114,7 @@ function clientPanes(host, data, client, group, shared, last) {
   const specs = [{ height: 78, series: [{ values: group.ok, colour: c.ok, fill: c.okFill }] }];
   // Lost writes had succeeded, so they cover their part of the successes.
   if (client.lost.length && group === client.groups[0]) specs[0].series.push({ values: client.lost, colour: c.failed, fill: c.failed, bars: true, width: 0 });
-  // Errors that no broken check is about are the expected effect of the fault.
+  // Errors that no failed check is about are the expected effect of the fault.
   const [unknown, failed] = client.is_blamed ? [c.unknown, c.failed] : [c.line, c.dim];
   if (hasErrors) {
     specs.push({

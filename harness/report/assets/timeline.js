@@ -45,7 +45,7 @@ class Timeline {
       button("→", "later (shift →)", () => this.pan(0.4)),
     ];
     if (this.data.faults.length) tools.splice(1, 0, button("fault", "the time of the fault (f)", () => this.toFault()));
-    if (this.data.moments.length) tools.splice(1, 0, button("broken promise", "the moment of the broken promise (b)", () => this.toMoment()));
+    if (this.data.moments.length) tools.splice(1, 0, button("failed promise", "the moment of the failed promise (b)", () => this.toMoment()));
     const quiet = this.data.pods.filter((pod) => !pod.changed).length;
     if (quiet) tools.push(this.podSwitch(quiet));
     this.readout = element("p", { class: "readout", "aria-live": "off" });
@@ -53,7 +53,7 @@ class Timeline {
     this.panes = element("div", { class: "panes" });
     this.stage = element("div", {
       class: "stage", tabindex: "0", role: "group",
-      "aria-label": "Timeline of " + this.host.dataset.name + ". Left and right move the cursor, with shift the view; plus and minus zoom, 0 shows the whole, f the fault, b the broken promise.",
+      "aria-label": "Timeline of " + this.host.dataset.name + ". Left and right move the cursor, with shift the view; plus and minus zoom, 0 shows the whole, f the fault, b the failed promise.",
       onkeydown: (event) => this.press(event),
     }, this.tracks, this.panes);
     this.tracks.addEventListener("pointermove", (event) => this.hover(event));
@@ -226,7 +226,7 @@ class Timeline {
     const down = this.data.pods.flatMap((pod) => pod.spans.filter((s) => s.from <= ms && ms < s.to && !["ready", "gone", "succeeded"].includes(s.state)).map((s) => `${pod.name} ${s.title}`));
     if (down.length) parts.push(element("span", { class: "value" }, down.slice(0, 3).join(", ") + (down.length > 3 ? ` and ${down.length - 3} more` : "")));
     const reach = (this.view.to - this.view.from) / 120;
-    const near = [...this.data.moments.map((m) => ({ at: m.at, text: (m.exact ? "broken: " : "found broken: ") + m.text })), ...this.data.actions, ...this.data.events].filter((tick) => Math.abs(tick.at - ms) <= reach);
+    const near = [...this.data.moments.map((m) => ({ at: m.at, text: (m.exact ? "failed: " : "found to have failed: ") + m.text })), ...this.data.actions, ...this.data.events].filter((tick) => Math.abs(tick.at - ms) <= reach);
     for (const tick of near.slice(0, 3)) parts.push(element("span", { class: "value" }, `${offset(tick.at)} ${tick.text}`));
     this.readout.replaceChildren(...parts);
   }

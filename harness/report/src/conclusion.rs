@@ -44,12 +44,12 @@ mod tests {
     #[test]
     fn the_line_agrees_with_the_exit_code_and_counts_what_does_not_affect_it() {
         for (outcome, exit, expected) in [
-            (Outcome::Held, Some(ExitCode::Passed), "PASSED: 1 passed"),
+            (Outcome::Passed, Some(ExitCode::Passed), "PASSED: 1 passed"),
             (Outcome::Accepted, Some(ExitCode::Passed), "PASSED: 1 passed, 1 accepted failure"),
             (Outcome::Warning, Some(ExitCode::Passed), "PASSED: 1 passed, 1 warning"),
-            (Outcome::Broken, Some(ExitCode::Failed), "FAILED: 1 failed"),
-            (Outcome::Held, Some(ExitCode::Inconclusive), "INCONCLUSIVE: 1 passed"),
-            (Outcome::Held, None, "INCONCLUSIVE: 1 passed"),
+            (Outcome::Failed, Some(ExitCode::Failed), "FAILED: 1 failed"),
+            (Outcome::Passed, Some(ExitCode::Inconclusive), "INCONCLUSIVE: 1 passed"),
+            (Outcome::Passed, None, "INCONCLUSIVE: 1 passed"),
         ] {
             let seen = observations(outcome);
             let end = exit.map(|exit| Event::RunFinished { exit, took_ms: 1 });

@@ -28,14 +28,14 @@ pub fn gaps(run: &RunModel) -> Vec<String> {
         workload.gaps.iter().for_each(|gap| names.entry(*gap).or_default().push(name.clone()));
     }
     let checks = run.outcomes.iter().flat_map(|outcome| open_checks(&outcome.observations.checks));
-    let reasons: BTreeSet<String> = checks.map(not_judged).collect();
+    let reasons: BTreeSet<String> = checks.map(untested).collect();
     names.into_iter().map(|(kind, names)| gap(kind, &names.join(", "))).chain(reasons).collect()
 }
 
 /// A failure outweighs the subjects that its scenario could not test, which would otherwise not be shown.
 fn open_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
-    let has_failed = checks.iter().any(CheckResult::is_broken);
-    checks.iter().filter(move |check| check.outcome == Outcome::NotJudged || (has_failed && coverage::is_untested(&check.check)))
+    let has_failed = checks.iter().any(CheckResult::is_failed);
+    checks.iter().filter(move |check| check.outcome == Outcome::Skipped || (has_failed && coverage::is_untested(&check.check)))
 }
 
 /// By name, which has the namespace where two are equal.
@@ -94,13 +94,13 @@ fn gap(gap: Gap, workloads: &str) -> String {
     }
 }
 
-fn not_judged(result: &CheckResult) -> String {
+fn untested(result: &CheckResult) -> String {
     match result.check.promise.as_str() {
         // Its hints were printed when it was found.
-        _ if result.outcome == Outcome::Unknown => result.finding.message.lines().take(1).collect(),
+        _ if result.outcome == Outcome::Inconclusive => result.finding.message.lines().take(1).collect(),
         _ if coverage::is_untested(&result.check) => result.finding.to_string(),
-        "" => format!("not judged: {}", result.finding),
-        promise => format!("not judged: {} ({promise})", result.finding),
+        "" => format!("skipped: {}", result.finding),
+        promise => format!("skipped: {} ({promise})", result.finding),
     }
 }
 

@@ -164,29 +164,29 @@ mod tests {
 
     #[test]
     fn changes_are_listed_and_identical_results_counted() {
-        let held = observations(Outcome::Held);
-        let mut broken = observations(Outcome::Broken);
-        broken.checks[0].metrics[0].value = 18.2;
+        let passed = observations(Outcome::Passed);
+        let mut failed = observations(Outcome::Failed);
+        failed.checks[0].metrics[0].value = 18.2;
         let before = model([
             header(&["a", "b"]),
-            finished("a", held.judge(), held.clone()),
-            finished("b", held.judge(), held.clone()),
+            finished("a", passed.judge(), passed.clone()),
+            finished("b", passed.judge(), passed.clone()),
         ]);
-        let after = model([header(&["a"]), finished("a", broken.judge(), broken)]);
+        let after = model([header(&["a"]), finished("a", failed.judge(), failed)]);
         let text = render(&before, &after);
         for expected in [
             "  verdict: passed → failed\n",
-            "  a replica takes over from the lost primary: held → broken: after 9.1 s",
+            "  a replica takes over from the lost primary: passed → failed: after 9.1 s",
             "  failover time: 9.1 s → 18.2 s (+100 %)\n",
             "b\n  verdict: passed, not run\n",
         ] {
             assert!(text.contains(expected), "{expected:?} is not in\n{text}");
         }
         assert!(is_worse(&before, &after) && !is_worse(&after, &before));
-        let without_a = model([header(&["b"]), finished("b", held.judge(), held)]);
+        let without_a = model([header(&["b"]), finished("b", passed.judge(), passed)]);
         assert!(is_worse(&before, &without_a) && !is_worse(&before, &before));
         let skipped = Verdict::Skipped { reason: SkipReason::Stopped };
-        let now_skipped = model([header(&["a", "b"]), finished("a", skipped, observations(Outcome::Held))]);
+        let now_skipped = model([header(&["a", "b"]), finished("a", skipped, observations(Outcome::Passed))]);
         assert!(is_worse(&before, &now_skipped));
         let same = render(&before, &before);
         assert!(same.contains("1 results are the same") && same.contains("verdict: passed\n"), "{same}");
@@ -196,7 +196,7 @@ mod tests {
     #[test]
     fn equal_runs_with_other_victims_do_not_differ() {
         let run_with = |pods: &[(&str, Outcome)]| {
-            let mut seen = observations(Outcome::Held);
+            let mut seen = observations(Outcome::Passed);
             let result = |(pod, outcome): &(&str, Outcome)| {
                 let mut result = seen.checks[0].clone();
                 (result.check.subject, result.outcome) = (Some(Subject::pod(*pod)), *outcome);
@@ -205,11 +205,11 @@ mod tests {
             seen.checks = pods.iter().map(result).collect();
             model([header(&["a"]), finished("a", seen.judge(), seen)])
         };
-        let held = Outcome::Held;
-        let broken = Outcome::Broken;
-        let text = render(&run_with(&[("r-0", held), ("r-1", held)]), &run_with(&[("r-2", held), ("r-0", held)]));
+        let passed = Outcome::Passed;
+        let failed = Outcome::Failed;
+        let text = render(&run_with(&[("r-0", passed), ("r-1", passed)]), &run_with(&[("r-2", passed), ("r-0", passed)]));
         assert!(text.contains("  2 results are the same\n") && !text.contains("not checked"), "{text}");
-        let text = render(&run_with(&[("r-0", held), ("r-1", held)]), &run_with(&[("r-0", broken)]));
-        assert!(text.contains(": held → broken: ") && text.contains(": held → not checked\n"), "{text}");
+        let text = render(&run_with(&[("r-0", passed), ("r-1", passed)]), &run_with(&[("r-0", failed)]));
+        assert!(text.contains(": passed → failed: ") && text.contains(": passed → not checked\n"), "{text}");
     }
 }

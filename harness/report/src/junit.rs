@@ -1,6 +1,6 @@
 //! A run's verdicts as a JUnit file for GitHub Actions, GitLab and Jenkins.
 //!
-//! A broken promise is a `<failure>`, an inconclusive scenario an `<error>`, and a skipped scenario has its reason. The
+//! A failed promise is a `<failure>`, an inconclusive scenario an `<error>`, and a skipped scenario has its reason. The
 //! text is in both the message and the body, since some readers show only one. A setup failure is an error in its own
 //! test case, so the file is never empty. Promises form a separate suite with one test case each, so the other test
 //! cases keep their names.
@@ -115,12 +115,12 @@ fn promises(run: &RunModel) -> Option<TestSuite> {
     (!promises.is_empty()).then_some(suite)
 }
 
-/// A promise's test status. Inconclusive is an error; anything else that is neither held nor broken is skipped with a
+/// A promise's test status. Inconclusive is an error; anything else that is neither passed nor failed is skipped with a
 /// reason.
 fn status_of_promise(promise: &JudgedPromise<'_>) -> TestCaseStatus {
     let mut status = match &promise.result {
-        PromiseResult::Held => return TestCaseStatus::success(),
-        PromiseResult::Broken { .. } => TestCaseStatus::non_success(NonSuccessKind::Failure),
+        PromiseResult::Passed => return TestCaseStatus::success(),
+        PromiseResult::Failed { .. } => TestCaseStatus::non_success(NonSuccessKind::Failure),
         PromiseResult::NotJudged(NotJudged::Inconclusive { .. }) => TestCaseStatus::non_success(NonSuccessKind::Error),
         _ => TestCaseStatus::skipped(),
     };
@@ -234,7 +234,7 @@ fn named(system: &str, name: &str, status: TestCaseStatus, took: Duration) -> Te
 fn status(verdict: &Verdict, reasons: &[String]) -> TestCaseStatus {
     let (mut status, kind) = match verdict {
         Verdict::Passed(_) => return TestCaseStatus::success(),
-        Verdict::Failed => (TestCaseStatus::non_success(NonSuccessKind::Failure), "promise broken"),
+        Verdict::Failed => (TestCaseStatus::non_success(NonSuccessKind::Failure), "check failed"),
         Verdict::Inconclusive { .. } => (TestCaseStatus::non_success(NonSuccessKind::Error), "inconclusive"),
         Verdict::Skipped { .. } => (TestCaseStatus::skipped(), "skipped"),
     };
@@ -262,7 +262,7 @@ mod tests {
         assert!(xml.contains(r#"tests="4" skipped="1" errors="1" failures="1""#), "{xml}");
         for expected in [
             r#"<testcase name="a.passed" classname="gauntlet.shop" time="61.500">"#,
-            r#"type="promise broken""#,
+            r#"type="check failed""#,
             r#"<property name="a.passed: promise" value="redis.failover (guide, chapter 5)"/>"#,
             r#"<property name="a.passed: failover time" value="9.1 s (limit 12 s)"/>"#,
             r#"<property name="seed" value="42"/>"#,
@@ -276,7 +276,7 @@ mod tests {
     #[test]
     fn the_reason_is_in_the_message_and_in_the_body() {
         let xml = render(&every_verdict(), Path::new("r")).unwrap();
-        assert_eq!(xml.matches("Broken: A replica takes over (redis.failover").count(), 2, "{xml}");
+        assert_eq!(xml.matches("Failed: A replica takes over (redis.failover").count(), 2, "{xml}");
     }
 
     #[test]

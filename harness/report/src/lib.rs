@@ -6,7 +6,7 @@
 //! - [`table`]: the final table of verdicts; [`terminal`]: live progress
 //! - [`matrix`]: the network matrix as text
 //! - [`repeats`]: pass rates of repeated scenarios
-//! - [`broken`]: broken promises
+//! - [`failed_promise`]: failed promises
 //! - [`promises`]: the result of each promise
 //! - [`recheck`]: results of a recheck
 //! - [`diff`]: two runs side by side
@@ -23,7 +23,7 @@
 //! - [`promise_result`]: the results that a promise can have
 
 pub mod audit;
-pub mod broken;
+pub mod failed_promise;
 pub mod conclusion;
 pub mod coverage;
 pub mod diff;

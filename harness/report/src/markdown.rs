@@ -1,6 +1,6 @@
-//! The verdicts as Markdown for CI job summaries: broken promises first, then a table.
+//! The verdicts as Markdown for CI job summaries: failed promises first, then a table.
 
-use crate::broken::{self, Broken};
+use crate::failed_promise::{self, FailedPromise};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promises::by_section;
 use crate::repeats;
@@ -160,11 +160,11 @@ fn reasons(run: &RunModel, outcome: &ScenarioOutcome) -> Vec<String> {
         Verdict::Passed(_) => vec![],
         Verdict::Failed => {
             let lines =
-                |broken: &Broken<'_>| broken.lines().iter().map(|line| escaped(line.trim())).collect::<Vec<_>>();
+                |failed: &FailedPromise<'_>| failed.lines().iter().map(|line| escaped(line.trim())).collect::<Vec<_>>();
             let open = text::verdict::left_open(&outcome.observations).into_iter().map(|reason| escaped(&reason));
-            broken::broken_promises(run, outcome)
+            failed_promise::failed_promises(run, outcome)
                 .iter()
-                .map(|broken| lines(broken).join("\n  <br>"))
+                .map(|failed| lines(failed).join("\n  <br>"))
                 .chain(open)
                 .collect()
         }
@@ -210,10 +210,10 @@ mod tests {
     use gauntlet_core::event::{Event, Stage};
 
     #[test]
-    fn broken_promises_precede_the_table() {
+    fn failed_promises_precede_the_table() {
         let text = render(&every_verdict());
-        let broken = text.find("- **b.failed** failed: Broken: A replica takes over").unwrap();
-        assert!(broken < text.find("| scenario |").unwrap(), "{text}");
+        let failed = text.find("- **b.failed** failed: Failed: A replica takes over").unwrap();
+        assert!(failed < text.find("| scenario |").unwrap(), "{text}");
         for expected in [
             "## Gauntlet: shop production on embedded",
             "**FAILED: 1 passed, 1 failed, 1 inconclusive, 1 skipped**",

@@ -12,7 +12,7 @@ const SHOWN: usize = 40;
 pub fn render(matrix: &Matrix) -> String {
     let mut text = format!("matrix of {}", tally(&matrix.tally()));
     let mut differing: Vec<&Cell> = matrix.cells.iter().filter(|cell| cell.differs()).collect();
-    differing.sort_by_key(|cell| cell.outcome != Some(Outcome::Broken));
+    differing.sort_by_key(|cell| cell.outcome != Some(Outcome::Failed));
     for cell in differing.iter().take(SHOWN) {
         let _ = write!(text, "\n  {}", line(cell));
     }
@@ -24,10 +24,10 @@ pub fn render(matrix: &Matrix) -> String {
 
 fn line(cell: &Cell) -> String {
     let mark = match cell.outcome {
-        Some(Outcome::Broken) => "BROKEN",
+        Some(Outcome::Failed) => "FAILED",
         Some(Outcome::Unconfirmed) => "differs from an unconfirmed table",
         Some(Outcome::Warning) => "warning",
-        _ => "unknown",
+        _ => "inconclusive",
     };
     let row = cell.expected.row();
     let expected = cell.expected.word();
@@ -69,11 +69,11 @@ pub(crate) mod tests {
 
     #[test]
     fn unexpected_cells_are_listed_with_their_policies() {
-        let cells = vec![cell("api", Some(Outcome::Held)), cell("web", Some(Outcome::Broken)), cell("job", None)];
+        let cells = vec![cell("api", Some(Outcome::Passed)), cell("web", Some(Outcome::Failed)), cell("job", None)];
         let text = render(&Matrix { cells });
         assert_eq!(
             text,
-            "matrix of 3 cells: 1 as expected, 1 broken, 0 unknown, 1 not judged\n  BROKEN: web → db 5432/tcp: \
+            "matrix of 3 cells: 1 as expected, 1 failed, 0 inconclusive, 1 skipped\n  FAILED: web → db 5432/tcp: \
              expected denied (Ingress Rules), seen open: 2 of 2 probes, such as web-0 (open)\n      \
              no policy selects the destination for ingress, so it is open there"
         );

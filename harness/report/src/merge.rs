@@ -208,17 +208,17 @@ mod tests {
 
     const PASSED: Option<ExitCode> = Some(ExitCode::Passed);
     const FAILED: Option<ExitCode> = Some(ExitCode::Failed);
-    const HELD: Option<Outcome> = Some(Outcome::Held);
-    const BROKEN: Option<Outcome> = Some(Outcome::Broken);
+    const CHECK_PASSED: Option<Outcome> = Some(Outcome::Passed);
+    const CHECK_FAILED: Option<Outcome> = Some(Outcome::Failed);
 
     #[test]
     fn the_exit_code_is_that_of_the_whole_run() {
         for (first, (second, exit), expected) in [
-            (HELD, (None, PASSED), ExitCode::Passed),
+            (CHECK_PASSED, (None, PASSED), ExitCode::Passed),
             (None, (None, PASSED), ExitCode::Inconclusive),
-            (HELD, (BROKEN, FAILED), ExitCode::Failed),
-            (HELD, (HELD, None), ExitCode::Inconclusive),
-            (HELD, (HELD, Some(ExitCode::Interrupted)), ExitCode::Inconclusive),
+            (CHECK_PASSED, (CHECK_FAILED, FAILED), ExitCode::Failed),
+            (CHECK_PASSED, (CHECK_PASSED, None), ExitCode::Inconclusive),
+            (CHECK_PASSED, (CHECK_PASSED, Some(ExitCode::Interrupted)), ExitCode::Inconclusive),
         ] {
             let (verdicts, code) =
                 merged(vec![part("1/2", &[("a", first)], PASSED), part("2/2", &[("b", second)], exit)]);
@@ -229,20 +229,20 @@ mod tests {
     #[test]
     fn a_deployment_that_does_not_start_fails_once_and_is_never_hidden() {
         let merged_with = |own, exit| {
-            merged(vec![part("1/2", &[("a", own)], exit), part("2/2", &[("b", None), ("a", BROKEN)], FAILED)]).0
+            merged(vec![part("1/2", &[("a", own)], exit), part("2/2", &[("b", None), ("a", CHECK_FAILED)], FAILED)]).0
         };
-        assert_eq!(merged_with(BROKEN, FAILED), ["a failed", "b skipped"]);
-        assert_eq!(merged_with(HELD, PASSED), ["a passed", "b skipped", "a#2 failed"]);
+        assert_eq!(merged_with(CHECK_FAILED, FAILED), ["a failed", "b skipped"]);
+        assert_eq!(merged_with(CHECK_PASSED, PASSED), ["a passed", "b skipped", "a#2 failed"]);
     }
 
     #[test]
     fn shards_of_another_command_are_refused() {
-        let mut other = part("2/2", &[("b", HELD)], PASSED);
+        let mut other = part("2/2", &[("b", CHECK_PASSED)], PASSED);
         let Event::RunStarted(RunHeader { part_of: Some(whole), .. }) = &mut other.records[0].event else {
             unreachable!("a shard")
         };
         whole.command.push_str(" --strict");
-        let error = merge(vec![part("1/2", &[("a", HELD)], PASSED), other], RunId::new(0, 1)).unwrap_err();
+        let error = merge(vec![part("1/2", &[("a", CHECK_PASSED)], PASSED), other], RunId::new(0, 1)).unwrap_err();
         assert!(error.starts_with("the shards differ in their command"), "{error}");
     }
 }

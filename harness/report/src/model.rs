@@ -207,7 +207,7 @@ impl RunModel {
         planned.map(String::as_str).filter(|name| self.outcome(name).is_none()).collect()
     }
 
-    /// The label of a result. It is never "held" if the program responsible for the promise did not run.
+    /// The label of a result. It is never "passed" if the program responsible for the promise did not run.
     pub fn word(&self, result: &CheckResult) -> &'static str {
         text::promise::word_of_check(self.header.as_ref(), result)
     }
@@ -289,7 +289,7 @@ impl RunModel {
             None => looks(result),
         };
         let failures: Vec<&Finding> =
-            checks.clone().filter(|result| result.is_broken()).map(|result| &result.finding).collect();
+            checks.clone().filter(|result| result.is_failed()).map(|result| &result.finding).collect();
         let shown = |result: &CheckResult| {
             let finding = failed::without_failed_calls(&result.finding, &failures)?;
             Some(line(&CheckResult { finding, ..result.clone() }))
@@ -309,11 +309,11 @@ impl RunModel {
         entry.filter(|_| result.outcome == Outcome::Accepted).map(text::promise::acceptance)
     }
 
-    /// Whether an accepted failure was checked and all of its checks held.
+    /// Whether an accepted failure was checked and all of its checks passed.
     fn holds_again(&self, accepted: &Accepted) -> bool {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let mut checks = checks.filter(|result| accepted.covers(&result.check)).peekable();
-        !accepted.is_intermittent() && checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Held)
+        !accepted.is_intermittent() && checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Passed)
     }
 
     /// The suffix for *passed* if none of the deployment's own programs ran.
@@ -375,12 +375,12 @@ impl ScenarioOutcome {
     /// Lines for unconfirmed promises: details of checks that appear not to hold, and a count of the rest.
     pub fn unconfirmed(&self) -> Vec<String> {
         let checks = self.observations.checks.iter().filter(|result| result.outcome == Outcome::Unconfirmed);
-        let (held, others): (Vec<&CheckResult>, Vec<&CheckResult>) =
-            checks.partition(|result| result.seen_outcome() == Outcome::Held);
+        let (passed, others): (Vec<&CheckResult>, Vec<&CheckResult>) =
+            checks.partition(|result| result.seen_outcome() == Outcome::Passed);
         let mut lines: Vec<String> = others.into_iter().map(looks).collect();
-        if !held.is_empty() {
-            let what = if held.len() == 1 { "1 check looks".to_owned() } else { format!("{} checks look", held.len()) };
-            lines.push(format!("unconfirmed: {what} held, but the promises are not confirmed"));
+        if !passed.is_empty() {
+            let what = if passed.len() == 1 { "1 check looks".to_owned() } else { format!("{} checks look", passed.len()) };
+            lines.push(format!("unconfirmed: {what} passed, but the promises are not confirmed"));
         }
         lines
     }

@@ -85,12 +85,12 @@ fn every_report(run: &RunModel) -> impl Iterator<Item = String> {
 
 /// One scenario of each verdict.
 pub(crate) fn every_verdict() -> RunModel {
-    let held = observations(Outcome::Held);
-    let broken = observations(Outcome::Broken);
+    let passed = observations(Outcome::Passed);
+    let failed = observations(Outcome::Failed);
     let events = [
         header(&["a.passed", "b.failed", "c.inconclusive", "d.skipped"]),
-        finished("a.passed", held.judge(), held),
-        finished("b.failed", broken.judge(), broken),
+        finished("a.passed", passed.judge(), passed),
+        finished("b.failed", failed.judge(), failed),
         finished("c.inconclusive", Verdict::error("lost the cluster"), Observations::default()),
         finished("d.skipped", skipped(), Observations::default()),
         Event::RunFinished { exit: ExitCode::Failed, took_ms: 90_000 },
@@ -106,7 +106,7 @@ pub(crate) fn searches_with_one_finding() -> RunModel {
     };
     let events = [
         header(&["search", "search#2"]),
-        finished("search.trial-3", Verdict::Failed, observations(Outcome::Broken)),
+        finished("search.trial-3", Verdict::Failed, observations(Outcome::Failed)),
         shard("search", "search.trial-3"),
         shard("search#2", "search-2.trial-5"),
     ];
@@ -123,7 +123,7 @@ fn one_finding_of_a_search_is_one_failure() {
 
 #[test]
 fn a_fault_ends_when_it_is_taken_away_and_not_with_the_proof_of_that() {
-    let mut seen = observations(Outcome::Held);
+    let mut seen = observations(Outcome::Passed);
     seen.faults[0].healing_ms = Some(2);
     let FaultRecord { id, description, healed, .. } = seen.faults[0].clone();
     let run = RunModel::from_records(&[
@@ -134,8 +134,8 @@ fn a_fault_ends_when_it_is_taken_away_and_not_with_the_proof_of_that() {
     assert_eq!(run.timelines[0].faults[0].to_ms, Some(2));
 }
 
-/// A run in which only an unconfirmed promise was checked, and looks broken.
-pub(crate) fn an_unconfirmed_promise_looks_broken() -> RunModel {
+/// A run in which only an unconfirmed promise was checked, and seems to fail.
+pub(crate) fn an_unconfirmed_promise_seems_to_fail() -> RunModel {
     let records = unconfirmed_events().into_iter().map(|event| Record::new(1_000, event));
     RunModel::from_records(&records.collect::<Vec<Record>>())
 }
@@ -146,7 +146,7 @@ pub(crate) fn unconfirmed_events() -> Vec<Event> {
     header.stubs.insert("shop/web".into(), "a stub that answers on 80 and does nothing".into());
     // For example, the server of its store.
     header.has_real_programs = true;
-    let mut seen = observations(Outcome::Broken);
+    let mut seen = observations(Outcome::Failed);
     seen.checks = seen.checks.into_iter().map(CheckResult::unconfirmed).collect();
     vec![
         Event::RunStarted(header),
@@ -164,7 +164,7 @@ fn cluster_ready() -> Event {
 #[test]
 fn unconfirmed_promises_and_stubs_are_caveats() {
     assert_eq!(every_verdict().caveats(), Vec::<String>::new());
-    let run = an_unconfirmed_promise_looks_broken();
+    let run = an_unconfirmed_promise_seems_to_fail();
     assert_eq!(
         run.caveats(),
         [
@@ -187,13 +187,13 @@ fn a_run_that_judged_nothing_says_so_in_every_report() {
 
 #[test]
 fn a_reason_for_not_judging_is_reported_once() {
-    let mut seen = observations(Outcome::Held);
+    let mut seen = observations(Outcome::Passed);
     let why = || Finding::quote("Service web sends to port 8081");
-    seen.checks.extend(["web", "web (web-0)"].map(|name| Check::new("a", name, "p").not_judged(why())));
+    seen.checks.extend(["web", "web (web-0)"].map(|name| Check::new("a", name, "p").skipped(why())));
     let run = model([header(&["a"]), finished("a", seen.judge(), seen)]);
     assert_eq!(
         (run.count("passed"), crate::coverage::gaps(&run)),
-        (1, vec!["not judged: Service web sends to port 8081 (p)".to_owned()])
+        (1, vec!["skipped: Service web sends to port 8081 (p)".to_owned()])
     );
 }
 
@@ -203,8 +203,8 @@ fn a_run_of_stubs_alone_has_passed_for_its_manifests_only() {
     let stubs = ["nginx", "shop/web"].map(|image| (image.to_owned(), "a stub that does nothing".to_owned())).into();
     let remarks = vec![Finding::quote("custom resources without a definition were left out: 1 Certificate")];
     let header = RunHeader { stubs, remarks, ..header };
-    let held = observations(Outcome::Held);
-    let events = [Event::RunStarted(header), cluster_ready(), finished("a", held.judge(), held)];
+    let passed = observations(Outcome::Passed);
+    let events = [Event::RunStarted(header), cluster_ready(), finished("a", passed.judge(), passed)];
     let run = model(events);
     for report in for_people(&run) {
         assert!(report.contains("manifests only"), "{report}");
@@ -232,10 +232,10 @@ fn stubs_are_reported_only_if_a_cluster_was_started() {
 
 #[test]
 fn duplicate_remarks_appear_once_in_every_report() {
-    const SAYS: &str = "not judged: the endpoint outside";
+    const SAYS: &str = "skipped: the endpoint outside";
     let remark = || Event::Remark { remark: Finding::quote(SAYS.to_owned()) };
-    let held = observations(Outcome::Held);
-    let events = [header(&["a"]), remark(), remark(), finished("a", held.judge(), held)];
+    let passed = observations(Outcome::Passed);
+    let events = [header(&["a"]), remark(), remark(), finished("a", passed.judge(), passed)];
     let run = model(events);
     assert_eq!(run.caveats(), [SAYS]);
     for report in every_report(&run) {
@@ -262,13 +262,13 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
         let events = [Event::RunStarted(header.clone()), finished("a", seen.judge(), seen)];
         model(events)
     };
-    let broken = run(Outcome::Broken);
-    let held = run(Outcome::Held);
-    assert_eq!((broken.count("passed"), broken.caveats()), (1, vec![]));
-    assert_eq!(held.caveats(), ["accepted as broken, but held in this run: redis.failover"]);
-    let table = crate::table::render(&broken, Path::new("r"), false);
+    let failed = run(Outcome::Failed);
+    let passed = run(Outcome::Passed);
+    assert_eq!((failed.count("passed"), failed.caveats()), (1, vec![]));
+    assert_eq!(passed.caveats(), ["accepted as broken, but held in this run: redis.failover"]);
+    let table = crate::table::render(&failed, Path::new("r"), false);
     assert!(table.contains("  accepted failure (redis.failover): the new release is late, "), "{table}");
-    for report in every_report(&broken) {
+    for report in every_report(&failed) {
         for expected in ["accepted failure", "the new release is late", "issues.example/7"] {
             assert!(report.contains(expected), "{expected}: {report}");
         }
@@ -279,8 +279,8 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
 fn a_mutant_is_named_in_every_report() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let header = RunHeader { mutant: Some("redis.failover/no-replicas".into()), ..header };
-    let held = observations(Outcome::Held);
-    let events = [Event::RunStarted(header), finished("a", held.judge(), held)];
+    let passed = observations(Outcome::Passed);
+    let events = [Event::RunStarted(header), finished("a", passed.judge(), passed)];
     let run = model(events);
     for report in for_people(&run) {
         assert!(report.to_lowercase().contains("a mutant of production was deployed"), "{report}");
@@ -294,11 +294,11 @@ fn a_mutant_is_named_in_every_report() {
 fn images_and_packaged_programs_are_in_every_report() {
     const SAYS: &str = "redis-server 7.0.15 for redis:7.2";
     const REAL: &str = "sha256:0123 from the local docker";
-    let held = observations(Outcome::Held);
+    let passed = observations(Outcome::Passed);
     let packaged = ResolvedImage::Packaged { version: Some("redis-server 7.0.15".to_owned()), because: None };
     let real = ResolvedImage::Real { digest: "sha256:0123".to_owned(), source: "the local docker".to_owned() };
     let images = [("redis:7.2".to_owned(), packaged), ("web:1".to_owned(), real)].into();
-    let events = [header(&["a"]), cluster_ready(), Event::Images { images }, finished("a", held.judge(), held)];
+    let events = [header(&["a"]), cluster_ready(), Event::Images { images }, finished("a", passed.judge(), passed)];
     let run = model(events);
     for report in for_people(&run) {
         assert!(report.contains(SAYS) && report.contains(REAL), "{report}");
@@ -310,8 +310,8 @@ fn images_and_packaged_programs_are_in_every_report() {
 #[test]
 fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_no_verdict() {
     const SAYS: &str = "rendered overlay has changed: expected 99999999, found 0123456789ab";
-    let held = observations(Outcome::Held);
-    let events = [header(&["a"]), digested(), finished("a", held.judge(), held)];
+    let passed = observations(Outcome::Passed);
+    let events = [header(&["a"]), digested(), finished("a", passed.judge(), passed)];
     let run = model(events);
     for report in every_report(&run) {
         assert_eq!(report.matches(SAYS).count(), 1, "{report}");
@@ -323,8 +323,8 @@ fn another_deployment_than_expected_is_pointed_out_in_every_report_and_changes_n
 
 #[test]
 fn scenarios_without_a_verdict_are_known() {
-    let held = observations(Outcome::Held);
-    let events = [header(&["a", "b"]), finished("a", held.judge(), held)];
+    let passed = observations(Outcome::Passed);
+    let events = [header(&["a", "b"]), finished("a", passed.judge(), passed)];
     assert_eq!(model(events).unjudged(), ["b"]);
 }
 

@@ -32,27 +32,27 @@ impl JudgedPromise<'_> {
 /// The combined result of a promise's checks.
 #[derive(Debug, Clone, PartialEq)]
 pub enum PromiseResult<'a> {
-    Held,
-    /// All judged checks held, but `open` could not be judged.
-    HeldInPart {
+    Passed,
+    /// All judged checks passed, but `open` could not be judged.
+    PassedInPart {
         open: &'a CheckResult,
     },
-    /// All judged checks held, but these scenarios judge it too and have no result for it.
-    HeldWithout {
+    /// All judged checks passed, but these scenarios judge it too and have no result for it.
+    PassedWithout {
         scenarios: BTreeSet<&'a str>,
     },
     /// The settings are as promised, but the program that enforces them did not run.
     Configured {
         program: &'a str,
     },
-    Broken {
+    Failed {
         scenarios: BTreeSet<&'a str>,
     },
-    /// Probably broken.
+    /// Probably a failure.
     Warned {
         warning: &'a CheckResult,
     },
-    /// Broken, which is known and accepted.
+    /// Failed, which is known and accepted.
     Accepted {
         failure: &'a CheckResult,
         entry: Option<&'a Accepted>,

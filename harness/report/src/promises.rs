@@ -1,4 +1,4 @@
-//! The result of each promise in a run: held, broken, or not judged with a reason. Shared by all reports.
+//! The result of each promise in a run: passed, failed, or not judged with a reason. Shared by all reports.
 
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
@@ -34,16 +34,16 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
         let meant = seen.iter().filter(|(outcome, result)| is_meant(outcome, result));
         meant.map(|(outcome, _)| outcome.scenario.as_str()).collect()
     };
-    let broken = scenarios(&|outcome, result| {
-        result.is_broken() && outcome.verdict == Verdict::Failed && !outcome.observations.is_in_doubt(result)
+    let failed = scenarios(&|outcome, result| {
+        result.is_failed() && outcome.verdict == Verdict::Failed && !outcome.observations.is_in_doubt(result)
     });
-    if !broken.is_empty() {
-        return PromiseResult::Broken { scenarios: broken };
+    if !failed.is_empty() {
+        return PromiseResult::Failed { scenarios: failed };
     }
-    // A broken check after an unproven fault counts as unknown.
-    let unknown = scenarios(&|_, result| result.is_broken() || result.outcome == Outcome::Unknown);
-    if !unknown.is_empty() {
-        return PromiseResult::NotJudged(NotJudged::Inconclusive { scenarios: unknown });
+    // A failed check after an unproven fault counts as inconclusive.
+    let inconclusive = scenarios(&|_, result| result.is_failed() || result.outcome == Outcome::Inconclusive);
+    if !inconclusive.is_empty() {
+        return PromiseResult::NotJudged(NotJudged::Inconclusive { scenarios: inconclusive });
     }
     if let Some(failure) = first(Outcome::Accepted) {
         let mut entries = run.header.iter().flat_map(|header| &header.accepted);
@@ -52,15 +52,15 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     if let Some(warning) = first(Outcome::Warning) {
         return PromiseResult::Warned { warning };
     }
-    let held = seen.iter().filter(|(outcome, result)| result.outcome == Outcome::Held && is_proven(outcome));
-    // The program that was absent, for each check that held.
-    let absent: Vec<Option<&str>> = held.map(|(_, result)| run.header.as_ref()?.absent_program(result)).collect();
-    match (absent.into_iter().min(), first(Outcome::NotJudged)) {
+    let passed = seen.iter().filter(|(outcome, result)| result.outcome == Outcome::Passed && is_proven(outcome));
+    // The program that was absent, for each check that passed.
+    let absent: Vec<Option<&str>> = passed.map(|(_, result)| run.header.as_ref()?.absent_program(result)).collect();
+    match (absent.into_iter().min(), first(Outcome::Skipped)) {
         (Some(Some(program)), _) => PromiseResult::Configured { program },
-        (Some(None), Some(open)) => PromiseResult::HeldInPart { open },
+        (Some(None), Some(open)) => PromiseResult::PassedInPart { open },
         (Some(None), None) => match missing_judges(run, id) {
-            scenarios if scenarios.is_empty() => PromiseResult::Held,
-            scenarios => PromiseResult::HeldWithout { scenarios },
+            scenarios if scenarios.is_empty() => PromiseResult::Passed,
+            scenarios => PromiseResult::PassedWithout { scenarios },
         },
         (None, Some(check)) => PromiseResult::NotJudged(NotJudged::Open { check }),
         (None, None) if first(Outcome::Unconfirmed).is_some() => PromiseResult::NotJudged(NotJudged::Unconfirmed),

@@ -34,14 +34,14 @@ fn lacking(capability: Capability) -> Verdict {
 }
 
 #[test]
-fn a_promise_is_held_broken_or_not_judged_with_a_reason() {
+fn a_promise_is_passed_failed_or_skipped_with_a_reason() {
     let same = |_: &mut Promised| {};
     let nothing = Observations::default;
     let empty = vec![];
     for (run, expected) in [
-        (run(&["a"], same, with(Outcome::Held)), ("held", "")),
-        (run(&["a"], same, with(Outcome::Broken)), ("broken", "in a")),
-        (run(&["a"], same, with(Outcome::Unknown)), ("not judged", "inconclusive in a")),
+        (run(&["a"], same, with(Outcome::Passed)), ("passed", "")),
+        (run(&["a"], same, with(Outcome::Failed)), ("failed", "in a")),
+        (run(&["a"], same, with(Outcome::Inconclusive)), ("not judged", "inconclusive in a")),
         (
             run(&["a"], same, vec![finished("a", Verdict::error("lost"), nothing())]),
             ("not judged", "inconclusive in a"),
@@ -75,39 +75,39 @@ fn the_headline_counts_accepted_failures() {
     );
 }
 
-/// A check that held after an unproven fault does not count.
+/// A check that passed after an unproven fault does not count.
 #[test]
 fn a_promise_does_not_hold_after_an_unproven_fault() {
-    let mut seen = observations(Outcome::Held);
+    let mut seen = observations(Outcome::Passed);
     seen.faults[0].effect = gauntlet_core::Proof::unchecked();
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
     assert_eq!(word_and_reason(&run), ("not judged", "inconclusive in a".to_owned()));
 }
 
 #[test]
-fn a_promise_of_which_something_was_not_judged_has_held_in_part() {
-    let mut seen = observations(Outcome::Held);
-    let open = seen.checks[0].check.named("other").not_judged(Finding::quote("a stub answers"));
+fn a_promise_of_which_something_was_skipped_has_passed_in_part() {
+    let mut seen = observations(Outcome::Passed);
+    let open = seen.checks[0].check.named("other").skipped(Finding::quote("a stub answers"));
     seen.checks.push(open);
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
-    assert_eq!(word_and_reason(&run), ("partly judged", "what was judged held; open: a stub answers".to_owned()));
+    assert_eq!(word_and_reason(&run), ("partly judged", "what was judged passed; open: a stub answers".to_owned()));
 }
 
 #[test]
 fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
     let both = |promised: &mut Promised| promised.judged_by = ["a", "b"].map(str::to_owned).into();
-    let held = observations(Outcome::Held);
+    let passed = observations(Outcome::Passed);
     let nothing = Observations::default;
-    let partly = ("partly judged", "what was judged held; no result from b");
+    let partly = ("partly judged", "what was judged passed; no result from b");
     for (of_b, expected) in [
         (None, partly),
         (Some(finished("b", lacking(Capability::StopNode), nothing())), partly),
         (Some(finished("b", Verdict::error("lost"), nothing())), partly),
         (Some(finished("b", Verdict::Failed, nothing())), partly),
-        (Some(finished("b", skipped(), nothing())), ("held", "")),
-        (Some(finished("b#2", held.judge(), held)), ("held", "")),
+        (Some(finished("b", skipped(), nothing())), ("passed", "")),
+        (Some(finished("b#2", passed.judge(), passed)), ("passed", "")),
     ] {
-        let run = run(&["a", "b"], both, with(Outcome::Held).into_iter().chain(of_b).collect());
+        let run = run(&["a", "b"], both, with(Outcome::Passed).into_iter().chain(of_b).collect());
         let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
         assert_eq!(headline(&judge_all(&run)).unwrap().ends_with("; 1 of them partly judged"), expected == partly);
@@ -115,21 +115,21 @@ fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
 }
 
 #[test]
-fn a_promise_of_an_absent_program_is_configured_or_broken() {
+fn a_promise_of_an_absent_program_is_configured_or_failed() {
     let absent = |promised: &mut Promised| promised.absent_program = Some("shop/web".into());
-    let held = run(&["a"], absent, with(Outcome::Held));
+    let passed = run(&["a"], absent, with(Outcome::Passed));
     let directory = std::path::Path::new("r");
-    assert_eq!(word_and_reason(&held), ("configured, not proven", "shop/web enforces it, but did not run".to_owned()));
+    assert_eq!(word_and_reason(&passed), ("configured, not proven", "shop/web enforces it, but did not run".to_owned()));
     for report in [
-        crate::table::render(&held, directory, false),
-        crate::table::promises(&held),
-        crate::markdown::render(&held),
-        crate::html::render(&held).unwrap(),
-        crate::junit::render(&held, directory).unwrap(),
+        crate::table::render(&passed, directory, false),
+        crate::table::promises(&passed),
+        crate::markdown::render(&passed),
+        crate::html::render(&passed).unwrap(),
+        crate::junit::render(&passed, directory).unwrap(),
     ] {
         assert!(report.contains("configured, not proven"), "{report}");
     }
-    assert_eq!(word_and_reason(&run(&["a"], absent, with(Outcome::Broken))).0, "broken");
+    assert_eq!(word_and_reason(&run(&["a"], absent, with(Outcome::Failed))).0, "failed");
 }
 
 /// Whether a cluster has a program outside the deployment is unknown; only observed behaviour proves it.
@@ -139,14 +139,14 @@ fn observed_behaviour_proves_a_promise_of_an_external_program() {
     let run_with = |findings: Vec<Finding>| {
         let Event::RunStarted(mut header) = header(&["a"]) else { unreachable!("a header") };
         header.promises[0].absent_program = Some("a policy engine".into());
-        let mut seen = observations(Outcome::Held);
+        let mut seen = observations(Outcome::Passed);
         let check = seen.checks[0].check.clone();
-        seen.checks = findings.into_iter().map(|finding| check.held(finding)).collect();
+        seen.checks = findings.into_iter().map(|finding| check.passed(finding)).collect();
         let events = [Event::RunStarted(header), finished("a", seen.judge(), seen)];
         word_and_reason(&model(events)).0
     };
     assert_eq!(run_with(vec![setting()]), "configured, not proven");
-    assert_eq!(run_with(vec![setting(), Finding::quote("a pod was refused")]), "held");
+    assert_eq!(run_with(vec![setting(), Finding::quote("a pod was refused")]), "passed");
 }
 
 #[test]
@@ -185,13 +185,13 @@ fn every_promise_is_in_every_report_with_its_reason() {
         also("tokens", "guide, chapter 5, Tokens"),
     ];
     let started = Event::RunStarted(RunHeader { promises, ..header.clone() });
-    let run = model(std::iter::once(started).chain(with(Outcome::Held)));
+    let run = model(std::iter::once(started).chain(with(Outcome::Passed)));
     let promises = judge_all(&run);
     assert_eq!(headline(&promises).as_deref(), Some("1 of 3 promises of this overlay judged"));
-    let held = format!("held: {}", promises[0].promised.id);
-    assert_eq!(by_result(&promises), [held.as_str(), "not judged, without an entry: logs, tokens"]);
+    let passed = format!("passed: {}", promises[0].promised.id);
+    assert_eq!(by_result(&promises), [passed.as_str(), "not judged, without an entry: logs, tokens"]);
     let many = [vec![promises[0].clone(); 11], vec![promises[1].clone()]].concat();
-    assert_eq!(by_result(&many), ["not judged, without an entry: logs", "held: the other 11"]);
+    assert_eq!(by_result(&many), ["not judged, without an entry: logs", "passed: the other 11"]);
     let sections: Vec<(&str, usize)> = by_section(&promises).iter().map(|(name, of)| (*name, of.len())).collect();
     assert_eq!(sections, [("chapter 5", 2), ("Security", 1)]);
     let directory = std::path::Path::new("r");

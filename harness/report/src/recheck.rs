@@ -73,16 +73,16 @@ mod tests {
     use gauntlet_core::finding::Took;
 
     fn checked(name: &str, outcome: Outcome) -> Recheck {
-        let seen = observations(Outcome::Held);
+        let seen = observations(Outcome::Passed);
         let result = seen.checks[0].check.with_outcome(outcome, Took { us: 40_000_000, limit_us: None });
         recheck(name, &seen.judge(), &seen, &[Checked { results: vec![result], control: None }])
     }
 
     #[test]
     fn differences_come_first_with_what_was_seen_then_and_now() {
-        let text = render(&[checked("a", Outcome::Held), checked("b", Outcome::Broken)], false);
+        let text = render(&[checked("a", Outcome::Passed), checked("b", Outcome::Failed)], false);
         let expected = "b: passed → failed\n  redis.failover: a replica takes over from the lost primary: \
-                        held → broken\n    then: after 9.1 s";
+                        passed → failed\n    then: after 9.1 s";
         assert!(text.starts_with(expected), "{text}");
         assert!(text.contains("    now: after 40 s\na: passed, as before\n  1 results are the same\n"), "{text}");
         assert!(!text.contains('\u{1b}'), "escape sequences are escaped");
@@ -90,12 +90,12 @@ mod tests {
 
     #[test]
     fn results_without_saved_data_are_reported() {
-        let seen = observations(Outcome::Held);
+        let seen = observations(Outcome::Passed);
         let text = render(&[recheck("a", &seen.judge(), &seen, &[])], true);
         assert!(text.contains("no data was saved for a recheck"), "{text}");
         assert!(text.contains("1 results were not rechecked"), "{text}");
         assert!(
-            text.contains("promises: redis.failover\n    a replica takes over from the lost primary (held)"),
+            text.contains("promises: redis.failover\n    a replica takes over from the lost primary (passed)"),
             "{text}"
         );
     }

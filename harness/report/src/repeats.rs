@@ -18,7 +18,7 @@ pub struct Repeated {
     /// Names of the metrics, as [`Repetition::metrics`] has their values.
     pub metrics: Vec<String>,
     pub repetitions: Vec<Repetition>,
-    /// Whether the repetitions differ in their verdict, its reasons or their broken checks.
+    /// Whether the repetitions differ in their verdict, its reasons or their failed checks.
     pub differs: bool,
 }
 
@@ -30,7 +30,7 @@ pub struct Repetition {
     pub took: String,
     /// Empty where it was not measured.
     pub metrics: Vec<String>,
-    /// The broken checks, or why the repetition was not judged.
+    /// The failed checks, or why the repetition was not judged.
     pub found: Vec<String>,
 }
 
@@ -114,7 +114,7 @@ fn ended_alike(one: &ScenarioOutcome, other: &ScenarioOutcome) -> bool {
 }
 
 fn broken_checks(outcome: &ScenarioOutcome) -> Vec<&Check> {
-    outcome.observations.checks.iter().filter(|result| result.is_broken()).map(|result| &result.check).collect()
+    outcome.observations.checks.iter().filter(|result| result.is_failed()).map(|result| &result.check).collect()
 }
 
 fn is_same(one: &Metric, other: &Metric) -> bool {
@@ -129,8 +129,8 @@ fn repetition(outcome: &ScenarioOutcome, metrics: &[&Metric]) -> Repetition {
     let found = match &outcome.verdict {
         Verdict::Passed(_) => vec![],
         Verdict::Failed => {
-            let broken = outcome.observations.checks.iter().filter(|result| result.is_broken());
-            broken.map(|result| result.check.title()).collect()
+            let failed = outcome.observations.checks.iter().filter(|result| result.is_failed());
+            failed.map(|result| result.check.title()).collect()
         }
         other => text::verdict::reasons(other, &outcome.observations),
     };
@@ -152,14 +152,14 @@ pub(crate) mod tests {
 
     /// Three repetitions of which the second failed, and a scenario that ran once.
     pub(crate) fn repetitions() -> RunModel {
-        let held = observations(Outcome::Held);
-        let broken = observations(Outcome::Broken);
+        let passed = observations(Outcome::Passed);
+        let failed = observations(Outcome::Failed);
         let events = [
             header(&["a", "b", "a#2", "a#3"]),
-            finished("a", held.judge(), held.clone()),
-            finished("b", held.judge(), held.clone()),
-            finished("a#2", broken.judge(), broken),
-            finished("a#3", held.judge(), held),
+            finished("a", passed.judge(), passed.clone()),
+            finished("b", passed.judge(), passed.clone()),
+            finished("a#2", failed.judge(), failed),
+            finished("a#3", passed.judge(), passed),
         ];
         model(events)
     }

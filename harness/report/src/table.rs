@@ -268,7 +268,7 @@ fn repetitions(repeated: &Repeated) -> String {
 /// The most relevant metrics that fit in `room` characters, ordered by how close each is to its limit.
 fn metrics(outcome: &ScenarioOutcome, room: usize) -> String {
     let share = |metric: &Metric| match metric.id.as_str() {
-        // What is tolerated comes right after what is broken.
+        // What is tolerated comes right after what has failed.
         names::TOLERATED_OUTAGE | names::UNSYNCED_WRITES_LOST => 1.0,
         _ => metric.limit.map_or(-1.0, |limit| metric.value / limit.max(f64::MIN_POSITIVE)),
     };
@@ -305,7 +305,7 @@ fn paint(verdict: &Verdict) -> u8 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{an_unconfirmed_promise_looks_broken, every_verdict};
+    use crate::model::tests::{an_unconfirmed_promise_seems_to_fail, every_verdict};
     use crate::repeats::Repetition;
     use gauntlet_core::Subject;
 
@@ -315,7 +315,7 @@ mod tests {
         for expected in [
             "a.passed        passed          1m1s  failover time 9.1 of 12 s",
             "b.failed        failed",
-            "      Broken: A replica takes over (redis.failover, guide, chapter 5)\n",
+            "      Failed: A replica takes over (redis.failover, guide, chapter 5)\n",
             "        expected: a replica takes over from the lost primary; seen: after 9.1 s",
             "run again: gauntlet run --seed 42 --exact --only b.failed",
             "      lost the cluster",
@@ -329,8 +329,8 @@ mod tests {
     }
 
     #[test]
-    fn an_unconfirmed_promise_that_looks_broken_is_neither_passed_nor_failed() {
-        let text = render(&an_unconfirmed_promise_looks_broken(), Path::new("r"), false);
+    fn an_unconfirmed_promise_that_seems_to_fail_is_neither_passed_nor_failed() {
+        let text = render(&an_unconfirmed_promise_seems_to_fail(), Path::new("r"), false);
         assert!(text.contains("  a  inconclusive"), "{text}");
         assert!(text.contains("      unconfirmed, looks broken: a replica takes over from the lost primary"), "{text}");
         assert!(!text.contains("passed") && !text.contains("failed"), "{text}");

@@ -98,9 +98,9 @@ impl ScenarioTimeline {
     }
 }
 
-/// The moments at which promises were broken. Unconfirmed promises do not count.
+/// The moments at which promises failed. Unconfirmed promises do not count.
 pub fn moments(results: &[CheckResult]) -> impl Iterator<Item = (&CheckResult, &Moment)> {
-    results.iter().filter(|result| result.is_broken()).filter_map(|result| Some((result, result.moment.as_ref()?)))
+    results.iter().filter(|result| result.is_failed()).filter_map(|result| Some((result, result.moment.as_ref()?)))
 }
 
 /// Formats the offset from `zero_ms` in seconds.

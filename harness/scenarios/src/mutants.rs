@@ -59,10 +59,10 @@ fn every_scenario_has_a_mutant() {
 fn every_promise_has_a_mutant() {
     let mut without = Vec::new();
     for (contract, mutants) in bundled() {
-        let broken: BTreeSet<&str> =
+        let failed: BTreeSet<&str> =
             mutants.iter().filter_map(|mutant| mutant.promise.as_deref()).map(|id| contract.promise_of(id)).collect();
         let promises = contract.promises.iter().filter(|promise| !cannot_fail(&contract, promise));
-        let open = promises.map(|promise| promise.id.value.as_str()).filter(|id| !broken.contains(id));
+        let open = promises.map(|promise| promise.id.value.as_str()).filter(|id| !failed.contains(id));
         without.extend(open.map(|id| format!("{}: {id}", contract.name.value)));
     }
     assert!(without.is_empty(), "name them in `gauntlet.test/breaks` of a mutant:\n{}", without.join("\n"));
@@ -70,7 +70,7 @@ fn every_promise_has_a_mutant() {
 
 /// Checks that never break: a control, which holds or is unknown, those that only warn,
 /// and those about an untested subject and a faulty client.
-const NEVER_BROKEN: &[&str] = &[
+const NEVER_FAILED: &[&str] = &[
     "client-works",
     "needs-no-spare-node",
     "pvc-used",
@@ -105,7 +105,7 @@ fn every_check_has_a_mutant() {
     let crates = "backups clients conformance core engine experiments inspections scenarios stores".split(' ');
     let checks: Vec<String> = crates.flat_map(|name| declared_checks(&root.join(name).join("src"))).collect();
     let without: BTreeSet<&str> = checks.iter().map(String::as_str).filter(|name| !tried.contains(name)).collect();
-    let known: BTreeSet<&str> = NEVER_BROKEN.iter().copied().collect();
+    let known: BTreeSet<&str> = NEVER_FAILED.iter().copied().collect();
     let wrong: Vec<&&str> = without.symmetric_difference(&known).collect();
     assert!(wrong.is_empty(), "name them in `gauntlet.test/check` of a mutant, or take them off the list: {wrong:?}");
 }
@@ -155,10 +155,10 @@ fn recordings() -> Vec<PathBuf> {
 fn each_check_that_a_mutant_of_the_five_main_experiments_breaks_has_a_recording() {
     const MAIN: [&str; 5] = ["drain.quorum", "redis.failover", "nats.peer-loss", "network.matrix", "backup.redis"];
     let listed =
-        recordings().into_iter().map(|directory| std::fs::read_to_string(directory.join("not-held.txt")).unwrap());
+        recordings().into_iter().map(|directory| std::fs::read_to_string(directory.join("not-passed.txt")).unwrap());
     let listed: String = listed.collect();
     let is_recorded =
-        |name: &str| listed.lines().any(|line| line.starts_with("Broken ") && line.contains(&format!("/{name} ")));
+        |name: &str| listed.lines().any(|line| line.starts_with("Failed ") && line.contains(&format!("/{name} ")));
     let bundled = bundled();
     let ids = bundled.iter().flat_map(|(_, mutants)| mutants).filter_map(|mutant| mutant.check.as_deref());
     let of_main = ids.filter_map(|id| id.split_once('/')).filter(|(scenario, _)| MAIN.contains(scenario));
@@ -172,10 +172,10 @@ fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
         let (inputs, histories) = gauntlet_engine::histories::saved_inputs(&directory).unwrap().unwrap();
         let judged = inputs.iter().map(|saved| saved.judge(&crate::registry::readers(), &histories).unwrap());
         let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
-        let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Held);
+        let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Passed);
         let found: BTreeSet<String> =
             others.map(|result| format!("{:?} {} {}", result.outcome, result.check.id, result.check.subject_name())).collect();
-        let file = directory.join("not-held.txt");
+        let file = directory.join("not-passed.txt");
         if std::env::var_os("GAUNTLET_BLESS").is_some() {
             std::fs::write(&file, found.iter().map(|line| format!("{line}\n")).collect::<String>()).unwrap();
         }

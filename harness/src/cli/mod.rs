@@ -31,7 +31,7 @@ use std::path::{Path, PathBuf};
 
 /// Conformance and chaos tests for Kubernetes deployments
 ///
-/// Exit codes: 0 everything passed (skips allowed), 1 a promise was broken, 2 invalid input,
+/// Exit codes: 0 everything passed (skips allowed), 1 a check failed, 2 invalid input,
 /// 3 inconclusive or an error of Gauntlet, 130 interrupted (after cleaning up).
 #[derive(Debug, Parser)]
 #[command(name = "gauntlet", version, after_help = EXAMPLES, subcommand_required = true, arg_required_else_help = true)]

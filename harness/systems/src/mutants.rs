@@ -143,7 +143,7 @@ mod tests {
 
     #[test]
     fn a_mutant_that_does_not_come_up_is_not_noticed_by_that_alone() {
-        for (scenario, named, broken, expected) in [
+        for (scenario, named, failed, expected) in [
             ("pod.kill", None, STEADY_STATE, true),
             ("pod.kill", None, WORKLOAD_STARTS, false),
             ("pod.kill", Some("pod.kill/workload-starts"), WORKLOAD_STARTS, true),
@@ -154,8 +154,8 @@ mod tests {
             let directory = PathBuf::new();
             let check = named.map(str::to_owned);
             let mutant = Mutant { scenario: scenario.to_owned(), name, directory, promise: None, check, overlay: None };
-            let check = Check::new(scenario, broken, "p").when(Situation::NoFault);
-            assert_eq!(mutant.is_noticed_by(&check), expected, "{scenario} {named:?} {broken:?}");
+            let check = Check::new(scenario, failed, "p").when(Situation::NoFault);
+            assert_eq!(mutant.is_noticed_by(&check), expected, "{scenario} {named:?} {failed:?}");
         }
     }
 }

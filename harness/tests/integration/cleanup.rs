@@ -50,7 +50,7 @@ fn a_run_whose_cluster_dies(is_supervisor: bool) {
     let events = std::fs::read_to_string(place.path("reports").join(&run).join("events.jsonl")).expect("events");
     let reported_ms = event_time(&events, &["the server of the embedded cluster has exited"]).expect("it is reported");
     assert!(reported_ms <= killed_ms + REPORTED_WITHIN_MS, "reported after {} ms", reported_ms - killed_ms);
-    assert!(!events.contains(r#""outcome":"broken""#), "no promise was broken:\n{events}");
+    assert!(!events.contains(r#""outcome":"failed""#), "no check failed:\n{events}");
     let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
     assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
 }
@@ -78,7 +78,7 @@ fn a_run_whose_program_is_removed_breaks_no_promise() {
     assert_eq!(child.wait().expect("the run ends").code(), Some(3), "nothing is known of the system");
     let events = std::fs::read_to_string(place.path("reports").join(&run).join("events.jsonl")).expect("events");
     assert!(events.contains("replaced or removed during the run"), "{events}");
-    assert!(!events.contains(r#""outcome":"broken""#), "no promise was broken:\n{events}");
+    assert!(!events.contains(r#""outcome":"failed""#), "no check failed:\n{events}");
     let left = host::leftovers_after(&place.path("state"), &run, SELF_END);
     assert!(left.is_empty(), "this was left:\n{}", left.join("\n"));
 }

@@ -12,7 +12,7 @@ fn place() -> Place {
 fn a_run_compared_with_itself_is_the_same() {
     let ended = place().gauntlet(&["diff", "failed", "failed"]);
     ended.assert_stdout(0, &["verdict: failed\n", "results are the same"]);
-    assert!(!ended.stdout.contains("held → broken"), "{}", ended.stdout);
+    assert!(!ended.stdout.contains("passed → failed"), "{}", ended.stdout);
 }
 
 fn a_run_that_does_not_exist_is_invalid_input() {

@@ -35,7 +35,7 @@ impl Drop for Image {
     }
 }
 
-/// Returns how the run has ended, and the ids of its broken checks.
+/// Returns how the run has ended, and the ids of its failed checks.
 fn run(tag: &str, patch: Option<&Path>, arguments: &[&str]) -> (Ended, Vec<String>) {
     live_test::require_root();
     live_test::require_program("docker");
@@ -54,7 +54,7 @@ fn broken_checks(reports: &Path) -> Vec<String> {
     let events: Vec<Value> = events.lines().map(|line| serde_json::from_str(line).expect("an event")).collect();
     let checks = events.iter().filter_map(|event| event["observations"]["checks"].as_array()).flatten();
     checks
-        .filter(|check| check["outcome"] == "broken")
+        .filter(|check| check["outcome"] == "failed")
         .filter_map(|check| check["id"].as_str())
         .map(str::to_owned)
         .collect()
@@ -69,9 +69,9 @@ fn planted(patch: PathBuf) -> Test {
     let name = patch.file_stem().expect("it has a name").to_string_lossy().into_owned();
     Test::new(module_path!(), &format!("{name} is found by {check}"), move || {
         let (scenario, _) = check.split_once('/').expect("the id of a check begins with its scenario");
-        let (Ended { code, stdout, stderr }, broken) =
+        let (Ended { code, stdout, stderr }, failed) =
             run(&name, Some(&patch), &["--overlay", &overlay, "--only", scenario]);
-        assert!(code == 1 && broken.contains(&check), "exit code {code}, broken: {broken:?}\n{stdout}{stderr}");
+        assert!(code == 1 && failed.contains(&check), "exit code {code}, failed: {failed:?}\n{stdout}{stderr}");
     })
 }
 

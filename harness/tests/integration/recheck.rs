@@ -98,7 +98,7 @@ fn events(checked: &[Checked]) -> String {
     let shown = || Proof::Shown(gauntlet_core::Finding::quote("seen"));
     let control = checked.iter().find_map(|checked| checked.control.clone()).unwrap();
     let mut checks: Vec<_> = checked.iter().flat_map(|checked| checked.results.clone()).collect();
-    checks.push(Check::new(SCENARIO, STEADY_STATE, "redis.failover").held(AsExpected));
+    checks.push(Check::new(SCENARIO, STEADY_STATE, "redis.failover").passed(AsExpected));
     let fault = FaultRecord::new(FaultId::new("crash-container", 1), "kill", control);
     let fault = FaultRecord { effect: shown(), healed: shown(), ..fault };
     let observations = Observations { faults: vec![fault], checks, ..Observations::default() };
@@ -131,9 +131,9 @@ fn an_untouched_run_is_the_same() {
         0,
         &[
             "redis.failover: passed, as before",
-            "writes to redis that a replica acknowledged are not lost: held",
+            "writes to redis that a replica acknowledged are not lost: passed",
             "1 results were not rechecked, since no data was saved for them; promises: redis.failover",
-            "the system returns to its steady state (held)",
+            "the system returns to its steady state (passed)",
             "rechecked: no result changed",
         ],
     );
@@ -145,7 +145,7 @@ fn a_planted_loss_is_found() {
     let ended = run.check();
     assert_eq!(ended.code, 1, "{}{}", ended.stdout, ended.stderr);
     let expected = "redis.failover: passed → failed\n  redis.failover: writes to redis that a replica acknowledged are \
-                    not lost: held → broken\n    then: 0 of 20 lost, 0 allowed\n    now: ";
+                    not lost: passed → failed\n    then: 0 of 20 lost, 0 allowed\n    now: ";
     assert!(ended.stdout.starts_with(expected), "{}", ended.stdout);
     assert!(ended.stdout.contains("k4"), "{}", ended.stdout);
 }

@@ -22,7 +22,7 @@ promises:
   - id: backup
     says: Snapshots of etcd are taken, and a cluster is restored from one
     reference: kosmos.md, Cluster Operations, Backup etcd
-  # These two are about K3s itself, which does not run here. They are reported as not judged.
+  # These two are about K3s itself, which does not run here. They are reported as skipped.
   - id: cluster.members
     says: The cluster keeps working when one of its three K3s servers is lost
     reference: kosmos.md, Cluster Topology, Production Cluster Architecture

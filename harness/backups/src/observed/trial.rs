@@ -102,7 +102,7 @@ impl<'a> Trial<'a> {
 
     /// Removes its S3 server, and its Jobs unless diagnostics need their logs.
     pub async fn close(&self) -> Result<(), Error> {
-        let has_failed = self.ctx.results().iter().any(CheckResult::is_broken);
+        let has_failed = self.ctx.results().iter().any(CheckResult::is_failed);
         for job in self.jobs.iter().filter(|_| !has_failed) {
             self.delete(job).await?;
         }
@@ -297,12 +297,12 @@ impl<'a> Trial<'a> {
         }
         let workload = startup::WorkloadRef::new("Job", self.namespace(), &run.name);
         let mut result = match self.bucket.why_inconclusive(&run.name, run.refusal.as_ref()).await {
-            Some(reason) => check.unknown(reason),
+            Some(reason) => check.inconclusive(reason),
             None => ctx.judge_failed_job(&check, &workload, five_minutes().0).await,
         };
         if self.may_miss_application() {
-            ctx.record(check.not_judged(FailedBesideStub { seen: result.finding }));
-        } else if result.is_broken() {
+            ctx.record(check.skipped(FailedBesideStub { seen: result.finding }));
+        } else if result.is_failed() {
             take::remark_on_delays(ctx, self.namespace(), &run.name).await;
             result.finding = result.finding.hint(&format!("{} was made from the CronJob {}", run.name, self.name()));
             if is_backup || job_failure::is_independent_of_data(&result.finding) || self.has_failed_call().await {
@@ -314,7 +314,7 @@ impl<'a> Trial<'a> {
         } else if is_backup {
             self.cannot_test(result.finding);
         } else {
-            ctx.record(check.not_judged(result.finding));
+            ctx.record(check.skipped(result.finding));
         }
     }
 }

@@ -39,7 +39,7 @@ async fn try_without<'a>(ctx: &'a ScenarioContext, backups: &dyn Backups<'a>, st
     let observe = async {
         let has_failed_openly = backups.take_without_servers(store, &check).await?;
         let survival = Survival { check: check.named(BACKUP_SURVIVES), before, after: backups.list().await? };
-        let has_survived = !ctx.check_input(survival).results.iter().any(CheckResult::is_broken);
+        let has_survived = !ctx.check_input(survival).results.iter().any(CheckResult::is_failed);
         Ok(has_failed_openly && has_survived)
     };
     let control = Control::from(Proof::Shown(BackupsRestored.into()));

@@ -172,7 +172,7 @@ impl Part<'_> {
         // An impaired server slows its client too.
         let is_impaired = self.impacts().contains(&Impact::Impaired);
         if let Some(slowness) = too_busy(histories, endpoint, self.window).filter(|_| !is_impaired) {
-            ctx.record(demand.check.unknown(slowness));
+            ctx.record(demand.check.inconclusive(slowness));
             return None;
         }
         let objective = ctx.overlay_contract().serving(endpoint);
@@ -245,9 +245,9 @@ pub struct AlwaysAPod {
 impl AlwaysAPod {
     pub fn check(&self) -> CheckResult {
         match self.gap {
-            Some(gap) if gap.to_us == gap.from_us => self.check.held(AsExpected),
-            Some(gap) => self.check.broken(WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
-            None => self.check.unknown(PodsNotWatched),
+            Some(gap) if gap.to_us == gap.from_us => self.check.passed(AsExpected),
+            Some(gap) => self.check.failed(WithoutPods { us: gap.to_us - gap.from_us }).at(gap.from_us / 1000),
+            None => self.check.inconclusive(PodsNotWatched),
         }
     }
 }

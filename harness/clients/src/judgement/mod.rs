@@ -29,7 +29,7 @@ impl Fleet<'_> {
     /// A history could not be fetched. Failed read-backs are recorded in the history instead.
     pub async fn finish(self) -> Result<Histories, Error> {
         let mut histories = self.collect().await?;
-        histories.is_broken = self.judge(&histories).await.iter().any(CheckResult::is_broken);
+        histories.is_failed = self.judge(&histories).await.iter().any(CheckResult::is_failed);
         self.close().await.map(|()| histories)
     }
 

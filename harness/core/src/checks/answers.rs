@@ -72,23 +72,23 @@ impl Answers {
             // Nothing says that this path must work, but neither has the Service been seen to serve.
             if requests.iter().all(|attempt| attempt.reply == Some(Reply::HttpProbe { status: 503 })) {
                 let finding = Finding::from(OnlyUnavailable { endpoint: self.endpoint.clone() });
-                return check.unknown(finding.hint("name a URL that must work: --get URL"));
+                return check.inconclusive(finding.hint("name a URL that must work: --get URL"));
             }
-            let (outcome, finding) = self.closed.clone().unwrap_or((Outcome::Held, AsExpected.into()));
+            let (outcome, finding) = self.closed.clone().unwrap_or((Outcome::Passed, AsExpected.into()));
             return check.with_outcome(outcome, finding);
         }
         let failed = failures(&requests);
         let of = requests.len() as u64;
         if let Some(slowness) = why_late(requests.clone(), self.requests_per_second) {
-            check.unknown(slowness)
+            check.inconclusive(slowness)
         } else if failed < of {
             let limit_percent = FAILED_WITHOUT_FAULT_PERCENT as f64;
             let finding = Finding::from(FailedRequests { failed, of, limit_percent, in_short_bursts: false });
-            check.broken(finding.example(typical_failure(requests)))
+            check.failed(finding.example(typical_failure(requests)))
         } else if let Some(message) = requests.iter().find_map(|attempt| attempt.error.clone()) {
-            check.broken(RequestFailed { url: self.url.clone(), message })
+            check.failed(RequestFailed { url: self.url.clone(), message })
         } else {
-            check.unknown(Shortfall::NoHistory { client: self.endpoint.clone() })
+            check.inconclusive(Shortfall::NoHistory { client: self.endpoint.clone() })
         }
     }
 }

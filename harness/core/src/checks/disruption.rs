@@ -105,18 +105,18 @@ impl Evictions {
         let check = self.check.named(EVICTION_GRANTED);
         // A PDB that allows no evictions correctly grants none.
         let grants = (limit > 0 || one_too_many.is_some()).then(|| match (self.requested.first(), one_too_many) {
-            (None, _) => check.unknown(too_few()),
-            (_, Some(at_ms)) => check.broken(finding()).at(at_ms).labelled(ONE_TOO_MANY),
+            (None, _) => check.inconclusive(too_few()),
+            (_, Some(at_ms)) => check.failed(finding()).at(at_ms).labelled(ONE_TOO_MANY),
             (Some(first), None) if number == 0 => {
-                check.broken(finding()).at(first.at_us / 1000).labelled("the first eviction was refused")
+                check.failed(finding()).at(first.at_us / 1000).labelled("the first eviction was refused")
             }
-            _ => check.held(finding()),
+            _ => check.passed(finding()),
         });
         let check = self.check.named(EVICTION_REFUSED);
         let refuses = (self.limit < self.replicas).then(|| match (&refusal, one_too_many) {
-            (Some(refusal), _) => check.held(Finding::quote(refusal)),
-            (None, Some(at_ms)) => check.broken(finding()).at(at_ms).labelled(ONE_TOO_MANY),
-            (None, None) => check.unknown(too_few()),
+            (Some(refusal), _) => check.passed(Finding::quote(refusal)),
+            (None, Some(at_ms)) => check.failed(finding()).at(at_ms).labelled(ONE_TOO_MANY),
+            (None, None) => check.inconclusive(too_few()),
         });
         [grants, refuses, Some(check_return(&self.check, self.not_back.as_ref()))].into_iter().flatten().collect()
     }
@@ -138,9 +138,9 @@ impl EvictedPods {
 /// Whether the evicted pods of the subject of `check` became ready again.
 fn check_return(check: &Check, not_back: Option<&Late>) -> CheckResult {
     let check = check.named(EVICTED_PODS_RETURN);
-    let Some(Late { at_us, after_us, last_seen }) = not_back else { return check.held(AsExpected) };
+    let Some(Late { at_us, after_us, last_seen }) = not_back else { return check.passed(AsExpected) };
     let last_seen = Some(last_seen.clone());
-    check.broken(TimedOut { after_us: *after_us, limit_us: None, last_seen }).at(at_us / 1000)
+    check.failed(TimedOut { after_us: *after_us, limit_us: None, last_seen }).at(at_us / 1000)
 }
 
 /// Checks that every eviction left a quorum ready.
@@ -179,13 +179,13 @@ impl Quorum {
         let result = match leaving().min_by_key(|members| members.ready) {
             None => {
                 let shortfall = Shortfall::TooFew { operations: Counted::Evictions, seen: 0, needed: 1 };
-                self.check.unknown(shortfall)
+                self.check.inconclusive(shortfall)
             }
-            Some(lowest) if lowest.ready >= self.quorum => self.check.held(self.finding(lowest)),
+            Some(lowest) if lowest.ready >= self.quorum => self.check.passed(self.finding(lowest)),
             Some(lowest) => {
                 let first = leaving().find(|members| members.ready < self.quorum).unwrap_or(lowest);
                 let label = format!("{} left, {} ready", list(&lowest.leaving), lowest.ready);
-                self.check.broken(self.finding(lowest)).at(first.at_us / 1000).labelled(label)
+                self.check.failed(self.finding(lowest)).at(first.at_us / 1000).labelled(label)
             }
         };
         let fewest = self.seen.iter().map(|members| members.ready).min();
@@ -245,16 +245,16 @@ impl Drain {
         match &self.result {
             DrainResult::Empty { evicted, refusals } => {
                 let metric = Metric::seconds(names::DRAIN_TIME, us as f64 / 1e6).limit(self.limit_us as f64 / 1e6);
-                let result = self.check.held(NodeEmptied { evicted: *evicted, refusals: *refusals });
+                let result = self.check.passed(NodeEmptied { evicted: *evicted, refusals: *refusals });
                 // The time of a node without pods says nothing.
                 if *evicted == 0 { result } else { result.with(metric) }
             }
             DrainResult::NotEmpty { left } => {
                 let finding = Finding::from(TimedOut { after_us: us, limit_us: None, last_seen: Some(left.clone()) });
-                self.check.broken(finding).at(self.to_us / 1000)
+                self.check.failed(finding).at(self.to_us / 1000)
             }
             DrainResult::Blocked { pdb } => {
-                self.check.broken(NoEvictionAllowed { pdb: pdb.clone() }).at(self.to_us / 1000)
+                self.check.failed(NoEvictionAllowed { pdb: pdb.clone() }).at(self.to_us / 1000)
             }
         }
     }
@@ -281,11 +281,11 @@ impl SteadyState {
     pub fn check(&self) -> CheckResult {
         let last_seen = self.seen.last().map(|last| last.what.clone());
         if last_seen.as_deref() == Some("") {
-            return self.check.held(AsExpected);
+            return self.check.passed(AsExpected);
         }
         let deadline_us = self.from_us.saturating_add(self.limit_us);
         let finding = Finding::from(TimedOut { after_us: self.limit_us, limit_us: None, last_seen });
-        self.check.broken(finding).at(deadline_us / 1000)
+        self.check.failed(finding).at(deadline_us / 1000)
     }
 }
 

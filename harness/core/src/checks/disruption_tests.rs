@@ -23,20 +23,20 @@ fn moments(results: &[CheckResult]) -> Vec<Option<u64>> {
 
 #[test]
 fn both_a_grant_and_a_refusal_must_be_seen() {
-    use Outcome::{Broken, Held, Unknown};
+    use Outcome::{Failed, Passed, Inconclusive};
     let two: &[u64] = &[1_000_000, 1_400_000];
     for (granted, refused, limit, expected) in [
-        (&two[..1], true, 1, [Held, Held]),
-        (two, false, 1, [Broken, Broken]),
-        (&[], true, 1, [Broken, Held]),
-        (&two[..1], true, 2, [Held, Held]),
-        (&two[..1], false, 1, [Held, Unknown]),
-        (&[], false, 1, [Unknown, Unknown]),
+        (&two[..1], true, 1, [Passed, Passed]),
+        (two, false, 1, [Failed, Failed]),
+        (&[], true, 1, [Failed, Passed]),
+        (&two[..1], true, 2, [Passed, Passed]),
+        (&two[..1], false, 1, [Passed, Inconclusive]),
+        (&[], false, 1, [Inconclusive, Inconclusive]),
     ] {
         let results = evictions(granted, refused, limit).check();
         let outcomes: Vec<Outcome> = results.iter().map(|result| result.outcome).collect();
         assert_eq!(outcomes[..2], expected, "{granted:?} {refused} {limit}");
-        assert_eq!(outcomes[2], Held);
+        assert_eq!(outcomes[2], Passed);
     }
 }
 
@@ -46,9 +46,9 @@ fn no_refusal_is_expected_if_all_pods_may_be_evicted() {
         let results = Evictions { replicas, ..evictions(granted, false, 1) }.check().into_iter();
         results.map(|result| (result.check.id.name().to_owned(), result.outcome)).collect::<Vec<(String, Outcome)>>()
     };
-    let held = |name: &str| (name.to_owned(), Outcome::Held);
-    assert_eq!(outcomes(&[1_000_000], 1), [held(EVICTION_GRANTED.name), held(EVICTED_PODS_RETURN.name)]);
-    assert_eq!(outcomes(&[1_000_000], 2)[1], (EVICTION_REFUSED.name.to_owned(), Outcome::Unknown));
+    let passed = |name: &str| (name.to_owned(), Outcome::Passed);
+    assert_eq!(outcomes(&[1_000_000], 1), [passed(EVICTION_GRANTED.name), passed(EVICTED_PODS_RETURN.name)]);
+    assert_eq!(outcomes(&[1_000_000], 2)[1], (EVICTION_REFUSED.name.to_owned(), Outcome::Inconclusive));
 }
 
 #[test]
@@ -58,9 +58,9 @@ fn no_grant_is_expected_if_no_pod_may_be_evicted() {
         results.map(|result| (result.check.id.name().to_owned(), result.outcome)).collect::<Vec<(String, Outcome)>>()
     };
     let seen = |name: &str, outcome| (name.to_owned(), outcome);
-    let back = || seen(EVICTED_PODS_RETURN.name, Outcome::Held);
-    assert_eq!(outcomes(&[], true), [seen(EVICTION_REFUSED.name, Outcome::Held), back()]);
-    let too_many = [EVICTION_GRANTED.name, EVICTION_REFUSED.name].map(|name| seen(name, Outcome::Broken));
+    let back = || seen(EVICTED_PODS_RETURN.name, Outcome::Passed);
+    assert_eq!(outcomes(&[], true), [seen(EVICTION_REFUSED.name, Outcome::Passed), back()]);
+    let too_many = [EVICTION_GRANTED.name, EVICTION_REFUSED.name].map(|name| seen(name, Outcome::Failed));
     assert_eq!(outcomes(&[1_000_000], false), [&too_many[..], &[back()]].concat());
 }
 
@@ -76,7 +76,7 @@ fn unrecovered_pods_are_reported_at_the_deadline() {
     let timed_out = Finding::from(TimedOut { after_us: 5, limit_us: None, last_seen: Some("2/3 ready".into()) });
     let late = Late { at_us: 7_000_000, after_us: 5, last_seen: "2/3 ready".into() };
     let results = Evictions { not_back: Some(late), ..evictions(&[1_000_000], true, 1) }.check();
-    assert_eq!((results[2].outcome, &results[2].finding), (Outcome::Broken, &timed_out));
+    assert_eq!((results[2].outcome, &results[2].finding), (Outcome::Failed, &timed_out));
     assert_eq!(moments(&results)[2], Some(7_000));
 }
 
@@ -99,12 +99,12 @@ fn quorum(seen: &[(u64, u32, &str)]) -> Quorum {
 #[test]
 fn quorum_is_judged_only_at_evictions() {
     for (seen, outcome) in [
-        (&[(0, 3, ""), (5, 2, "n-0")][..], Outcome::Held),
+        (&[(0, 3, ""), (5, 2, "n-0")][..], Outcome::Passed),
         // A member failed later, without an eviction.
-        (&[(0, 3, ""), (5, 2, "n-0"), (9, 1, "")], Outcome::Held),
-        (&[(0, 3, ""), (5, 2, "n-0"), (9, 1, "n-1")], Outcome::Broken),
-        (&[(0, 2, ""), (5, 1, "n-0")], Outcome::Broken),
-        (&[(0, 3, ""), (5, 2, "")], Outcome::Unknown),
+        (&[(0, 3, ""), (5, 2, "n-0"), (9, 1, "")], Outcome::Passed),
+        (&[(0, 3, ""), (5, 2, "n-0"), (9, 1, "n-1")], Outcome::Failed),
+        (&[(0, 2, ""), (5, 1, "n-0")], Outcome::Failed),
+        (&[(0, 3, ""), (5, 2, "")], Outcome::Inconclusive),
     ] {
         assert_eq!(quorum(seen).check().outcome, outcome, "{seen:?}");
     }
@@ -129,7 +129,7 @@ fn unfinished_drain_is_reported_at_the_deadline() {
         result,
     };
     let result = drain(DrainResult::NotEmpty { left: "pod a".into() }).check();
-    assert_eq!((result.outcome, result.moment.unwrap().at_ms), (Outcome::Broken, 121_000));
+    assert_eq!((result.outcome, result.moment.unwrap().at_ms), (Outcome::Failed, 121_000));
     assert_eq!(drain(DrainResult::Empty { evicted: 0, refusals: 0 }).check().metrics, []);
     let result = drain(DrainResult::Empty { evicted: 3, refusals: 1 }).check();
     assert_eq!(result.finding, Finding::from(NodeEmptied { evicted: 3, refusals: 1 }));
@@ -144,8 +144,8 @@ fn a_steady_state_that_is_not_reached_has_its_deadline() {
         limit_us: 120_000_000,
         seen: seen.iter().map(|(at_us, what)| UnmetCondition { at_us: *at_us, what: (*what).to_owned() }).collect(),
     };
-    assert_eq!(steady(&[(2_000_000, "db 2/3 ready"), (9_000_000, "")]).check().outcome, Outcome::Held);
+    assert_eq!(steady(&[(2_000_000, "db 2/3 ready"), (9_000_000, "")]).check().outcome, Outcome::Passed);
     let result = steady(&[(2_000_000, "db 2/3 ready")]).check();
-    assert_eq!((result.outcome, result.moment.unwrap().at_ms), (Outcome::Broken, 121_000));
-    assert_eq!(steady(&[]).check().outcome, Outcome::Broken);
+    assert_eq!((result.outcome, result.moment.unwrap().at_ms), (Outcome::Failed, 121_000));
+    assert_eq!(steady(&[]).check().outcome, Outcome::Failed);
 }

@@ -86,7 +86,7 @@ pub struct Records {
     /// The contract promises that one order explains all operations on a record.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_linearizable: bool,
-    /// The situations with the times at which they began, in order. A broken result gets that of its first anomaly.
+    /// The situations with the times at which they began, in order. A failed result gets that of its first anomaly.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub situations: Vec<(u64, Situation)>,
 }
@@ -284,9 +284,9 @@ impl Dataset {
     pub fn check(&self) -> CheckResult {
         match self.read.compare() {
             // The store's other checks determine whether the store is at fault.
-            Err(message) => self.check.unknown(Finding::quote(message)),
-            Ok(comparison) if comparison.is_same() => self.check.held(DatasetCompared { comparison }),
-            Ok(comparison) => self.check.broken(DatasetCompared { comparison }),
+            Err(message) => self.check.inconclusive(Finding::quote(message)),
+            Ok(comparison) if comparison.is_same() => self.check.passed(DatasetCompared { comparison }),
+            Ok(comparison) => self.check.failed(DatasetCompared { comparison }),
         }
     }
 }

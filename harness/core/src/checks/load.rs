@@ -58,7 +58,7 @@ const NEEDED: u64 = 20;
 /// The minimum number of unacknowledged publishes for a conclusive result.
 pub const REFUSALS_NEEDED: u64 = 5;
 
-/// Operations shown on each side of the moment at which a promise was broken.
+/// Operations shown on each side of the moment at which a promise failed.
 const EACH_SIDE: usize = 8;
 
 pub(super) fn no_history(client: &str) -> Finding {
@@ -99,13 +99,13 @@ fn moment_of_loss(history: &History, client: &str, anomalies: &[Anomaly]) -> Opt
     })
 }
 
-/// Adds to a broken result the time of its lost writes, or else that of its earliest anomaly.
+/// Adds to a failed result the time of its lost writes, or else that of its earliest anomaly.
 fn at_first(result: CheckResult, history: &History, client: &str, anomalies: &[Anomaly]) -> CheckResult {
-    if let Some(moment) = result.is_broken().then(|| moment_of_loss(history, client, anomalies)).flatten() {
+    if let Some(moment) = result.is_failed().then(|| moment_of_loss(history, client, anomalies)).flatten() {
         return result.at_moment(moment);
     }
-    let first = anomalies.iter().filter_map(Anomaly::at_us).min().filter(|_| result.is_broken());
-    let label = sentences::moment(anomalies).unwrap_or("broken");
+    let first = anomalies.iter().filter_map(Anomaly::at_us).min().filter(|_| result.is_failed());
+    let label = sentences::moment(anomalies).unwrap_or("failed");
     match first {
         Some(at_us) => result.at_moment(moment(history, client, at_us, None)).labelled(label),
         None => result,
@@ -123,7 +123,7 @@ impl Writes {
         let client = self.client.as_str();
         let Some(history) = history else {
             let kinds = [REPLICATED_WRITES, ACKNOWLEDGED_WRITES, NO_UNKNOWN_VALUES];
-            return kinds.map(|kind| self.check.named(kind).unknown(no_history(client)));
+            return kinds.map(|kind| self.check.named(kind).inconclusive(no_history(client)));
         };
         let waited = if self.has_replicas { NEEDED } else { 0 };
         let mut report = writes::check(history, writes::Needs { plain: NEEDED, waited });
@@ -131,11 +131,11 @@ impl Writes {
         report.tolerate(&self.tolerated);
         let all_lost = [report.lost_waited.as_slice(), &report.lost_plain].concat();
         let [replicated, mut acknowledged] = [self.replicated(&report), self.plain(&report)].map(|result| {
-            if result.is_broken() || report.insufficient.is_empty() {
+            if result.is_failed() || report.insufficient.is_empty() {
                 return at_first(result, history, client, &all_lost);
             }
             let finding = Insufficient { reasons: report.insufficient.clone() }.into();
-            CheckResult { outcome: Outcome::Unknown, finding, ..result }
+            CheckResult { outcome: Outcome::Inconclusive, finding, ..result }
         });
         if !self.tolerated.is_empty() {
             let unsynced = lost_before - all_lost.len();
@@ -155,7 +155,7 @@ impl Writes {
         let examples = Anomalies::new(&report.lost_waited);
         let acknowledged = report.waited.acked;
         let losses = Losses { lost, acknowledged, allowed: Allowed::Count(limit), examples, by_replica: true };
-        let outcome = if lost > limit { Outcome::Broken } else { Outcome::Held };
+        let outcome = if lost > limit { Outcome::Failed } else { Outcome::Passed };
         let metric = Metric::new(names::REPLICATED_WRITES_LOST, lost as f64, Unit::Writes).limit(limit as f64);
         self.check.named(REPLICATED_WRITES).with_outcome(outcome, losses).with(metric)
     }
@@ -170,7 +170,7 @@ impl Writes {
         let examples = Anomalies::new(&shown.cloned().collect::<Vec<_>>());
         let acknowledged = report.plain.acked;
         let losses = Losses { lost: report.plain.lost, acknowledged, allowed, examples, by_replica: false };
-        let outcome = if percent > limit { Outcome::Broken } else { Outcome::Held };
+        let outcome = if percent > limit { Outcome::Failed } else { Outcome::Passed };
         let metric = Metric::new(names::ACKNOWLEDGED_WRITES_LOST, percent, Unit::Percent);
         let metric = if limit < 100.0 { metric.limit(limit) } else { metric };
         self.check.named(ACKNOWLEDGED_WRITES).with_outcome(outcome, losses).with(metric)
@@ -179,7 +179,7 @@ impl Writes {
     fn phantoms(&self, report: &writes::Report) -> CheckResult {
         let anomalies = Anomalies::new(&report.phantoms);
         let acknowledged = report.plain.acked + report.waited.acked;
-        let outcome = if anomalies.total() > 0 { Outcome::Broken } else { Outcome::Held };
+        let outcome = if anomalies.total() > 0 { Outcome::Failed } else { Outcome::Passed };
         let summary = format!("{{subject}} holds {} that no client wrote", plural(anomalies.total() as usize, "value"));
         let finding = Finding::from(HistoryChecked { acknowledged, anomalies }).summarized(summary);
         self.check.named(NO_UNKNOWN_VALUES).with_outcome(outcome, finding)
@@ -194,20 +194,20 @@ fn concluded(
     (acknowledged, operations): (u64, &str),
 ) -> CheckResult {
     match conclusion {
-        Conclusion::Clean => check.held(HistoryChecked { acknowledged, anomalies: Anomalies::default() }),
+        Conclusion::Clean => check.passed(HistoryChecked { acknowledged, anomalies: Anomalies::default() }),
         Conclusion::Found(found) => {
             let anomalies = Anomalies::new(&found);
             let summary = sentences::anomalies_among(acknowledged, operations, &anomalies);
-            let result = check.broken(Finding::from(HistoryChecked { acknowledged, anomalies }).summarized(summary));
+            let result = check.failed(Finding::from(HistoryChecked { acknowledged, anomalies }).summarized(summary));
             at_first(result, history, client, &found)
         }
-        Conclusion::Insufficient(reasons) => check.unknown(Insufficient { reasons }),
+        Conclusion::Insufficient(reasons) => check.inconclusive(Insufficient { reasons }),
     }
 }
 
 impl Messages {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+        let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let mut report = nats::check(history, &self.stream, NEEDED);
         report.tolerate(&self.tolerated);
         concluded(
@@ -221,7 +221,7 @@ impl Messages {
 
 impl Consumer {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+        let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let report = nats_consumer::check(history, &self.stream, &self.consumer, NEEDED, &self.tolerated);
         let forgotten = Metric::new(names::ACKNOWLEDGEMENTS_FORGOTTEN, report.forgotten as f64, Unit::Messages);
         let confirmed = (report.confirmed, "messages that a consumer of {subject} had acknowledged");
@@ -234,7 +234,7 @@ impl Jobs {
         let client = self.client.as_str();
         let [lost, duplicated] = [NO_JOB_LOST, NO_JOB_DUPLICATED].map(|name| self.check.named(name));
         let Some(history) = history else {
-            return vec![lost.unknown(no_history(client)), duplicated.unknown(no_history(client))];
+            return vec![lost.inconclusive(no_history(client)), duplicated.inconclusive(no_history(client))];
         };
         let mut report = jobs::check(history, NEEDED);
         report.findings.extend(job_runs::check(history, self.faults.as_deref()));
@@ -256,7 +256,7 @@ fn failed_dump(history: &History) -> Option<String> {
 }
 
 /// The result for the keys that the client of a store has overwritten and deleted; `None` if it has none.
-/// Reads are not called current if some times are `tolerated`: then there is only a broken result.
+/// Reads are not called current if some times are `tolerated`: then there is only a failed result.
 pub(super) fn changed_keys(
     check: &crate::check::Check,
     client: &str,
@@ -268,7 +268,7 @@ pub(super) fn changed_keys(
     let conclusion = Conclusion::new(&report.anomalies(), &report.insufficient);
     let keys = (report.created, "changed records of {subject}");
     let result = concluded(&check.named(READS_CURRENT), (history, client), conclusion, keys);
-    (result.is_broken() || (report.created > 0 && tolerated.is_empty())).then_some(result)
+    (result.is_failed() || (report.created > 0 && tolerated.is_empty())).then_some(result)
 }
 
 impl Records {
@@ -282,7 +282,7 @@ impl Records {
 
     pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
         let Some(history) = history else {
-            return vec![self.check.named(RECORDS_KEPT).unknown(no_history(&self.client))];
+            return vec![self.check.named(RECORDS_KEPT).inconclusive(no_history(&self.client))];
         };
         let report = records::check(history, NEEDED, self.only_final_state);
         let shared = shared::check(history, self.consistency());
@@ -309,7 +309,7 @@ impl Records {
             found.first_us.map_or(result.clone(), |at_us| self.placed(result, at_us))
         });
         let mut results: Vec<CheckResult> = judged.collect();
-        if results[0].outcome == crate::Outcome::Unknown {
+        if results[0].outcome == crate::Outcome::Inconclusive {
             results[0].finding = results[0].finding.clone().example(failed_dump(history));
         }
         self.add_earlier_records(&mut results, history);
@@ -321,7 +321,7 @@ impl Records {
     fn add_earlier_records(&self, results: &mut [CheckResult], history: &History) {
         let earlier = earlier_records::check(history);
         for (kind, anomalies) in [(RECORDS_KEPT, earlier.lost), (RECORDS_INTACT, earlier.wrong)] {
-            let unbroken = results.iter_mut().find(|result| result.check.is(kind) && !result.is_broken());
+            let unbroken = results.iter_mut().find(|result| result.check.is(kind) && !result.is_failed());
             let Some(result) = unbroken.filter(|_| !anomalies.is_empty()) else { continue };
             let sample = (earlier.read, "sampled earlier records of {subject}");
             *result = concluded(&result.check, (history, &self.client), Conclusion::Found(anomalies), sample);
@@ -329,7 +329,7 @@ impl Records {
         }
     }
 
-    /// A broken result with the time and the situation of its first anomaly. That of a lost write is the time of its
+    /// A failed result with the time and the situation of its first anomaly. That of a lost write is the time of its
     /// acknowledgement and not of its loss, so the judge finds its situation.
     fn placed(&self, mut result: CheckResult, at_us: u64) -> CheckResult {
         let is_loss = result.moment.as_ref().is_some_and(|moment| moment.loss.is_some());
@@ -349,7 +349,7 @@ impl Unavailability {
     }
 
     pub(super) fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> CheckResult {
-        let Some(history) = histories(&self.client) else { return self.check.unknown(no_history(&self.client)) };
+        let Some(history) = histories(&self.client) else { return self.check.inconclusive(no_history(&self.client)) };
         let concerned = |attempt: &Attempt| match (&self.groups, &attempt.group) {
             (None, _) => true,
             (Some(groups), Some(group)) => groups.contains(group),
@@ -370,11 +370,11 @@ impl Unavailability {
         let may_be_too_long = self.untolerated(worst.longest_gap).any(|gap| gap.length_us() > self.limit_us);
         // An idle client shows no unavailability and no availability. What it saw at other times stands.
         if too_long.is_empty() && may_be_too_long && !report.insufficient.is_empty() {
-            return self.check.unknown(Insufficient { reasons: report.insufficient.clone() });
+            return self.check.inconclusive(Insufficient { reasons: report.insufficient.clone() });
         }
         if too_long.is_empty() && worst.ok + worst.failed + worst.unknown == 0 {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: 0, needed: 1 };
-            return self.check.unknown(shortfall);
+            return self.check.inconclusive(shortfall);
         }
         let of_stores = self.depends_on.iter().filter_map(|client| histories(client));
         let with_lookups: Vec<&History> = std::iter::once(history).chain(of_stores).collect();
@@ -423,11 +423,11 @@ impl Unavailability {
             None => Finding::from(Unavailable { client, group: group_named, us, limit_us }),
         };
         if us <= limit_us {
-            return self.check.held(finding);
+            return self.check.passed(finding);
         }
         let finding = finding.example(failure_in(history, group, gap.from_us..=gap.to_us));
         let moment = moment(history, &self.client, gap.from_us.saturating_add(limit_us), group);
-        self.check.broken(finding).at_moment(moment).labelled(format!("no success for {}", seconds(limit_us)))
+        self.check.failed(finding).at_moment(moment).labelled(format!("no success for {}", seconds(limit_us)))
     }
 }
 
@@ -444,7 +444,7 @@ fn counts(attempt: &Attempt, group: Option<&OperationGroup>, tolerated: &[TimeWi
 
 impl Failures {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+        let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let requests = |attempt: &Attempt| counts(attempt, self.group.as_ref(), &self.tolerated);
         // A single failure among few requests exceeds a small limit but is not significant.
         let significant = if self.limit_percent > 0.0 { (100.0 / self.limit_percent).ceil() as u64 } else { 0 };
@@ -454,29 +454,29 @@ impl Failures {
         let needed = needed_for(failed);
         if all < needed {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: all, needed };
-            return self.check.unknown(shortfall);
+            return self.check.inconclusive(shortfall);
         }
         let percent = failed as f64 * 100.0 / all as f64;
         let metric = Metric::new(names::FAILED_REQUESTS, percent, Unit::Percent).limit(self.limit_percent);
-        let is_broken = percent > self.limit_percent;
+        let is_failed = percent > self.limit_percent;
         let lost = history.attempts.iter().filter(|attempt| requests(attempt) && !attempt.is_ok()).map(|attempt| attempt.invoked.wall_us);
         let lost = lost.filter(|at_us| (self.window.from_us..=self.window.to_us).contains(at_us));
         let mut lost: Vec<u64> = lost.collect();
         lost.sort_unstable();
-        let in_short_bursts = is_broken && are_short_bursts(&lost);
+        let in_short_bursts = is_failed && are_short_bursts(&lost);
         let finding =
             Finding::from(FailedRequests { failed, of: all, limit_percent: self.limit_percent, in_short_bursts });
         let example = lost
             .first()
             .zip(lost.last())
             .and_then(|(first, last)| failure_in(history, self.group.as_ref(), *first..=*last));
-        let finding = finding.example(example.filter(|_| is_broken));
+        let finding = finding.example(example.filter(|_| is_failed));
         let is_planned = self.check.situation.as_ref().is_some_and(Situation::is_planned);
         let finding = if in_short_bursts && is_planned { finding.hint(PRE_STOP_PAUSE) } else { finding };
-        match lost.get(lost.len() / 2).filter(|_| is_broken) {
-            Some(amid_us) => self.check.broken(finding).at(amid_us / 1000).with(metric),
-            None if is_broken => self.check.broken(finding).with(metric),
-            None => self.check.held(finding).with(metric),
+        match lost.get(lost.len() / 2).filter(|_| is_failed) {
+            Some(amid_us) => self.check.failed(finding).at(amid_us / 1000).with(metric),
+            None if is_failed => self.check.failed(finding).with(metric),
+            None => self.check.passed(finding).with(metric),
         }
     }
 }
@@ -501,33 +501,33 @@ pub(super) fn are_short_bursts(times_us: &[u64]) -> bool {
 
 impl Interruptions {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+        let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let in_time = |attempt: &&Attempt| (self.window.from_us..=self.window.to_us).contains(&attempt.invoked.wall_us);
         let requests = || history.attempts.iter().filter(in_time);
         let of = requests().count() as u64;
         if of < NEEDED {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: of, needed: NEEDED };
-            return self.check.unknown(shortfall);
+            return self.check.inconclusive(shortfall);
         }
         let interrupted = requests().filter(|attempt| attempt.reply == Some(Reply::Interrupted)).count() as u64;
         let finding = Finding::from(InterruptedRequests { interrupted, of, limit: self.limit });
-        if interrupted > self.limit { self.check.broken(finding) } else { self.check.held(finding) }
+        if interrupted > self.limit { self.check.failed(finding) } else { self.check.passed(finding) }
     }
 }
 
 impl Latency {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+        let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let seen = latency::sorted_micros(history, self.window, |attempt| counts(attempt, self.group.as_ref(), &self.tolerated));
         let requests = seen.len() as u64;
         let Some(p99_us) = quantile(&seen, 99).filter(|_| requests >= NEEDED) else {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: NEEDED };
-            return self.check.unknown(shortfall);
+            return self.check.inconclusive(shortfall);
         };
         let finding = Finding::from(RequestLatency { p99_us, requests, limit_us: self.limit_us });
         let metric = Metric::seconds(names::LATENCY_P99, p99_us as f64 / 1e6).limit(self.limit_us as f64 / 1e6);
-        let is_broken = p99_us > self.limit_us;
-        if is_broken { self.check.broken(finding).with(metric) } else { self.check.held(finding).with(metric) }
+        let is_failed = p99_us > self.limit_us;
+        if is_failed { self.check.failed(finding).with(metric) } else { self.check.passed(finding).with(metric) }
     }
 }
 
@@ -535,7 +535,7 @@ impl Refusals {
     /// A publish without an answer is unacknowledged like a refused one: NATS need not answer without a quorum.
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let check = self.check.named(NOTHING_ACKNOWLEDGED);
-        let Some(history) = history else { return check.unknown(no_history(&self.client)) };
+        let Some(history) = history else { return check.inconclusive(no_history(&self.client)) };
         let is_unacknowledged = |attempt: &&Attempt| {
             matches!(&attempt.op, Operation::Publish { stream, .. } if *stream == self.stream)
                 && !attempt.is_ok()
@@ -548,14 +548,14 @@ impl Refusals {
         let finding =
             Finding::from(PublishOutcomes { refused, unanswered: seen - refused, acknowledged: acked.len() as u64 });
         if !acked.is_empty() {
-            return at_first(check.broken(finding), history, &self.client, &acked);
+            return at_first(check.failed(finding), history, &self.client, &acked);
         }
         if seen < REFUSALS_NEEDED {
             let operations = Counted::UnacknowledgedPublishes;
             let shortfall = Shortfall::TooFew { operations, seen, needed: REFUSALS_NEEDED };
-            return check.unknown(shortfall);
+            return check.inconclusive(shortfall);
         }
-        check.held(finding)
+        check.passed(finding)
     }
 }
 
@@ -563,7 +563,7 @@ impl NeedsQuorum {
     /// Ignores requests that completed after the window, when the quorum may have been back, and those that were
     /// refused or definitely failed.
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+        let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let tried = |attempt: &&Attempt| {
             let began = attempt.invoked.wall_us;
             attempt.group.as_ref() == Some(&self.group) && (self.window.from_us..=self.window.to_us).contains(&began)
@@ -581,20 +581,20 @@ impl NeedsQuorum {
         match first {
             Some(first) => {
                 let moment = moment(history, &self.client, first.invoked.wall_us, Some(&self.group));
-                self.check.broken(finding).at_moment(moment)
+                self.check.failed(finding).at_moment(moment)
             }
             None if of < REFUSALS_NEEDED => {
                 let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: of, needed: REFUSALS_NEEDED };
-                self.check.unknown(shortfall)
+                self.check.inconclusive(shortfall)
             }
-            None => self.check.held(finding),
+            None => self.check.passed(finding),
         }
     }
 }
 
 impl Revisions {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+        let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let report = revisions::check(history, NEEDED);
         concluded(
             &self.check,
@@ -611,7 +611,7 @@ impl Transactions {
         let current = (!self.may_lose).then(|| self.check.named(READS_CURRENT));
         let Some(history) = history else {
             let checks = std::iter::once(whole).chain(current);
-            return checks.map(|check| check.unknown(no_history(&self.client))).collect();
+            return checks.map(|check| check.inconclusive(no_history(&self.client))).collect();
         };
         let seen = (history, self.client.as_str());
         let totals = transfers::check(history, NEEDED);
@@ -623,7 +623,7 @@ impl Transactions {
         let reads =
             concluded(&self.check.named(READS_CURRENT), seen, report.conclude(), (report.reads, "reads of {subject}"));
         // Reads that may be stale are not called current, but no loss explains a version that was not written.
-        let reads = (!self.may_lose || reads.is_broken()).then_some(reads);
+        let reads = (!self.may_lose || reads.is_failed()).then_some(reads);
         std::iter::once(whole).chain(reads).collect()
     }
 }

@@ -20,11 +20,11 @@ pub struct NewJobs {
 
 impl NewJobs {
     pub fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+        let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         match last_not_done(history, &self.done_state, SAMPLE, FAILED_WITHOUT_FAULT_PERCENT) {
-            None => self.check.held(AsExpected),
-            Some(finding) if finding.is::<Insufficient>() => self.check.unknown(finding),
-            Some(finding) => self.check.broken(finding),
+            None => self.check.passed(AsExpected),
+            Some(finding) if finding.is::<Insufficient>() => self.check.inconclusive(finding),
+            Some(finding) => self.check.failed(finding),
         }
     }
 }

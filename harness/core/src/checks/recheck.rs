@@ -20,7 +20,7 @@ impl Row {
     pub fn differs(&self) -> bool {
         match &self.old {
             Some(old) => old.seen_outcome() != self.new.seen_outcome(),
-            None => self.new.seen_outcome() != Outcome::Held,
+            None => self.new.seen_outcome() != Outcome::Passed,
         }
     }
 }
@@ -80,12 +80,12 @@ fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
         return old.clone();
     }
     match old.map(|old| old.outcome) {
-        Some(Outcome::NotJudged) if new.outcome == Outcome::Held => {
-            CheckResult { outcome: Outcome::NotJudged, ..new.clone() }
+        Some(Outcome::Skipped) if new.outcome == Outcome::Passed => {
+            CheckResult { outcome: Outcome::Skipped, ..new.clone() }
         }
         Some(Outcome::Unconfirmed) => new.clone().unconfirmed(),
         Some(Outcome::Accepted) => new.clone().accepted(),
-        old => new.clone().strict(old == Some(Outcome::Broken)),
+        old => new.clone().strict(old == Some(Outcome::Failed)),
     }
 }
 
@@ -175,37 +175,37 @@ mod tests {
 
     #[test]
     fn same_results_do_not_differ_and_unsaved_results_are_kept() {
-        let seen = seen(&[("lost", Outcome::Held), ("steady", Outcome::Held)]);
-        let rechecked = rechecked(&seen, &[checked("lost", Outcome::Held), control(clean())]);
+        let seen = seen(&[("lost", Outcome::Passed), ("steady", Outcome::Passed)]);
+        let rechecked = rechecked(&seen, &[checked("lost", Outcome::Passed), control(clean())]);
         assert!(!rechecked.differs(), "{rechecked:?}");
-        assert_eq!(rechecked.kept, [result("steady", Outcome::Held)]);
+        assert_eq!(rechecked.kept, [result("steady", Outcome::Passed)]);
     }
 
     #[test]
     fn another_result_changes_the_verdict_and_comes_first() {
-        let held = seen(&[("order", Outcome::Held), ("lost", Outcome::Held)]);
-        let now = rechecked(&held, &[checked("order", Outcome::Held), checked("lost", Outcome::Broken)]);
+        let passed = seen(&[("order", Outcome::Passed), ("lost", Outcome::Passed)]);
+        let now = rechecked(&passed, &[checked("order", Outcome::Passed), checked("lost", Outcome::Failed)]);
         assert_eq!((now.old.word(), now.new.word()), ("passed", "failed"));
         assert_eq!(now.rows[0].new.check.id.name(), "lost");
         assert!(now.differs() && now.rows[0].differs() && !now.rows[1].differs());
-        let back = rechecked(&seen(&[("lost", Outcome::Broken)]), &[checked("lost", Outcome::Held)]);
+        let back = rechecked(&seen(&[("lost", Outcome::Failed)]), &[checked("lost", Outcome::Passed)]);
         assert_eq!((back.old.word(), back.new.word()), ("failed", "passed"));
     }
 
     #[test]
     fn an_unconfirmed_promise_stays_unconfirmed() {
-        let mut seen = seen(&[("b", Outcome::Held)]);
-        seen.checks.push(result("a", Outcome::Held).unconfirmed());
+        let mut seen = seen(&[("b", Outcome::Passed)]);
+        seen.checks.push(result("a", Outcome::Passed).unconfirmed());
         let row = |outcome| rechecked(&seen, &[checked("a", outcome)]).rows.remove(0);
-        assert!(!row(Outcome::Held).differs());
-        assert!(row(Outcome::Broken).differs());
-        assert_eq!(row(Outcome::Broken).new.outcome, Outcome::Unconfirmed);
+        assert!(!row(Outcome::Passed).differs());
+        assert!(row(Outcome::Failed).differs());
+        assert_eq!(row(Outcome::Failed).new.outcome, Outcome::Unconfirmed);
     }
 
     #[test]
     fn unjudged_check_cannot_hold_but_may_break() {
-        let seen = seen(&[("a", Outcome::NotJudged), ("b", Outcome::Held)]);
-        for (now, expected) in [(Outcome::Held, Outcome::NotJudged), (Outcome::Broken, Outcome::Broken)] {
+        let seen = seen(&[("a", Outcome::Skipped), ("b", Outcome::Passed)]);
+        for (now, expected) in [(Outcome::Passed, Outcome::Skipped), (Outcome::Failed, Outcome::Failed)] {
             let row = rechecked(&seen, &[checked("a", now)]).rows.remove(0);
             assert_eq!(row.new.outcome, expected);
         }
@@ -213,28 +213,28 @@ mod tests {
 
     #[test]
     fn checks_that_are_alike_pair_in_their_order() {
-        let seen = seen(&[("lost", Outcome::Held), ("lost", Outcome::Broken)]);
-        let rechecked = rechecked(&seen, &[checked("lost", Outcome::Held), checked("lost", Outcome::Broken)]);
+        let seen = seen(&[("lost", Outcome::Passed), ("lost", Outcome::Failed)]);
+        let rechecked = rechecked(&seen, &[checked("lost", Outcome::Passed), checked("lost", Outcome::Failed)]);
         assert!(!rechecked.differs() && rechecked.kept.is_empty(), "{rechecked:?}");
     }
 
     #[test]
     fn a_check_that_is_new_differs_only_where_it_does_not_hold() {
-        let seen = seen(&[("lost", Outcome::Held)]);
-        assert!(!rechecked(&seen, &[checked("order", Outcome::Held)]).differs());
-        assert!(rechecked(&seen, &[checked("order", Outcome::Broken)]).differs());
+        let seen = seen(&[("lost", Outcome::Passed)]);
+        assert!(!rechecked(&seen, &[checked("order", Outcome::Passed)]).differs());
+        assert!(rechecked(&seen, &[checked("order", Outcome::Failed)]).differs());
     }
 
     #[test]
     fn a_control_that_is_no_longer_clean_makes_it_inconclusive() {
-        let seen = seen(&[("lost", Outcome::Held)]);
+        let seen = seen(&[("lost", Outcome::Passed)]);
         let rechecked = rechecked(&seen, &[control(not_clean(lacks_operations()))]);
         assert_eq!((rechecked.new.word(), rechecked.controls.len()), ("inconclusive", 1));
     }
 
     #[test]
     fn a_control_that_had_other_reasons_stays_as_it_was() {
-        let mut seen = seen(&[("lost", Outcome::Held)]);
+        let mut seen = seen(&[("lost", Outcome::Passed)]);
         for (finding, word) in
             [(Finding::quote("not every client succeeded"), "inconclusive"), (lacks_operations(), "passed")]
         {
@@ -245,25 +245,25 @@ mod tests {
 
     #[test]
     fn a_failure_is_found_although_the_scenario_ended_with_an_error() {
-        let seen = Observations { errors: vec!["late".into()], ..seen(&[("lost", Outcome::Held)]) };
-        assert_eq!(rechecked(&seen, &[checked("lost", Outcome::Held)]).new, Verdict::error("late"));
-        assert_eq!(rechecked(&seen, &[checked("lost", Outcome::Broken)]).new, Verdict::Failed);
+        let seen = Observations { errors: vec!["late".into()], ..seen(&[("lost", Outcome::Passed)]) };
+        assert_eq!(rechecked(&seen, &[checked("lost", Outcome::Passed)]).new, Verdict::error("late"));
+        assert_eq!(rechecked(&seen, &[checked("lost", Outcome::Failed)]).new, Verdict::Failed);
     }
 
     #[test]
     fn a_fault_of_the_machine_survives_a_recheck() {
-        let seen = seen(&[("lost", Outcome::Held)]);
-        let rechecked = recheck("a", &Verdict::error("lost the cluster"), &seen, &[checked("lost", Outcome::Broken)]);
+        let seen = seen(&[("lost", Outcome::Passed)]);
+        let rechecked = recheck("a", &Verdict::error("lost the cluster"), &seen, &[checked("lost", Outcome::Failed)]);
         let errors = vec![Reason::Error { message: "lost the cluster".into() }];
         assert_eq!(rechecked.new, Verdict::Inconclusive { reasons: errors });
         assert!(rechecked.differs());
     }
 
     #[test]
-    fn limit_exceeded_on_overloaded_machine_stays_unknown() {
-        let new = result("limit", Outcome::Broken);
+    fn limit_exceeded_on_overloaded_machine_stays_inconclusive() {
+        let new = result("limit", Outcome::Failed);
         let finding = Finding::from(ExternalCause { cause: Finding::quote("busy"), seen: new.finding.clone() });
-        let old = CheckResult { outcome: Outcome::Unknown, finding, ..new.clone() };
+        let old = CheckResult { outcome: Outcome::Inconclusive, finding, ..new.clone() };
         assert_eq!(counted_as(Some(&old), &new), old);
         let other = CheckResult { finding: Finding::quote("other"), ..new.clone() };
         assert_eq!(counted_as(Some(&old), &other), other);

@@ -75,12 +75,12 @@ pub struct Survivors {
 impl Survivors {
     pub fn check(&self) -> CheckResult {
         if self.before.is_empty() {
-            return self.check.unknown(NoSurvivor);
+            return self.check.inconclusive(NoSurvivor);
         }
         let restarted = restarts(&self.before, &self.after);
         let at_ms = first_ms(&restarted, &self.after).unwrap_or(self.at_us / 1000);
         let are_kept = restarted.is_empty();
         let finding = Restarted { pods: self.before.keys().cloned().collect(), restarted };
-        if are_kept { self.check.held(finding) } else { self.check.broken(finding).at(at_ms) }
+        if are_kept { self.check.passed(finding) } else { self.check.failed(finding).at(at_ms) }
     }
 }

@@ -28,7 +28,7 @@ pub struct Returned {
 
 impl Returned {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
-        let Some(history) = history else { return self.check.unknown(no_history(&self.client)) };
+        let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let report = writes::check(history, writes::Needs { plain: 1, waited: 0 });
         let replicated = [TimeWindow { from_us: 0, to_us: self.replicated_us }];
         let lost = report.lost_plain.iter().chain(&report.lost_waited).filter(|loss| loss.is_loss_of(&replicated));
@@ -36,10 +36,10 @@ impl Returned {
         let hint = "let it write to a PVC: replicas copy an empty primary, or cannot follow it";
         let finding = Finding::from(ReplicatedWritesLost { lost }).hint(hint);
         match lost {
-            0 if report.insufficient.is_empty() => self.check.held(AsExpected),
-            0 => self.check.unknown(Insufficient { reasons: report.insufficient }),
+            0 if report.insufficient.is_empty() => self.check.passed(AsExpected),
+            0 => self.check.inconclusive(Insufficient { reasons: report.insufficient }),
             _ if self.is_cache => self.check.warning(finding),
-            _ => self.check.broken(finding),
+            _ => self.check.failed(finding),
         }
     }
 }

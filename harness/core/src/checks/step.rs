@@ -22,8 +22,8 @@ impl StepResult {
 
     pub fn check(&self) -> CheckResult {
         match &self.failure {
-            None => self.took.iter().cloned().fold(self.check.held(AsExpected), CheckResult::with),
-            Some(finding) => self.check.broken(finding.clone()),
+            None => self.took.iter().cloned().fold(self.check.passed(AsExpected), CheckResult::with),
+            Some(finding) => self.check.failed(finding.clone()),
         }
     }
 }

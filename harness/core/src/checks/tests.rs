@@ -59,15 +59,15 @@ fn outcomes(checked: &Checked) -> Vec<Outcome> {
 }
 
 #[test]
-fn a_lost_write_is_broken_with_its_moment() {
+fn a_lost_write_fails_with_its_moment() {
     let clean = written(&[]);
     let checked = writes().judge(&|_| Some(&clean));
-    assert_eq!(outcomes(&checked), [Outcome::Held; 3]);
+    assert_eq!(outcomes(&checked), [Outcome::Passed; 3]);
     let lossy = written(&["w3"]);
     let lost = writes().judge(&|_| Some(&lossy)).results.remove(0);
     assert_eq!(
         (lost.outcome, lost.check.id.to_string().as_str()),
-        (Outcome::Broken, "redis.failover/replicated-writes")
+        (Outcome::Failed, "redis.failover/replicated-writes")
     );
     assert!(matches!(lost.finding.read(), Some(Losses { lost: 1, acknowledged: 30, .. })), "{lost:?}");
     assert_eq!(lost.metrics[0].value, 1.0);
@@ -75,12 +75,12 @@ fn a_lost_write_is_broken_with_its_moment() {
 }
 
 #[test]
-fn without_a_history_the_outcome_is_unknown() {
+fn without_a_history_the_outcome_is_inconclusive() {
     let none: HistoryOf<'_, '_> = &|_| None;
     for checked in [writes().judge(none), jobs().judge(none), refusals().judge(none), unavailability(None).judge(none)]
     {
         assert!(!checked.results.is_empty());
-        assert!(outcomes(&checked).iter().all(|outcome| *outcome == Outcome::Unknown), "{checked:?}");
+        assert!(outcomes(&checked).iter().all(|outcome| *outcome == Outcome::Inconclusive), "{checked:?}");
     }
 }
 
@@ -99,16 +99,16 @@ fn submitted(first: &[Observation]) -> History {
 
 #[test]
 fn lost_and_duplicated_jobs_are_judged_separately() {
-    use Outcome::{Broken, Held, Unknown};
+    use Outcome::{Failed, Passed, Inconclusive};
     let gone = |id: &str| job(id, None, false, 0);
     let twice = |id: &str| job(id, Some("SUCCEEDED"), true, 2);
     for (first, expected) in [
-        (vec![], [Held, Held]),
-        (vec![gone("0")], [Broken, Held]),
-        (vec![job("0", Some("PENDING"), false, 0)], [Broken, Held]),
-        (vec![twice("0")], [Held, Broken]),
-        (vec![gone("0"), twice("1")], [Broken, Broken]),
-        ((0..30_u64).map(|n| gone(&n.to_string())).collect(), [Broken, Unknown]),
+        (vec![], [Passed, Passed]),
+        (vec![gone("0")], [Failed, Passed]),
+        (vec![job("0", Some("PENDING"), false, 0)], [Failed, Passed]),
+        (vec![twice("0")], [Passed, Failed]),
+        (vec![gone("0"), twice("1")], [Failed, Failed]),
+        ((0..30_u64).map(|n| gone(&n.to_string())).collect(), [Failed, Inconclusive]),
     ] {
         let history = submitted(&first);
         let checked = jobs().judge(&|_| Some(&history));
@@ -147,7 +147,7 @@ fn interrupted() -> History {
 
 #[test]
 fn an_idle_client_proves_no_outage_and_erases_none() {
-    for (idle, expected) in [(8..40, Outcome::Unknown), (25..59, Outcome::Broken), (36..60, Outcome::Broken)] {
+    for (idle, expected) in [(8..40, Outcome::Inconclusive), (25..59, Outcome::Failed), (36..60, Outcome::Failed)] {
         let mut history = interrupted();
         history.attempts.drain(idle.clone());
         history.attempts.push(Attempt { group: Some(shard("a")), ..set("k", "v", 9_000_000, OperationOutcome::Ok) });
@@ -169,7 +169,7 @@ fn an_outage_and_too_many_failures_show_a_request_with_its_response() {
 fn unavailability_breaks_when_it_exceeds_the_limit() {
     let history = interrupted();
     let result = unavailability(Some(vec![shard("a")])).judge(&|_| Some(&history)).results.remove(0);
-    assert_eq!(result.outcome, Outcome::Broken);
+    assert_eq!(result.outcome, Outcome::Failed);
     let expected = Finding::from(Unavailable {
         client: "redis".into(),
         group: Some(shard("a")),
@@ -180,7 +180,7 @@ fn unavailability_breaks_when_it_exceeds_the_limit() {
     assert_eq!((result.metrics[0].id.as_str(), result.metrics[0].value), ("failover-time", 2.6));
     assert_eq!(result.moment.unwrap().at_ms, 1900);
     let other = unavailability(Some(vec![shard("b")])).judge(&|_| Some(&history));
-    assert_eq!((outcomes(&other), other.results[0].metrics.len()), (vec![Outcome::Unknown], 0));
+    assert_eq!((outcomes(&other), other.results[0].metrics.len()), (vec![Outcome::Inconclusive], 0));
 }
 
 #[test]
@@ -204,7 +204,7 @@ fn finding_with_stale_dns(mut history: History, back_us: u64, looked_up: &str, d
     let depends_on = depends_on.iter().map(|client| (*client).to_owned()).collect();
     let input = Unavailability { pods, depends_on, ..input };
     let result = input.check(|client| Some(if client == "redis" { &history } else { &other }));
-    assert_eq!(result.outcome, Outcome::Broken);
+    assert_eq!(result.outcome, Outcome::Failed);
     result.finding
 }
 
@@ -246,7 +246,7 @@ fn interrupted_requests_are_limited_independently_of_other_failures() {
         (attempt.outcome, attempt.reply) = (OperationOutcome::Unknown, Some(Reply::Interrupted));
     }
     let outcome = |limit| interruptions(limit).judge(&|_| Some(&history)).results[0].outcome;
-    assert_eq!([outcome(1), outcome(2)], [Outcome::Broken, Outcome::Held]);
+    assert_eq!([outcome(1), outcome(2)], [Outcome::Failed, Outcome::Passed]);
 }
 
 fn failures(limit_percent: f64) -> Failures {
@@ -262,7 +262,7 @@ fn failures(limit_percent: f64) -> Failures {
 
 #[test]
 fn one_failure_in_a_slow_stretch_is_judged_among_all_requests() {
-    for (failed, expected) in [(100..101, Outcome::Held), (100..102, Outcome::Broken)] {
+    for (failed, expected) in [(100..101, Outcome::Passed), (100..102, Outcome::Failed)] {
         let outcome = |n: u64| if failed.contains(&n) { OperationOutcome::Failed } else { OperationOutcome::Ok };
         let attempt = |n: u64| Attempt { group: Some(shard("a")), ..set("k", "v", n * 200_000, outcome(n)) };
         let history = history((0..300).map(attempt).collect(), vec![], Dump::Values);
@@ -288,22 +288,22 @@ fn short_bursts_do_not_outlast_endpoint_propagation() {
 fn requests_may_fail_up_to_the_promised_share() {
     let history = interrupted();
     let share = |limit| failures(limit).judge(&|_| Some(&history)).results.remove(0);
-    assert_eq!(share(50.0).outcome, Outcome::Held);
-    let broken = share(49.0);
+    assert_eq!(share(50.0).outcome, Outcome::Passed);
+    let failed_checks = share(49.0);
     assert_eq!(
-        broken.finding,
+        failed_checks.finding,
         Finding::from(FailedRequests { failed: 25, of: 50, limit_percent: 49.0, in_short_bursts: false })
     );
-    assert_eq!((broken.outcome, broken.metrics[0].value), (Outcome::Broken, 50.0));
+    assert_eq!((failed_checks.outcome, failed_checks.metrics[0].value), (Outcome::Failed, 50.0));
     // A request that was interrupted counts as failed, even if it was served.
     let mut unanswered = interrupted();
     unanswered.attempts.iter_mut().filter(|attempt| !attempt.is_ok()).for_each(|attempt| attempt.outcome = OperationOutcome::Unknown);
-    assert_eq!(failures(49.0).judge(&|_| Some(&unanswered)).results[0].outcome, Outcome::Broken);
+    assert_eq!(failures(49.0).judge(&|_| Some(&unanswered)).results[0].outcome, Outcome::Failed);
     // One failure in fifty exceeds 0.1%, but fifty requests are too few to judge that limit.
     let mut rarely = interrupted();
     rarely.attempts.iter_mut().filter(|attempt| !attempt.is_ok()).skip(1).for_each(|attempt| attempt.outcome = OperationOutcome::Ok);
     let share = |limit| failures(limit).judge(&|_| Some(&rarely)).results.remove(0).outcome;
-    assert_eq!([share(0.1), share(0.0), share(2.0)], [Outcome::Unknown, Outcome::Broken, Outcome::Held]);
+    assert_eq!([share(0.1), share(0.0), share(2.0)], [Outcome::Inconclusive, Outcome::Failed, Outcome::Passed]);
 }
 
 fn latency(limit_us: u64) -> Latency {
@@ -322,12 +322,12 @@ fn latency(limit_us: u64) -> Latency {
 fn p99_latency_must_be_within_the_limit() {
     let history = interrupted();
     let outcome = |limit| latency(limit).judge(&|_| Some(&history)).results.remove(0).outcome;
-    assert_eq!([outcome(0), outcome(1_000_000)], [Outcome::Broken, Outcome::Held]);
+    assert_eq!([outcome(0), outcome(1_000_000)], [Outcome::Failed, Outcome::Passed]);
     // Requests that timed out count towards latency too.
     let mut given_up = interrupted();
     let failed = given_up.attempts.iter_mut().filter(|attempt| !attempt.is_ok());
     failed.filter_map(|attempt| attempt.completed.as_mut()).for_each(|end| end.mono_us += 3_000_000);
-    assert_eq!(latency(1_000_000).judge(&|_| Some(&given_up)).results[0].outcome, Outcome::Broken);
+    assert_eq!(latency(1_000_000).judge(&|_| Some(&given_up)).results[0].outcome, Outcome::Failed);
 }
 
 #[test]
@@ -335,7 +335,7 @@ fn replicated_writes_are_not_checked_without_replicas() {
     let input = writes();
     let alone = Writes { has_replicas: false, ..input };
     let history = written(&[]);
-    assert_eq!(outcomes(&alone.judge(&|_| Some(&history))), [Outcome::Held, Outcome::Held]);
+    assert_eq!(outcomes(&alone.judge(&|_| Some(&history))), [Outcome::Passed, Outcome::Passed]);
 }
 
 fn refusals() -> Refusals {
@@ -350,9 +350,9 @@ fn refusals() -> Refusals {
 #[test]
 fn without_a_quorum_no_publish_is_acknowledged() {
     for (outcome, count, expected) in [
-        (OperationOutcome::Failed, 6, [Outcome::Held]),
-        (OperationOutcome::Failed, 2, [Outcome::Unknown]),
-        (OperationOutcome::Ok, 6, [Outcome::Broken]),
+        (OperationOutcome::Failed, 6, [Outcome::Passed]),
+        (OperationOutcome::Failed, 2, [Outcome::Inconclusive]),
+        (OperationOutcome::Ok, 6, [Outcome::Failed]),
     ] {
         let attempts = (0..count).map(|n| publish(&format!("m{n}"), 110 + n * 10, outcome)).collect();
         let history = history(attempts, vec![], stream());
@@ -366,7 +366,7 @@ fn publishes_without_an_answer_are_unacknowledged_but_not_refused() {
     let attempts = (0..6).map(|n| publish(&format!("m{n}"), 110 + n * 10, outcome(n))).collect();
     let history = history(attempts, vec![], stream());
     let checked = refusals().judge(&|_| Some(&history));
-    assert_eq!(outcomes(&checked), [Outcome::Held]);
+    assert_eq!(outcomes(&checked), [Outcome::Passed]);
     assert_eq!(
         checked.results[0].finding,
         Finding::from(PublishOutcomes { refused: 2, unanswered: 4, acknowledged: 0 })
@@ -389,16 +389,16 @@ fn without_a_quorum_no_request_may_succeed() {
     };
     let failed = || (0..6).map(|n| put(110 + n, 150, OperationOutcome::Unknown)).collect::<Vec<_>>();
     for (more, expected) in [
-        (vec![], Outcome::Held),
-        (vec![put(120, 130, OperationOutcome::Ok)], Outcome::Broken),
+        (vec![], Outcome::Passed),
+        (vec![put(120, 130, OperationOutcome::Ok)], Outcome::Failed),
         // The quorum may have been there when these were answered.
-        (vec![put(90, 130, OperationOutcome::Ok), put(190, 210, OperationOutcome::Ok)], Outcome::Held),
+        (vec![put(90, 130, OperationOutcome::Ok), put(190, 210, OperationOutcome::Ok)], Outcome::Passed),
     ] {
         let history = history([failed(), more].concat(), vec![], Dump::Values);
         assert_eq!(outcomes(&needs_quorum().judge(&|_| Some(&history))), [expected]);
     }
     let nothing_tried = history(vec![], vec![], Dump::Values);
-    assert_eq!(outcomes(&needs_quorum().judge(&|_| Some(&nothing_tried))), [Outcome::Unknown]);
+    assert_eq!(outcomes(&needs_quorum().judge(&|_| Some(&nothing_tried))), [Outcome::Inconclusive]);
 }
 
 fn messages() -> Messages {
@@ -418,9 +418,9 @@ fn messages_that_are_gone_are_found() {
     };
     let whole = result_with(0);
     let lossy = result_with(7);
-    assert_eq!(outcomes(&messages().judge(&|_| Some(&whole))), [Outcome::Held]);
+    assert_eq!(outcomes(&messages().judge(&|_| Some(&whole))), [Outcome::Passed]);
     let result = messages().judge(&|_| Some(&lossy)).results.remove(0);
-    assert_eq!(result.outcome, Outcome::Broken);
+    assert_eq!(result.outcome, Outcome::Failed);
     let Some(HistoryChecked { acknowledged: 30, anomalies }) = result.finding.read() else {
         panic!("{:?}", result.finding)
     };
@@ -435,12 +435,12 @@ fn writes_acknowledged_in_a_tolerated_window_may_be_lost() {
     let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, OperationOutcome::Ok)).collect();
     let there = (1..=30).filter(|n| !missing.contains(n)).map(|n| message(n, &format!("m{n}"))).collect();
     let messages_left = history(attempts, there, stream());
-    for (from_us, to_us, expected) in [(0, 100, Outcome::Held), (0, 11, Outcome::Broken), (36, 100, Outcome::Broken)] {
+    for (from_us, to_us, expected) in [(0, 100, Outcome::Passed), (0, 11, Outcome::Failed), (36, 100, Outcome::Failed)] {
         let times = vec![TimeWindow { from_us, to_us }];
         let mut of_writes = writes();
         (of_writes.tolerated, of_writes.allowance.plain_percent) = (times.clone(), 0.0);
         let checked = of_writes.judge(&|_| Some(&lossy));
-        assert_eq!(outcomes(&checked), [Outcome::Held, expected, Outcome::Held], "{from_us} {to_us}");
+        assert_eq!(outcomes(&checked), [Outcome::Passed, expected, Outcome::Passed], "{from_us} {to_us}");
         let mut of_messages = messages();
         of_messages.tolerated = times;
         assert_eq!(outcomes(&of_messages.judge(&|_| Some(&messages_left))), [expected]);
@@ -490,10 +490,10 @@ fn dataset(read: Read) -> Dataset {
 fn restored_data_is_compared_with_the_original() {
     let compared = |now| Read::Compared(Compared::Keys { before: dump("1"), now, own: "k".into() });
     for (read, outcome) in [
-        (compared(dump("1")), Outcome::Held),
-        (compared(dump("2")), Outcome::Broken),
-        (compared(KeysDump::default()), Outcome::Broken),
-        (Read::Unreadable { message: "no answer".into() }, Outcome::Unknown),
+        (compared(dump("1")), Outcome::Passed),
+        (compared(dump("2")), Outcome::Failed),
+        (compared(KeysDump::default()), Outcome::Failed),
+        (Read::Unreadable { message: "no answer".into() }, Outcome::Inconclusive),
     ] {
         assert_eq!(outcomes(&dataset(read.clone()).judge(&|_| None)), [outcome], "{read:?}");
     }
@@ -593,7 +593,7 @@ fn every_kind_of_input_is_read_as_it_was_saved() {
         endpoint: "web".into(),
         url: "http://web".into(),
         requests_per_second: Some(5),
-        closed: Some((Outcome::NotJudged, crate::Finding::quote("closed"))),
+        closed: Some((Outcome::Skipped, crate::Finding::quote("closed"))),
     });
     assert_read_as_saved(super::new_jobs::NewJobs {
         check: check("new-jobs-succeed"),
@@ -628,7 +628,7 @@ fn transactions_must_be_atomic_even_if_they_may_be_lost() {
         ]
     });
     let history = History { attempts: stale.collect(), observations: vec![] };
-    for (may_lose, expected) in [(true, &[Outcome::Held][..]), (false, &[Outcome::Held, Outcome::Broken])] {
+    for (may_lose, expected) in [(true, &[Outcome::Passed][..]), (false, &[Outcome::Passed, Outcome::Failed])] {
         let input = Transactions { check: check("x"), client: "db".into(), may_lose };
         assert_eq!(outcomes(&input.judge(&|_| Some(&history))), expected, "{may_lose}");
     }
@@ -641,7 +641,7 @@ fn answered(op: Operation, begin: u64, reply: Reply) -> Attempt {
 
 /// Which of the input's checks this history breaks.
 fn broken_by(input: &impl CheckInput, history: &History) -> Vec<bool> {
-    input.judge(&|_| Some(history)).results.iter().map(|result| result.is_broken()).collect()
+    input.judge(&|_| Some(history)).results.iter().map(|result| result.is_failed()).collect()
 }
 
 #[test]

@@ -67,20 +67,20 @@ impl BackupComplete {
         let (mut missing, mut undecided): (Vec<_>, Vec<_>) = unexplained.into_iter().partition(is_certain);
         if !missing.is_empty() {
             let items = shortfall::sentences(&mut missing, "the backup");
-            self.check.broken(self.with_hint(InventoryNotBackedUp { items }.into(), &missing))
+            self.check.failed(self.with_hint(InventoryNotBackedUp { items }.into(), &missing))
         } else if !undecided.is_empty() {
             let (outcome, why) = match self.other_backup {
                 OtherBackup::None => (Outcome::Warning, "the application deletes such entries"),
                 OtherBackup::Documented => (Outcome::Warning, "the contract lists a further backup of the store"),
-                OtherBackup::Unreadable => (Outcome::Unknown, "a Job has left files that Gauntlet cannot restore"),
+                OtherBackup::Unreadable => (Outcome::Inconclusive, "a Job has left files that Gauntlet cannot restore"),
             };
             let items = shortfall::sentences(&mut undecided, "the backup");
             let finding = InventoryMaybeNotBackedUp { items, why: why.to_owned() };
             self.check.with_outcome(outcome, self.with_hint(finding.into(), &undecided))
         } else if expected.is_empty() {
-            self.check.held(SourceEmpty)
+            self.check.passed(SourceEmpty)
         } else {
-            self.check.held(self.compared(&expected))
+            self.check.passed(self.compared(&expected))
         }
     }
 

@@ -85,14 +85,14 @@ impl DataKept {
         }
         Some(if !lost.is_empty() {
             let items = shortfall::sentences(&mut lost, "the store now");
-            self.check.broken(self.with_hint(InventoryShrunk { items }.into(), &lost))
+            self.check.failed(self.with_hint(InventoryShrunk { items }.into(), &lost))
         } else if let Some(why) = why.filter(|_| !undecided.is_empty()) {
             let items = shortfall::sentences(&mut undecided, "the store now");
             self.check.warning(self.with_hint(InventoryMayHaveShrunk { items, why: why.to_owned() }.into(), &undecided))
         } else if let Some(title) = unlisted {
-            self.check.unknown(InventoryNotRead { why: format!("the store does not report on {title}") })
+            self.check.inconclusive(InventoryNotRead { why: format!("the store does not report on {title}") })
         } else {
-            self.check.held(InventoryKept { amount: summary(&expected) })
+            self.check.passed(InventoryKept { amount: summary(&expected) })
         })
     }
 

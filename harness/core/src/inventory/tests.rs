@@ -4,7 +4,7 @@ use super::backed_up::{BACKUP_COMPLETE, BackupComplete, OtherBackup};
 use super::kept::{APPLICATION_DATA_KEPT, DataKept, Sample};
 use super::*;
 use crate::{Check, Outcome};
-use Outcome::{Broken, Held, Unknown, Warning};
+use Outcome::{Failed, Passed, Inconclusive, Warning};
 
 fn table(rows: u64) -> Item {
     Item::new(Kind::Table, "shop", "orders", rows)
@@ -70,25 +70,25 @@ fn what_shrinks_only_through_the_fault_is_lost() {
     let estimate = |rows| Item { is_estimate: true, ..table(rows) };
     let popped = |number| Item { retention: Retention::MaybeConsumed, ..keys(number) };
     for (case, before, after, expected) in [
-        ("unchanged", [table(20), table(20)], vec![table(20)], Held),
-        ("one row fewer", [table(20), table(20)], vec![table(19), table(19)], Broken),
-        ("table gone", [table(20), table(19)], vec![other()], Broken),
-        ("key space gone", [keys(20), keys(20)], vec![other()], Broken),
-        ("lost while it grows", [table(20), table(30)], vec![table(2), table(40)], Broken),
-        ("only the last writes", [table(20), table(30)], vec![table(25)], Held),
-        ("drains", [keys(100), keys(95)], vec![other()], Held),
-        ("is seen to drain later", [keys(100), keys(100)], vec![keys(90), keys(89)], Held),
+        ("unchanged", [table(20), table(20)], vec![table(20)], Passed),
+        ("one row fewer", [table(20), table(20)], vec![table(19), table(19)], Failed),
+        ("table gone", [table(20), table(19)], vec![other()], Failed),
+        ("key space gone", [keys(20), keys(20)], vec![other()], Failed),
+        ("lost while it grows", [table(20), table(30)], vec![table(2), table(40)], Failed),
+        ("only the last writes", [table(20), table(30)], vec![table(25)], Passed),
+        ("drains", [keys(100), keys(95)], vec![other()], Passed),
+        ("is seen to drain later", [keys(100), keys(100)], vec![keys(90), keys(89)], Passed),
         ("drains too slowly", [table(9000), table(8999)], vec![table(0)], Warning),
-        ("deleted as before", [after_deletions(9, 5), after_deletions(9, 5)], vec![after_deletions(2, 12)], Held),
+        ("deleted as before", [after_deletions(9, 5), after_deletions(9, 5)], vec![after_deletions(2, 12)], Passed),
         ("deleted only now", [table(9), table(9)], vec![after_deletions(2, 7)], Warning),
-        ("more than was deleted", [after_deletions(9, 5), after_deletions(9, 5)], vec![after_deletions(2, 5)], Broken),
+        ("more than was deleted", [after_deletions(9, 5), after_deletions(9, 5)], vec![after_deletions(2, 5)], Failed),
         ("count was reset", [after_deletions(9, 5), after_deletions(9, 5)], vec![table(2)], Warning),
         ("some list is consumed", [popped(9), popped(9)], vec![other()], Warning),
         ("a lock comes back", [keys(1), keys(1)], vec![other(), keys(1)], Warning),
-        ("estimate varies", [estimate(900), estimate(900)], vec![estimate(800)], Held),
+        ("estimate varies", [estimate(900), estimate(900)], vec![estimate(800)], Passed),
         ("estimate collapses", [estimate(900), estimate(900)], vec![estimate(0)], Warning),
-        ("work queue is consumed", [queue(9, 9), queue(9, 9)], vec![queue(0, 9)], Held),
-        ("work queue starts anew", [queue(9, 9), queue(0, 9)], vec![queue(0, 0)], Broken),
+        ("work queue is consumed", [queue(9, 9), queue(9, 9)], vec![queue(0, 9)], Passed),
+        ("work queue starts anew", [queue(9, 9), queue(0, 9)], vec![queue(0, 0)], Failed),
     ] {
         assert_eq!(experiment(&before, &after).check().map(|result| result.outcome), Some(expected), "{case}");
     }
@@ -119,23 +119,23 @@ fn neither_a_cache_nor_an_item_that_was_just_created_is_compared() {
 fn a_stream_on_which_the_store_does_not_report_is_neither_kept_nor_lost() {
     let mut silent = experiment(&[queue(9, 9), queue(9, 9)], &[other()]);
     silent.after[0].inventory.unlisted.insert("JOBS".to_owned());
-    assert_eq!(silent.check().unwrap().outcome, Unknown);
+    assert_eq!(silent.check().unwrap().outcome, Inconclusive);
 }
 
 #[test]
 fn a_backup_needs_what_the_store_had_before_and_after_it() {
     for (case, source, restored, expected) in [
-        ("whole", [table(20), table(20)], table(20), Held),
-        ("one row short", [table(20), table(20)], table(19), Broken),
-        ("empty table left out", [table(0), table(0)], other(), Broken),
-        ("taken while it grew", [table(20), table(30)], table(20), Held),
-        ("too little while it grew", [table(20), table(30)], table(10), Broken),
-        ("taken while it was busy", [after_deletions(5, 0), after_deletions(5, 9)], table(0), Held),
-        ("too little while it was busy", [after_deletions(900, 0), after_deletions(900, 9)], table(0), Broken),
-        ("has its old rows", [rows(0..20), rows(0..30)], rows(0..25), Held),
-        ("new rows hide old ones", [rows(0..20), rows(0..30)], rows(2..25), Broken),
-        ("created meanwhile", [other(), table(5)], other(), Held),
-        ("only the settings of a stream", [queue(9, 9), queue(9, 9)], queue(0, 0), Broken),
+        ("whole", [table(20), table(20)], table(20), Passed),
+        ("one row short", [table(20), table(20)], table(19), Failed),
+        ("empty table left out", [table(0), table(0)], other(), Failed),
+        ("taken while it grew", [table(20), table(30)], table(20), Passed),
+        ("too little while it grew", [table(20), table(30)], table(10), Failed),
+        ("taken while it was busy", [after_deletions(5, 0), after_deletions(5, 9)], table(0), Passed),
+        ("too little while it was busy", [after_deletions(900, 0), after_deletions(900, 9)], table(0), Failed),
+        ("has its old rows", [rows(0..20), rows(0..30)], rows(0..25), Passed),
+        ("new rows hide old ones", [rows(0..20), rows(0..30)], rows(2..25), Failed),
+        ("created meanwhile", [other(), table(5)], other(), Passed),
+        ("only the settings of a stream", [queue(9, 9), queue(9, 9)], queue(0, 0), Failed),
     ] {
         assert_eq!(backup(&source, &restored).check().outcome, expected, "{case}");
     }
@@ -143,7 +143,7 @@ fn a_backup_needs_what_the_store_had_before_and_after_it() {
 
 #[test]
 fn what_a_backup_lacks_may_be_in_another_one() {
-    for (other_backup, expected) in [(OtherBackup::Documented, Warning), (OtherBackup::Unreadable, Unknown)] {
+    for (other_backup, expected) in [(OtherBackup::Documented, Warning), (OtherBackup::Unreadable, Inconclusive)] {
         let partial = BackupComplete { other_backup, ..backup(&[table(9), table(9)], &other()) };
         assert_eq!(partial.check().outcome, expected);
     }

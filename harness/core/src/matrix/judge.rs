@@ -2,7 +2,7 @@
 //!
 //! A timeout proves a denial only if the same target answered another client before and after; an answer proves that
 //! the connection got through. A refusal by the target's host counts as an answer, unless policies on this cluster also
-//! reject connections. A documented port must be usable, however: if it refuses every client, the promise is broken.
+//! reject connections. A documented port must be usable, however: if it refuses every client, the promise fails.
 
 use super::{CellFinding, Doubt, NotProbed, ProbeResult};
 use crate::check::Outcome;
@@ -75,7 +75,7 @@ pub fn judge(
     let breaks = match expected {
         Expected::Open(_) => return (None, None),
         _ if probes.is_empty() => {
-            return (Some(Outcome::Unknown), Some(CellFinding::NotProbed { reason: NotProbed::NoProbe }));
+            return (Some(Outcome::Inconclusive), Some(CellFinding::NotProbed { reason: NotProbed::NoProbe }));
         }
         Expected::Denied(_) => Way::Through,
         Expected::Allowed(_) => Way::Stopped,
@@ -86,16 +86,16 @@ pub fn judge(
     let counts = |probed: &Probed, way: Way| way == Way::Through || answered(probed);
     let must_answer =
         must_listen && matches!(expected, Expected::Allowed(_)) && matches!(enforcement, Enforcement::Drops);
-    let is_broken =
+    let is_failed =
         |probed: &Probed, way: Way| (way == breaks && counts(probed, way)) || (must_answer && is_closed(probed));
-    let broken: Vec<&Probed> =
-        ways.iter().filter(|(probed, way)| is_broken(probed, *way)).map(|(probed, _)| *probed).collect();
-    if let Some(first) = broken.first() {
+    let failed: Vec<&Probed> =
+        ways.iter().filter(|(probed, way)| is_failed(probed, *way)).map(|(probed, _)| *probed).collect();
+    if let Some(first) = failed.first() {
         let small = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
-        let count = small(broken.len());
+        let count = small(failed.len());
         let of = small(probes.len());
         let finding = CellFinding::Unexpected { count, of, example: first.way.clone(), seen: first.seen };
-        return (Some(Outcome::Broken), Some(finding));
+        return (Some(Outcome::Failed), Some(finding));
     }
     let unclear = ways.iter().filter_map(|(probed, way)| match way {
         Way::Unclear(doubt) => Some((*probed, *doubt)),
@@ -105,10 +105,10 @@ pub fn judge(
     // Prefer doubts that a rerun could resolve; no run can resolve a closed port.
     match unclear.min_by_key(|(probed, _)| is_closed(probed)) {
         Some((probed, doubt)) => {
-            let outcome = (!is_closed(probed)).then_some(Outcome::Unknown);
+            let outcome = (!is_closed(probed)).then_some(Outcome::Inconclusive);
             (outcome, Some(CellFinding::Unclear { example: probed.way.clone(), doubt }))
         }
-        None => (Some(Outcome::Held), None),
+        None => (Some(Outcome::Passed), None),
     }
 }
 
@@ -142,7 +142,7 @@ pub fn tally(probes: &[Probed]) -> BTreeMap<ProbeResult, u32> {
 mod tests {
     use super::*;
     use Enforcement::{Drops, Rejects};
-    use Outcome::{Broken, Held, Unknown};
+    use Outcome::{Failed, Passed, Inconclusive};
     use ProbeResult::{Open, ProbeFailed, Refused, Timeout, Unresolved};
 
     const BOTH: ControlProbes = ControlProbes { before: Some(Open), after: Some(Open) };
@@ -166,22 +166,22 @@ mod tests {
     fn a_denial_holds_only_where_the_silent_target_answered_others_before_and_after() {
         let denied = Expected::Denied(String::new());
         for (probes, enforcement, outcome) in [
-            (&[(Timeout, BOTH)][..], Drops, Held),
-            (&[(Timeout, CLOSED)], Drops, Held),
-            (&[(Timeout, NONE)], Drops, Unknown),
-            (&[(Timeout, ONLY_BEFORE)], Drops, Unknown),
-            (&[(Timeout, BOTH), (Timeout, NONE)], Drops, Unknown),
-            (&[(Open, BOTH)], Drops, Broken),
-            (&[(Open, NONE)], Drops, Broken),
-            (&[(Timeout, BOTH), (Open, BOTH)], Drops, Broken),
-            (&[(Refused, BOTH)], Drops, Broken),
-            (&[(Refused, BOTH)], Rejects, Held),
-            (&[(Refused, ONLY_BEFORE)], Rejects, Unknown),
-            (&[(Refused, CLOSED), (Timeout, NONE)], Rejects, Unknown),
-            (&[(Unresolved, BOTH)], Drops, Unknown),
-            (&[(ProbeFailed, BOTH)], Drops, Unknown),
-            (&[(ProbeFailed, BOTH), (Open, BOTH)], Drops, Broken),
-            (&[], Drops, Unknown),
+            (&[(Timeout, BOTH)][..], Drops, Passed),
+            (&[(Timeout, CLOSED)], Drops, Passed),
+            (&[(Timeout, NONE)], Drops, Inconclusive),
+            (&[(Timeout, ONLY_BEFORE)], Drops, Inconclusive),
+            (&[(Timeout, BOTH), (Timeout, NONE)], Drops, Inconclusive),
+            (&[(Open, BOTH)], Drops, Failed),
+            (&[(Open, NONE)], Drops, Failed),
+            (&[(Timeout, BOTH), (Open, BOTH)], Drops, Failed),
+            (&[(Refused, BOTH)], Drops, Failed),
+            (&[(Refused, BOTH)], Rejects, Passed),
+            (&[(Refused, ONLY_BEFORE)], Rejects, Inconclusive),
+            (&[(Refused, CLOSED), (Timeout, NONE)], Rejects, Inconclusive),
+            (&[(Unresolved, BOTH)], Drops, Inconclusive),
+            (&[(ProbeFailed, BOTH)], Drops, Inconclusive),
+            (&[(ProbeFailed, BOTH), (Open, BOTH)], Drops, Failed),
+            (&[], Drops, Inconclusive),
         ] {
             assert_eq!(judged_outcome(&denied, probes, enforcement), Some(outcome), "{probes:?} {enforcement:?}");
         }
@@ -191,38 +191,38 @@ mod tests {
     fn allowed_traffic_must_reach_a_target_that_answers_others() {
         let allowed = Expected::Allowed(String::new());
         for (probes, enforcement, outcome) in [
-            (&[(Open, NONE)][..], Drops, Held),
-            (&[(Refused, CLOSED)], Drops, Held),
-            (&[(Refused, BOTH)], Rejects, Broken),
-            (&[(Timeout, BOTH)], Drops, Broken),
-            (&[(Timeout, NONE)], Drops, Unknown),
-            (&[(Open, BOTH), (Timeout, BOTH)], Drops, Broken),
-            (&[(Unresolved, BOTH)], Drops, Unknown),
-            (&[(ProbeFailed, BOTH)], Drops, Unknown),
+            (&[(Open, NONE)][..], Drops, Passed),
+            (&[(Refused, CLOSED)], Drops, Passed),
+            (&[(Refused, BOTH)], Rejects, Failed),
+            (&[(Timeout, BOTH)], Drops, Failed),
+            (&[(Timeout, NONE)], Drops, Inconclusive),
+            (&[(Open, BOTH), (Timeout, BOTH)], Drops, Failed),
+            (&[(Unresolved, BOTH)], Drops, Inconclusive),
+            (&[(ProbeFailed, BOTH)], Drops, Inconclusive),
         ] {
             assert_eq!(judged_outcome(&allowed, probes, enforcement), Some(outcome), "{probes:?} {enforcement:?}");
         }
     }
 
     #[test]
-    fn a_closed_documented_port_is_a_broken_promise() {
+    fn a_closed_documented_port_is_a_failed_promise() {
         let allowed = Expected::Allowed(String::new());
         let denied = Expected::Denied(String::new());
         for (expected, must_listen, seen, control, enforcement, outcome) in [
-            (&allowed, true, Refused, CLOSED, Drops, Some(Broken)),
+            (&allowed, true, Refused, CLOSED, Drops, Some(Failed)),
             // The control probes show that the target listens.
-            (&allowed, true, Refused, BOTH, Drops, Some(Held)),
-            (&allowed, true, Open, CLOSED, Drops, Some(Held)),
-            (&allowed, false, Refused, CLOSED, Drops, Some(Held)),
+            (&allowed, true, Refused, BOTH, Drops, Some(Passed)),
+            (&allowed, true, Open, CLOSED, Drops, Some(Passed)),
+            (&allowed, false, Refused, CLOSED, Drops, Some(Passed)),
             // No run can distinguish a policy rejection from a refusal by the host.
             (&allowed, true, Refused, CLOSED, Rejects, None),
             (&denied, false, Refused, CLOSED, Rejects, None),
-            (&denied, true, Timeout, CLOSED, Drops, Some(Held)),
+            (&denied, true, Timeout, CLOSED, Drops, Some(Passed)),
         ] {
             let probes = [Probed { way: "a → b".into(), seen, control }];
             let (judged, finding) = judge(expected, &probes, enforcement, must_listen);
             assert_eq!(judged, outcome, "{expected:?} {must_listen} {seen:?} {control:?} {enforcement:?}");
-            assert_eq!(finding.is_some(), outcome != Some(Held), "a cell that did not hold has a finding");
+            assert_eq!(finding.is_some(), outcome != Some(Passed), "a cell that did not hold has a finding");
         }
     }
 

@@ -55,7 +55,7 @@ pub struct Cell {
     pub policies: Vec<PolicyEffect>,
 }
 
-/// Why a cell did not hold, or was not judged.
+/// Why a cell did not pass, or was skipped.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case")]
@@ -148,7 +148,7 @@ impl PolicyEffect {
 impl Cell {
     /// Whether the cell was probed and is not as expected.
     pub fn differs(&self) -> bool {
-        matches!(self.outcome, Some(Outcome::Broken | Outcome::Unknown | Outcome::Warning | Outcome::Unconfirmed))
+        matches!(self.outcome, Some(Outcome::Failed | Outcome::Inconclusive | Outcome::Warning | Outcome::Unconfirmed))
     }
 }
 
@@ -162,9 +162,9 @@ pub struct Matrix {
 /// How many cells there are of each kind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Tally {
-    pub held: usize,
-    pub broken: usize,
-    pub unknown: usize,
+    pub passed: usize,
+    pub failed: usize,
+    pub inconclusive: usize,
     pub warnings: usize,
     /// Cells that differ from an unconfirmed table.
     pub unconfirmed: usize,
@@ -172,12 +172,12 @@ pub struct Tally {
 }
 
 impl Matrix {
-    /// The matrix for an unconfirmed table: no cell is held or broken, and differences are only reported.
+    /// The matrix for an unconfirmed table: no cell passes or fails, and differences are only reported.
     pub fn unconfirmed(mut self) -> Self {
         for cell in &mut self.cells {
             match cell.outcome {
                 None => {}
-                Some(Outcome::Held) => (cell.outcome, cell.finding) = (None, Some(CellFinding::AsUnconfirmed)),
+                Some(Outcome::Passed) => (cell.outcome, cell.finding) = (None, Some(CellFinding::AsUnconfirmed)),
                 Some(_) => cell.outcome = Some(Outcome::Unconfirmed),
             }
         }
@@ -187,9 +187,9 @@ impl Matrix {
     pub fn tally(&self) -> Tally {
         let count = |outcome| self.cells.iter().filter(|cell| cell.outcome == outcome).count();
         Tally {
-            held: count(Some(Outcome::Held)),
-            broken: count(Some(Outcome::Broken)),
-            unknown: count(Some(Outcome::Unknown)),
+            passed: count(Some(Outcome::Passed)),
+            failed: count(Some(Outcome::Failed)),
+            inconclusive: count(Some(Outcome::Inconclusive)),
             warnings: count(Some(Outcome::Warning)),
             unconfirmed: count(Some(Outcome::Unconfirmed)),
             open: count(None),
@@ -217,15 +217,15 @@ mod tests {
 
     #[test]
     fn a_cell_is_parsed_back_from_json() {
-        let cell = cell(&[(ProbeResult::Open, 1), (ProbeResult::ProbeFailed, 2)], Some(Outcome::Broken));
+        let cell = cell(&[(ProbeResult::Open, 1), (ProbeResult::ProbeFailed, 2)], Some(Outcome::Failed));
         let text = serde_json::to_string(&cell).unwrap();
         assert!(text.contains(r#""expected":"denied","row":"row""#), "{text}");
         assert_eq!(serde_json::from_str::<Cell>(&text).unwrap(), cell);
     }
 
     #[test]
-    fn an_unconfirmed_table_has_nothing_held_or_broken() {
-        let outcomes = [Some(Outcome::Held), Some(Outcome::Broken), Some(Outcome::Unknown), None];
+    fn an_unconfirmed_table_has_nothing_passed_or_failed() {
+        let outcomes = [Some(Outcome::Passed), Some(Outcome::Failed), Some(Outcome::Inconclusive), None];
         let matrix = Matrix { cells: outcomes.map(|outcome| cell(&[(ProbeResult::Open, 1)], outcome)).to_vec() };
         let tally = matrix.unconfirmed().tally();
         assert_eq!(tally, Tally { unconfirmed: 2, open: 2, ..Tally::default() });

@@ -10,14 +10,14 @@ use serde::{Deserialize, Serialize};
 
 findings! {
     #[derive(Deserialize)]
-    pub Reached { allowed: u32, denied: u32, not_judged: u32, unexpected: Vec<Cell>, more: u32 } = "reached"
+    pub Reached { allowed: u32, denied: u32, skipped: u32, unexpected: Vec<Cell>, more: u32 } = "reached"
         => {
             let lines = unexpected
                 .iter()
                 .map(super::sentences::unexpected)
                 .chain((*more > 0).then(|| format!("and {more} more")));
             match unexpected.is_empty() {
-                true => format!("{allowed} allowed and answered, {denied} denied and silent, {not_judged} not judged"),
+                true => format!("{allowed} allowed and answered, {denied} denied and silent, {skipped} skipped"),
                 false => lines.collect::<Vec<String>>().join("\n"),
             }
         }
@@ -65,7 +65,7 @@ impl ProbedCell {
             Some(reason) => (None, Some(CellFinding::NotProbed { reason })),
             None => judge::judge(&self.expected, &self.probes, enforcement, self.must_listen),
         };
-        let differs = matches!(outcome, Some(Outcome::Broken | Outcome::Unknown));
+        let differs = matches!(outcome, Some(Outcome::Failed | Outcome::Inconclusive));
         Cell {
             from: self.from.clone(),
             to: self.to.clone(),
@@ -95,18 +95,18 @@ impl MatrixProbes {
     /// A source's result, with the outcome of its worst cell.
     fn result(&self, cells: &[Cell]) -> Option<CheckResult> {
         let cells_with = |outcome: Option<Outcome>| cells.iter().filter(move |cell| cell.outcome == outcome);
-        let held = cells_with(Some(Outcome::Held)).count();
+        let passed = cells_with(Some(Outcome::Passed)).count();
         let worst =
-            [Outcome::Broken, Outcome::Unknown].into_iter().find(|outcome| cells_with(Some(*outcome)).next().is_some());
-        let outcome = worst.or((held > 0).then_some(Outcome::Held))?;
+            [Outcome::Failed, Outcome::Inconclusive].into_iter().find(|outcome| cells_with(Some(*outcome)).next().is_some());
+        let outcome = worst.or((passed > 0).then_some(Outcome::Passed))?;
         let unexpected: Vec<Cell> = worst.into_iter().flat_map(|worst| cells_with(Some(worst))).cloned().collect();
         let allowed =
-            cells_with(Some(Outcome::Held)).filter(|cell| matches!(cell.expected, Expected::Allowed(_))).count();
+            cells_with(Some(Outcome::Passed)).filter(|cell| matches!(cell.expected, Expected::Allowed(_))).count();
         let small = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
         let finding = Finding::from(Reached {
             allowed: small(allowed),
-            denied: small(held - allowed),
-            not_judged: small(cells_with(None).count()),
+            denied: small(passed - allowed),
+            skipped: small(cells_with(None).count()),
             more: small(unexpected.len().saturating_sub(EXAMPLES)),
             unexpected: unexpected.into_iter().take(EXAMPLES).collect(),
         });
@@ -155,14 +155,14 @@ mod tests {
             probes(seen).check().into_iter().map(|result| (result.check.subject, result.outcome)).collect()
         };
         let source = |name: &str| Some(Subject::Source(name.to_owned()));
-        let held = (source("api"), Outcome::Held);
-        assert_eq!(outcomes(ProbeResult::Timeout), [held.clone(), (source("stranger"), Outcome::Held)]);
-        assert_eq!(outcomes(ProbeResult::Open), [held.clone(), (source("stranger"), Outcome::Broken)]);
-        assert_eq!(outcomes(ProbeResult::Unresolved), [held, (source("stranger"), Outcome::Unknown)]);
+        let passed = (source("api"), Outcome::Passed);
+        assert_eq!(outcomes(ProbeResult::Timeout), [passed.clone(), (source("stranger"), Outcome::Passed)]);
+        assert_eq!(outcomes(ProbeResult::Open), [passed.clone(), (source("stranger"), Outcome::Failed)]);
+        assert_eq!(outcomes(ProbeResult::Unresolved), [passed, (source("stranger"), Outcome::Inconclusive)]);
     }
 
     #[test]
-    fn a_result_counts_what_held_and_names_what_did_not() {
+    fn a_result_counts_what_passed_and_names_what_did_not() {
         let Some(Reached { allowed, denied, unexpected, .. }) = probes(ProbeResult::Open).check()[1].finding.read()
         else {
             panic!("another finding")

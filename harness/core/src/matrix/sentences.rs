@@ -24,9 +24,9 @@ pub fn connection(cell: &Cell) -> String {
 
 /// How many cells are of each kind.
 pub fn tally(tally: &Tally) -> String {
-    let Tally { held, broken, unknown, warnings, open, unconfirmed } = tally;
-    let cells = held + broken + unknown + warnings + open + unconfirmed;
-    let text = format!("{cells} cells: {held} as expected, {broken} broken, {unknown} unknown, {open} not judged");
+    let Tally { passed, failed, inconclusive, warnings, open, unconfirmed } = tally;
+    let cells = passed + failed + inconclusive + warnings + open + unconfirmed;
+    let text = format!("{cells} cells: {passed} as expected, {failed} failed, {inconclusive} inconclusive, {open} skipped");
     let text = if *warnings > 0 { format!("{text}, {warnings} with a warning") } else { text };
     match unconfirmed {
         0 => text,

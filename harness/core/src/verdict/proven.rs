@@ -1,4 +1,4 @@
-//! Which broken checks are proven failures. A missing proof casts doubt on what happened from then on, and on nothing
+//! Which failed checks are proven failures. A missing proof casts doubt on what happened from then on, and on nothing
 //! before.
 //!
 //! Histories are judged when a scenario ends, so a result counts from its moment, if it has one.
@@ -9,10 +9,10 @@ use crate::check::{CheckResult, Situation};
 impl Observations {
     pub(super) fn is_proven_failure(&self, result: &CheckResult) -> bool {
         let has_cause = self.faults.first().is_some_and(|first| first.effect.is_shown() && first.control.is_clean());
-        result.is_broken() && (has_cause || self.without_fault || is_without_fault(result)) && !self.is_in_doubt(result)
+        result.is_failed() && (has_cause || self.without_fault || is_without_fault(result)) && !self.is_in_doubt(result)
     }
 
-    /// Whether a fault that lacks a proof may be why this result is broken.
+    /// Whether a fault that lacks a proof may be why this result fails.
     pub fn is_in_doubt(&self, result: &CheckResult) -> bool {
         !is_without_fault(result) && self.faults.iter().any(|fault| casts_doubt(fault, result))
     }

@@ -39,13 +39,13 @@ impl ScenarioContext {
     /// # Errors
     /// The cluster or the harness keeps one from coming up.
     pub(crate) async fn check_late_workloads(&self) -> Result<(), Error> {
-        if self.is_uninstalled() || self.results().iter().any(CheckResult::is_broken) {
+        if self.is_uninstalled() || self.results().iter().any(CheckResult::is_failed) {
             return Ok(());
         }
         let objects = match self.await_late_workloads().await {
             Ok(objects) => objects,
             Err(StartupFailure::Error(error)) => return Err(error),
-            Err(StartupFailure::Broken(results)) => {
+            Err(StartupFailure::Failed(results)) => {
                 results.into_iter().for_each(|result| self.record(result));
                 return Ok(());
             }
@@ -118,7 +118,7 @@ impl ScenarioContext {
             let is_redone = events.iter().any(|event| event.reason.as_deref() == Some("Completed") && job(event) == failed);
             if !(is_others || is_scheduled || is_redone || failed.exists(&self.view().snapshot())) {
                 let check = self.check(JOB_ENDS, built_in_check::STARTS.id).when(Situation::NoFault);
-                self.record(check.about(Subject::workload(&failed.name)).broken(DeletedJobFailed { reason }));
+                self.record(check.about(Subject::workload(&failed.name)).failed(DeletedJobFailed { reason }));
             }
         }
         Ok(())
@@ -145,9 +145,9 @@ impl ScenarioContext {
         let check = self.check(STAYS_READY, built_in_check::STAYS_READY.id).when(Situation::NoFault);
         let check = check.about(Subject::workload(&workload.name));
         if !pods.is_empty() {
-            self.record(check.broken(NoLongerReady { pods }));
+            self.record(check.failed(NoLongerReady { pods }));
         } else if self.info.name == startup::SCENARIO {
-            self.record(check.held(AsExpected));
+            self.record(check.passed(AsExpected));
         }
     }
 }

@@ -184,7 +184,7 @@ impl ScenarioContext {
         match self.helm(self.deployed_release(), step, chart).await {
             Ok(_) => {}
             Err(StartupFailure::Error(error)) => return Err(error),
-            Err(StartupFailure::Broken(results)) => {
+            Err(StartupFailure::Failed(results)) => {
                 results.into_iter().for_each(|result| self.record_failed_step(result))
             }
         }
@@ -193,7 +193,7 @@ impl ScenarioContext {
 
     /// Records why a command of Helm or a rollout has not succeeded. A failure is saved as the result of its step.
     fn record_failed_step(&self, result: CheckResult) {
-        if result.is_broken() {
+        if result.is_failed() {
             self.judge(&Default::default(), &StepResult::new(result.check.clone(), Some(result.finding.clone())));
         }
         self.record(result);
@@ -229,7 +229,7 @@ impl ScenarioContext {
         match started {
             Ok(()) => Ok(self.check_step(check, Ok(()))),
             Err(StartupFailure::Error(error)) => Err(error),
-            Err(StartupFailure::Broken(results)) => {
+            Err(StartupFailure::Failed(results)) => {
                 for result in results {
                     let check =
                         Check { promise: check.promise.clone(), situation: check.situation.clone(), ..result.check };

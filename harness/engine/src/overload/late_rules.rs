@@ -39,7 +39,7 @@ impl LateRules {
         Self { updates, _asking: AbortOnDropHandle::new(tokio::spawn(ask)) }
     }
 
-    /// Changes a broken result to unknown if a late update may be its cause.
+    /// Changes a failed result to inconclusive if a late update may be its cause.
     pub fn unless_late(&self, result: CheckResult) -> CheckResult {
         let Some(update) = self.updates.borrow().iter().copied().find(|update| explains(*update, &result)) else {
             return result;
@@ -49,7 +49,7 @@ impl LateRules {
 }
 
 fn explains(update: TimeWindow, result: &CheckResult) -> bool {
-    let Some(moment) = result.moment.as_ref().filter(|_| result.is_broken()) else { return false };
+    let Some(moment) = result.moment.as_ref().filter(|_| result.is_failed()) else { return false };
     let at_us = moment.at_ms * 1000;
     if result.finding.is::<FailedRequests>() {
         // The moment is that of the median failed request.
@@ -94,9 +94,9 @@ mod tests {
             ("at another time", away(6), 40, false),
             ("not about requests", Finding::quote("other"), 22, false),
         ] {
-            let result = Check::new("s", "c", "p").broken(finding).at(second * 1000);
+            let result = Check::new("s", "c", "p").failed(finding).at(second * 1000);
             assert_eq!(explains(update, &result), expected, "{why}");
         }
-        assert!(!explains(update, &Check::new("s", "c", "p").held(failed()).at(22_000)));
+        assert!(!explains(update, &Check::new("s", "c", "p").passed(failed()).at(22_000)));
     }
 }

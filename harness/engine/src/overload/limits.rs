@@ -14,7 +14,7 @@ findings! {
         => format!("the machine was too busy for a verdict, with {runnable} runnable tasks on {processors} processors");
 }
 
-/// A limit exceeded by more than this factor counts as broken, unless the pressure was extreme and sustained.
+/// A limit exceeded by more than this factor counts as failed, unless the pressure was extreme and sustained.
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
 /// A start that fails sooner has failed on any machine: programs and probes wait about this long for dependencies, and
@@ -27,7 +27,7 @@ const IN_FLIGHT_US: u64 = 5_000_000;
 /// Extreme pressure that lasts this long makes probes restart stores, and their clients fail in turn.
 const SUSTAINED_US: u64 = 60_000_000;
 
-/// Changes the outcome to unknown if a limit was narrowly exceeded while the machine was overloaded, or if requests
+/// Changes the outcome to inconclusive if a limit was narrowly exceeded while the machine was overloaded, or if requests
 /// failed, no pod was ready or a wait timed out under extreme CPU pressure. Where that pressure was sustained, also if
 /// clients were not served for any length of time.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
@@ -35,16 +35,16 @@ pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) 
     inconclusive_under(result, pressure)
 }
 
-/// Changes the outcome to unknown if a workload stayed unready or kept restarting during a long start under extreme CPU
+/// Changes the outcome to inconclusive if a workload stayed unready or kept restarting during a long start under extreme CPU
 /// pressure. Its clustered dependencies may never have formed, which its own probes do not show as timeouts.
 pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us: u64, to_us: u64) -> CheckResult {
     let cause = result.finding.read::<NotStarted>().map(|not_started| not_started.cause);
     let may_be_late = matches!(cause, Some(StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
-    let is_slow = result.is_broken() && may_be_late && to_us.saturating_sub(from_us) >= SLOW_START_US;
+    let is_slow = result.is_failed() && may_be_late && to_us.saturating_sub(from_us) >= SLOW_START_US;
     inconclusive_under(result, readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()))
 }
 
-/// Changes a broken result about failed probes or restarts to unknown if it follows sustained extreme pressure.
+/// Changes a failed result about failed probes or restarts to inconclusive if it follows sustained extreme pressure.
 pub fn unless_pods_starved(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let at_us = moment_us(&result, now_us);
     inconclusive_under(result, sustained(readings, at_us, at_us))
@@ -66,7 +66,7 @@ fn inconclusive_under(result: CheckResult, pressure: Option<Pressure>) -> CheckR
 
 fn explaining_pressure(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
     let at_us = moment_us(result, now_us);
-    let finding = Some(&result.finding).filter(|_| result.is_broken())?;
+    let finding = Some(&result.finding).filter(|_| result.is_failed())?;
     // The moment is when the timeout expired. How much longer it would have taken is unknown.
     if let Some(TimedOut { after_us, limit_us, .. }) = finding.read() {
         let from_us = at_us.saturating_sub(limit_us.unwrap_or(after_us));
@@ -87,7 +87,7 @@ fn explaining_pressure(result: &CheckResult, readings: &Readings, now_us: u64) -
 fn starvation(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
     let at_us = moment_us(result, now_us);
     match result.finding.read() {
-        _ if !result.is_broken() => None,
+        _ if !result.is_failed() => None,
         Some(Unavailable { us, limit_us, .. }) => {
             let from_us = at_us.saturating_sub(limit_us);
             // Pressure that begins after the limit was exceeded explains nothing.
@@ -107,7 +107,7 @@ fn sustained(readings: &Readings, from_us: u64, to_us: u64) -> Option<Pressure> 
 
 /// When a limit was exceeded that depends on the speed of the machine, in microseconds since 1970.
 fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
-    let at_us = result.moment.as_ref().filter(|_| result.is_broken())?.at_ms * 1000;
+    let at_us = result.moment.as_ref().filter(|_| result.is_failed())?.at_ms * 1000;
     let finding = &result.finding;
     let (times, from_us, to_us) = if let Some(Unavailable { us, limit_us, .. }) = finding.read() {
         // The moment is when the limit was reached.
@@ -135,14 +135,14 @@ mod tests {
     use gauntlet_core::{Check, Finding, Outcome};
 
     #[test]
-    fn only_a_long_start_under_extreme_pressure_is_unknown() {
+    fn only_a_long_start_under_extreme_pressure_is_inconclusive() {
         let crashes = || StartupCause::CrashLoop { restarts: 3, exit_code: Some(1) };
         for (cause, seconds, runnable, expected) in [
-            (crashes(), 60, 100, Outcome::Unknown),
-            (StartupCause::NotReady { after_us: 0, message: String::new() }, 60, 100, Outcome::Unknown),
-            (crashes(), 60, 20, Outcome::Broken),
-            (crashes(), 30, 100, Outcome::Broken),
-            (StartupCause::MissingObject { object: "Secret key".into() }, 60, 100, Outcome::Broken),
+            (crashes(), 60, 100, Outcome::Inconclusive),
+            (StartupCause::NotReady { after_us: 0, message: String::new() }, 60, 100, Outcome::Inconclusive),
+            (crashes(), 60, 20, Outcome::Failed),
+            (crashes(), 30, 100, Outcome::Failed),
+            (StartupCause::MissingObject { object: "Secret key".into() }, 60, 100, Outcome::Failed),
         ] {
             let pod = None;
             let container = None;
@@ -155,7 +155,7 @@ mod tests {
                 delays: [].into(),
                 generated: [].into(),
             });
-            let result = Check::new("a.b", "workload-starts", "p").broken(finding);
+            let result = Check::new("a.b", "workload-starts", "p").failed(finding);
             let result = unless_start_overloaded(result, &readings(runnable), 0, seconds * 1_000_000);
             assert_eq!(result.outcome, expected, "{seconds} {runnable} {:?}", result.finding);
         }
@@ -173,30 +173,30 @@ mod tests {
             examples: Default::default(),
         });
         for (finding, busy_from, runnable, expected) in [
-            (away(), 0, 80, Outcome::Unknown),
-            (away(), 0, 20, Outcome::Broken),
-            (away(), 15, 80, Outcome::Broken),
-            (lost, 0, 80, Outcome::Broken),
+            (away(), 0, 80, Outcome::Inconclusive),
+            (away(), 0, 20, Outcome::Failed),
+            (away(), 15, 80, Outcome::Failed),
+            (lost, 0, 80, Outcome::Failed),
         ] {
-            let result = Check::new("a.b", "c", "p").broken(finding).at(10_000);
+            let result = Check::new("a.b", "c", "p").failed(finding).at(10_000);
             let result = unless_overloaded(result, &readings_from(busy_from, runnable), 60_000_000);
             assert_eq!(result.outcome, expected, "{busy_from} {runnable}");
         }
     }
 
     #[test]
-    fn unhealthy_pods_are_unknown_only_after_a_minute_of_extreme_pressure() {
+    fn unhealthy_pods_are_inconclusive_only_after_a_minute_of_extreme_pressure() {
         for (second, runnable, expected) in
-            [(60, 80, Outcome::Unknown), (60, 20, Outcome::Broken), (30, 80, Outcome::Broken)]
+            [(60, 80, Outcome::Inconclusive), (60, 20, Outcome::Failed), (30, 80, Outcome::Failed)]
         {
-            let result = Check::new("a.b", "c", "p").broken(NoLongerReady { pods: vec!["db-0".into()] });
+            let result = Check::new("a.b", "c", "p").failed(NoLongerReady { pods: vec!["db-0".into()] });
             let result = unless_pods_starved(result, &readings(runnable), second * 1_000_000);
             assert_eq!(result.outcome, expected, "{second} {runnable}");
         }
     }
 
     #[test]
-    fn only_a_limit_that_was_exceeded_by_little_on_an_overloaded_machine_is_unknown() {
+    fn only_a_limit_that_was_exceeded_by_little_on_an_overloaded_machine_is_inconclusive() {
         let away = |seconds: u64| {
             Finding::from(Unavailable {
                 client: "db".into(),
@@ -219,44 +219,44 @@ mod tests {
         };
         let timed_out = || Finding::from(TimedOut { after_us: 15_000_000, limit_us: None, last_seen: None });
         for (finding, runnable, expected) in [
-            (failed(), 20, Outcome::Broken),
-            (failed(), 40, Outcome::Unknown),
-            (burst(2, 1.0), 20, Outcome::Unknown),
-            (burst(2, 1.0), 6, Outcome::Broken),
-            (burst(8, 1.0), 20, Outcome::Broken),
-            (burst(1, 0.0), 20, Outcome::Broken),
-            (Finding::from(WithoutPods { us: 1 }), 20, Outcome::Broken),
-            (Finding::from(WithoutPods { us: 1 }), 40, Outcome::Unknown),
-            (timed_out(), 20, Outcome::Broken),
-            (timed_out(), 40, Outcome::Unknown),
-            (away(14), 20, Outcome::Unknown),
-            (away(14), 6, Outcome::Broken),
-            (away(49), 20, Outcome::Broken),
-            (lost(30, Allowed::Percent(1.0)), 20, Outcome::Unknown),
-            (lost(50, Allowed::Percent(1.0)), 20, Outcome::Broken),
-            (lost(1, Allowed::Percent(0.0)), 20, Outcome::Broken),
-            (lost(1, Allowed::Count(0)), 20, Outcome::Broken),
-            (jobs(&[]), 20, Outcome::Unknown),
-            (jobs(&[]), 6, Outcome::Broken),
-            (jobs(&["DENIED"]), 20, Outcome::Broken),
-            (Finding::quote("other"), 20, Outcome::Broken),
+            (failed(), 20, Outcome::Failed),
+            (failed(), 40, Outcome::Inconclusive),
+            (burst(2, 1.0), 20, Outcome::Inconclusive),
+            (burst(2, 1.0), 6, Outcome::Failed),
+            (burst(8, 1.0), 20, Outcome::Failed),
+            (burst(1, 0.0), 20, Outcome::Failed),
+            (Finding::from(WithoutPods { us: 1 }), 20, Outcome::Failed),
+            (Finding::from(WithoutPods { us: 1 }), 40, Outcome::Inconclusive),
+            (timed_out(), 20, Outcome::Failed),
+            (timed_out(), 40, Outcome::Inconclusive),
+            (away(14), 20, Outcome::Inconclusive),
+            (away(14), 6, Outcome::Failed),
+            (away(49), 20, Outcome::Failed),
+            (lost(30, Allowed::Percent(1.0)), 20, Outcome::Inconclusive),
+            (lost(50, Allowed::Percent(1.0)), 20, Outcome::Failed),
+            (lost(1, Allowed::Percent(0.0)), 20, Outcome::Failed),
+            (lost(1, Allowed::Count(0)), 20, Outcome::Failed),
+            (jobs(&[]), 20, Outcome::Inconclusive),
+            (jobs(&[]), 6, Outcome::Failed),
+            (jobs(&["DENIED"]), 20, Outcome::Failed),
+            (Finding::quote("other"), 20, Outcome::Failed),
         ] {
-            let result = Check::new("s", "c", "p").broken(finding.clone()).at(20_000);
+            let result = Check::new("s", "c", "p").failed(finding.clone()).at(20_000);
             assert_eq!(
                 unless_overloaded(result, &readings(runnable), 50_000_000).outcome,
                 expected,
                 "{finding:?} {runnable}"
             );
         }
-        let held = Check::new("s", "c", "p").held(away(3)).at(20_000);
+        let held = Check::new("s", "c", "p").passed(away(3)).at(20_000);
         assert_eq!(unless_overloaded(held.clone(), &readings(20), 50_000_000), held);
     }
 
     #[test]
     fn pressure_while_requests_are_in_flight_explains_their_failure_and_later_pressure_does_not() {
-        for (busy_from, expected) in [(16, Outcome::Unknown), (25, Outcome::Broken)] {
+        for (busy_from, expected) in [(16, Outcome::Inconclusive), (25, Outcome::Failed)] {
             let failed = FailedRequests { failed: 3, of: 68, limit_percent: 1.0, in_short_bursts: true };
-            let result = Check::new("s", "c", "p").broken(failed).at(20_000);
+            let result = Check::new("s", "c", "p").failed(failed).at(20_000);
             let outcome = unless_overloaded(result, &readings_from(busy_from, 40), 50_000_000).outcome;
             assert_eq!(outcome, expected, "{busy_from}");
         }

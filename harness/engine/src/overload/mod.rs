@@ -61,12 +61,12 @@ impl Processors {
         Self { readings, measuring, begun: ready::now() }
     }
 
-    /// Changes the outcome to unknown if a limit was narrowly exceeded while the machine was overloaded.
+    /// Changes the outcome to inconclusive if a limit was narrowly exceeded while the machine was overloaded.
     pub fn unless_overloaded(&self, result: CheckResult) -> CheckResult {
         limits::unless_overloaded(result, &self.readings.lock(), now_us())
     }
 
-    /// Changes the outcome to unknown if the overload since sampling began explains that a workload did not start.
+    /// Changes the outcome to inconclusive if the overload since sampling began explains that a workload did not start.
     pub fn unless_start_overloaded(&self, result: CheckResult) -> CheckResult {
         let readings = self.readings.lock();
         limits::unless_start_overloaded(result, &readings, self.begun.as_microsecond().unsigned_abs(), now_us())

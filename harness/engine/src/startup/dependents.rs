@@ -39,7 +39,7 @@ impl Start<'_> {
             };
             if results.len() < NAMED && named.insert(problem.workload.clone()) {
                 let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
-                let seen = result(self.scenario, deployment, problem, Outcome::Unknown, log, StartupDelays::default());
+                let seen = result(self.scenario, deployment, problem, Outcome::Inconclusive, log, StartupDelays::default());
                 let finding = Finding::from(OperatorAbsent { seen: Some(seen.finding), ..reason.clone() });
                 results.push(CheckResult { finding, ..seen });
             }

@@ -66,7 +66,7 @@ impl HelmRun<'_> {
         if matches!(step, Step::Install)
             && let Some(finding) = hook_before_source(&chart.objects)
         {
-            return Err(StartupFailure::Broken(vec![self.check().broken(finding)]));
+            return Err(StartupFailure::Failed(vec![self.check().failed(finding)]));
         }
         let change = |objects: Vec<Value>| {
             start.redactor.learn(&objects);
@@ -86,8 +86,8 @@ impl HelmRun<'_> {
         let Some(message) = ended.failure.take() else { return Ok(ended) };
         match self.unfinished(&hooks).await {
             Some(problem) => Err(self.judge(problem, &hooks, &processors).await),
-            None => Err(StartupFailure::Broken(vec![
-                self.check().broken(HelmFailed { message: start.redactor.text(&message) }),
+            None => Err(StartupFailure::Failed(vec![
+                self.check().failed(HelmFailed { message: start.redactor.text(&message) }),
             ])),
         }
     }
@@ -180,14 +180,14 @@ impl HelmRun<'_> {
             Ok(deployment) => start.judge(deployment, vec![problem], after, processors).await,
             Err(error) => error.into(),
         };
-        if let StartupFailure::Broken(results) = &mut judged
+        if let StartupFailure::Failed(results) = &mut judged
             && let Some(result) = results.iter_mut().find(|result| result.check.subject_name() == hook.name)
         {
             let hook = format!("{} {}", hook.kind, hook.name);
             let cause = result.finding.clone();
             (result.check, result.finding) = (self.check(), Finding::from(HookFailed { hook, events, cause }));
             if is_open {
-                result.outcome = Outcome::Unknown;
+                result.outcome = Outcome::Inconclusive;
             }
         }
         judged

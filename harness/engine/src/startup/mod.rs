@@ -73,7 +73,7 @@ const NAMED: usize = 8;
 /// Why a deployment is not up.
 pub enum StartupFailure {
     /// The deployment cannot come up.
-    Broken(Vec<CheckResult>),
+    Failed(Vec<CheckResult>),
     /// The cluster or the harness is the cause.
     Error(Error),
 }
@@ -82,7 +82,7 @@ impl fmt::Display for StartupFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Error(error) => error.fmt(f),
-            Self::Broken(results) => write!(f, "the deployment does not come up: {results:?}"),
+            Self::Failed(results) => write!(f, "the deployment does not come up: {results:?}"),
         }
     }
 }
@@ -99,10 +99,10 @@ impl From<Error> for StartupFailure {
 /// One does not exist, which breaks a check of `scenario`; or one cannot be had, which is also emitted.
 pub(crate) fn check_images(scenario: &str, release: &Release, emitter: &Emitter) -> Result<(), StartupFailure> {
     let deployment = release.system.known_deployment()?;
-    let broken = |problem| result(scenario, deployment, problem, Outcome::Broken, vec![], StartupDelays::default());
-    let missing: Vec<CheckResult> = image_failures::missing(release).into_iter().map(broken).collect();
+    let failed = |problem| result(scenario, deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
+    let missing: Vec<CheckResult> = image_failures::missing(release).into_iter().map(failed).collect();
     if !missing.is_empty() {
-        return Err(StartupFailure::Broken(missing));
+        return Err(StartupFailure::Failed(missing));
     }
     let Some(error) = image_failures::unavailable(release) else { return Ok(()) };
     emitter.emit(Event::Error { stage: Stage::Cluster, message: error.message.clone(), hints: error.hints.clone() });
@@ -163,7 +163,7 @@ impl Start<'_> {
             }),
         };
         Err(match self.explain(deployment, within, &processors).await {
-            StartupFailure::Broken(results) if results.is_empty() => StartupFailure::Error(timed_out),
+            StartupFailure::Failed(results) if results.is_empty() => StartupFailure::Error(timed_out),
             not_up => not_up,
         })
     }
@@ -279,8 +279,8 @@ impl Start<'_> {
         };
         let policies = late_policies(self.cluster).await;
         let snapshot = self.view.snapshot();
-        let all = problems.drain(..).map(|problem| (problem, Outcome::Broken));
-        let all = all.chain(others.into_iter().map(|problem| (problem, Outcome::Unknown)));
+        let all = problems.drain(..).map(|problem| (problem, Outcome::Failed));
+        let all = all.chain(others.into_iter().map(|problem| (problem, Outcome::Inconclusive)));
         let (mut all, of_dependents) = self.set_dependents_aside(deployment, all.collect()).await;
         // However many others wait for it, a workload with generated values is named.
         let has_generated = |problem: &Problem| !self.system.generated_values(problem, &snapshot).is_empty();
@@ -306,10 +306,10 @@ impl Start<'_> {
                 let is_own = is_mistake(problem, &snapshot)
                     || (!with_external_cause.contains(&problem.workload) && is_independent(problem, &isolated, &creators));
                 if external_cause.is_some() || !is_own {
-                    *outcome = Outcome::Unknown;
+                    *outcome = Outcome::Inconclusive;
                 }
             }
-            if all.iter().all(|(_, outcome)| *outcome == Outcome::Unknown) {
+            if all.iter().all(|(_, outcome)| *outcome == Outcome::Inconclusive) {
                 let names = all.iter().map(|(problem, _)| problem.workload.name.clone()).collect();
                 return StartupFailure::Error(inconclusive_start(error, &all[at].0.workload, names));
             }
@@ -330,13 +330,13 @@ impl Start<'_> {
                 result.finding = result.finding.hint(why);
             }
             results.push(match busy {
-                Some(finding) => CheckResult { outcome: Outcome::Unknown, finding, ..result },
+                Some(finding) => CheckResult { outcome: Outcome::Inconclusive, finding, ..result },
                 None => processors.unless_start_overloaded(killed::explained(result, kill)),
             });
         }
         mark_dependents_inconclusive(&mut results, &isolated);
         results.extend(of_dependents);
-        StartupFailure::Broken(results)
+        StartupFailure::Failed(results)
     }
 
     /// Why a container that crashes or does not become ready might run elsewhere.
@@ -544,7 +544,7 @@ fn does_not_start(WorkloadRef { kind, namespace, name, .. }: &WorkloadRef) -> St
 pub(crate) fn not_accepted(scenario: &str, refusals: Vec<Refusal>) -> CheckResult {
     let check = Check::new(scenario, MANIFESTS_ACCEPTED, built_in_check::ACCEPTED.id).when(Situation::NoFault);
     let refusals = refusals.into_iter().filter(|refusal| refusal.is_invalid);
-    check.broken(NotAccepted { messages: refusals.map(|refusal| (refusal.object, refusal.message)).collect() })
+    check.failed(NotAccepted { messages: refusals.map(|refusal| (refusal.object, refusal.message)).collect() })
 }
 
 fn result(
@@ -602,7 +602,7 @@ mod tests {
         let deployment = contract.for_overlay(None).unwrap();
         for (name, promise) in [("cordum-scheduler", "inventory"), ("unknown", built_in_check::STARTS.id)] {
             let problem = problem(name, StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) });
-            let result = result("redis.failover", deployment, problem, Outcome::Broken, vec![], StartupDelays::default());
+            let result = result("redis.failover", deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
             assert_eq!(result.check.promise, promise);
             let seen = gauntlet_core::Observations { checks: vec![result], ..Default::default() };
             assert_eq!(seen.judge(), gauntlet_core::Verdict::Failed);

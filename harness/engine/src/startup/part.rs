@@ -48,13 +48,13 @@ impl Start<'_> {
             if found.definitions.iter().all(|definition| input_of(&definition.object, inputs) == own && is_generated(definition)) {
                 let cause = StartupCause::MissingObject { object: found.object };
                 let problem = Problem { workload: found.workload.into(), pod: None, container: None, cause };
-                let mut result = result(self.scenario, deployment, problem, Outcome::Broken, vec![], StartupDelays::default());
+                let mut result = result(self.scenario, deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
                 result.finding =
                     result.finding.hint("Argo CD applies its source only later: move that to an earlier wave");
                 results.push(result);
             }
         }
-        if results.is_empty() { Ok(()) } else { Err(StartupFailure::Broken(results)) }
+        if results.is_empty() { Ok(()) } else { Err(StartupFailure::Failed(results)) }
     }
 }
 

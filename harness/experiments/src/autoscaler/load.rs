@@ -92,7 +92,7 @@ fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
         let name = scaler.workload.name.as_str();
         if targets.iter().all(|target| target.scaled.name != name) {
             let check = ctx.check(SCALES_OUT, scaler.promise.as_str()).about(Subject::workload(name));
-            ctx.record(check.not_judged(NotScaledByLoad));
+            ctx.record(check.skipped(NotScaledByLoad));
         }
     }
 }
@@ -120,7 +120,7 @@ impl Target {
         pace::check(ctx, self, history, loaded);
         if wanted < self.maximum {
             let slow = Finding::from(SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.maximum });
-            return ctx.record(self.check(ctx, MAXIMUM_STARTS).unknown(slow));
+            return ctx.record(self.check(ctx, MAXIMUM_STARTS).inconclusive(slow));
         }
         self.await_maximum(ctx).await;
     }
@@ -165,9 +165,9 @@ impl ScaleUp {
     pub fn check(&self) -> CheckResult {
         let wanted = self.wanted;
         if wanted <= self.before {
-            return self.check.broken(timed_out(STALLED_AFTER, format!("it wants {wanted} pods, as before")));
+            return self.check.failed(timed_out(STALLED_AFTER, format!("it wants {wanted} pods, as before")));
         }
-        self.check.held(AsExpected).with(Metric::new(names::PODS_AT_MOST, wanted.into(), Unit::Pods))
+        self.check.passed(AsExpected).with(Metric::new(names::PODS_AT_MOST, wanted.into(), Unit::Pods))
     }
 }
 
@@ -185,15 +185,15 @@ pub struct Maximum {
 
 impl Maximum {
     pub fn check(&self) -> CheckResult {
-        let Some(shortfall) = self.shortfall.clone() else { return self.check.held(AsExpected) };
+        let Some(shortfall) = self.shortfall.clone() else { return self.check.passed(AsExpected) };
         let late = timed_out(READY_WITHIN, shortfall);
         match &self.quota {
             // A simulated node's capacity is only declared, and a real cluster may add nodes.
-            _ if self.lacks_only_room && self.is_simulated => self.check.unknown(late),
+            _ if self.lacks_only_room && self.is_simulated => self.check.inconclusive(late),
             // Other nodes have the size of the machine that runs the test, which no rerun changes.
-            _ if self.lacks_only_room => self.check.not_judged(late),
-            Some(quota) => self.check.broken(quota.clone()),
-            None => self.check.broken(late),
+            _ if self.lacks_only_room => self.check.skipped(late),
+            Some(quota) => self.check.failed(quota.clone()),
+            None => self.check.failed(late),
         }
     }
 }

@@ -63,11 +63,11 @@ impl Pace {
         Some(match ScaleUp::from_rules(&self.rules).judge(steps, *maximum, self.loaded, *now) {
             // The next step may still come in time. The check of the maximum reports that it was not awaited.
             None if steps.last().is_none_or(|(_, pods)| pods < maximum) => return None,
-            None => check.held(AsExpected),
-            Some(RateDeviation::TooFast { pods, allowed }) => check.broken(AddedTooFast { pods, allowed }),
+            None => check.passed(AsExpected),
+            Some(RateDeviation::TooFast { pods, allowed }) => check.failed(AddedTooFast { pods, allowed }),
             Some(RateDeviation::TooSlow { before, pods, due, after, at }) => {
                 let at_ms = self.now_us.saturating_sub(micros(*now - at)) / 1000;
-                check.broken(timed_out(after, format!("from {before} to {pods}, promised {due}"))).at(at_ms)
+                check.failed(timed_out(after, format!("from {before} to {pods}, promised {due}"))).at(at_ms)
             }
         })
     }

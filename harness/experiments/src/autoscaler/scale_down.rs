@@ -116,11 +116,11 @@ impl Case {
         let takes = ScaleDown::from_rules(&rules).takes_at_most(target.minimum + 1, target.minimum);
         if takes > LONGEST {
             let slow = Finding::from(SlowScaleDown { us: micros(takes) });
-            ctx.record(check.unknown(slow));
+            ctx.record(check.inconclusive(slow));
             return None;
         }
         if let Err(why) = target.is_measured(ctx).await {
-            ctx.record(check.unknown(why));
+            ctx.record(check.inconclusive(why));
             return None;
         }
         Some(Self { target, rules, check })
@@ -138,7 +138,7 @@ impl Case {
         scaled.remove_load(ctx.cluster()).await?;
         if added.is_err() {
             let none = Finding::from(NoPodAdded { after_us: micros(ADDED_WITHIN) });
-            ctx.record(self.check.unknown(none));
+            ctx.record(self.check.inconclusive(none));
             return Ok(());
         }
         let history = ReplicaHistory::begin(workload);
@@ -147,12 +147,12 @@ impl Case {
         let now = history.now();
         let is_needed = matches!(judged, Ok(ScaledDown::TooLate(..))) && self.target.wants_no_fewer(ctx).await;
         match judged {
-            Ok(_) if is_needed => ctx.record(self.check.unknown(PodsStillNeeded)),
+            Ok(_) if is_needed => ctx.record(self.check.inconclusive(PodsStillNeeded)),
             Ok(_) => {
                 let minimum = self.target.minimum;
                 ctx.check_input(Removals { check: self.check.clone(), rules: self.rules.clone(), steps, minimum, now });
             }
-            Err(late) => ctx.record(self.check.unknown(late.finding(None))),
+            Err(late) => ctx.record(self.check.inconclusive(late.finding(None))),
         }
         Ok(())
     }
@@ -190,20 +190,20 @@ impl Removals {
         let minimum = self.minimum;
         let rules = ScaleDown::from_rules(&self.rules);
         let Some(seen) = rules.judge(&self.steps, minimum, self.now) else {
-            return check.unknown(timed_out(self.now, "its number of pods is changing".to_owned()));
+            return check.inconclusive(timed_out(self.now, "its number of pods is changing".to_owned()));
         };
         match seen {
-            ScaledDown::ToMinimum(after) => check.held(Finding::took(after, None)),
-            ScaledDown::NotAtAll => check.held(AsExpected),
-            ScaledDown::BelowMinimum(pods) => check.broken(BelowMinimum { pods, least: minimum }),
+            ScaledDown::ToMinimum(after) => check.passed(Finding::took(after, None)),
+            ScaledDown::NotAtAll => check.passed(AsExpected),
+            ScaledDown::BelowMinimum(pods) => check.failed(BelowMinimum { pods, least: minimum }),
             ScaledDown::TooSoon(after) => {
                 let after_us = micros(after);
                 let window_us = rules.window().map(micros);
-                check.broken(RemovedTooSoon { after_us, window_us })
+                check.failed(RemovedTooSoon { after_us, window_us })
             }
-            ScaledDown::TooFast { pods, allowed } => check.broken(RemovedTooFast { pods, allowed }),
+            ScaledDown::TooFast { pods, allowed } => check.failed(RemovedTooFast { pods, allowed }),
             ScaledDown::TooLate(pods, after) => {
-                check.broken(timed_out(after, format!("{pods} pods, and its minimum is {minimum}")))
+                check.failed(timed_out(after, format!("{pods} pods, and its minimum is {minimum}")))
             }
         }
     }

@@ -198,10 +198,10 @@ fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
         }
     }
     match open.into_iter().min_by_key(|undecided| undecided.is_delayed) {
-        _ if !differences.is_empty() => check.broken(Compared { properties, differences }),
-        Some(NoDecision { is_delayed: false, finding: why }) => check.unknown(why),
-        Some(NoDecision { is_delayed: true, finding: why }) => check.not_judged(why),
-        None => check.held(Compared { properties, differences }),
+        _ if !differences.is_empty() => check.failed(Compared { properties, differences }),
+        Some(NoDecision { is_delayed: false, finding: why }) => check.inconclusive(why),
+        Some(NoDecision { is_delayed: true, finding: why }) => check.skipped(why),
+        None => check.passed(Compared { properties, differences }),
     }
 }
 
@@ -275,11 +275,11 @@ mod tests {
     fn thresholds_hold_only_if_every_step_was_decided_as_promised() {
         let open = |is_delayed: bool| NoDecision { is_delayed, finding: Finding::quote("late") };
         for (low, high, outcome) in [
-            (Ok(false), Ok(true), Outcome::Held),
-            (Ok(true), Err(open(false)), Outcome::Broken),
-            (Ok(false), Ok(false), Outcome::Broken),
-            (Ok(false), Err(open(true)), Outcome::NotJudged),
-            (Err(open(true)), Err(open(false)), Outcome::Unknown),
+            (Ok(false), Ok(true), Outcome::Passed),
+            (Ok(true), Err(open(false)), Outcome::Failed),
+            (Ok(false), Ok(false), Outcome::Failed),
+            (Ok(false), Err(open(true)), Outcome::Skipped),
+            (Err(open(true)), Err(open(false)), Outcome::Inconclusive),
         ] {
             let check = Check::new("autoscaler.load", THRESHOLDS, "p");
             assert_eq!(judge(&check, vec![(LOW, low), (HIGH, high)]).outcome, outcome);

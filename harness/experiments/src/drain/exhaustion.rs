@@ -128,10 +128,10 @@ pub struct IdlePdb {
 impl IdlePdb {
     pub fn check(&self) -> CheckResult {
         if self.is_error {
-            return self.check.broken(NoPodSelected);
+            return self.check.failed(NoPodSelected);
         }
         let why = "it selects no pod of a workload that drains evict".to_owned();
-        self.check.not_judged(NotUsedUp { pdb: self.check.subject_name().to_owned(), why })
+        self.check.skipped(NotUsedUp { pdb: self.check.subject_name().to_owned(), why })
     }
 }
 
@@ -242,8 +242,8 @@ impl PdbAnswers {
         let all_granted = || format!("it let {} go, and no other one was left to evict", plural(granted, "pod"));
         match (&self.unprotected, self.refused.first()) {
             (Some(workload), _) => self.check.warning(AllMayLeave { workload: workload.clone() }),
-            (None, Some(pod)) => self.check.held(UsedUp { granted, refused: pod.clone() }),
-            (None, None) => self.check.not_judged(NotUsedUp {
+            (None, Some(pod)) => self.check.passed(UsedUp { granted, refused: pod.clone() }),
+            (None, None) => self.check.skipped(NotUsedUp {
                 pdb: self.check.subject_name().to_owned(),
                 why: self.obstacle.clone().unwrap_or_else(all_granted),
             }),
@@ -300,9 +300,9 @@ mod tests {
         let pods = |app: &str| vec![Arc::new(from_value(json!({"metadata": {"labels": {"app": app}}})).unwrap())];
         let check = Check::new("drain.quorum", PDB_LIMITS_EVICTIONS, SERVES.id);
         for (refused, unprotected, expected) in [
-            (pods("web"), None, Outcome::Held),
-            (pods("db"), None, Outcome::NotJudged),
-            (vec![], None, Outcome::NotJudged),
+            (pods("web"), None, Outcome::Passed),
+            (pods("db"), None, Outcome::Skipped),
+            (vec![], None, Outcome::Skipped),
             (vec![], Some("web".to_owned()), Outcome::Warning),
         ] {
             let answers = Answers { granted: pods("web"), refused, unprotected, obstacle: None };

@@ -158,7 +158,7 @@ impl QuorumCover {
     pub fn check(&self) -> Option<CheckResult> {
         let need = self.need.clone();
         if self.spare == 0 {
-            Some(self.check.not_judged(NoneToSpare { need }))
+            Some(self.check.skipped(NoneToSpare { need }))
         } else if self.lacks_pdb {
             let hint = format!("add a PodDisruptionBudget with minAvailable: {}", self.needed);
             Some(self.check.warning(Finding::from(NoPdbForQuorum { need }).hint(&hint)))

@@ -94,7 +94,7 @@ impl Run<'_, '_> {
             .results()
             .iter()
             .skip(earlier_results)
-            .any(|result| result.is_broken() && result.check.is(STEADY_STATE));
+            .any(|result| result.is_failed() && result.check.is(STEADY_STATE));
         Ok(!has_failed_to_recover && ctx.check_steady_state(&self.steady_state(), self.steady_within()).await)
     }
 

@@ -26,7 +26,7 @@ impl Work {
         Ok(())
     }
 
-    /// Results have the promise of the step's check of the `steady` state. Returns `false` if one is broken.
+    /// Results have the promise of the step's check of the `steady` state. Returns `false` if one fails.
     pub(super) async fn complete(self, experiment: &RunningExperiment<'_>, settings: &StepSettings, steady: &Check) -> Result<bool, Error> {
         let ctx = experiment.ctx;
         match self {
@@ -79,5 +79,5 @@ async fn exhaust(experiment: &RunningExperiment<'_>) -> Result<bool, Error> {
     if !returns.is_empty() && experiment.control.is_clean() {
         experiment.ctx.without_fault();
     }
-    Ok(!returns.iter().any(|result| result.is_broken()))
+    Ok(!returns.iter().any(|result| result.is_failed()))
 }

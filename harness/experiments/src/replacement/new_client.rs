@@ -64,7 +64,7 @@ pub async fn dismiss_refused(
         // A store that was only starting serves the old client too by now.
         if !fleet.progress_of(|client| client == name, 1, RECONNECTS_WITHIN).await? {
             let check = ctx.check(DATA_KEPT, built_in_check::KEEPS_DATA.id).when(situation.clone());
-            let why = check.about(Subject::store(name)).not_judged(OldClientsRefused { changed: changed.to_vec() });
+            let why = check.about(Subject::store(name)).skipped(OldClientsRefused { changed: changed.to_vec() });
             fleet.dismiss(name, why).await?;
         }
     }

@@ -39,7 +39,7 @@ impl Answering {
 
     pub fn check(&self) -> CheckResult {
         let services = self.services.clone();
-        if services.is_empty() { self.check.held(AsExpected) } else { self.check.broken(OldPods { services }) }
+        if services.is_empty() { self.check.passed(AsExpected) } else { self.check.failed(OldPods { services }) }
     }
 }
 

@@ -98,7 +98,7 @@ impl KeptPods {
 
     pub fn check(&self) -> Vec<CheckResult> {
         let results: Vec<_> = self.workloads.iter().flat_map(|workload| workload.results(&self.check)).collect();
-        if results.is_empty() { vec![self.check.held(AsExpected)] } else { results }
+        if results.is_empty() { vec![self.check.passed(AsExpected)] } else { results }
     }
 }
 
@@ -125,13 +125,13 @@ impl KeptWorkload {
     fn results(&self, check: &Check) -> Vec<CheckResult> {
         let check = check.clone().about(Subject::workload(&self.name));
         if let Some(annotation) = self.reloader.clone().filter(|_| !self.changed.is_empty()) {
-            return vec![check.not_judged(LeftToController { annotation })];
+            return vec![check.skipped(LeftToController { annotation })];
         }
         let results = self.changed.iter().cloned().map(|((through, object), keys)| {
             let keys = Vec::from_iter(keys);
             let workload = format!("{} {}", self.kind, self.name);
             let finding = Finding::from(StaleSettings { object, keys, workload, through }).hint(ADVICE);
-            if through == KeyUse::Volume { check.warning(finding) } else { check.broken(finding) }
+            if through == KeyUse::Volume { check.warning(finding) } else { check.failed(finding) }
         });
         results.collect()
     }
@@ -220,7 +220,7 @@ fn keys_at<'a>(source: &'a Value, path: Option<&'a str>) -> Vec<Option<&'a str>>
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Outcome::{self, Broken, Held, NotJudged, Warning};
+    use gauntlet_core::Outcome::{self, Failed, Passed, Skipped, Warning};
     use serde_json::json;
 
     /// The outcome if the key `a` of the ConfigMap `web` changes, and its key `b` does not.
@@ -250,20 +250,20 @@ mod tests {
             {"name": "some", "projected": {"sources": [renamed]}},
         ]);
         for (mut spec, expected) in [
-            (json!({"containers": [variable("a")]}), Broken),
-            (json!({"containers": [variable("b")]}), Held),
-            (json!({"containers": [{"envFrom": [{"configMapRef": {"name": "web"}}]}]}), Broken),
-            (json!({"containers": [{"envFrom": [{"secretRef": {"name": "web"}}]}]}), Held),
-            (json!({"containers": [overriding("", "fixed")]}), Held),
-            (json!({"containers": [overriding("", "$(a)/more")]}), Broken),
-            (json!({"containers": [overriding("WEB_", "fixed")]}), Broken),
-            (json!({"containers": [mount("all", Some("a"))]}), Broken),
-            (json!({"containers": [mount("all", Some("b"))]}), Held),
-            (json!({"containers": [mount("some", Some("etc"))]}), Broken),
-            (json!({"containers": [mount("some", Some("a"))]}), Held),
-            (json!({"initContainers": [mount("all", None)]}), Broken),
+            (json!({"containers": [variable("a")]}), Failed),
+            (json!({"containers": [variable("b")]}), Passed),
+            (json!({"containers": [{"envFrom": [{"configMapRef": {"name": "web"}}]}]}), Failed),
+            (json!({"containers": [{"envFrom": [{"secretRef": {"name": "web"}}]}]}), Passed),
+            (json!({"containers": [overriding("", "fixed")]}), Passed),
+            (json!({"containers": [overriding("", "$(a)/more")]}), Failed),
+            (json!({"containers": [overriding("WEB_", "fixed")]}), Failed),
+            (json!({"containers": [mount("all", Some("a"))]}), Failed),
+            (json!({"containers": [mount("all", Some("b"))]}), Passed),
+            (json!({"containers": [mount("some", Some("etc"))]}), Failed),
+            (json!({"containers": [mount("some", Some("a"))]}), Passed),
+            (json!({"initContainers": [mount("all", None)]}), Failed),
             (json!({"containers": [mount("all", None)]}), Warning),
-            (json!({"containers": [mount("all", None), mount("all", None)]}), Held),
+            (json!({"containers": [mount("all", None), mount("all", None)]}), Passed),
         ] {
             spec["volumes"] = volumes.clone();
             assert_eq!(outcome(&json!({"spec": spec})), expected, "{spec}");
@@ -273,7 +273,7 @@ mod tests {
     #[test]
     fn a_restart_that_is_left_to_a_controller_is_not_judged() {
         let spec = json!({"containers": [{"envFrom": [{"configMapRef": {"name": "web"}}]}]});
-        for (value, expected) in [("true", NotJudged), ("false", Broken)] {
+        for (value, expected) in [("true", Skipped), ("false", Failed)] {
             let metadata = json!({"annotations": {"reloader.stakater.com/auto": value}});
             assert_eq!(outcome(&json!({"metadata": metadata, "spec": spec})), expected);
         }

@@ -190,7 +190,7 @@ impl Inquiry {
         let mut trial = self.best.trial;
         trial.observations.found = Some(Box::new(found));
         if is_unconfirmed && trial.verdict == Verdict::Failed {
-            let is_late = |result: &CheckResult| result.is_broken() && is_time_limit(&result.check);
+            let is_late = |result: &CheckResult| result.is_failed() && is_time_limit(&result.check);
             for result in trial.observations.checks.iter_mut().filter(|result| is_late(result)) {
                 *result = result.clone().inconclusive_because(NotRecurring { replays: self.replays, undecided: self.undecided });
             }

@@ -35,8 +35,8 @@ impl Tally {
         self.seen.faults.extend(seen.faults.iter().filter(|fault| fault.healed.is_shown()).cloned());
         self.seen.coverage = coverage::merged(self.seen.coverage.iter().chain(&seen.coverage));
         self.seen.metrics = check::metrics(&[], &[self.seen.metrics.as_slice(), &seen.metrics].concat());
-        let is_open = |result: &CheckResult| result.outcome == Outcome::Unknown && !coverage::is_untested(&result.check);
-        seen.checks.iter().filter(|check| !check.is_broken() && !is_open(check)).for_each(|result| self.add_result(result));
+        let is_open = |result: &CheckResult| result.outcome == Outcome::Inconclusive && !coverage::is_untested(&result.check);
+        seen.checks.iter().filter(|check| !check.is_failed() && !is_open(check)).for_each(|result| self.add_result(result));
         proven
     }
 

@@ -99,16 +99,16 @@ impl Fake {
             self.now += timing::length(&step) + Duration::from_secs(8);
             course.steps.push(step);
             let (kind, outcome) = match reaction {
-                Reaction::LosesData | Reaction::SeemsToLoseData => (ACKNOWLEDGED_WRITES, Outcome::Broken),
-                Reaction::LosesRecords => (RECORDS_CURRENT, Outcome::Broken),
-                Reaction::StaysDown => (STEADY_STATE, Outcome::Broken),
+                Reaction::LosesData | Reaction::SeemsToLoseData => (ACKNOWLEDGED_WRITES, Outcome::Failed),
+                Reaction::LosesRecords => (RECORDS_CURRENT, Outcome::Failed),
+                Reaction::StaysDown => (STEADY_STATE, Outcome::Failed),
                 Reaction::IsAccepted => (ACKNOWLEDGED_WRITES, Outcome::Accepted),
-                Reaction::IsUndecided => (ACKNOWLEDGED_WRITES, Outcome::Unknown),
-                _ => (STEADY_STATE, Outcome::Held),
+                Reaction::IsUndecided => (ACKNOWLEDGED_WRITES, Outcome::Inconclusive),
+                _ => (STEADY_STATE, Outcome::Passed),
             };
             seen.checks.push(Check::new("search", kind, "p").with_outcome(outcome, Finding::quote("seen")));
             if reaction == Reaction::LosesRecords {
-                let lost = Check::new("search", RECORDS_KEPT, "p").broken(Finding::quote("seen"));
+                let lost = Check::new("search", RECORDS_KEPT, "p").failed(Finding::quote("seen"));
                 let loss = Loss {
                     from_ms: 0,
                     to_ms: 0,

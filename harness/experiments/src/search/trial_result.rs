@@ -46,7 +46,7 @@ pub struct TrialResult {
 pub enum SymptomSeverity {
     /// It counts once it was seen, as a proven loss does.
     Proven,
-    /// A time limit was missed, or a check only looks broken. Unless that recurs as a failure, it is inconclusive.
+    /// A time limit was missed, or a check only seems to fail. Unless that recurs as a failure, it is inconclusive.
     Suspected,
     /// It is reported as it is: a failure without any fault, or a fault that was not healed.
     Final,
@@ -118,10 +118,10 @@ impl TrialResult {
         symptoms.min_by_key(|symptom| (symptom.gravity, loss(symptom).is_none()))
     }
 
-    /// Checks that look broken where a proof or a clean control is missing. A replay must not explain them away.
+    /// Checks that seem to fail where a proof or a clean control is missing. A replay must not explain them away.
     fn doubtful(&self) -> impl Iterator<Item = Symptom> {
-        let broken = self.trial.observations.checks.iter().filter(|result| result.is_broken());
-        broken.flat_map(|result| self.of_failure(result)).map(|symptom| Symptom { gravity: SymptomSeverity::Suspected, ..symptom })
+        let failed = self.trial.observations.checks.iter().filter(|result| result.is_failed());
+        failed.flat_map(|result| self.of_failure(result)).map(|symptom| Symptom { gravity: SymptomSeverity::Suspected, ..symptom })
     }
 
     /// Whether its verdict says something about the deployment.
@@ -132,7 +132,7 @@ impl TrialResult {
     /// With those that are accepted.
     fn failures(&self) -> impl Iterator<Item = &CheckResult> {
         let seen = &self.trial.observations;
-        let counts = |result: &CheckResult| result.is_broken() && !seen.is_in_doubt(result);
+        let counts = |result: &CheckResult| result.is_failed() && !seen.is_in_doubt(result);
         seen.checks.iter().filter(move |result| counts(result) || result.outcome == Outcome::Accepted)
     }
 
@@ -152,7 +152,7 @@ impl TrialResult {
         self.course.unready.iter().map(of_workload).collect()
     }
 
-    /// The broken result that has this symptom.
+    /// The failed result that has this symptom.
     pub fn failure(&self, symptom: &Symptom) -> Option<&CheckResult> {
         self.failures().find(|result| self.of_failure(result).contains(symptom))
     }

@@ -108,15 +108,15 @@ impl InterruptedJobs {
     /// [`jobs`](super::jobs) judges unfinished ones.
     pub fn outcome(&self) -> Outcome {
         if self.skipped > 0 {
-            Outcome::Broken
+            Outcome::Failed
         } else if self.unfinished > 0 {
-            Outcome::Unknown
+            Outcome::Inconclusive
         } else if self.repeated > 0 {
-            Outcome::Held
+            Outcome::Passed
         } else if self.failed > 0 {
-            Outcome::Broken
+            Outcome::Failed
         } else {
-            Outcome::Unknown
+            Outcome::Inconclusive
         }
     }
 }
@@ -203,17 +203,17 @@ mod tests {
     fn only_a_repeated_interrupted_run_proves_that_runs_are_repeated() {
         let faults = [TimeWindow { from_us: 100, to_us: 200 }];
         for (state, runs, outcome) in [
-            ("SUCCEEDED", vec![interrupted(90), ended(300, 310)], Outcome::Held),
-            ("SUCCEEDED", vec![interrupted(90)], Outcome::Broken),
-            ("FAILED", vec![interrupted(90)], Outcome::Broken),
-            ("RUNNING", vec![interrupted(90)], Outcome::Unknown),
+            ("SUCCEEDED", vec![interrupted(90), ended(300, 310)], Outcome::Passed),
+            ("SUCCEEDED", vec![interrupted(90)], Outcome::Failed),
+            ("FAILED", vec![interrupted(90)], Outcome::Failed),
+            ("RUNNING", vec![interrupted(90)], Outcome::Inconclusive),
             // The fault interrupted none of these.
-            ("SUCCEEDED", vec![], Outcome::Unknown),
-            ("SUCCEEDED", vec![ended(90, 110)], Outcome::Unknown),
-            ("SUCCEEDED", vec![ended(90, 160), interrupted(150)], Outcome::Unknown),
-            ("SUCCEEDED", vec![given_back(90, 110), ended(300, 310)], Outcome::Unknown),
-            ("SUCCEEDED", vec![interrupted(10), ended(50, 60)], Outcome::Unknown),
-            ("SUCCEEDED", vec![interrupted(210), ended(250, 260)], Outcome::Unknown),
+            ("SUCCEEDED", vec![], Outcome::Inconclusive),
+            ("SUCCEEDED", vec![ended(90, 110)], Outcome::Inconclusive),
+            ("SUCCEEDED", vec![ended(90, 160), interrupted(150)], Outcome::Inconclusive),
+            ("SUCCEEDED", vec![given_back(90, 110), ended(300, 310)], Outcome::Inconclusive),
+            ("SUCCEEDED", vec![interrupted(10), ended(50, 60)], Outcome::Inconclusive),
+            ("SUCCEEDED", vec![interrupted(210), ended(250, 260)], Outcome::Inconclusive),
         ] {
             let terminal = state != "RUNNING";
             let state = Some(state.to_owned());
@@ -222,7 +222,7 @@ mod tests {
             let has_runs = jobs.add_history(&history(vec![], vec![seen], Dump::Jobs), &faults, "succeeded");
             assert_eq!((jobs.outcome(), has_runs), (outcome, !runs.is_empty()), "{runs:?}");
         }
-        assert_eq!(InterruptedJobs { repeated: 1, failed: 1, ..InterruptedJobs::default() }.outcome(), Outcome::Held);
+        assert_eq!(InterruptedJobs { repeated: 1, failed: 1, ..InterruptedJobs::default() }.outcome(), Outcome::Passed);
     }
 
     #[test]

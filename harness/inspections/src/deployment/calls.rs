@@ -15,7 +15,7 @@ pub(super) async fn check(ctx: &ResultContext) {
     let check = ctx.check(MANIFESTS_CONSISTENT, built_in_check::ANSWERS.id).when(Situation::NoFault);
     let calls = match ctx.recent_calls().await {
         Ok(calls) => calls,
-        Err(error) => return ctx.record(check.not_judged(error)),
+        Err(error) => return ctx.record(check.skipped(error)),
     };
     let mut findings = blocked_outside(&calls, &Manifests::new(&Manifest::rendered(ctx.deployed_objects())));
     let all = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
@@ -23,7 +23,7 @@ pub(super) async fn check(ctx: &ResultContext) {
         findings.entry(caller.to_string()).or_default().push(failure);
     }
     if !findings.is_empty() {
-        return ctx.record(check.broken(InManifests { findings }));
+        return ctx.record(check.failed(InManifests { findings }));
     }
     let mut findings: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
     // A name may belong to another deployment, or come from a Secret that Gauntlet generated.

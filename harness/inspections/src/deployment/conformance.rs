@@ -108,17 +108,17 @@ mod tests {
                 changes.iter().for_each(|(path, value)| change(&mut objects[at], &rendered[at], path, value));
                 let results = Conformance.check_manifests(deployment, &objects, &Err(Error::harness("none"))).unwrap();
                 let mut results: Vec<_> = results.into_iter().map(|result| counted(&accepted, result)).collect();
-                results.retain(|result| result.outcome != Outcome::Held);
+                results.retain(|result| result.outcome != Outcome::Passed);
                 let has = |outcome| results.iter().any(|result| result.outcome == outcome);
-                let found = if has(Outcome::Broken) {
+                let found = if has(Outcome::Failed) {
                     "broken"
-                } else if has(Outcome::Unknown) {
+                } else if has(Outcome::Inconclusive) {
                     "default"
                 } else {
                     "right"
                 };
                 assert_eq!(found, expected, "{of} {object} {changes:?}: {results:#?}");
-                assert_eq!(Conformance.asks_api_server(deployment, &objects), has(Outcome::Unknown), "{changes:?}");
+                assert_eq!(Conformance.asks_api_server(deployment, &objects), has(Outcome::Inconclusive), "{changes:?}");
             }
         }
     }

@@ -66,16 +66,16 @@ fn judge(check: &Check, promised: &Value, admitted: Result<Value, String>) -> Ch
     match admitted {
         Ok(resources) => admitted_resources(check, promised, &resources),
         Err(message) if OF_LIMIT_RANGER.iter().any(|part| message.contains(part)) => {
-            check.broken(Finding::quote(message))
+            check.failed(Finding::quote(message))
         }
-        Err(message) => check.not_judged(DryRunRefused { message }),
+        Err(message) => check.skipped(DryRunRefused { message }),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Outcome::{Broken, Held, NotJudged};
+    use gauntlet_core::Outcome::{Failed, Passed, Skipped};
 
     #[test]
     fn a_container_must_get_the_promised_defaults_and_be_allowed_to_have_them() {
@@ -83,14 +83,14 @@ mod tests {
             json!({"defaultRequest": {"cpu": "100m", "memory": "1Gi"}, "default": {"cpu": 1, "memory": "2Gi"}});
         let with_limits = |limits: Value| Ok(json!({"requests": {"cpu": "0.1", "memory": "1Gi"}, "limits": limits}));
         for (admitted, expected) in [
-            (with_limits(json!({"cpu": "1000m", "memory": "2Gi"})), Held),
-            (with_limits(json!({"cpu": "1", "memory": "2G"})), Broken),
-            (with_limits(json!({"cpu": "1"})), Broken),
-            (Ok(Value::Null), Broken),
-            (Err("maximum cpu usage per Container is 500m, but limit is 1"), Broken),
-            (Err("cpu max limit to request ratio per Container is 4, but provided ratio is 10.000000"), Broken),
-            (Err("minimum cpu usage per Pod is 200m, but request is 100m"), NotJudged),
-            (Err("exceeded quota: compute, requested: pods=1"), NotJudged),
+            (with_limits(json!({"cpu": "1000m", "memory": "2Gi"})), Passed),
+            (with_limits(json!({"cpu": "1", "memory": "2G"})), Failed),
+            (with_limits(json!({"cpu": "1"})), Failed),
+            (Ok(Value::Null), Failed),
+            (Err("maximum cpu usage per Container is 500m, but limit is 1"), Failed),
+            (Err("cpu max limit to request ratio per Container is 4, but provided ratio is 10.000000"), Failed),
+            (Err("minimum cpu usage per Pod is 200m, but request is 100m"), Skipped),
+            (Err("exceeded quota: compute, requested: pods=1"), Skipped),
         ] {
             let check = Check::new("deployment.ready", LIMITS_APPLIED, "limits");
             let result = judge(&check, &promised, admitted.clone().map_err(str::to_owned));

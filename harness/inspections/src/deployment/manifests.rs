@@ -78,12 +78,12 @@ impl Scenario for Manifests {
             let check = Check::new(self.info().name, MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
             let judged = match advised(&findings, expected) {
                 // Only a cluster can show that workloads start and nodes can be drained.
-                None => (expected == REFERS).then(|| check.held(AsExpected)),
-                Some(finding) => Some(check.broken(finding)),
+                None => (expected == REFERS).then(|| check.passed(AsExpected)),
+                Some(finding) => Some(check.failed(finding)),
             };
             let unasked = refusals.as_ref().err().filter(|_| expected == ACCEPTED).map(|error| {
                 let hints = error.hints.iter().map(|hint| format!("\nhint: {hint}")).collect::<String>();
-                check.unknown(Finding::quote(format!("no API server could be asked: {error}{hints}")))
+                check.inconclusive(Finding::quote(format!("no API server could be asked: {error}{hints}")))
             });
             let ids = origin.accepted_findings.iter().filter(|id| id.split(':').next() == Some(expected.id));
             let singles: Vec<CheckResult> = ids.map(|id| single(&check, id, &accepted, expected)).collect();
@@ -92,7 +92,7 @@ impl Scenario for Manifests {
                 .chain(singles)
                 .chain(advised(&warnings, expected).map(|finding| check.warning(finding)))
                 .chain(unasked)
-                .chain(finding(&unchecked, expected).map(|finding| check.not_judged(finding)))
+                .chain(finding(&unchecked, expected).map(|finding| check.skipped(finding)))
         };
         Some(built_in_check::ALL.iter().copied().flat_map(results).collect())
     }
@@ -108,8 +108,8 @@ fn single(check: &Check, id: &str, accepted: &[LintFinding<'_>], expected: Built
     let own: Vec<LintFinding<'_>> = accepted.iter().filter(|finding| finding.id() == id).cloned().collect();
     match finding(&own, expected) {
         Some(finding) if own.iter().all(|finding| finding.problem.is_warning) => check.warning(finding),
-        Some(finding) => check.broken(finding),
-        None => check.not_judged(NothingToAccept { id: id.to_owned() }),
+        Some(finding) => check.failed(finding),
+        None => check.skipped(NothingToAccept { id: id.to_owned() }),
     }
 }
 

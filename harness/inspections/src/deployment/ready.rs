@@ -118,7 +118,7 @@ impl Scenario for Ready {
     /// No cluster brings up more replicas than the manifests ask for.
     fn check_manifests(&self, deployment: OverlayContract<'_>, objects: &[Value], _: &Answers) -> Option<Vec<CheckResult>> {
         Some(gauntlet_conformance::too_few_replicas(self.info().name, deployment, objects))
-            .filter(|broken| !broken.is_empty())
+            .filter(|failed| !failed.is_empty())
     }
 }
 
@@ -183,7 +183,7 @@ impl Ready {
             let pods = workload.disturbed(&failed);
             let Some(result) = workload.result(ctx, &failed) else { continue };
             // A watch that was cut short cannot show that a promise holds.
-            if !is_cut_short || result.outcome != Outcome::Held {
+            if !is_cut_short || result.outcome != Outcome::Passed {
                 let result = unless_crashed_with_generated(ctx, watched, result).await;
                 ctx.record(ctx.unless_overloaded(result, &watched.namespace, &pods).await);
             }
@@ -218,7 +218,7 @@ async fn unless_crashed_with_generated(
     // Higher codes are those of signals.
     let has_exited = |crash: &Problem| matches!(crash.cause, StartupCause::CrashLoop { exit_code: Some(..128), .. });
     let has_ended = result.finding.is::<Restarted>() || result.finding.is::<NoLongerReady>();
-    let crash = workload.last_crash(&snapshot).filter(|crash| result.is_broken() && has_ended && has_exited(crash));
+    let crash = workload.last_crash(&snapshot).filter(|crash| result.is_failed() && has_ended && has_exited(crash));
     let Some(crash) = crash else { return result };
     let generated = ctx.generated_values(&crash, &snapshot);
     if generated.is_empty() {
@@ -230,10 +230,10 @@ async fn unless_crashed_with_generated(
 
 /// A scenario begins only once the API has accepted every object and every workload that serves is ready.
 fn confirm_start(ctx: &InspectionContext) {
-    let held = |name, promise| ctx.check(name, promise).when(Situation::NoFault).held(AsExpected);
-    ctx.record(held(MANIFESTS_ACCEPTED, built_in_check::ACCEPTED.id));
+    let passed = |name, promise| ctx.check(name, promise).when(Situation::NoFault).passed(AsExpected);
+    ctx.record(passed(MANIFESTS_ACCEPTED, built_in_check::ACCEPTED.id));
     if ctx.workloads.iter().any(WorkloadRef::is_serving) {
-        ctx.record(held(WORKLOAD_STARTS, built_in_check::STARTS.id));
+        ctx.record(passed(WORKLOAD_STARTS, built_in_check::STARTS.id));
     }
 }
 
@@ -242,7 +242,7 @@ fn confirm_start(ctx: &InspectionContext) {
 fn record_unserved_resources(ctx: &InspectionContext) {
     for resource in ctx.unfinished_resources() {
         let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
-        ctx.record(check.about(Subject::object(resource)).unknown(NotDone { resource: resource.clone() }));
+        ctx.record(check.about(Subject::object(resource)).inconclusive(NotDone { resource: resource.clone() }));
     }
     for UnservedResource { resource, has_status } in ctx.unserved_resources() {
         let check = ctx
@@ -250,7 +250,7 @@ fn record_unserved_resources(ctx: &InspectionContext) {
             .when(Situation::NoFault)
             .about(Subject::object(resource));
         let why = Finding::from(NothingCreated { resource: resource.clone(), has_status: *has_status });
-        ctx.record(if *has_status { check.not_judged(why) } else { check.unknown(why) });
+        ctx.record(if *has_status { check.skipped(why) } else { check.inconclusive(why) });
     }
 }
 
@@ -258,7 +258,7 @@ fn record_unserved_resources(ctx: &InspectionContext) {
 fn record_dependents(ctx: &InspectionContext) {
     let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
     for (workload, reason) in ctx.dependents() {
-        ctx.record(check.clone().about(Subject::workload(workload.name)).unknown(reason));
+        ctx.record(check.clone().about(Subject::workload(workload.name)).inconclusive(reason));
     }
 }
 
@@ -272,7 +272,7 @@ fn record_undeclared_probes(ctx: &InspectionContext) {
     for workload in workloads {
         // Reports show the same reason once, however many workloads have it.
         let why = Finding::from(UndeclaredPorts { ports: ports.clone() });
-        ctx.record(check.clone().about(Subject::workload(workload)).not_judged(why));
+        ctx.record(check.clone().about(Subject::workload(workload)).skipped(why));
     }
 }
 
@@ -283,7 +283,7 @@ fn check_admission(ctx: &InspectionContext) {
     let manifests = Manifest::rendered(&[ctx.deployed_objects(), ctx.left_out()].concat());
     let check = ctx.check(MANIFESTS_CONSISTENT, built_in_check::ANSWERS.id).when(Situation::NoFault);
     for (service, finding) in gauntlet_lint::closed_services(&Manifests::new(&manifests)) {
-        ctx.record(check.clone().about(Subject::client(service.name())).broken(finding));
+        ctx.record(check.clone().about(Subject::client(service.name())).failed(finding));
     }
 }
 
@@ -315,7 +315,7 @@ async fn check_running_jobs(ctx: &InspectionContext) {
             let log = last_lines(ctx.access(), &snapshot, &ctx.redactor, &problem).await;
             let check = check.clone().about(Subject::workload(&problem.workload.name));
             let generated = ctx.generated_values(&problem, &snapshot);
-            ctx.record(unless_generated(check.broken(not_started(problem, log, late)), generated));
+            ctx.record(unless_generated(check.failed(not_started(problem, log, late)), generated));
         }
     }
     let snapshot = ctx.view().snapshot();
@@ -323,7 +323,7 @@ async fn check_running_jobs(ctx: &InspectionContext) {
         jobs.iter().partition(|job| job.is_undecided(&snapshot));
     for job in undecided {
         let why = Finding::from(JobWithStub { job: job.name.clone() });
-        ctx.record(check.clone().about(Subject::workload(&job.name)).not_judged(why));
+        ctx.record(check.clone().about(Subject::workload(&job.name)).skipped(why));
     }
     let within = ctx.overlay_contract().contract.steady_state.within.0;
     for job in others {
@@ -362,11 +362,11 @@ fn still_runs(
 ) -> Vec<CheckResult> {
     if (age < within || job.may_run_on) && job.endless_command(snapshot).is_none() {
         let runs = Finding::from(JobRuns { job: job.name.clone(), us: age.as_secs() * 1_000_000 });
-        return vec![check.not_judged(runs)];
+        return vec![check.skipped(runs)];
     }
     let awaited = WorkloadRef { may_run_on: false, ..job.clone() };
     let found = unready(std::slice::from_ref(&awaited), snapshot, &Existing::default(), &[], age);
-    found.into_iter().map(|problem| check.broken(not_started(problem, vec![], StartupDelays::default()))).collect()
+    found.into_iter().map(|problem| check.failed(not_started(problem, vec![], StartupDelays::default()))).collect()
 }
 
 /// The pods behind Services, each as its own endpoint: a few of a headless Service, and all of any other that has
@@ -425,13 +425,13 @@ impl Ready {
             if missing.is_empty() {
                 // If a kind could not be listed, its objects are unknown.
                 if existing.is_complete() {
-                    ctx.record(check.about(Subject::workload(name)).held(AsExpected));
+                    ctx.record(check.about(Subject::workload(name)).passed(AsExpected));
                 }
                 continue;
             }
             let finding = Finding::from(MissingObjects { objects: missing });
             let findings = BTreeMap::from([(format!("CronJob {name}"), vec![finding])]);
-            ctx.record(check.about(Subject::workload(name)).broken(InManifests { findings }));
+            ctx.record(check.about(Subject::workload(name)).failed(InManifests { findings }));
         }
     }
 }
@@ -610,15 +610,15 @@ impl<'a> Watched<'a> {
         let messages: BTreeMap<String, String> =
             messages.map(|((_, pod), message)| (pod.clone(), message.clone())).collect();
         if restarted.is_empty() && !messages.is_empty() {
-            return Some(check.broken(LivenessFails { messages }));
+            return Some(check.failed(LivenessFails { messages }));
         }
         if restarted.is_empty() && !self.lost.is_empty() {
-            return Some(check.broken(NoLongerReady { pods: self.lost.into_iter().collect() }));
+            return Some(check.failed(NoLongerReady { pods: self.lost.into_iter().collect() }));
         }
         let at_ms = restarts::first_ms(&restarted, &self.last);
         let is_kept = restarted.is_empty();
         let finding = Finding::from(Restarted { pods: self.first.into_keys().collect(), restarted });
-        let result = if is_kept { check.held(finding) } else { check.broken(finding) };
+        let result = if is_kept { check.passed(finding) } else { check.failed(finding) };
         Some(at_ms.into_iter().fold(result, CheckResult::at))
     }
 }
@@ -692,7 +692,7 @@ mod tests {
         let check = Check::new("deployment.ready", JOB_ENDS, built_in_check::STARTS.id);
         let work = json!(["sh", "-c", "until nc -z db 5432; do sleep 1; done"]);
         let endless = json!(["sh", "-c", "while true; do sleep 1; done"]);
-        for (command, seconds, outcome) in [(&work, 192, Outcome::NotJudged), (&endless, 60, Outcome::Broken)] {
+        for (command, seconds, outcome) in [(&work, 192, Outcome::Skipped), (&endless, 60, Outcome::Failed)] {
             let owner = json!({"apiVersion": "batch/v1", "kind": "Job", "name": "loop", "uid": "u"});
             let status = json!({"name": "main", "image": "i", "imageID": "", "ready": true, "restartCount": 0,
                 "state": {"running": {"startedAt": "2026-01-01T00:00:00Z"}}});
@@ -711,7 +711,7 @@ mod tests {
             let age = job.runs_for(&snapshot, now).unwrap();
             let results = still_runs(&check, &job, &snapshot, age, Duration::from_secs(300));
             assert_eq!(results.iter().map(|result| result.outcome).collect::<Vec<_>>(), [outcome], "{command} {seconds}");
-            if outcome == Outcome::NotJudged {
+            if outcome == Outcome::Skipped {
                 let runs = Finding::from(JobRuns { job: "loop".to_owned(), us: 192_000_000 });
                 assert_eq!(results[0].finding, runs);
             }
@@ -771,7 +771,7 @@ mod tests {
     #[test]
     fn fewer_replicas_than_promised_fail_before_a_cluster_starts() {
         let contract = crate::systems::load("cordum").unwrap().contract;
-        let broken = |replicas: u32| {
+        let failed = |replicas: u32| {
             let template = json!({"metadata": {"labels": {"app": "gateway"}}, "spec": {"containers": [{}]}});
             let gateway = json!({
                 "kind": "Deployment",
@@ -781,7 +781,7 @@ mod tests {
             let results = Ready.check_manifests(contract.for_overlay(None).unwrap(), &[gateway], &Ok(vec![]));
             results.map(|results| (results[0].outcome, results[0].check.promise.to_string()))
         };
-        assert_eq!(broken(1), Some((Outcome::Broken, "replicas".to_owned())));
-        assert_eq!(broken(2), None);
+        assert_eq!(failed(1), Some((Outcome::Failed, "replicas".to_owned())));
+        assert_eq!(failed(2), None);
     }
 }

@@ -85,9 +85,9 @@ mod tests {
             let mut objects = rendered.clone();
             objects.iter_mut().find(|object| object["metadata"]["name"] == name).unwrap()["data"][key] = text.into();
             let results = check("s", system.contract.for_overlay(None).unwrap(), &objects);
-            let broken = results.iter().filter(|result| result.is_broken());
-            let broken: Vec<String> = broken.map(|result| format!("{} {}", result.check.promise, result.finding)).collect();
-            assert!(results.len() >= 3 && broken == expected, "{text}: {broken:?}");
+            let failed = results.iter().filter(|result| result.is_failed());
+            let failed: Vec<String> = failed.map(|result| format!("{} {}", result.check.promise, result.finding)).collect();
+            assert!(results.len() >= 3 && failed == expected, "{text}: {failed:?}");
         }
     }
 }

@@ -141,9 +141,9 @@ impl Visits {
         let new = self.new.len();
         let returning = self.same.len();
         let outcome = match (new, returning) {
-            (_, 2..) => Outcome::Broken,
-            (2.., 1) => Outcome::Held,
-            _ => Outcome::Unknown,
+            (_, 2..) => Outcome::Failed,
+            (2.., 1) => Outcome::Passed,
+            _ => Outcome::Inconclusive,
         };
         (outcome, Finding::from(SessionAffinity { returning, new }))
     }
@@ -230,11 +230,11 @@ mod tests {
     fn affinity_shows_only_where_new_clients_come_to_several_pods() {
         let pods = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<BTreeSet<String>>();
         for (new, same, expected) in [
-            (&["a", "b"][..], &["a"][..], Outcome::Held),
-            (&["a", "b"], &["a", "b"], Outcome::Broken),
-            (&["a"], &["a"], Outcome::Unknown),
-            (&["a"], &["a", "b"], Outcome::Broken),
-            (&["a", "b"], &[], Outcome::Unknown),
+            (&["a", "b"][..], &["a"][..], Outcome::Passed),
+            (&["a", "b"], &["a", "b"], Outcome::Failed),
+            (&["a"], &["a"], Outcome::Inconclusive),
+            (&["a"], &["a", "b"], Outcome::Failed),
+            (&["a", "b"], &[], Outcome::Inconclusive),
         ] {
             let seen = Finding::from(SessionAffinity { returning: same.len(), new: new.len() });
             let visits = Visits { new: pods(new), same: pods(same) };

@@ -16,7 +16,7 @@ findings! {
     CredentialsWithoutKey { secret: String } = "credentials-without-key"
         => format!("{DENIED}: the Secret {secret} with its credentials has no key auth");
     CredentialsUnreadable { namespace: String, secret: String, message: String } = "credentials-unreadable"
-        => format!("not judged: the credentials in Secret {namespace}/{secret}, which cannot be read: {message}");
+        => format!("skipped: the credentials in Secret {namespace}/{secret}, which cannot be read: {message}");
 }
 
 /// Marks routes as denied if the cluster lacks their credentials.

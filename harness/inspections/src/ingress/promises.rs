@@ -62,7 +62,7 @@ impl Promises<'_> {
         for url in self.urls() {
             match self.proxy.request_plain_http(&url).await {
                 Ok(answer) => mistakes.extend(redirect::mistake(&answer).map(|mistake| (url, vec![mistake]))),
-                Err(message) => return Some(check.unknown(RequestFailed { url, message })),
+                Err(message) => return Some(check.inconclusive(RequestFailed { url, message })),
             }
         }
         Some(as_set(&check, mistakes))
@@ -78,7 +78,7 @@ impl Promises<'_> {
         let check = self.check(SESSION_AFFINITY, &["affinity"]);
         let url = route.url();
         if let Some(mistake) = self.routes.iter().find_map(|route| affinity::without_effect(route)) {
-            return Some(check.broken(IngressMistake { mistake }));
+            return Some(check.failed(IngressMistake { mistake }));
         }
         let too_few = match route.pods.len() {
             0 => Some(Finding::from(NoReadyPod)),
@@ -86,14 +86,14 @@ impl Promises<'_> {
             _ => None,
         };
         if let Some(reason) = too_few {
-            return Some(check.not_judged(reason));
+            return Some(check.skipped(reason));
         }
         Some(match self.visit(&url).await {
             Ok(visits) => {
                 let (outcome, finding) = visits.judge();
                 check.with_outcome(outcome, finding)
             }
-            Err(message) => check.unknown(RequestFailed { url, message }),
+            Err(message) => check.inconclusive(RequestFailed { url, message }),
         })
     }
 
@@ -125,13 +125,13 @@ impl Promises<'_> {
         let check = self.check(TIMEOUTS_AS_SET, &annotations);
         let mistakes = self.other_times();
         if !mistakes.is_empty() {
-            return Some(check.broken(IngressMistakes { mistakes }));
+            return Some(check.failed(IngressMistakes { mistakes }));
         }
         Some(match self.silence(no_silence).await {
-            Ok(Ok(())) => check.held(Finding::took(Duration::from_secs(IDLE), None)),
+            Ok(Ok(())) => check.passed(Finding::took(Duration::from_secs(IDLE), None)),
             // The program may have closed it: nothing promises that it does not.
-            Ok(Err(finding)) => check.not_judged(finding),
-            Err(reason) => check.held(TimeoutsConfigured { reason }),
+            Ok(Err(finding)) => check.skipped(finding),
+            Err(reason) => check.passed(TimeoutsConfigured { reason }),
         })
     }
 
@@ -182,7 +182,7 @@ impl Promises<'_> {
         let tried = self.proxy.handshakes(host).await;
         Some(match tried.and_then(|found| tls_versions::judge(wanted, configured.as_deref(), &found.versions)) {
             Ok((outcome, finding)) => check.with_outcome(outcome, finding),
-            Err(message) => check.unknown(RequestFailed { url: format!("https://{host}"), message }),
+            Err(message) => check.inconclusive(RequestFailed { url: format!("https://{host}"), message }),
         })
     }
 }

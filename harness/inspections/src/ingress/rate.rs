@@ -136,14 +136,14 @@ impl Limit {
         let in_time = u64::from(self.rate) * sent.ms / 1000;
         let passed = u64::from(count.saturating_sub(sent.refused));
         match sent.refused {
-            _ if u64::from(count) > in_time && 10 * passed < 7 * in_time => (Outcome::Broken, self.seen(count, sent)),
-            _ if passed > allowed => (Outcome::Broken, self.seen(count, sent)),
+            _ if u64::from(count) > in_time && 10 * passed < 7 * in_time => (Outcome::Failed, self.seen(count, sent)),
+            _ if passed > allowed => (Outcome::Failed, self.seen(count, sent)),
             0 => {
                 let within_us = sent.ms.saturating_mul(1000);
                 let slow = Finding::from(SlowRequests { sent: count, within_us, per_second: self.rate });
-                (Outcome::Unknown, slow)
+                (Outcome::Inconclusive, slow)
             }
-            _ => (Outcome::Held, self.seen(count, sent)),
+            _ => (Outcome::Passed, self.seen(count, sent)),
         }
     }
 }
@@ -230,12 +230,12 @@ mod tests {
         let seen = |refused, within_us| Finding::from(RequestsRefused { refused, of: 600, within_us, per_second: 50 });
         let slow = Finding::from(SlowRequests { sent: 600, within_us: 9_000_000, per_second: 50 });
         for (refused, ms, expected) in [
-            (300, 900, (Outcome::Held, seen(300, 900_000))),
-            (0, 900, (Outcome::Broken, seen(0, 900_000))),
-            (10, 900, (Outcome::Broken, seen(10, 900_000))),
-            (0, 9000, (Outcome::Unknown, slow)),
-            (1, 9000, (Outcome::Held, seen(1, 9_000_000))),
-            (500, 3500, (Outcome::Broken, seen(500, 3_500_000))),
+            (300, 900, (Outcome::Passed, seen(300, 900_000))),
+            (0, 900, (Outcome::Failed, seen(0, 900_000))),
+            (10, 900, (Outcome::Failed, seen(10, 900_000))),
+            (0, 9000, (Outcome::Inconclusive, slow)),
+            (1, 9000, (Outcome::Passed, seen(1, 9_000_000))),
+            (500, 3500, (Outcome::Failed, seen(500, 3_500_000))),
         ] {
             assert_eq!(limit.judge(&Burst { refused, ms }), expected, "{refused} {ms}");
         }

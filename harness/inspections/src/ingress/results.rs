@@ -42,8 +42,8 @@ pub fn has(annotation: &str) -> impl Fn(&Ingress) -> bool {
 /// Whether nothing is wrong on any address or host.
 pub fn as_set(check: &Check, mistakes: BTreeMap<String, Vec<Finding>>) -> CheckResult {
     match mistakes.is_empty() {
-        true => check.held(AsExpected),
-        false => check.broken(IngressMistakes { mistakes }),
+        true => check.passed(AsExpected),
+        false => check.failed(IngressMistakes { mistakes }),
     }
 }
 
@@ -55,7 +55,7 @@ pub fn record(ctx: &ResultContext, ingress: Owner<'_>, result: CheckResult) {
 
 /// See [`unimplemented::qualified`]. No setting repairs a failure that is certain.
 pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoIterator<Item = Setting>) -> CheckResult {
-    match result.outcome == Outcome::Broken && is_certain(&result.finding) {
+    match result.outcome == Outcome::Failed && is_certain(&result.finding) {
         true => result,
         false => unimplemented::qualified(result, controller, settings),
     }
@@ -76,15 +76,15 @@ mod tests {
     fn a_result_stands_only_if_no_setting_that_was_left_out_could_change_it() {
         let check = Check::new("ingress.routes", ROUTES_ANSWER, "routes");
         let mistakes = [("/".to_owned(), Finding::from(MissingBackend))].into();
-        let certain = check.broken(SilentRoutes { mistakes, last_seen: [].into() });
-        let held = check.held(AsExpected);
-        let observed = check.broken(Finding::quote("502"));
+        let certain = check.failed(SilentRoutes { mistakes, last_seen: [].into() });
+        let held = check.passed(AsExpected);
+        let observed = check.failed(Finding::quote("502"));
         for (result, can_repair, expected) in [
-            (&held, None, Outcome::Held),
-            (&held, Some(false), Outcome::NotJudged),
-            (&observed, Some(false), Outcome::Broken),
-            (&observed, Some(true), Outcome::NotJudged),
-            (&certain, Some(true), Outcome::Broken),
+            (&held, None, Outcome::Passed),
+            (&held, Some(false), Outcome::Skipped),
+            (&observed, Some(false), Outcome::Failed),
+            (&observed, Some(true), Outcome::Skipped),
+            (&certain, Some(true), Outcome::Failed),
         ] {
             let setting = can_repair.map(|can_repair| Setting { name: "a".to_owned(), can_repair });
             assert_eq!(qualified(result.clone(), "nginx", setting).outcome, expected, "{result:?} {can_repair:?}");

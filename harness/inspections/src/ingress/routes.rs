@@ -107,7 +107,7 @@ impl IngressRoutes {
             Ok(proxy) => proxy,
             Err(complaint) => {
                 for ingress in ingresses {
-                    ctx.record(check(ctx, ingress, ROUTES_ANSWER).broken(Finding::quote(&complaint)));
+                    ctx.record(check(ctx, ingress, ROUTES_ANSWER).failed(Finding::quote(&complaint)));
                 }
                 return Ok(());
             }
@@ -126,10 +126,10 @@ impl IngressRoutes {
                 ingress,
                 match undeclared(ctx, &own) {
                     _ if !mistakes.is_empty() || !last_seen.is_empty() => {
-                        check.broken(SilentRoutes { mistakes, last_seen })
+                        check.failed(SilentRoutes { mistakes, last_seen })
                     }
-                    Some(why) => check.not_judged(why),
-                    None => check.held(AsExpected),
+                    Some(why) => check.skipped(why),
+                    None => check.passed(AsExpected),
                 },
             );
             if let Some(result) = termination.judge(ctx, &proxy, ingress, &own).await {
@@ -203,13 +203,13 @@ async fn stays_open(ctx: &InspectionContext, proxy: &Proxy<'_>, ingress: Owner<'
         let check = check(ctx, ingress, WEBSOCKET_STAYS);
         let finding = match proxy.request(&route.url(), Some(IDLE)).await {
             Ok(answer) if answer.status == 101 => {
-                results::record(ctx, ingress, check.held(Finding::took(Duration::from_secs(IDLE), None)));
+                results::record(ctx, ingress, check.passed(Finding::took(Duration::from_secs(IDLE), None)));
                 continue;
             }
             Ok(answer) => Finding::from(OtherStatus { url: route.url(), status: answer.status }),
             Err(message) => Finding::from(RequestFailed { url: route.url(), message }),
         };
-        results::record(ctx, ingress, check.broken(finding));
+        results::record(ctx, ingress, check.failed(finding));
     }
     is_tried
 }
@@ -231,10 +231,10 @@ async fn slow_responses(ctx: &InspectionContext, proxy: &Proxy<'_>, ingress: Own
             ctx,
             ingress,
             match answer {
-                Ok(answer) if !answer.is_from_pod() => check.broken(OtherStatus { url, status: answer.status }),
-                Ok(answer) if answer.is_delayed => check.held(Finding::took(Duration::from_secs(IDLE), None)),
-                Ok(_) => check.not_judged(ResponseNotDelayed { url }),
-                Err(message) => check.unknown(RequestFailed { url, message }),
+                Ok(answer) if !answer.is_from_pod() => check.failed(OtherStatus { url, status: answer.status }),
+                Ok(answer) if answer.is_delayed => check.passed(Finding::took(Duration::from_secs(IDLE), None)),
+                Ok(_) => check.skipped(ResponseNotDelayed { url }),
+                Err(message) => check.inconclusive(RequestFailed { url, message }),
             },
         );
     }

@@ -28,16 +28,16 @@ findings! {
     CertificatesNotRead { hosts: Vec<String> } = "certificates-not-read"
         => format!("the Secret with the certificate for {} is absent or cannot be read", list(hosts));
     pub CertificateUnreadable { secret: String, message: String } = "certificate-unreadable"
-        => format!("not judged: the certificate in the Secret {secret}: {message}");
+        => format!("skipped: the certificate in the Secret {secret}: {message}");
     #[derive(Deserialize)]
     CertificateMissing { secret: String } = "certificate-missing"
-        => format!("not judged: the certificate in the Secret {secret}, which the manifests do not contain");
+        => format!("skipped: the certificate in the Secret {secret}, which the manifests do not contain");
     RateLimitWithoutLoad { ingress: String } = "rate-limit-without-load" => format!(
-            "not judged: whether the rate limit of the Ingress {ingress} allows its clients' load; that needs a \
+            "skipped: whether the rate limit of the Ingress {ingress} allows its clients' load; that needs a \
              contract with `requestsPerSecond` on an endpoint for its host"
         );
     RateLimitNotTried { ingress: String, per_second: u32 } = "rate-limit-not-tried" => format!(
-            "not judged: the rate limit of the Ingress {ingress}, since one client cannot reach {per_second} requests \
+            "skipped: the rate limit of the Ingress {ingress}, since one client cannot reach {per_second} requests \
              per second"
         );
     NoCertificate = "no-certificate"
@@ -64,7 +64,7 @@ pub async fn annotations(
     let preflights = cors::preflights(&wanted);
     let of_cors = || check(ctx, ingress, CORS_AS_SET, has("enable-cors"));
     if let Some(mistake) = cors::without_effect(&wanted) {
-        ctx.record(of_cors().broken(IngressMistake { mistake }));
+        ctx.record(of_cors().failed(IngressMistake { mistake }));
     } else if !preflights.is_empty() {
         let check = of_cors();
         record(ctx, ingress, answers_preflights(proxy, &check, &wanted, &preflights, routes).await);
@@ -73,7 +73,7 @@ pub async fn annotations(
     let load = load(ctx, first);
     let too_strict = || rate::too_strict(&first.annotations, load?);
     if let Some(mistake) = rate::mistake(&first.annotations).or_else(too_strict) {
-        return ctx.record(of_rate().broken(IngressMistake { mistake }));
+        return ctx.record(of_rate().failed(IngressMistake { mistake }));
     }
     if load.is_none() && rate::wanted(&wanted).is_some() {
         ctx.remark(RateLimitWithoutLoad { ingress: name.to_owned() });
@@ -84,7 +84,7 @@ pub async fn annotations(
         }
         Some(Limit { rate: per_second, .. }) => {
             ctx.remark(RateLimitNotTried { ingress: name.to_owned(), per_second });
-            ctx.record(of_rate().not_judged(RateLimitTooHigh { per_second }));
+            ctx.record(of_rate().skipped(RateLimitTooHigh { per_second }));
         }
         None => {}
     }
@@ -128,7 +128,7 @@ pub async fn answers_preflights(
         for preflight in preflights {
             let answer = match proxy.preflight(&url, &preflight.origin).await {
                 Ok(answer) => answer,
-                Err(message) => return check.unknown(RequestFailed { url, message }),
+                Err(message) => return check.inconclusive(RequestFailed { url, message }),
             };
             if let Some(mistake) = cors::mistake(wanted, preflight, &answer) {
                 mistakes.entry(url.clone()).or_insert_with(|| vec![mistake]);
@@ -150,14 +150,14 @@ pub async fn limits(ctx: &ResultContext, proxy: &Proxy<'_>, check: &Check, limit
     let sent = match ctx.poll_until(&what, FORGOTTEN_WITHIN, look).await {
         Ok(Ok(())) => proxy.burst(url, limit.above()).await,
         Ok(Err(why)) => Err(why),
-        Err(late) => return check.broken(limit.seen(count, &late.last_seen)),
+        Err(late) => return check.failed(limit.seen(count, &late.last_seen)),
     };
     match sent {
         Ok(sent) => {
             let (outcome, finding) = limit.judge(&sent);
             check.with_outcome(outcome, finding)
         }
-        Err(message) => check.unknown(RequestFailed { url: url.to_owned(), message }),
+        Err(message) => check.inconclusive(RequestFailed { url: url.to_owned(), message }),
     }
 }
 
@@ -210,7 +210,7 @@ impl HostsWithoutCertificate {
     /// The check holds only if the certificate of every host was read.
     fn judge(self, check: &Check) -> CheckResult {
         match self.mistakes.is_empty() && !self.unread.is_empty() {
-            true => check.not_judged(CertificatesNotRead { hosts: self.unread }),
+            true => check.skipped(CertificatesNotRead { hosts: self.unread }),
             false => as_set(check, self.mistakes),
         }
     }
@@ -305,10 +305,10 @@ mod tests {
         let wrong = Some(vec![Finding::from(CertificateInSecret { secret: "tls".to_owned(), problem })]);
         let check = Check::new("ingress.routes", CERTIFICATE_FITS, "tls");
         for (judged, expected) in [
-            (vec![(&a, Some(vec![])), (&b, wrong.clone())], &[Outcome::Held, Outcome::Broken][..]),
-            (vec![(&a, None)], &[Outcome::NotJudged]),
-            (vec![(&a, Some(vec![])), (&a, None)], &[Outcome::NotJudged]),
-            (vec![(&a, wrong.clone()), (&a, None)], &[Outcome::Broken]),
+            (vec![(&a, Some(vec![])), (&b, wrong.clone())], &[Outcome::Passed, Outcome::Failed][..]),
+            (vec![(&a, None)], &[Outcome::Skipped]),
+            (vec![(&a, Some(vec![])), (&a, None)], &[Outcome::Skipped]),
+            (vec![(&a, wrong.clone()), (&a, None)], &[Outcome::Failed]),
         ] {
             let found: Vec<Outcome> = by_ingress(judged).into_values().map(|judged| judged.judge(&check).outcome).collect();
             assert_eq!(found, expected);

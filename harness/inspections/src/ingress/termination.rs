@@ -94,7 +94,7 @@ impl Termination {
             let presented = match proxy.handshakes(&host).await.and_then(|found| found.certificate.ok_or_else(none)) {
                 Ok(presented) => presented,
                 Err(message) => {
-                    return Some(check.unknown(RequestFailed { url: format!("https://{host}"), message }));
+                    return Some(check.inconclusive(RequestFailed { url: format!("https://{host}"), message }));
                 }
             };
             let mistake = certificates::rejection(&presented, &self.default, &host, UnixTime::now());

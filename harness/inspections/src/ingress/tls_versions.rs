@@ -49,7 +49,7 @@ pub fn judge(wanted: &str, configured: Option<&str>, accepted: &[String]) -> Res
     }
     let found = accepted.join(" ");
     let is_same = wanted == "*" || versions(wanted) == versions(&found);
-    let outcome = if is_same { Outcome::Held } else { Outcome::Broken };
+    let outcome = if is_same { Outcome::Passed } else { Outcome::Failed };
     let wanted = (!is_same).then(|| wanted.to_owned());
     Ok((outcome, Finding::from(TlsVersionsOffered { found, is_default: configured.is_none(), wanted })))
 }
@@ -91,15 +91,15 @@ mod tests {
     #[test]
     fn exactly_the_wanted_versions_have_to_be_accepted() {
         for (wanted, configured, expected) in [
-            ("TLSv1.3 TLSv1.2", Some("TLSv1.2 TLSv1.3"), Outcome::Held),
-            ("TLSv1.2 TLSv1.3", None, Outcome::Held),
-            ("TLSv1.3", None, Outcome::Broken),
-            ("TLSv1.2 TLSv1.3", Some("TLSv1 TLSv1.1 TLSv1.2 TLSv1.3"), Outcome::Broken),
-            ("TLSv1.2 TLSv1.3", Some("TLSv1.3"), Outcome::Broken),
+            ("TLSv1.3 TLSv1.2", Some("TLSv1.2 TLSv1.3"), Outcome::Passed),
+            ("TLSv1.2 TLSv1.3", None, Outcome::Passed),
+            ("TLSv1.3", None, Outcome::Failed),
+            ("TLSv1.2 TLSv1.3", Some("TLSv1 TLSv1.1 TLSv1.2 TLSv1.3"), Outcome::Failed),
+            ("TLSv1.2 TLSv1.3", Some("TLSv1.3"), Outcome::Failed),
         ] {
             let found = configured.unwrap_or(DEFAULT).to_owned();
             let is_default = configured.is_none();
-            let wanted_instead = (expected == Outcome::Broken).then(|| wanted.to_owned());
+            let wanted_instead = (expected == Outcome::Failed).then(|| wanted.to_owned());
             let accepted: Vec<String> = found.split(' ').map(str::to_owned).collect();
             let seen = Finding::from(TlsVersionsOffered { found, is_default, wanted: wanted_instead });
             assert_eq!(judge(wanted, configured, &accepted), Ok((expected, seen)), "{wanted} {configured:?}");

@@ -81,7 +81,7 @@ impl Judge<'_> {
         for alert in &self.monitoring.alerts {
             let check = self.check(ALERT_WAITS, &alert.name);
             let mut result = waits::judge(&check, alert, rules, targets).await?;
-            if result.is_broken() && alert.target.is_some() {
+            if result.is_failed() && alert.target.is_some() {
                 let failure = Failure::SilentAlert { expression: &alert.expression };
                 result = self.left_out_relabelings.judge(&check, failure, result.finding);
             }
@@ -110,19 +110,19 @@ impl Judge<'_> {
             let seen = self.ctx.poll_until(&format!("the alert {}", alert.name), DELIVERED_WITHIN, look).await;
             self.ctx.record(match (seen, other.into_inner()) {
                 (Ok(()), _) if active.contains(&alert.name) => {
-                    check.not_judged(AlwaysActive { alert: alert.name.clone() })
+                    check.skipped(AlwaysActive { alert: alert.name.clone() })
                 }
-                (Ok(()), _) => check.held(AsExpected),
+                (Ok(()), _) => check.passed(AsExpected),
                 (Err(_), Some(severity)) => {
                     let state = Finding::from(OtherSeverity { severity, promised: alert.severity.clone() });
-                    check.broken(state)
+                    check.failed(state)
                 }
                 (Err(late), None) if has_answered.into_inner() => self.left_out_relabelings.judge(
                     &check,
                     Failure::SilentAlert { expression: &alert.expression },
                     late.finding(None),
                 ),
-                (Err(late), None) => check.unknown(late.finding(None)),
+                (Err(late), None) => check.inconclusive(late.finding(None)),
             });
         }
     }
@@ -143,9 +143,9 @@ fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value, left_ou
             let finding = Finding::from(AlertActive { expression: expression.clone() });
             left_out_relabelings.judge(check, Failure::ActiveAlert { expression, reads_scraped_series }, finding)
         }
-        None if own.is_empty() => check.broken(NoAlertRule),
-        None if own.iter().any(has_series) => check.held(AsExpected),
-        None => check.not_judged(NoSeries { alert: alert.name.clone() }),
+        None if own.is_empty() => check.failed(NoAlertRule),
+        None if own.iter().any(has_series) => check.passed(AsExpected),
+        None => check.skipped(NoSeries { alert: alert.name.clone() }),
     }
 }
 
@@ -195,10 +195,10 @@ mod tests {
         let check = Check::new("monitoring.scrape", ALERT_SILENT, "monitoring");
         let rule = |name: &str, state: &str| json!({"name": name, "query": "shop_up == 0", "state": state});
         for (rules, metrics, expected) in [
-            (vec![rule("ShopDown", "inactive"), rule("Other", "firing")], json!(["shop_up"]), Outcome::Held),
-            (vec![rule("ShopDown", "inactive")], json!(["up"]), Outcome::NotJudged),
-            (vec![rule("ShopDown", "inactive"), rule("ShopDown", "firing")], json!([]), Outcome::Broken),
-            (vec![rule("Other", "inactive")], json!(["shop_up"]), Outcome::Broken),
+            (vec![rule("ShopDown", "inactive"), rule("Other", "firing")], json!(["shop_up"]), Outcome::Passed),
+            (vec![rule("ShopDown", "inactive")], json!(["up"]), Outcome::Skipped),
+            (vec![rule("ShopDown", "inactive"), rule("ShopDown", "firing")], json!([]), Outcome::Failed),
+            (vec![rule("Other", "inactive")], json!(["shop_up"]), Outcome::Failed),
         ] {
             let rules = json!({"groups": [{"rules": rules}]});
             assert_eq!(
@@ -215,10 +215,10 @@ mod tests {
         let left_out_relabelings = LeftOutRelabelings::new(vec![LeftOut { label: "zone".to_owned(), changes: Changes::Targets }], &json!({}));
         let metrics = json!(["shop_up", "kube_pod_info"]);
         for (query, state, expected) in [
-            ("shop_up == 0", "firing", Outcome::NotJudged),
-            ("shop_up == 0", "inactive", Outcome::Held),
-            ("kube_pod_info > 0", "firing", Outcome::Broken),
-            ("absent(typo)", "firing", Outcome::Broken),
+            ("shop_up == 0", "firing", Outcome::Skipped),
+            ("shop_up == 0", "inactive", Outcome::Passed),
+            ("kube_pod_info > 0", "firing", Outcome::Failed),
+            ("absent(typo)", "firing", Outcome::Failed),
         ] {
             let rules = json!({"groups": [{"rules": [{"name": "ShopDown", "query": query, "state": state}]}]});
             assert_eq!(silence(&check, &alert(), &rules, &metrics, &left_out_relabelings).outcome, expected, "{rules}");

@@ -50,10 +50,10 @@ impl LeftOutRelabelings {
         Self { left_out, recorded: all.filter_map(recorded).collect() }
     }
 
-    /// The result of a failed check: broken, or not judged if a left-out relabeling may be the cause.
+    /// The result of a failed check: failed, or skipped if a left-out relabeling may be the cause.
     pub fn judge(&self, check: &Check, failure: Failure<'_>, finding: Finding) -> CheckResult {
         let causes: Vec<&LeftOut> = self.left_out.iter().filter(|left_out| self.may_cause(&left_out.changes, failure)).collect();
-        if causes.is_empty() { check.broken(finding) } else { check.not_judged(not_applied(causes)) }
+        if causes.is_empty() { check.failed(finding) } else { check.skipped(not_applied(causes)) }
     }
 
     fn may_cause(&self, changes: &Changes, failure: Failure<'_>) -> bool {
@@ -95,7 +95,7 @@ pub fn not_applied<'a>(rules: impl IntoIterator<Item = &'a LeftOut>) -> Finding 
 mod tests {
     use super::*;
     use crate::monitoring::alerts::ALERT_SILENT;
-    use gauntlet_core::Outcome::{Broken, NotJudged};
+    use gauntlet_core::Outcome::{Failed, Skipped};
     use serde_json::json;
 
     #[test]
@@ -106,19 +106,19 @@ mod tests {
         let active = |expression, reads_scraped_series| Failure::ActiveAlert { expression, reads_scraped_series };
         let silent = |expression| Failure::SilentAlert { expression };
         for (changes, failure, expected) in [
-            (label("zone"), Failure::MissingMetric, Broken),
-            (label(NAME), Failure::MissingMetric, NotJudged),
-            (Changes::Url, Failure::MissingMetric, NotJudged),
-            (Changes::Samples, Failure::MissingMetric, Broken),
-            (label("zone"), active("up == 0", true), Broken),
-            (label("zone"), active("absent(up{zone=\"a\"})", true), NotJudged),
-            (label("zone"), active("count(zone:up) < 2", true), NotJudged),
-            (Changes::Targets, active("up == 0", true), NotJudged),
-            (Changes::Targets, active("vector(1)", false), Broken),
-            (label("zone"), silent("up{job=\"typo\"} == 0"), Broken),
-            (label("zone"), silent("up{zone=\"a\"} == 0"), NotJudged),
-            (Changes::Targets, silent("up{job=\"typo\"} == 0"), Broken),
-            (Changes::UnknownLabels, silent("up{zone=\"a\"} == 0"), NotJudged),
+            (label("zone"), Failure::MissingMetric, Failed),
+            (label(NAME), Failure::MissingMetric, Skipped),
+            (Changes::Url, Failure::MissingMetric, Skipped),
+            (Changes::Samples, Failure::MissingMetric, Failed),
+            (label("zone"), active("up == 0", true), Failed),
+            (label("zone"), active("absent(up{zone=\"a\"})", true), Skipped),
+            (label("zone"), active("count(zone:up) < 2", true), Skipped),
+            (Changes::Targets, active("up == 0", true), Skipped),
+            (Changes::Targets, active("vector(1)", false), Failed),
+            (label("zone"), silent("up{job=\"typo\"} == 0"), Failed),
+            (label("zone"), silent("up{zone=\"a\"} == 0"), Skipped),
+            (Changes::Targets, silent("up{job=\"typo\"} == 0"), Failed),
+            (Changes::UnknownLabels, silent("up{zone=\"a\"} == 0"), Skipped),
         ] {
             let left_out_relabelings = LeftOutRelabelings::new(vec![LeftOut { label: "node".to_owned(), changes: changes.clone() }], &rules);
             let result = left_out_relabelings.judge(&check, failure, Finding::quote("wrong"));

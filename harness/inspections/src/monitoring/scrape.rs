@@ -85,13 +85,13 @@ impl MonitoringScrape {
         let judge = Judge { ctx, monitoring, left_out_relabelings };
         let rejected = rejected(ctx.deployed_objects());
         for (monitor, finding) in &rejected {
-            ctx.record(judge.check(TARGET_SCRAPED, monitor).broken(finding.clone()));
+            ctx.record(judge.check(TARGET_SCRAPED, monitor).failed(finding.clone()));
         }
         let prometheus = match Prometheus::start(ctx, identity, &settings).await? {
             Ok(prometheus) => prometheus,
             Err(rule_error) => {
                 for alert in &monitoring.alerts {
-                    ctx.record(judge.check(ALERT_SILENT, &alert.name).broken(Finding::quote(&rule_error)));
+                    ctx.record(judge.check(ALERT_SILENT, &alert.name).failed(Finding::quote(&rule_error)));
                 }
                 return Ok(());
             }
@@ -204,12 +204,12 @@ impl Judge<'_> {
             let seen = self.ctx.poll_until(&format!("the metric {}", metric.name), SEEN_WITHIN, look).await;
             let check = self.check(METRIC_THERE, &metric.name);
             match seen {
-                Ok(()) => self.ctx.record(check.held(AsExpected)),
+                Ok(()) => self.ctx.record(check.passed(AsExpected)),
                 Err(_)
                     if !images.is_empty()
                         && images.iter().all(|image| matches!(image.runs, ImageSource::Listener(_))) =>
                 {
-                    self.ctx.record(check.not_judged(MetricOfStub { metric: metric.name.clone() }));
+                    self.ctx.record(check.skipped(MetricOfStub { metric: metric.name.clone() }));
                 }
                 Err(late) => self.ctx.record(self.left_out_relabelings.judge(&check, Failure::MissingMetric, late.finding(None))),
             }
@@ -245,9 +245,9 @@ fn scraped(check: &Check, failure: Option<Finding>, found: Found, left_out: &[Le
         Changes::Samples | Changes::Label(_) | Changes::UnknownLabels => false,
     });
     match failure {
-        Some(finding) if !may_be_caused => check.broken(finding),
-        None if left_out.is_empty() => check.held(AsExpected),
-        _ => check.not_judged(not_applied(left_out)),
+        Some(finding) if !may_be_caused => check.failed(finding),
+        None if left_out.is_empty() => check.passed(AsExpected),
+        _ => check.skipped(not_applied(left_out)),
     }
 }
 
@@ -337,14 +337,14 @@ mod tests {
         let [none, silent, answering] = [(false, false), (true, false), (true, true)]
             .map(|(has_targets, has_answers)| Found { has_targets, has_answers });
         for (fails, found, left_out, expected) in [
-            (false, answering, vec![], Outcome::Held),
-            (true, answering, vec![], Outcome::Broken),
-            (false, answering, rule(Changes::Samples), Outcome::NotJudged),
-            (true, answering, rule(Changes::Samples), Outcome::Broken),
-            (true, answering, rule(Changes::Targets), Outcome::NotJudged),
-            (true, silent, rule(Changes::Targets), Outcome::Broken),
-            (true, silent, rule(Changes::Url), Outcome::NotJudged),
-            (true, none, rule(Changes::Url), Outcome::Broken),
+            (false, answering, vec![], Outcome::Passed),
+            (true, answering, vec![], Outcome::Failed),
+            (false, answering, rule(Changes::Samples), Outcome::Skipped),
+            (true, answering, rule(Changes::Samples), Outcome::Failed),
+            (true, answering, rule(Changes::Targets), Outcome::Skipped),
+            (true, silent, rule(Changes::Targets), Outcome::Failed),
+            (true, silent, rule(Changes::Url), Outcome::Skipped),
+            (true, none, rule(Changes::Url), Outcome::Failed),
         ] {
             let result = scraped(&check, fails.then(|| Finding::quote("refused")), found, &left_out);
             assert_eq!(result.outcome, expected, "{fails} {found:?} {left_out:?}");

@@ -51,10 +51,10 @@ const FIRES: &str = "# fires";
 pub async fn judge(check: &Check, alert: &Alert, rules: &Value, targets: Option<&Value>) -> Result<CheckResult, Error> {
     let lost = alert.target.as_ref().and_then(|monitor| loss_of(monitor.as_str(), targets?));
     let Some(examples) = lost.or_else(|| examples(alert)) else {
-        return Ok(check.unknown(UnknownCause));
+        return Ok(check.inconclusive(UnknownCause));
     };
     if programs::find("promtool").is_none() {
-        return Ok(check.unknown(NoPromtool));
+        return Ok(check.inconclusive(NoPromtool));
     }
     let times = Times::new(alert, rules);
     let near_limit = near_limit(alert).map(|example| test(alert, &times, &[example]));
@@ -143,7 +143,7 @@ fn result(check: &Check, alert: &Alert, times: &Times, succeeded: bool, text: &s
     let failed = |question: &str| text.lines().any(|line| line.contains("expr: ") && line.contains(question));
     let promised_us = alert.pending_for.0.as_secs() * 1_000_000;
     let state = if succeeded {
-        return check.held(AsExpected);
+        return check.passed(AsExpected);
     } else if failed(SILENT) {
         Finding::from(AlertWithoutCause { expression: alert.expression.clone() })
     } else if failed(WAITS) {
@@ -152,9 +152,9 @@ fn result(check: &Check, alert: &Alert, times: &Times, succeeded: bool, text: &s
         Finding::from(AlertTooLate { after_us: (times.deadline - times.cause) * 1_000_000, promised_us })
     } else {
         let message = text.trim().to_owned();
-        return check.unknown(NotReplayed { message });
+        return check.inconclusive(NotReplayed { message });
     };
-    check.broken(state)
+    check.failed(state)
 }
 
 #[cfg(test)]
@@ -216,11 +216,11 @@ mod tests {
         let alert = alert("up == 0", 300);
         let times = Times::new(&alert, &rules(None));
         for (succeeded, text, outcome, expected) in [
-            (true, "  SUCCESS\n".to_owned(), Outcome::Held, ""),
-            (false, failed(SILENT) + &failed(WAITS), Outcome::Broken, "its cause is absent"),
-            (false, failed(WAITS), Outcome::Broken, "it fires before its cause has lasted for 5m"),
-            (false, failed(FIRES), Outcome::Broken, "has lasted for 10m, promised 5m"),
-            (false, "rules.json: parse error".to_owned(), Outcome::Unknown, "parse error"),
+            (true, "  SUCCESS\n".to_owned(), Outcome::Passed, ""),
+            (false, failed(SILENT) + &failed(WAITS), Outcome::Failed, "its cause is absent"),
+            (false, failed(WAITS), Outcome::Failed, "it fires before its cause has lasted for 5m"),
+            (false, failed(FIRES), Outcome::Failed, "has lasted for 10m, promised 5m"),
+            (false, "rules.json: parse error".to_owned(), Outcome::Inconclusive, "parse error"),
         ] {
             let result = result(&check, &alert, &times, succeeded, &text);
             assert_eq!(result.outcome, outcome, "{text}");

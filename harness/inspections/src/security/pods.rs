@@ -139,12 +139,12 @@ async fn look_at_workload(
         return (look_at(ctx, &check, promised, pod).await, Ok(()));
     }
     let Some(idle) = IdlePod::for_workload(ctx, promised.workload) else {
-        return (check.unknown(NoReadyPod), Ok(()));
+        return (check.inconclusive(NoReadyPod), Ok(()));
     };
     let result = match idle.start().await {
         Ok(Ok(pod)) => look_at(ctx, &check, promised, Some(pod)).await,
-        Ok(Err(container)) => check.not_judged(ImageWithoutSleep { container }),
-        Err(error) => check.unknown(Finding::quote(error.to_string())),
+        Ok(Err(container)) => check.skipped(ImageWithoutSleep { container }),
+        Err(error) => check.inconclusive(Finding::quote(error.to_string())),
     };
     (result, idle.remove().await)
 }
@@ -159,11 +159,11 @@ fn choose(ctx: &InspectionContext, workload: &WorkloadEntry, snapshot: &Snapshot
 
 async fn look_at(ctx: &InspectionContext, check: &Check, promised: Promised<'_>, pod: Option<Arc<Pod>>) -> CheckResult {
     let Some(pod) = pod else {
-        return check.unknown(NoReadyPod);
+        return check.inconclusive(NoReadyPod);
     };
     let to_inspect = match to_inspect(&pod) {
         Ok(to_inspect) => to_inspect,
-        Err(reason) => return check.unknown(reason),
+        Err(reason) => return check.inconclusive(reason),
     };
     let has_own_filter = ctx.view().snapshot().nodes.iter().any(|node| node.annotations().contains_key(OWN_FILTER));
     let mut seen = Vec::new();
@@ -192,12 +192,12 @@ async fn look_at(ctx: &InspectionContext, check: &Check, promised: Promised<'_>,
 /// Any difference breaks the promise. It holds only if every container was inspected.
 fn judge(check: &Check, compared: Compared, unseen: BTreeMap<String, String>) -> CheckResult {
     if !compared.differences.is_empty() {
-        return check.broken(compared);
+        return check.failed(compared);
     }
     if !unseen.is_empty() || compared.properties.is_empty() {
-        return check.unknown(HiddenContainers { errors: unseen });
+        return check.inconclusive(HiddenContainers { errors: unseen });
     }
-    check.held(compared)
+    check.passed(compared)
 }
 
 /// A container to inspect.
@@ -453,10 +453,10 @@ mod tests {
         let all = BTreeMap::new();
         let unseen = BTreeMap::from([("proxy of web-0".to_owned(), "no answer".to_owned())]);
         for (compared, unseen, outcome) in [
-            (&seen, &all, Outcome::Held),
-            (&seen, &unseen, Outcome::Unknown),
-            (&differs, &unseen, Outcome::Broken),
-            (&Compared::default(), &all, Outcome::Unknown),
+            (&seen, &all, Outcome::Passed),
+            (&seen, &unseen, Outcome::Inconclusive),
+            (&differs, &unseen, Outcome::Failed),
+            (&Compared::default(), &all, Outcome::Inconclusive),
         ] {
             assert_eq!(judge(&check, compared.clone(), unseen.clone()).outcome, outcome, "{compared:?} {unseen:?}");
         }

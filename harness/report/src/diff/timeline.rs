@@ -16,9 +16,9 @@ const SAME_MS: i64 = 1000;
 /// Maximum number of actions and pod changes to list. The rest are counted.
 const SHOWN: usize = 40;
 
-/// Renders all faults, broken promises and unavailability, and the actions and pod changes that differ.
+/// Renders all faults, failed promises and unavailability, and the actions and pod changes that differ.
 pub fn render(text: &mut String, before: Side<'_>, after: Side<'_>) {
-    broken(text, before, after);
+    failures(text, before, after);
     let before = before.timeline;
     let after = after.timeline;
     faults(text, before, after);
@@ -45,8 +45,8 @@ pub struct Side<'a> {
     pub results: &'a [CheckResult],
 }
 
-/// When promises were broken, in either run.
-fn broken(text: &mut String, before: Side<'_>, after: Side<'_>) {
+/// When promises failed, in either run.
+fn failures(text: &mut String, before: Side<'_>, after: Side<'_>) {
     for (old, new) in pair_results(before.results, after.results) {
         let at = |side: Side<'_>, result: Option<&CheckResult>| {
             let moment = result.and_then(|result| moments(std::slice::from_ref(result)).next());
@@ -57,7 +57,7 @@ fn broken(text: &mut String, before: Side<'_>, after: Side<'_>) {
             && (pair.0.is_some() || pair.1.is_some())
         {
             let pair = Pair { name: result.check.title(), before: pair.0, after: pair.1 };
-            let _ = writeln!(text, "  broken: {}", pair.describe());
+            let _ = writeln!(text, "  failed: {}", pair.describe());
         }
     }
 }
@@ -291,14 +291,14 @@ mod tests {
         RunModel::from_records(&records)
     }
 
-    /// The diff of two runs, each with a promise optionally broken that many milliseconds after the fault.
+    /// The diff of two runs, each with a promise optionally failed that many milliseconds after the fault.
     fn compared((before, old_ms): (&RunModel, Option<u64>), (after, new_ms): (&RunModel, Option<u64>)) -> String {
-        let broken = |run: &RunModel, at_ms: Option<u64>| -> Vec<CheckResult> {
+        let failures = |run: &RunModel, at_ms: Option<u64>| -> Vec<CheckResult> {
             let zero_ms = run.timeline(A).unwrap().zero_ms();
-            at_ms.map(|ms| Check::new(A, "served", "p").broken(AsExpected).at(zero_ms + ms)).into_iter().collect()
+            at_ms.map(|ms| Check::new(A, "served", "p").failed(AsExpected).at(zero_ms + ms)).into_iter().collect()
         };
-        let old = broken(before, old_ms);
-        let new = broken(after, new_ms);
+        let old = failures(before, old_ms);
+        let new = failures(after, new_ms);
         let mut text = String::new();
         let before = before.timeline(A).unwrap();
         let after = after.timeline(A).unwrap();
@@ -320,7 +320,7 @@ mod tests {
         };
         let before = one(50_000, 0, 37_700, &[9, 0, 0, 0, 9]);
         let after = one(900_000, 19_400, 12_100, &[9, 0, 9, 9, 9]);
-        let expected = "  broken: served: +5.0 s → +24.4 s
+        let expected = "  failed: served: +5.0 s → +24.4 s
   fault: kill db-0: +0.0 s to +37.7 s → +0.0 s to +12.1 s
   longest unavailability, redis: 3 s from +0.0 s (shard 1) → 1 s from +0.0 s (shard 1)
   eviction of n/web-*: granted: +12.0 s → +31.4 s

@@ -31,11 +31,11 @@ fn recorded(nights: &[(Outcome, &str)]) -> Vec<Recorded> {
 #[test]
 fn the_first_bad_run_is_named_with_what_has_changed_since_the_last_good_one() {
     let history = nights(&[
-        (Outcome::Held, "1"),
-        (Outcome::Held, "1"),
-        (Outcome::Unknown, "2"),
-        (Outcome::Broken, "2"),
-        (Outcome::Broken, "2"),
+        (Outcome::Passed, "1"),
+        (Outcome::Passed, "1"),
+        (Outcome::Inconclusive, "2"),
+        (Outcome::Failed, "2"),
+        (Outcome::Failed, "2"),
     ]);
     let [regression] = &history.scenarios[0].regressions[..] else { panic!("{history:?}") };
     assert_eq!(
@@ -52,8 +52,8 @@ fn the_first_bad_run_is_named_with_what_has_changed_since_the_last_good_one() {
 
 #[test]
 fn a_scenario_is_flaky_only_if_the_same_inputs_gave_both_verdicts() {
-    assert_eq!(nights(&[(Outcome::Held, "1"), (Outcome::Broken, "1"), (Outcome::Held, "1")]).flaky(), ["a"]);
-    let mended = nights(&[(Outcome::Held, "1"), (Outcome::Broken, "2"), (Outcome::Held, "1")]);
+    assert_eq!(nights(&[(Outcome::Passed, "1"), (Outcome::Failed, "1"), (Outcome::Passed, "1")]).flaky(), ["a"]);
+    let mended = nights(&[(Outcome::Passed, "1"), (Outcome::Failed, "2"), (Outcome::Passed, "1")]);
     assert_eq!(
         (mended.flaky().len(), mended.scenarios[0].regressions[0].next_good.as_ref()),
         (0, Some(&mended.runs[2].id))
@@ -70,7 +70,7 @@ fn a_trend_compares_the_last_value_with_the_median_of_the_others() {
 
 #[test]
 fn another_option_is_a_change_and_no_flake() {
-    let mut runs = recorded(&[(Outcome::Held, "1"), (Outcome::Broken, "1")]);
+    let mut runs = recorded(&[(Outcome::Passed, "1"), (Outcome::Failed, "1")]);
     runs[0].0.header.as_mut().unwrap().options = "gauntlet run shop --strict".to_owned();
     let history = from_runs(runs, 30).remove(0);
     assert_eq!(history.scenarios[0].regressions[0].changes, ["now with --strict"]);
@@ -79,7 +79,7 @@ fn another_option_is_a_change_and_no_flake() {
 
 #[test]
 fn the_first_bad_run_may_be_older_than_those_that_are_shown() {
-    let outcomes = [Outcome::Broken, Outcome::Held, Outcome::Broken, Outcome::Broken];
+    let outcomes = [Outcome::Failed, Outcome::Passed, Outcome::Failed, Outcome::Failed];
     let history = from_runs(recorded(&outcomes.map(|outcome| (outcome, "1"))), 1).remove(0);
     let [regression] = &history.scenarios[0].regressions[..] else { panic!("{history:?}") };
     assert_eq!(history.named(&regression.first_bad), format!("the earlier run {}", RunId::new(0, 3)));

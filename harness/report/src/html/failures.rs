@@ -1,9 +1,9 @@
-//! The top of the HTML report: every broken promise, and everything else that did not pass.
+//! The top of the HTML report: every failed promise, and everything else that did not pass.
 
 use super::anchors::anchor;
 use super::document::Citation;
 use super::scenario::FileView;
-use crate::broken::{self, Broken};
+use crate::failed_promise::{self, FailedPromise};
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text::check::summary;
 use crate::text::verdict::reasons;
@@ -19,7 +19,7 @@ pub struct Failure {
     pub word: &'static str,
     pub sentence: String,
     pub detail: String,
-    /// Other broken results of the same promise in the same scenario.
+    /// Other failed results of the same promise in the same scenario.
     pub also: Vec<String>,
     pub says: Option<String>,
     pub cited: Option<Citation>,
@@ -30,7 +30,7 @@ pub struct Failure {
     pub explained: Explained,
 }
 
-/// What is known of the cause of a broken promise.
+/// What is known of the cause of a failed promise.
 #[derive(Default)]
 pub struct Explained {
     pub lost: Option<String>,
@@ -52,8 +52,8 @@ const LOG_LINES: usize = 15;
 const FIRST_SCREEN: usize = 180;
 
 pub fn failures(run: &RunModel) -> Vec<Failure> {
-    let broken = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Failed));
-    let broken = broken.flat_map(|outcome| broken_promises(run, outcome));
+    let failed = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Failed));
+    let failed = failed.flat_map(|outcome| failed_promises(run, outcome));
     let errors = run.errors.iter().map(|error| Failure {
         word: "inconclusive",
         sentence: format!("Gauntlet could not {}", error.stage.title()),
@@ -86,10 +86,10 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
         sentence: sentence(text.strip_prefix("warning: ").unwrap_or(&text)),
         ..Failure::default()
     };
-    broken.chain(errors).chain(open).chain(unjudged).chain(run.warnings().into_iter().map(warning)).collect()
+    failed.chain(errors).chain(open).chain(unjudged).chain(run.warnings().into_iter().map(warning)).collect()
 }
 
-fn explained(run: &RunModel, broken: &Broken<'_>) -> Explained {
+fn explained(run: &RunModel, failed: &FailedPromise<'_>) -> Explained {
     let end = |file: &DiagnosticsFile| {
         let lines: Vec<&str> = file.excerpt.lines().collect();
         let name = file.path.rsplit('/').next().unwrap_or_default();
@@ -101,28 +101,28 @@ fn explained(run: &RunModel, broken: &Broken<'_>) -> Explained {
         let text = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
         LogEnd { title: format!("Log of {whose}: {name}"), link: FileView::new(file).link, text }
     };
-    let logs = broken.logs().into_iter().filter_map(|path| run.file(path)).map(end).collect();
+    let logs = failed.logs().into_iter().filter_map(|path| run.file(path)).map(end).collect();
     Explained {
-        lost: broken.lost().map(|lost| sentence(&lost.message)),
-        causes: broken.causes().into_iter().cloned().collect(),
+        lost: failed.lost().map(|lost| sentence(&lost.message)),
+        causes: failed.causes().into_iter().cloned().collect(),
         logs,
     }
 }
 
-fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<Failure> {
+fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<Failure> {
     let timeline = run.timeline(&outcome.scenario);
-    let failure = |broken: &Broken<'_>| Failure {
+    let failure = |failed: &FailedPromise<'_>| Failure {
         word: "failed",
-        sentence: broken.sentence(),
-        detail: detail(broken.lead),
-        also: broken.others.iter().map(|result| also(result)).collect(),
+        sentence: failed.sentence(),
+        detail: detail(failed.lead),
+        also: failed.others.iter().map(|result| also(result)).collect(),
         // Without a summary, the headline already shows the promise.
-        says: broken.says.filter(|_| summary(broken.lead).is_some()).map(str::to_owned),
-        cited: Some(Citation::new(run, &broken.lead.check.promise)),
+        says: failed.says.filter(|_| summary(failed.lead).is_some()).map(str::to_owned),
+        cited: Some(Citation::new(run, &failed.lead.check.promise)),
         tried: timeline.map(|timeline| sentence(&timeline.summary)).filter(|says| !says.is_empty()),
         anchor: Some(anchor(&outcome.scenario)),
         // No history shows when a write was lost.
-        when: broken
+        when: failed
             .lead
             .moment
             .as_ref()
@@ -130,9 +130,9 @@ fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
             .zip(timeline)
             .map(|(moment, timeline)| offset(moment.at_ms, timeline.zero_ms())),
         scenario: Some(outcome.scenario.clone()),
-        explained: explained(run, broken),
+        explained: explained(run, failed),
     };
-    let mut failures: Vec<Failure> = broken::broken_promises(run, outcome).iter().map(failure).collect();
+    let mut failures: Vec<Failure> = failed_promise::failed_promises(run, outcome).iter().map(failure).collect();
     if let Some((found, first)) = outcome.observations.found.as_ref().zip(failures.first_mut()) {
         first.sentence = sentence(&found.sentence);
         first.tried = Some(found.replayed());
@@ -143,11 +143,11 @@ fn broken_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
 /// What was expected and seen. An example gets room of its own.
 fn detail(result: &CheckResult) -> String {
     let example = result.finding.values.get("example").and_then(|example| example.as_str());
-    shortened(&sentence(&broken::seen(result)), FIRST_SCREEN + example.map_or(0, str::len))
+    shortened(&sentence(&failed_promise::seen(result)), FIRST_SCREEN + example.map_or(0, str::len))
 }
 
 fn also(result: &CheckResult) -> String {
-    first_screen(&summary(result).unwrap_or_else(|| sentence(&broken::seen(result))))
+    first_screen(&summary(result).unwrap_or_else(|| sentence(&failed_promise::seen(result))))
 }
 
 /// Truncates a text for the top of the HTML report. The scenario's checks have the full text.

@@ -136,10 +136,10 @@ fn placed<'a>(matrix: &'a Matrix, sources: &[&str], columns: &[Column<'_>]) -> V
 
 fn verdict(cell: &Cell) -> (&'static str, &'static str) {
     match cell.outcome {
-        Some(Outcome::Held) => ("held", "as expected"),
-        Some(Outcome::Broken | Outcome::Accepted) => ("broken", "broken"),
+        Some(Outcome::Passed) => ("passed", "as expected"),
+        Some(Outcome::Failed | Outcome::Accepted) => ("failed", "failed"),
         Some(Outcome::Warning) => ("warning", "warning"),
-        Some(Outcome::Unknown | Outcome::NotJudged) => ("unknown", "unknown"),
+        Some(Outcome::Inconclusive | Outcome::Skipped) => ("inconclusive", "inconclusive"),
         Some(Outcome::Unconfirmed) => ("unconfirmed", "differs from an unconfirmed table"),
         None => ("open", "left open"),
     }
@@ -147,11 +147,11 @@ fn verdict(cell: &Cell) -> (&'static str, &'static str) {
 
 fn sign(cell: &Cell) -> CellStyle {
     let (class, shape) = match (cell.outcome, &cell.expected) {
-        (Some(Outcome::Broken | Outcome::Accepted), _) => ("broken", "✕"),
-        (Some(Outcome::Warning), _) => ("unknown", "!"),
-        (Some(Outcome::Unknown | Outcome::Unconfirmed | Outcome::NotJudged), _) => ("unknown", "?"),
-        (Some(Outcome::Held), Expected::Allowed(_)) => ("allowed", "●"),
-        (Some(Outcome::Held), _) => ("denied", "·"),
+        (Some(Outcome::Failed | Outcome::Accepted), _) => ("failed", "✕"),
+        (Some(Outcome::Warning), _) => ("inconclusive", "!"),
+        (Some(Outcome::Inconclusive | Outcome::Unconfirmed | Outcome::Skipped), _) => ("inconclusive", "?"),
+        (Some(Outcome::Passed), Expected::Allowed(_)) => ("allowed", "●"),
+        (Some(Outcome::Passed), _) => ("denied", "·"),
         (None, _) => ("open", "○"),
     };
     CellStyle { class, shape }
@@ -164,10 +164,10 @@ fn expected(cell: &Cell) -> String {
     }
 }
 
-/// The differences, broken ones first. Ports of one connection with the same difference are merged.
+/// The differences, failed ones first. Ports of one connection with the same difference are merged.
 fn differences(matrix: &Matrix) -> Vec<Difference> {
     let mut differing: Vec<&Cell> = matrix.cells.iter().filter(|cell| cell.differs()).collect();
-    differing.sort_by_key(|cell| cell.outcome != Some(Outcome::Broken));
+    differing.sort_by_key(|cell| cell.outcome != Some(Outcome::Failed));
     let mut merged: Vec<Difference> = Vec::new();
     for cell in differing {
         let this = difference(cell);
@@ -244,13 +244,13 @@ mod tests {
 
     #[test]
     fn cells_are_placed_regardless_of_order() {
-        let held = Some(Outcome::Held);
+        let passed = Some(Outcome::Passed);
         let cells = vec![
-            cell("api", "db", 5432, held),
-            cell("api", "web", 80, held),
-            cell("web", "db", 9100, Some(Outcome::Broken)),
+            cell("api", "db", 5432, passed),
+            cell("api", "web", 80, passed),
+            cell("web", "db", 9100, Some(Outcome::Failed)),
             cell("web", "db", 5432, None),
-            cell("web", "web", 80, Some(Outcome::Unknown)),
+            cell("web", "web", 80, Some(Outcome::Inconclusive)),
         ];
         let view = MatrixView::new(&Matrix { cells });
         assert_eq!(view.destinations, [("db".to_owned(), 2), ("web".to_owned(), 1)]);
@@ -262,19 +262,19 @@ mod tests {
             .collect();
         assert_eq!(shapes, [("api", vec!["·", "", "●"]), ("web", vec!["○", "✕", "?"])]);
         let listed: Vec<(&str, &str)> = view.differing.iter().map(|one| (one.to.as_str(), one.word)).collect();
-        assert_eq!(listed, [("db", "broken"), ("web", "unknown")], "broken ones first");
+        assert_eq!(listed, [("db", "failed"), ("web", "inconclusive")], "failed ones first");
     }
 
     #[test]
     fn shared_texts_are_stored_once() {
-        let cells = (1..=500).map(|port| cell("api", "db", port + 1000, Some(Outcome::Held))).collect();
+        let cells = (1..=500).map(|port| cell("api", "db", port + 1000, Some(Outcome::Passed))).collect();
         let view = MatrixView::new(&Matrix { cells });
         assert_eq!(view.data.matches("denied (row)").count(), 1);
     }
 
     #[test]
     fn ports_with_the_same_difference_are_merged() {
-        let mut cells: Vec<Cell> = (1..=3).map(|port| cell("api", "db", port, Some(Outcome::Broken))).collect();
+        let mut cells: Vec<Cell> = (1..=3).map(|port| cell("api", "db", port, Some(Outcome::Failed))).collect();
         cells[1].policies = vec![PolicyEffect::not_selected(ConnectionEnd::Source)];
         let listed: Vec<Vec<String>> = differences(&Matrix { cells }).into_iter().map(|one| one.ports).collect();
         assert_eq!(listed, [vec!["1/tcp".to_owned(), "3/tcp".to_owned()], vec!["2/tcp".to_owned()]]);
@@ -282,7 +282,7 @@ mod tests {
 
     #[test]
     fn the_list_of_differences_is_truncated() {
-        let cells = (0..250).map(|n| cell("api", &format!("db-{n}"), 5432, Some(Outcome::Broken))).collect();
+        let cells = (0..250).map(|n| cell("api", &format!("db-{n}"), 5432, Some(Outcome::Failed))).collect();
         let view = MatrixView::new(&Matrix { cells });
         assert_eq!((view.differing.len(), view.unfolded.len(), view.unlisted), (12, 200, 38));
     }

@@ -16,7 +16,7 @@ pub struct PromiseRow {
     pub word: &'static str,
     pub mark: &'static str,
     pub why: Option<String>,
-    /// How many of its checks held.
+    /// How many of its checks passed.
     pub count: Option<String>,
     pub scenarios: Vec<Link>,
 }
@@ -27,21 +27,21 @@ pub struct Link {
     name: String,
     pub anchor: String,
     repetitions: Vec<String>,
-    held: bool,
+    passed: bool,
 }
 
 impl Link {
     fn new(result: &CheckResult, scenario: &str) -> Self {
         let name = scenario.split('#').next().unwrap_or(scenario).to_owned();
-        let held = result.outcome == Outcome::Held;
-        Self { name, anchor: anchor(scenario), repetitions: vec![scenario.to_owned()], held }
+        let passed = result.outcome == Outcome::Passed;
+        Self { name, anchor: anchor(scenario), repetitions: vec![scenario.to_owned()], passed }
     }
 
     /// Merges the link of another check into this one.
     fn add(&mut self, other: Self) {
-        if self.held && !other.held {
+        if self.passed && !other.passed {
             self.anchor = other.anchor;
-            self.held = false;
+            self.passed = false;
         }
         self.repetitions.extend(other.repetitions);
         self.repetitions.dedup();
@@ -97,9 +97,9 @@ fn row(run: &RunModel, id: &str, result: &PromiseResult<'_>) -> PromiseRow {
         }
     }
     let word = match result {
-        PromiseResult::Held => "held",
-        PromiseResult::Broken { .. } => "broken",
-        _ => "unknown",
+        PromiseResult::Passed => "passed",
+        PromiseResult::Failed { .. } => "failed",
+        _ => "inconclusive",
     };
     PromiseRow {
         id: id.to_owned(),
@@ -107,24 +107,24 @@ fn row(run: &RunModel, id: &str, result: &PromiseResult<'_>) -> PromiseRow {
         cited: Citation::new(run, id),
         word,
         mark: text::promise::word(result),
-        // For a broken promise, the links already name the scenarios.
-        why: text::promise::why(result).filter(|_| word == "unknown"),
+        // For a failed promise, the links already name the scenarios.
+        why: text::promise::why(result).filter(|_| word == "inconclusive"),
         count: count(&checks),
         scenarios,
     }
 }
 
-/// How many of a promise's checks held; `None` without checks.
+/// How many of a promise's checks passed; `None` without checks.
 fn count(checks: &[&CheckResult]) -> Option<String> {
     let count_with = |wanted: Outcome| checks.iter().filter(|result| result.outcome == wanted).count();
     let counted = checks.len() - count_with(Outcome::Unconfirmed);
     match (checks.len(), counted) {
         (0, _) => None,
         (all, 0) => {
-            let looks_held = checks.iter().filter(|result| result.seen_outcome() == Outcome::Held).count();
-            Some(format!("{looks_held} of {} would have held, and none counts", plural(all, "check")))
+            let would_pass = checks.iter().filter(|result| result.seen_outcome() == Outcome::Passed).count();
+            Some(format!("{would_pass} of {} would have passed, and none counts", plural(all, "check")))
         }
-        _ => Some(format!("{} of {} held", count_with(Outcome::Held), plural(counted, "check"))),
+        _ => Some(format!("{} of {} passed", count_with(Outcome::Passed), plural(counted, "check"))),
     }
 }
 
@@ -136,13 +136,13 @@ mod tests {
 
     #[test]
     fn checks_are_counted_and_unconfirmed_ones_only_where_there_are_no_others() {
-        let held = Check::new("a.b", "c", "p").held(AsExpected);
-        let unconfirmed = held.clone().unconfirmed();
+        let passed = Check::new("a.b", "c", "p").passed(AsExpected);
+        let unconfirmed = passed.clone().unconfirmed();
         for (checks, expected) in [
             (vec![], None),
-            (vec![&held, &held], Some("2 of 2 checks held")),
-            (vec![&held, &unconfirmed], Some("1 of 1 check held")),
-            (vec![&unconfirmed], Some("1 of 1 check would have held, and none counts")),
+            (vec![&passed, &passed], Some("2 of 2 checks passed")),
+            (vec![&passed, &unconfirmed], Some("1 of 1 check passed")),
+            (vec![&unconfirmed], Some("1 of 1 check would have passed, and none counts")),
         ] {
             assert_eq!(count(&checks).as_deref(), expected);
         }
@@ -151,10 +151,10 @@ mod tests {
     #[test]
     fn repetitions_of_a_scenario_are_one_link_to_the_first_that_did_not_hold() {
         let check = |outcome| Check::new("a.b", "c", "p").with_outcome(outcome, AsExpected);
-        let mut link = Link::new(&check(Outcome::Held), "a.b");
-        link.add(Link::new(&check(Outcome::Held), "a.b"));
+        let mut link = Link::new(&check(Outcome::Passed), "a.b");
+        link.add(Link::new(&check(Outcome::Passed), "a.b"));
         assert_eq!((link.text(), &link.anchor), ("a.b".to_owned(), &anchor("a.b")));
-        for (scenario, outcome) in [("a.b#2", Outcome::Held), ("a.b#3", Outcome::Unknown), ("a.b#4", Outcome::Broken)] {
+        for (scenario, outcome) in [("a.b#2", Outcome::Passed), ("a.b#3", Outcome::Inconclusive), ("a.b#4", Outcome::Failed)] {
             link.add(Link::new(&check(outcome), scenario));
         }
         assert_eq!((link.text(), link.anchor), ("a.b, 4 repetitions".to_owned(), anchor("a.b#3")));

@@ -92,7 +92,7 @@ pub struct FaultView {
     pub pieces: Vec<ProofRow>,
 }
 
-/// The moment of a broken promise with the operations around it, if any.
+/// The moment of a failed promise with the operations around it, if any.
 pub struct MomentView {
     pub check: String,
     pub at: String,
@@ -241,23 +241,23 @@ fn bar(value: f64, limit: f64) -> (String, String) {
     (format!("{:.1}", share(value)), format!("{:.1}", share(limit)))
 }
 
-/// The views of the checks, broken ones first.
+/// The views of the checks, failed ones first.
 fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
     let mut sorted: Vec<&CheckResult> = results.iter().collect();
     sorted.sort_by_key(|result| match result.outcome {
-        Outcome::Broken => 0,
-        Outcome::Unknown | Outcome::Warning => 1,
+        Outcome::Failed => 0,
+        Outcome::Inconclusive | Outcome::Warning => 1,
         Outcome::Unconfirmed => 2,
         Outcome::Accepted => 3,
-        Outcome::NotJudged => 4,
-        Outcome::Held => 5,
+        Outcome::Skipped => 4,
+        Outcome::Passed => 5,
     });
     let view = |result: &CheckResult| {
         let absent_program = run.header.as_ref().and_then(|header| header.absent_program(result));
         let word = match result.outcome {
-            Outcome::Held if absent_program.is_none() => "held",
-            Outcome::Broken => "broken",
-            _ => "unknown",
+            Outcome::Passed if absent_program.is_none() => "passed",
+            Outcome::Failed => "failed",
+            _ => "inconclusive",
         };
         CheckView {
             word,

@@ -39,13 +39,13 @@ fn headline(page: &str) -> &str {
 
 #[test]
 fn the_headline_states_the_runs_result() {
-    let held = observations(Outcome::Held);
-    let broken = observations(Outcome::Broken);
+    let passed = observations(Outcome::Passed);
+    let failed = observations(Outcome::Failed);
     for (events, expected) in [
-        (vec![header(&["a"]), finished("a", broken.judge(), broken)], "1 promise was broken, in 1 of 1 scenario."),
+        (vec![header(&["a"]), finished("a", failed.judge(), failed)], "1 promise failed, in 1 of 1 scenario."),
         (
-            vec![header(&["a"]), finished("a", held.judge(), held)],
-            "Every promise that was tried held: 1 scenario, 1 check.",
+            vec![header(&["a"]), finished("a", passed.judge(), passed)],
+            "Every promise that was tried passed: 1 scenario, 1 check.",
         ),
         (vec![header(&["a"]), error()], "Gauntlet could not bring up the cluster. 1 scenario could not be judged."),
         (
@@ -64,16 +64,16 @@ fn the_headline_states_the_runs_result() {
 
 /// The number of promises that are only configured appears below the headline.
 #[test]
-fn the_headline_says_that_promises_held_unless_all_are_only_configured() {
+fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
     for (others, expected) in [
         (0, "Every promise that was tried is configured, not proven: 1 scenario, 1 check."),
-        (1, "Every promise that was tried held: 1 scenario, 2 checks."),
+        (1, "Every promise that was tried passed: 1 scenario, 2 checks."),
     ] {
         let Event::RunStarted(mut header) = header(&["a"]) else { panic!("no header") };
         header.promises[0].absent_program = Some("shop/web".into());
         header.stubs.insert("shop/web".into(), "a stub".into());
         header.has_real_programs = true;
-        let mut seen = observations(Outcome::Held);
+        let mut seen = observations(Outcome::Passed);
         let mut other = seen.checks[0].clone();
         other.check.promise = "of a program that ran".into();
         seen.checks.extend(std::iter::repeat_n(other, others));
@@ -85,13 +85,13 @@ fn the_headline_says_that_promises_held_unless_all_are_only_configured() {
 
 #[test]
 fn skipped_scenarios_share_a_table_behind_those_that_ran() {
-    let held = observations(Outcome::Held);
+    let passed = observations(Outcome::Passed);
     let nothing = Observations::default;
     let stopped = Verdict::Skipped { reason: SkipReason::Stopped };
     let page = page(vec![
         header(&["a", "b", "c", "d"]),
         finished("a", skipped(), nothing()),
-        finished("b", held.judge(), held),
+        finished("b", passed.judge(), passed),
         finished("c", stopped, nothing()),
         finished("d", skipped(), nothing()),
     ]);
@@ -113,7 +113,7 @@ fn skipped_scenarios_share_a_table_behind_those_that_ran() {
 
 #[test]
 fn a_skipped_scenario_that_checked_something_keeps_its_section() {
-    let mut seen = observations(Outcome::NotJudged);
+    let mut seen = observations(Outcome::Skipped);
     seen.faults.clear();
     let page = page(vec![header(&["a"]), finished("a", seen.judge(), seen)]);
     assert!(page.contains("<section class=\"scenario skipped\" id=\"scenario-a\""));
@@ -133,7 +133,7 @@ fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
     let page = page(unconfirmed_events());
     assert_eq!(headline(&page), "No promise of the contract is confirmed, so no verdict counts.");
     for expected in
-        ["unconfirmed, looks broken", "0 of 1 check would have held, and none counts", "the real program was not run"]
+        ["unconfirmed, looks broken", "0 of 1 check would have passed, and none counts", "the real program was not run"]
     {
         assert!(page.contains(expected), "{expected} is not in the HTML report");
     }
@@ -142,10 +142,10 @@ fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
 }
 
 #[test]
-fn the_first_screen_says_what_was_broken_and_where_it_was_promised() {
-    let broken = observations(Outcome::Broken);
-    let page = page(vec![header(&["a"]), started("a"), finished("a", broken.judge(), broken)]);
-    let first = page.find("<p class=\"what\">Broken: A replica takes over</p>").unwrap();
+fn the_first_screen_says_what_failed_and_where_it_was_promised() {
+    let failed = observations(Outcome::Failed);
+    let page = page(vec![header(&["a"]), started("a"), finished("a", failed.judge(), failed)]);
+    let first = page.find("<p class=\"what\">Failed: A replica takes over</p>").unwrap();
     let promises = page.find("id=\"promises\"").unwrap();
     assert!(first < promises);
     let screen = &page[first..promises];
@@ -162,7 +162,7 @@ fn the_first_screen_says_what_was_broken_and_where_it_was_promised() {
 
 #[test]
 fn every_citation_leads_to_what_the_document_says() {
-    let mut seen = observations(Outcome::Held);
+    let mut seen = observations(Outcome::Passed);
     let mut other = seen.checks[0].clone();
     other.check.promise = "of no header".into();
     seen.checks.push(other);
@@ -179,14 +179,14 @@ fn every_citation_leads_to_what_the_document_says() {
 #[test]
 fn promises_link_the_place_in_the_document_where_its_address_is_known_and_the_contract_where_it_was_kept() {
     let at = |url: &str| {
-        let held = observations(Outcome::Held);
+        let passed = observations(Outcome::Passed);
         let Event::RunStarted(mut header) = header(&["a"]) else { panic!("no header") };
         header.document = Some(url.to_owned());
         header.promises[0].at = Some("failover".into());
         let path = "system/system.yaml".to_owned();
         let file = DiagnosticsFile { path, bytes: 1, excerpt: String::new(), truncated: false };
         let kept = Event::DiagnosticsCollected { scenario: None, file };
-        page(vec![Event::RunStarted(header), kept, finished("a", held.judge(), held)])
+        page(vec![Event::RunStarted(header), kept, finished("a", passed.judge(), passed)])
     };
     let page = at("https://docs.example/k8s");
     let link = "<a href=\"https://docs.example/k8s#failover\" rel=\"noopener noreferrer\">Read it there</a>";
@@ -197,35 +197,35 @@ fn promises_link_the_place_in_the_document_where_its_address_is_known_and_the_co
 
 #[test]
 fn metrics_are_shown_as_measured() {
-    let held = observations(Outcome::Held);
-    let page = page(vec![header(&["a"]), finished("a", held.judge(), held)]);
+    let passed = observations(Outcome::Passed);
+    let page = page(vec![header(&["a"]), finished("a", passed.judge(), passed)]);
     assert!(page.contains("<data value=\"9.1\">9.1</data> s") && page.contains("of 12 s"));
 }
 
 #[test]
 fn matrix_differences_precede_the_grid() {
     let cell = |from: &str, outcome| Cell { finding: None, ..crate::matrix::tests::cell(from, Some(outcome)) };
-    let matrix = Matrix { cells: vec![cell("api", Outcome::Held), cell("web", Outcome::Broken)] };
-    let held = observations(Outcome::Held);
+    let matrix = Matrix { cells: vec![cell("api", Outcome::Passed), cell("web", Outcome::Failed)] };
+    let passed = observations(Outcome::Passed);
     let seen = Event::NetworkMatrix { scenario: "a".into(), matrix };
-    let page = page(vec![header(&["a"]), started("a"), seen, finished("a", held.judge(), held)]);
+    let page = page(vec![header(&["a"]), started("a"), seen, finished("a", passed.judge(), passed)]);
     let at = |text: &str| page.find(text).unwrap_or_else(|| panic!("{text} is not in the HTML report"));
     let difference = at("web → db <span class=\"ports\">5432/tcp</span>");
-    assert!(at("1 broken") < difference && difference < at("<table class=\"grid\">"));
+    assert!(at("1 failed") < difference && difference < at("<table class=\"grid\">"));
     assert!(page.contains("denied (Ingress Rules)") && page.contains("no policy selects the destination"));
 }
 
 #[test]
-fn a_promise_that_no_client_saw_broken_is_drawn_when_it_was_broken() {
-    let mut broken = observations(Outcome::Broken);
-    let first = broken.checks.remove(0);
+fn a_promise_that_no_client_saw_fail_is_drawn_when_it_failed() {
+    let mut failed = observations(Outcome::Failed);
+    let first = failed.checks.remove(0);
     let late = Finding::from(TimedOut { after_us: 1, limit_us: None, last_seen: None });
-    broken.checks = vec![first.check.broken(late).at(3_250), first.check.named("found-later").broken(AsExpected)];
+    failed.checks = vec![first.check.failed(late).at(3_250), first.check.named("found-later").failed(AsExpected)];
     let fault = FaultId::new("kill", 1);
     let fault = Event::FaultInjecting { scenario: "a".into(), fault, description: "kill".into() };
     let phase = Event::PhaseStarted { scenario: "a".into(), phase: Phase::Inject };
-    let later = Event::Checked { scenario: "a".into(), result: broken.checks[1].clone() };
-    let page = page(vec![header(&["a"]), started("a"), fault, phase, later, finished("a", broken.judge(), broken)]);
+    let later = Event::Checked { scenario: "a".into(), result: failed.checks[1].clone() };
+    let page = page(vec![header(&["a"]), started("a"), fault, phase, later, finished("a", failed.judge(), failed)]);
     let what = "timed out waiting until a replica takes over from the lost primary";
     assert!(page.contains(&format!("<h3>+1.2 s: {what}</h3>")), "the fault was at 2 s");
     assert!(!page.contains("Client ;") && !page.contains("Operations around the moment"));
@@ -238,14 +238,14 @@ fn a_promise_that_no_client_saw_broken_is_drawn_when_it_was_broken() {
 /// Output of the system under test must be escaped.
 #[test]
 fn system_output_is_escaped() {
-    let mut broken = observations(Outcome::Broken);
-    broken.checks[0] = broken.checks[0]
+    let mut failed = observations(Outcome::Failed);
+    failed.checks[0] = failed.checks[0]
         .check
         .named(HOSTILE)
-        .broken(Finding::quote(HOSTILE).summarized(HOSTILE))
+        .failed(Finding::quote(HOSTILE).summarized(HOSTILE))
         .at(1)
         .labelled(HOSTILE);
-    broken.faults[0].description = HOSTILE.into();
+    failed.faults[0].description = HOSTILE.into();
     let seen = PodObservation {
         namespace: "n".into(),
         pod: HOSTILE.into(),
@@ -273,7 +273,7 @@ fn system_output_is_escaped() {
         Event::KubernetesEvent { scenario: Some(a()), seen: kubernetes_event },
         Event::Note { scenario: Some(a()), text: HOSTILE.into() },
         Event::DiagnosticsCollected { scenario: Some(a()), file },
-        finished("a", broken.judge(), broken),
+        finished("a", failed.judge(), failed),
     ]);
     assert_eq!(page.matches("</script>").count(), 3, "the data and the two scripts of the HTML report");
     assert!(!page.contains("<img") && !page.contains("alert(1)</script>"));
@@ -298,19 +298,19 @@ fn a_run_without_events_has_an_html_report_too() {
 
 #[test]
 fn repetitions_of_a_scenario_have_a_rate_and_stand_side_by_side_where_they_differ() {
-    let held = observations(Outcome::Held);
-    let broken = observations(Outcome::Broken);
+    let passed = observations(Outcome::Passed);
+    let failed = observations(Outcome::Failed);
     let repetitions = |second: Observations| {
         page(vec![
             header(&["a", "a#2"]),
-            finished("a", held.judge(), held.clone()),
+            finished("a", passed.judge(), passed.clone()),
             finished("a#2", second.judge(), second),
         ])
     };
-    let differing = repetitions(broken);
+    let differing = repetitions(failed);
     assert!(differing.contains("<strong>a</strong>: 1 of 2 passed"), "{}", headline(&differing));
     assert!(differing.contains("<a href=\"#scenario-a-2\">a#2</a>"));
-    let same = repetitions(held.clone());
+    let same = repetitions(passed.clone());
     assert!(
         same.contains("2 of 2 passed: 100 %, between 34 and 100 %") && !same.contains("class=\"rows repetitions\"")
     );

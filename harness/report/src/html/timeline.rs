@@ -65,7 +65,7 @@ struct Tick {
 struct Moment {
     at: i64,
     text: String,
-    /// Whether `at` is when the promise was broken, rather than when that was detected.
+    /// Whether `at` is when the promise failed, rather than when that was detected.
     exact: bool,
 }
 
@@ -75,7 +75,7 @@ pub struct Client {
     groups: Vec<Group>,
     /// For each second, the acknowledged writes that are lost. Empty if there are none.
     lost: Vec<Option<u32>>,
-    /// Whether a broken check is about its failed operations.
+    /// Whether a failed check is about its failed operations.
     is_blamed: bool,
 }
 
@@ -202,15 +202,15 @@ impl Axis {
         timeline.events.iter().map(tick).collect()
     }
 
-    /// The moments of broken checks, falling back to the time of detection.
+    /// The moments of failed checks, falling back to the time of detection.
     fn moments(&self, timeline: &ScenarioTimeline, results: &[CheckResult]) -> Vec<Moment> {
         let exact = moments(results).filter(|(_, moment)| moment.loss.is_none()).map(|(result, moment)| Moment {
             at: self.at(moment.at_ms),
             text: format!("{} ({})", text::check::moment(result), result.check.title()),
             exact: true,
         });
-        let broken = results.iter().filter(|result| result.is_broken() && result.moment.is_none());
-        let found = broken.filter_map(|result| {
+        let failed = results.iter().filter(|result| result.is_failed() && result.moment.is_none());
+        let found = failed.filter_map(|result| {
             let at_ms = timeline.recorded_ms(&result.check)?;
             Some(Moment { at: self.at(at_ms), text: result.check.title(), exact: false })
         });
@@ -247,10 +247,10 @@ fn clients(series: &[Series], first_ms: u64, count: usize) -> Vec<Client> {
 }
 
 impl Client {
-    /// Adds what the broken checks say of this client, on an axis of so many seconds from `first_ms`.
+    /// Adds what the failed checks say of this client, on an axis of so many seconds from `first_ms`.
     fn judge(&mut self, results: &[CheckResult], series: &[Series], (first_ms, count): (u64, usize)) {
         let is_named = |name: &str| series.iter().any(|series| series.client == name);
-        for result in results.iter().filter(|result| result.is_broken()) {
+        for result in results.iter().filter(|result| result.is_failed()) {
             let moment = result.moment.as_ref();
             let client = moment.and_then(|moment| moment.client.as_deref());
             if let Some(loss) = moment.and_then(|moment| moment.loss.as_ref()) {

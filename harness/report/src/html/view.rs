@@ -190,22 +190,21 @@ pub const NOTHING_JUDGED: &str = "Nothing was judged: every scenario was skipped
 
 fn headline(run: &RunModel) -> (&'static str, String) {
     let count = |word| run.count(word);
-    let broken: std::collections::BTreeSet<&str> = run
+    let failed: std::collections::BTreeSet<&str> = run
         .outcomes
         .iter()
         .filter(|outcome| matches!(outcome.verdict, Verdict::Failed))
-        .flat_map(|outcome| checks(outcome, Outcome::Broken))
+        .flat_map(|outcome| checks(outcome, Outcome::Failed))
         .map(|result| result.check.promise.as_str())
         .collect();
     let judged = run.outcomes.len();
     let applying = scope::applicable_count(run);
-    if !broken.is_empty() {
+    if !failed.is_empty() {
         let of = match run.is_search() {
             true => format!("in {} of the search", plural(count("failed"), "finding")),
             false => format!("in {} of {}", count("failed"), plural(applying, "scenario")),
         };
-        let was = if broken.len() == 1 { "was" } else { "were" };
-        return ("failed", format!("{} {was} broken, {of}.", plural(broken.len(), "promise")));
+        return ("failed", format!("{} failed, {of}.", plural(failed.len(), "promise")));
     }
     if run.interrupted {
         return ("inconclusive", "The run was interrupted before everything was judged.".to_owned());
@@ -223,7 +222,7 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         let word = if run.finished.is_some_and(|f| f.exit == ExitCode::Passed) { "skipped" } else { "inconclusive" };
         return (word, NOTHING_JUDGED.to_owned());
     }
-    let held: Vec<&CheckResult> = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::Held)).collect();
+    let passing: Vec<&CheckResult> = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::Passed)).collect();
     let skipped = match count("skipped") - (judged - applying) {
         0 => String::new(),
         n => format!(" {n} skipped."),
@@ -234,8 +233,8 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         0 => String::new(),
         promises => format!(" except for {promises} with accepted failures"),
     };
-    let what = if is_only_configured(run, &held) { format!("is {}", text::promise::CONFIGURED) } else { "held".into() };
-    let checks = plural(held.len(), "check");
+    let what = if is_only_configured(run, &passing) { format!("is {}", text::promise::CONFIGURED) } else { "passed".into() };
+    let checks = plural(passing.len(), "check");
     let manifests = run.passed_suffix();
     let counts = [(run.warnings().len(), "warning"), (coverage::gaps(run).len(), "gap")];
     let others: String = counts
@@ -246,11 +245,11 @@ fn headline(run: &RunModel) -> (&'static str, String) {
     ("passed", format!("Every promise that was tried {what}{but}{manifests}: {passed}, {checks}{others}.{skipped}"))
 }
 
-/// Whether the responsible program was absent for every check that held. If that applies only to some promises, the
+/// Whether the responsible program was absent for every check that passed. If that applies only to some promises, the
 /// line below the headline counts them.
-fn is_only_configured(run: &RunModel, held: &[&CheckResult]) -> bool {
+fn is_only_configured(run: &RunModel, passing: &[&CheckResult]) -> bool {
     let Some(header) = &run.header else { return false };
-    !held.is_empty() && held.iter().all(|result| header.absent_program(result).is_some())
+    !passing.is_empty() && passing.iter().all(|result| header.absent_program(result).is_some())
 }
 
 /// Whether nothing was judged because all checked promises are unconfirmed.

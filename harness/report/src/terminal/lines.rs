@@ -29,8 +29,8 @@ pub fn essential(event: &Event) -> Option<String> {
         Event::Checked { scenario, result } if is_untested(&result.check) => {
             Some(format!("[{scenario}] {}", result.finding))
         }
-        Event::Checked { scenario, result } if matches!(result.outcome, Outcome::Broken | Outcome::Unknown) => {
-            let mark = if result.is_broken() { "BROKEN" } else { word(result) };
+        Event::Checked { scenario, result } if matches!(result.outcome, Outcome::Failed | Outcome::Inconclusive) => {
+            let mark = if result.is_failed() { "FAILED" } else { word(result) };
             Some(format!(
                 "[{scenario}] {mark}: {}: {}",
                 result.check.title(),

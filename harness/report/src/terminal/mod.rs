@@ -260,9 +260,9 @@ mod tests {
     }
 
     #[test]
-    fn held_checks_are_lines_for_verbose_only_and_broken_ones_always() {
+    fn passed_checks_are_lines_for_verbose_only_and_failed_ones_always() {
         let checked = |outcome| Event::Checked { scenario: "a".into(), result: observations(outcome).checks.remove(0) };
-        let events = [checked(Outcome::Held), checked(Outcome::Broken)];
+        let events = [checked(Outcome::Passed), checked(Outcome::Failed)];
         let live = Style { live: true, ..LOG };
         for (style, expected) in [(LOG, 1), (live, 1), (Style { verbose: true, ..LOG }, 2)] {
             assert_eq!(log(style, 1, &events).len(), expected, "{style:?}");
@@ -271,7 +271,7 @@ mod tests {
 
     #[test]
     fn live_lines_take_the_place_of_progress() {
-        let seen = observations(Outcome::Held);
+        let seen = observations(Outcome::Passed);
         let events = [header(&["a"]), finished("a", seen.judge(), seen)];
         assert_eq!(log(LOG, 1, &events).len(), 2);
         assert_eq!(log(Style { live: true, ..LOG }, 1, &events), ["[a] passed after 1m1s"]);

@@ -7,31 +7,31 @@ use gauntlet_core::{CheckResult, Outcome};
 /// The label of a result's outcome.
 pub fn word(result: &CheckResult) -> &'static str {
     match (result.outcome, result.unconfirmed_outcome) {
-        (Outcome::Held, _) => "held",
-        (Outcome::Broken, _) => "broken",
+        (Outcome::Passed, _) => "passed",
+        (Outcome::Failed, _) => "failed",
         (Outcome::Warning, _) => "warning",
-        (Outcome::Unknown, _) => "unknown",
+        (Outcome::Inconclusive, _) => "inconclusive",
         (Outcome::Accepted, _) => "accepted failure",
-        (Outcome::NotJudged, _) => "not judged",
-        (Outcome::Unconfirmed, Some(Outcome::Held)) => "unconfirmed, looks held",
-        (Outcome::Unconfirmed, Some(Outcome::Broken | Outcome::Warning)) => "unconfirmed, looks broken",
-        (Outcome::Unconfirmed, _) => "unconfirmed, unknown",
+        (Outcome::Skipped, _) => "skipped",
+        (Outcome::Unconfirmed, Some(Outcome::Passed)) => "unconfirmed, looks held",
+        (Outcome::Unconfirmed, Some(Outcome::Failed | Outcome::Warning)) => "unconfirmed, looks broken",
+        (Outcome::Unconfirmed, _) => "unconfirmed, inconclusive",
     }
 }
 
-/// Summarizes a broken check in one sentence, for readers who know neither the check nor the scenario.
+/// Summarizes a failed check in one sentence, for readers who know neither the check nor the scenario.
 /// `None` if the promise's own text is clearer.
 pub fn summary(result: &CheckResult) -> Option<String> {
     let not_started = result.finding.read::<NotStarted>().map(|not_started| not_started.summary(&result.check));
     match (result.seen_outcome(), result.outcome) {
-        (Outcome::Broken | Outcome::Warning, _) => result.failure().or(not_started),
+        (Outcome::Failed | Outcome::Warning, _) => result.failure().or(not_started),
         // A startup failure is reported even if it might have been transient.
-        (_, Outcome::Unknown) => not_started,
+        (_, Outcome::Inconclusive) => not_started,
         _ => None,
     }
 }
 
-/// Describes the moment at which the promise was broken.
+/// Describes the moment at which the promise failed.
 pub fn moment(result: &CheckResult) -> String {
     match result.moment.as_ref().and_then(|moment| moment.label.clone()) {
         Some(label) => label,
@@ -53,22 +53,22 @@ mod tests {
         let finding = Finding::quote("db is down\nweb waits");
         let of_check = "the system did not return to its steady state after the drain of n2: db is down; web waits";
         for (result, expected) in [
-            (check.broken(finding.clone()), Some(of_check)),
+            (check.failed(finding.clone()), Some(of_check)),
             (
-                check.broken(finding.clone().summarized("{subject} broke{during}")),
+                check.failed(finding.clone().summarized("{subject} broke{during}")),
                 Some("the system broke during the drain of n2"),
             ),
-            (check.named("other").broken(finding.clone()), None),
-            (check.held(finding), None),
+            (check.named("other").failed(finding.clone()), None),
+            (check.passed(finding), None),
         ] {
             assert_eq!(summary(&result).as_deref(), expected);
         }
     }
 
     #[test]
-    fn a_workload_that_does_not_start_is_summarized_also_if_the_outcome_is_unknown() {
+    fn a_workload_that_does_not_start_is_summarized_also_if_the_outcome_is_inconclusive() {
         let check = Check::new("s", WORKLOAD_STARTS, "p").about(Subject::workload("web"));
-        let result = check.unknown(StartupCause::MissingObject { object: "ConfigMap a".into() });
+        let result = check.inconclusive(StartupCause::MissingObject { object: "ConfigMap a".into() });
         assert_eq!(summary(&result).as_deref(), Some("web does not start: ConfigMap a does not exist"));
     }
 }

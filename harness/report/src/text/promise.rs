@@ -21,10 +21,10 @@ const ACCEPTED: &str = "broken, accepted";
 /// The label of a promise's result.
 pub fn word(result: &PromiseResult<'_>) -> &'static str {
     match result {
-        PromiseResult::Held => "held",
-        PromiseResult::HeldInPart { .. } | PromiseResult::HeldWithout { .. } => PARTLY,
+        PromiseResult::Passed => "passed",
+        PromiseResult::PassedInPart { .. } | PromiseResult::PassedWithout { .. } => PARTLY,
         PromiseResult::Configured { .. } => CONFIGURED,
-        PromiseResult::Broken { .. } => "broken",
+        PromiseResult::Failed { .. } => "failed",
         PromiseResult::Warned { .. } => WARNED,
         PromiseResult::Accepted { .. } => ACCEPTED,
         PromiseResult::NotJudged(NotJudged::Unconfirmed) => "unconfirmed",
@@ -36,21 +36,21 @@ pub fn word(result: &PromiseResult<'_>) -> &'static str {
 pub fn word_of_check(header: Option<&RunHeader>, result: &CheckResult) -> &'static str {
     let absent_program = header.and_then(|header| header.absent_program(result));
     match result.outcome {
-        Outcome::Held if absent_program.is_some() => CONFIGURED,
+        Outcome::Passed if absent_program.is_some() => CONFIGURED,
         _ => super::check::word(result),
     }
 }
 
-/// Explains a result: why the promise is neither held nor broken, or where it is broken. `None` if it held.
+/// Explains a result: why the promise is neither passed nor failed, or where it fails. `None` if it passed.
 pub fn why(result: &PromiseResult<'_>) -> Option<String> {
     match result {
-        PromiseResult::Held => None,
-        PromiseResult::HeldInPart { open } => Some(format!("what was judged held; open: {}", open.finding)),
-        PromiseResult::HeldWithout { scenarios } => {
-            Some(format!("what was judged held; no result from {}", names(scenarios)))
+        PromiseResult::Passed => None,
+        PromiseResult::PassedInPart { open } => Some(format!("what was judged passed; open: {}", open.finding)),
+        PromiseResult::PassedWithout { scenarios } => {
+            Some(format!("what was judged passed; no result from {}", names(scenarios)))
         }
         PromiseResult::Configured { program } => Some(format!("{program} enforces it, but did not run")),
-        PromiseResult::Broken { scenarios } => Some(format!("in {}", names(scenarios))),
+        PromiseResult::Failed { scenarios } => Some(format!("in {}", names(scenarios))),
         PromiseResult::Warned { warning } => Some(warning.finding.to_string()),
         PromiseResult::Accepted { failure, entry } => {
             Some(format!("{}; seen: {}", entry.map(acceptance).unwrap_or_default(), failure.finding))

@@ -4,27 +4,27 @@ use gauntlet_core::coverage;
 use gauntlet_core::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
 use gauntlet_core::{Observations, Outcome, Verdict};
 
-/// Reasons why a scenario did not pass, one sentence each: errors and missing proofs, then checks that look broken.
+/// Reasons why a scenario did not pass, one sentence each: errors and missing proofs, then checks that seem to fail.
 pub fn reasons(verdict: &Verdict, seen: &Observations) -> Vec<String> {
     let results_with = |outcome: Outcome| seen.checks.iter().filter(move |result| result.outcome == outcome);
-    let broken = || results_with(Outcome::Broken).map(|result| format!("{}: {}", result.check.title(), result.finding));
+    let failed = || results_with(Outcome::Failed).map(|result| format!("{}: {}", result.check.title(), result.finding));
     match verdict {
         Verdict::Passed(_) => vec![],
-        Verdict::Failed => broken().collect(),
+        Verdict::Failed => failed().collect(),
         Verdict::Inconclusive { reasons } => {
-            let looks_broken = broken().map(|broken| format!("looks broken: {broken}"));
-            reasons.iter().map(|reason| self::reason(reason, seen)).chain(looks_broken).collect()
+            let in_doubt_lines = failed().map(|failed| format!("inconclusive, may have failed: {failed}"));
+            reasons.iter().map(|reason| self::reason(reason, seen)).chain(in_doubt_lines).collect()
         }
         Verdict::Skipped { reason } => vec![skipped(reason)],
     }
 }
 
-/// What a failed scenario has left open: errors or missing proofs, and the broken checks that these may explain.
+/// What a failed scenario has left open: errors or missing proofs, and the failed checks that these may explain.
 pub fn left_open(seen: &Observations) -> Vec<String> {
     let unproven = seen.unproven().into_iter().map(|why| format!("not completed: {}", reason(&why, seen)));
-    let in_doubt = seen.checks.iter().filter(|result| result.is_broken() && seen.is_in_doubt(result));
-    let looks_broken = in_doubt.map(|result| format!("looks broken: {}: {}", result.check.title(), result.finding));
-    unproven.chain(looks_broken).collect()
+    let in_doubt = seen.checks.iter().filter(|result| result.is_failed() && seen.is_in_doubt(result));
+    let in_doubt_lines = in_doubt.map(|result| format!("inconclusive, may have failed: {}: {}", result.check.title(), result.finding));
+    unproven.chain(in_doubt_lines).collect()
 }
 
 fn reason(reason: &Reason, seen: &Observations) -> String {
@@ -37,12 +37,12 @@ fn reason(reason: &Reason, seen: &Observations) -> String {
         Reason::NoCheck => "no promise was checked".to_owned(),
         Reason::NothingConfirmed => "no person has confirmed any of the promises that were checked".to_owned(),
         Reason::Undecided { check } => {
-            let result = seen.checks.iter().find(|result| result.check == *check && result.outcome == Outcome::Unknown);
+            let result = seen.checks.iter().find(|result| result.check == *check && result.outcome == Outcome::Inconclusive);
             if let Some(untested) = result.filter(|_| coverage::is_untested(check)) {
                 return untested.finding.to_string();
             }
             let text = result.map_or_else(|| check.id.to_string(), |r| format!("{}: {}", r.check.title(), r.finding));
-            format!("unknown: {text}")
+            format!("inconclusive: {text}")
         }
         Reason::NotRun { reason } => format!(
             "it was asked for by name, and did not run: {}\nhint: --allow-empty lets it be skipped",
@@ -86,7 +86,7 @@ pub fn control(control: &Control) -> String {
 pub fn skipped(reason: &SkipReason) -> String {
     match reason {
         SkipReason::NotApplicable { cause } => cause.to_string(),
-        SkipReason::NotJudged { reasons } => {
+        SkipReason::AllChecksSkipped { reasons } => {
             reasons.iter().map(ToString::to_string).collect::<Vec<String>>().join("; ")
         }
         SkipReason::MissingCapabilities { provider, capabilities } => {
@@ -114,22 +114,22 @@ mod tests {
     #[test]
     fn a_missing_proof_names_the_fault_and_the_reason() {
         let fault = FaultRecord::new(FaultId::new("crash-container", 1), "kill a", Control::NotRun);
-        let check = Check::new("s", "a-new-check", "p").unknown(Finding::quote("no answer"));
+        let check = Check::new("s", "a-new-check", "p").inconclusive(Finding::quote("no answer"));
         let seen = Observations { faults: vec![fault], checks: vec![check], ..Observations::default() };
         let expected = [
             "not proven that the fault `kill a` took effect: never checked",
             "not proven that the fault `kill a` was healed: never checked",
             "not proven that the fault `kill a` has a clean control: the control did not run",
-            "unknown: a-new-check: no answer",
+            "inconclusive: a-new-check: no answer",
         ];
         assert_eq!(reasons(&seen.judge(), &seen), expected);
     }
 
     #[test]
-    fn errors_are_listed_before_checks_that_look_broken() {
-        let check = Check::new("s", "c", "p").broken(Finding::quote("seen"));
+    fn errors_are_listed_before_checks_that_seem_to_fail() {
+        let check = Check::new("s", "c", "p").failed(Finding::quote("seen"));
         let seen = Observations { checks: vec![check], ..Observations::default() };
-        assert_eq!(reasons(&Verdict::error("lost the cluster"), &seen), ["lost the cluster", "looks broken: c: seen"]);
+        assert_eq!(reasons(&Verdict::error("lost the cluster"), &seen), ["lost the cluster", "inconclusive, may have failed: c: seen"]);
     }
 
     #[test]

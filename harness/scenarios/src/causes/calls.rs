@@ -2,7 +2,7 @@
 //! or denied by the API.
 
 use super::fields::with_value;
-use super::suspects::Broken;
+use super::suspects::FailedCheck;
 use gauntlet_clients::checks::SERVICE_ANSWERS;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::manifests::field::Field;
@@ -21,41 +21,41 @@ findings! {
 /// The most calls of one workload. A program that cannot reach one peer often reaches none.
 const NAMED: usize = 2;
 
-pub(super) fn failed(broken: &Broken<'_>) -> Vec<Cause> {
-    let is_failing = broken.is_of_pods() || broken.result.check.is(SERVICE_ANSWERS);
+pub(super) fn failed(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let is_failing = failed_check.is_of_pods() || failed_check.result.check.is(SERVICE_ANSWERS);
     let causes_for = |workload: &Workload<'_>| {
-        let calls = broken.failure.facts.calls.iter();
+        let calls = failed_check.failure.facts.calls.iter();
         let own = calls
             .filter(|call| call.is_observed && call.from.name == workload.name && call.from.namespace == workload.namespace);
         let cause = |obstacle: &Finding| {
             let finding =
                 CallFails { caller: format!("{} {}", workload.kind, workload.name), obstacle: obstacle.clone() };
-            Cause::new(finding, field(broken, workload, obstacle))
+            Cause::new(finding, field(failed_check, workload, obstacle))
         };
         own.flat_map(|call| &call.obstacles).take(NAMED).map(cause).collect::<Vec<Cause>>()
     };
-    broken.workloads.iter().filter(|_| is_failing).flat_map(causes_for).collect()
+    failed_check.workloads.iter().filter(|_| is_failing).flat_map(causes_for).collect()
 }
 
 /// The cause of a workload's request that the API has denied. `None` for any other finding.
-pub(super) fn denied(broken: &Broken<'_>, caller: &Manifest, finding: &Finding) -> Option<Cause> {
+pub(super) fn denied(failed_check: &FailedCheck<'_>, caller: &Manifest, finding: &Finding) -> Option<Cause> {
     let account = finding.values.get("account").filter(|_| finding.values.contains_key("request"))?.as_str()?;
-    let workload = broken.manifests.workloads.iter().find(|workload| std::ptr::eq(workload.manifest, caller))?;
-    let lacks = LacksPermission { account: account.to_owned(), has_role: role_of(broken, account).is_some() };
-    Some(Cause::new(lacks, field(broken, workload, finding)))
+    let workload = failed_check.manifests.workloads.iter().find(|workload| std::ptr::eq(workload.manifest, caller))?;
+    let lacks = LacksPermission { account: account.to_owned(), has_role: role_of(failed_check, account).is_some() };
+    Some(Cause::new(lacks, field(failed_check, workload, finding)))
 }
 
-fn field(broken: &Broken<'_>, workload: &Workload<'_>, obstacle: &Finding) -> Option<Field> {
+fn field(failed_check: &FailedCheck<'_>, workload: &Workload<'_>, obstacle: &Finding) -> Option<Field> {
     let text = |key: &str| obstacle.values.get(key)?.as_str();
     if let Some(by) = text("by") {
         let is_named = |policy: &&Manifest| by.split([' ', ',', '/', '(', ')']).any(|word| word == policy.name());
-        let policy = broken.manifests.by_kind("NetworkPolicy").find(is_named)?;
+        let policy = failed_check.manifests.by_kind("NetworkPolicy").find(is_named)?;
         let is_of_caller =
             workload.is_selected(&policy.object["spec"]["podSelector"]) && by.to_lowercase().contains("egress");
         return Some(Field::new(policy, if is_of_caller { "spec.egress" } else { "spec.ingress" }));
     }
     if let Some(account) = text("account") {
-        return Some(role_of(broken, account).map_or_else(
+        return Some(role_of(failed_check, account).map_or_else(
             || Field::new(workload.manifest, "template.spec.serviceAccountName"),
             |role| Field::new(role, "rules"),
         ));
@@ -63,17 +63,17 @@ fn field(broken: &Broken<'_>, workload: &Workload<'_>, obstacle: &Finding) -> Op
     let host = text("name").or_else(|| text("service"))?.split(['.', '/']).next()?;
     let has_host = |value: &str| value.split(|character: char| !character.is_alphanumeric() && character != '-').any(|word| word == host);
     let settings =
-        broken.manifests.by_kind("ConfigMap").filter(|map| workload.needs().iter().any(|need| need.name == map.name()));
+        failed_check.manifests.by_kind("ConfigMap").filter(|map| workload.needs().iter().any(|need| need.name == map.name()));
     [workload.manifest].into_iter().chain(settings).find_map(|manifest| with_value(manifest, &has_host))
 }
 
 /// The first role that is bound to a ServiceAccount.
-fn role_of<'a>(broken: &Broken<'a>, account: &str) -> Option<&'a Manifest> {
+fn role_of<'a>(failed_check: &FailedCheck<'a>, account: &str) -> Option<&'a Manifest> {
     let name = account.rsplit(['/', ':']).next()?;
     let mut bindings =
-        broken.manifests.all.iter().filter(|binding| list(&binding.object, "subjects").any(|subject| subject["name"] == name));
+        failed_check.manifests.all.iter().filter(|binding| list(&binding.object, "subjects").any(|subject| subject["name"] == name));
     bindings.find_map(|binding| {
         let role = &binding.object["roleRef"];
-        broken.manifests.by_kind(role["kind"].as_str()?).find(|manifest| role["name"] == manifest.name())
+        failed_check.manifests.by_kind(role["kind"].as_str()?).find(|manifest| role["name"] == manifest.name())
     })
 }

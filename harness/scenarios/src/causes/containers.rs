@@ -2,7 +2,7 @@
 //! a file that they cannot write, or a probe.
 
 use super::fields::{container_field, mount_of, outlasts_pod, with_value};
-use super::suspects::Broken;
+use super::suspects::FailedCheck;
 use gauntlet_cluster::ready::{is_running, statuses, was_oom_killed};
 use gauntlet_core::cause::Cause;
 use gauntlet_core::findings;
@@ -37,12 +37,12 @@ struct Running<'a> {
 }
 
 /// What a rule finds for each container of the workloads, in the first of its pods that shows it.
-fn each(broken: &Broken<'_>, rule: impl Fn(Running<'_>) -> Option<Cause>) -> Vec<Cause> {
+fn each(failed_check: &FailedCheck<'_>, rule: impl Fn(Running<'_>) -> Option<Cause>) -> Vec<Cause> {
     let mut causes = Vec::new();
-    for workload in broken.workloads.iter().filter(|_| broken.is_of_pods()) {
+    for workload in failed_check.workloads.iter().filter(|_| failed_check.is_of_pods()) {
         for spec in workload.all_containers() {
             let mut pods =
-                broken.pods(workload).filter_map(|pod| Some((pod, statuses(pod).find(|status| spec["name"] == status.name)?)));
+                failed_check.pods(workload).filter_map(|pod| Some((pod, statuses(pod).find(|status| spec["name"] == status.name)?)));
             causes.extend(pods.find_map(|(pod, status)| rule(Running { workload, spec, pod, status })));
         }
     }
@@ -50,17 +50,17 @@ fn each(broken: &Broken<'_>, rule: impl Fn(Running<'_>) -> Option<Cause>) -> Vec
 }
 
 /// The reference to an object or an image that does not exist.
-pub(super) fn missing_object(broken: &Broken<'_>) -> Vec<Cause> {
-    let name = match broken.result.finding.read::<NotStarted>().map(|not_started| not_started.cause) {
+pub(super) fn missing_object(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let name = match failed_check.result.finding.read::<NotStarted>().map(|not_started| not_started.cause) {
         Some(StartupCause::MissingObject { object }) => object.rsplit([' ', '/']).next().unwrap_or_default().to_owned(),
         Some(StartupCause::Image { image, .. }) => image,
         _ => return vec![],
     };
-    broken.workloads.iter().filter_map(|workload| with_value(workload.manifest, &|value| value == name)).map(Cause::at).collect()
+    failed_check.workloads.iter().filter_map(|workload| with_value(workload.manifest, &|value| value == name)).map(Cause::at).collect()
 }
 
-pub(super) fn out_of_memory(broken: &Broken<'_>) -> Vec<Cause> {
-    each(broken, |Running { workload, spec, pod, status }| {
+pub(super) fn out_of_memory(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    each(failed_check, |Running { workload, spec, pod, status }| {
         let field = container_field(workload, spec, "resources.limits.memory");
         let limit = field.value.clone().filter(|_| was_oom_killed(pod, &status.name))?;
         Some(Cause::new(OverMemoryLimit { container: status.name.clone(), limit }, field))
@@ -68,9 +68,9 @@ pub(super) fn out_of_memory(broken: &Broken<'_>) -> Vec<Cause> {
 }
 
 /// A container that has failed after it complained of a write that its security context forbids.
-pub(super) fn unwritable(broken: &Broken<'_>) -> Vec<Cause> {
-    each(broken, |Running { workload, spec, pod, status }| {
-        let logs = broken.logs_of(pod, &status.name).into_iter().filter(|_| !status.ready || status.restart_count > 0);
+pub(super) fn unwritable(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    each(failed_check, |Running { workload, spec, pod, status }| {
+        let logs = failed_check.logs_of(pod, &status.name).into_iter().filter(|_| !status.ready || status.restart_count > 0);
         // Each line begins with a timestamp.
         let mut lines = logs
             .flat_map(|log| log.excerpt.lines().rev())
@@ -99,11 +99,11 @@ pub(super) fn unwritable(broken: &Broken<'_>) -> Vec<Cause> {
 
 /// A probe that has killed its container, or that fails while the container runs.
 /// Those of one that crashes fail as a consequence.
-pub(super) fn probes(broken: &Broken<'_>) -> Vec<Cause> {
-    each(broken, |Running { workload, spec, pod, status }| {
+pub(super) fn probes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    each(failed_check, |Running { workload, spec, pod, status }| {
         let about = format!("Pod/{}", pod.name_any());
         let message = |start: &str| {
-            let mut events = broken.failure.facts.events.iter().filter(|event| event.about == about);
+            let mut events = failed_check.failure.facts.events.iter().filter(|event| event.about == about);
             events.rfind(|event| event.message.to_lowercase().starts_with(start)).map(|event| event.message.as_str())
         };
         let is_stuck = !status.ready && status.restart_count == 0 && is_running(status);

@@ -3,7 +3,7 @@
 
 use super::fields::{container_field, mount_of, outlasts_pod};
 use super::loss::{self, Start};
-use super::suspects::Broken;
+use super::suspects::FailedCheck;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::interval::Target;
@@ -34,36 +34,36 @@ findings! {
 }
 
 /// Looks at the store that the check is about. Records and jobs may be in any store.
-pub(super) fn not_kept(broken: &Broken<'_>) -> Vec<Cause> {
-    let deployment = broken.failure.deployment;
-    let subject = broken.result.check.subject.as_ref();
+pub(super) fn not_kept(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let deployment = failed_check.failure.deployment;
+    let subject = failed_check.result.check.subject.as_ref();
     let named = subject.and_then(Subject::name).and_then(|name| deployment.store(name));
-    let is_of_dataset = matches!(subject, Some(Subject::Store(_))) && broken.result.check.is(DATA_KEPT);
-    if loss::lost_writes(broken).is_none() && !is_of_dataset {
+    let is_of_dataset = matches!(subject, Some(Subject::Store(_))) && failed_check.result.check.is(DATA_KEPT);
+    if loss::lost_writes(failed_check).is_none() && !is_of_dataset {
         return vec![];
     }
     let stores =
         deployment.stores().filter(|store| named.map_or(!store.is_cache(), |named| named.name.value == store.name.value));
-    stores.filter_map(|store| store_cause(broken, store, named.is_some())).collect()
+    stores.filter_map(|store| store_cause(failed_check, store, named.is_some())).collect()
 }
 
 /// Looks at applications whose pod was replaced right after the lost writes, and that have no volume that lasts.
-pub(super) fn not_passed_on(broken: &Broken<'_>) -> Vec<Cause> {
-    let Some(loss) = loss::lost_writes(broken).filter(|_| broken.is_of_records()) else { return vec![] };
+pub(super) fn not_passed_on(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let Some(loss) = loss::lost_writes(failed_check).filter(|_| failed_check.is_of_records()) else { return vec![] };
     // With a store, only surviving writes show that the application passes its records on, but late.
-    if loss.others_before == 0 && broken.failure.deployment.stores().any(|store| !store.is_cache()) {
+    if loss.others_before == 0 && failed_check.failure.deployment.stores().any(|store| !store.is_cache()) {
         return vec![];
     }
-    let intervals = broken.failure.observations.faults.iter().flat_map(|fault| &fault.interval);
+    let intervals = failed_check.failure.observations.faults.iter().flat_map(|fault| &fault.interval);
     let replaced = intervals.flat_map(|interval| &interval.targets).filter(|target| target.impact.is_replacement());
     let at_end_of_loss = replaced.filter(|target| loss::ends_at(loss, target.window.from_us / 1000));
-    at_end_of_loss.filter_map(|target| application_cause(broken, target)).collect()
+    at_end_of_loss.filter_map(|target| application_cause(failed_check, target)).collect()
 }
 
-fn application_cause(broken: &Broken<'_>, target: &Target) -> Option<Cause> {
-    let mut workloads = broken.manifests.workloads.iter();
+fn application_cause(failed_check: &FailedCheck<'_>, target: &Target) -> Option<Cause> {
+    let mut workloads = failed_check.manifests.workloads.iter();
     let workload = workloads.find(|workload| workload.namespace == target.namespace && workload.name == target.workload)?;
-    let is_store = broken.failure.deployment.stores().any(|store| store.involves(workload.name));
+    let is_store = failed_check.failure.deployment.stores().any(|store| store.involves(workload.name));
     let mut mounts = workload.containers().flat_map(|container| list(container, "volumeMounts"));
     if is_store || mounts.any(|mount| outlasts_pod(workload, &mount["name"])) {
         return None;
@@ -74,17 +74,17 @@ fn application_cause(broken: &Broken<'_>, target: &Target) -> Option<Cause> {
     Some(Cause::new(finding, Field::new(workload.manifest, "volumes")))
 }
 
-fn store_cause(broken: &Broken<'_>, store: &Store, is_named: bool) -> Option<Cause> {
-    let workload = broken.manifests.workloads.iter().find(|workload| workload.name == store.workload.value)?;
-    let main = broken.failure.deployment.workload(workload.name)?.main_container();
+fn store_cause(failed_check: &FailedCheck<'_>, store: &Store, is_named: bool) -> Option<Cause> {
+    let workload = failed_check.manifests.workloads.iter().find(|workload| workload.name == store.workload.value)?;
+    let main = failed_check.failure.deployment.workload(workload.name)?.main_container();
     let container = workload.containers().find(|container| container["name"] == main)?;
     let driver = driver::for_store(store);
     let name = store.name.value.clone();
-    loss::starts(broken, workload).into_iter().find_map(|start| {
+    loss::starts(failed_check, workload).into_iter().find_map(|start| {
         let file = format!("/stores/{}.{}.txt", workload.namespace, start.pod);
-        let status = &broken.failure.facts.files.iter().rfind(|saved| saved.path.ends_with(&file))?.excerpt;
+        let status = &failed_check.failure.facts.files.iter().rfind(|saved| saved.path.ends_with(&file))?.excerpt;
         // A directory that is gone takes all with it. If some is left, the cause is another.
-        let is_all_lost = loss::lost_writes(broken).is_none_or(|loss| start.divides(loss));
+        let is_all_lost = loss::lost_writes(failed_check).is_none_or(|loss| start.divides(loss));
         let directory = driver.data_directory(status).filter(|_| is_all_lost);
         let unsaved = || {
             let because = driver.unsaved(status).filter(|_| is_named && workload.replicas() == 1)?;

@@ -2,7 +2,7 @@
 
 use super::calls;
 use super::fields::{spec_field, with_value};
-use super::suspects::Broken;
+use super::suspects::FailedCheck;
 use gauntlet_clients::checks::SERVICE_ANSWERS;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::built_in_check::DRAINS;
@@ -31,42 +31,42 @@ const KEYS: [(&[&str], &[&str]); 4] = [
 ];
 
 /// The fields of the findings that a check has listed.
-pub(super) fn in_manifests(broken: &Broken<'_>) -> Vec<Cause> {
-    let Some(InManifests { findings }) = broken.result.finding.read() else { return vec![] };
+pub(super) fn in_manifests(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let Some(InManifests { findings }) = failed_check.result.finding.read() else { return vec![] };
     let causes_for = |manifest: &&Manifest| {
         let found = findings.get(&format!("{} {}", manifest.kind(), manifest.name())).into_iter().flatten();
         let cause = |finding| {
-            calls::denied(broken, manifest, finding).unwrap_or_else(|| Cause::at(field_of(manifest, finding)))
+            calls::denied(failed_check, manifest, finding).unwrap_or_else(|| Cause::at(field_of(manifest, finding)))
         };
         found.map(cause).collect::<Vec<Cause>>()
     };
-    broken.manifests.all.iter().flat_map(causes_for).collect()
+    failed_check.manifests.all.iter().flat_map(causes_for).collect()
 }
 
 /// The PDB that has refused a drain, or has given up a quorum.
-pub(super) fn pdb_causes(broken: &Broken<'_>) -> Vec<Cause> {
-    if broken.result.check.is(QUORUM_KEPT) {
-        let is_member = |name: &str| broken.result.check.subject_name().split(", ").any(|subject| subject == name);
-        return matching(broken, |finding| finding.problem.kind.code == "no-quorum" && is_member(&finding.problem.about));
+pub(super) fn pdb_causes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    if failed_check.result.check.is(QUORUM_KEPT) {
+        let is_member = |name: &str| failed_check.result.check.subject_name().split(", ").any(|subject| subject == name);
+        return matching(failed_check, |finding| finding.problem.kind.code == "no-quorum" && is_member(&finding.problem.about));
     }
-    if !broken.result.check.is(DRAIN_COMPLETES) {
+    if !failed_check.result.check.is(DRAIN_COMPLETES) {
         return vec![];
     }
-    let named = broken.result.finding.values.get("pdb");
+    let named = failed_check.result.finding.values.get("pdb");
     let is_meant = |finding: &LintFinding<'_>| finding.breaks == DRAINS && named.is_none_or(|name| *name == finding.manifest.name());
-    let mut causes = matching(broken, is_meant);
+    let mut causes = matching(failed_check, is_meant);
     let pdb =
-        broken.manifests.by_kind("PodDisruptionBudget").find(|pdb| named.is_some_and(|name| *name == pdb.name()));
+        failed_check.manifests.by_kind("PodDisruptionBudget").find(|pdb| named.is_some_and(|name| *name == pdb.name()));
     causes.extend(pdb.filter(|_| causes.is_empty()).map(|pdb| Cause::at(spec_field(pdb, KEYS[0].1))));
     causes
 }
 
 /// The findings of a Service that does not answer, and of the routes that lead to it.
-pub(super) fn service_causes(broken: &Broken<'_>) -> Vec<Cause> {
-    let Some(service) = broken.service.filter(|_| broken.result.check.is(SERVICE_ANSWERS)) else { return vec![] };
-    let endpoint = broken.failure.endpoints.iter().find(|endpoint| endpoint.name == broken.result.check.subject_name());
+pub(super) fn service_causes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let Some(service) = failed_check.service.filter(|_| failed_check.result.check.is(SERVICE_ANSWERS)) else { return vec![] };
+    let endpoint = failed_check.failure.endpoints.iter().find(|endpoint| endpoint.name == failed_check.result.check.subject_name());
     let is_outside = endpoint.is_some_and(|endpoint| endpoint.is_outside());
-    matching(broken, |finding| {
+    matching(failed_check, |finding| {
         let is_route = ["Ingress", "HTTPRoute", "GRPCRoute"].contains(&finding.manifest.kind());
         std::ptr::eq(finding.manifest, service)
             || (is_outside && is_route && finding.problem.about.split(' ').next() == Some(service.name()))
@@ -74,13 +74,13 @@ pub(super) fn service_causes(broken: &Broken<'_>) -> Vec<Cause> {
 }
 
 /// The accepted ones of all errors and warnings.
-pub(super) fn matching(broken: &Broken<'_>, accepts: impl Fn(&LintFinding<'_>) -> bool) -> Vec<Cause> {
+pub(super) fn matching(failed_check: &FailedCheck<'_>, accepts: impl Fn(&LintFinding<'_>) -> bool) -> Vec<Cause> {
     let cause = |LintFinding { manifest, problem, .. }: LintFinding<'_>| {
         let object = format!("{} {}", manifest.kind(), manifest.name());
         let field = field_of(manifest, &problem.kind);
         Cause::new(LintFindingIn { object, finding: problem.kind }, field)
     };
-    let found = gauntlet_lint::check(broken.failure.manifests, &[], gauntlet_stores::stores::needs);
+    let found = gauntlet_lint::check(failed_check.failure.manifests, &[], gauntlet_stores::stores::needs);
     found.findings.into_iter().filter(accepts).map(cause).collect()
 }
 

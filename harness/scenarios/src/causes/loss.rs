@@ -1,6 +1,6 @@
 //! Which writes were lost, in relation to the fault.
 
-use super::suspects::{Broken, pods_of};
+use super::suspects::{FailedCheck, pods_of};
 use gauntlet_cluster::ready::statuses;
 use gauntlet_core::interval::FaultInterval;
 use gauntlet_core::manifests::workload::Workload;
@@ -52,8 +52,8 @@ pub(super) fn ends_at(loss: &Loss, at_ms: u64) -> bool {
 }
 
 /// The containers of a workload that have started since the scenario began.
-pub(super) fn starts(broken: &Broken<'_>, workload: &Workload<'_>) -> Vec<Start> {
-    let facts = broken.failure.facts;
+pub(super) fn starts(failed_check: &FailedCheck<'_>, workload: &Workload<'_>) -> Vec<Start> {
+    let facts = failed_check.failure.facts;
     let mut starts = Vec::new();
     for pod in pods_of(workload, &facts.after) {
         let old = facts.before.iter().find(|old| old.uid() == pod.uid());
@@ -70,8 +70,8 @@ pub(super) fn starts(broken: &Broken<'_>, workload: &Workload<'_>) -> Vec<Start>
     starts
 }
 
-pub(super) fn lost_writes<'a>(broken: &Broken<'a>) -> Option<&'a Loss> {
-    broken.result.moment.as_ref()?.loss.as_ref()
+pub(super) fn lost_writes<'a>(failed_check: &FailedCheck<'a>) -> Option<&'a Loss> {
+    failed_check.result.moment.as_ref()?.loss.as_ref()
 }
 
 fn span(fault: &FaultRecord) -> TimeWindow {
@@ -83,9 +83,9 @@ fn spans_a_fault(loss: &Loss, faults: &[FaultRecord]) -> bool {
     faults.iter().any(|fault| loss.from_ms < fault.at_ms && loss.to_ms > fault.at_ms + TOLERANCE_MS)
 }
 
-pub(super) fn described(broken: &Broken<'_>) -> Option<Finding> {
-    let loss = lost_writes(broken)?;
-    let starts = broken.workloads.iter().flat_map(|workload| starts(broken, workload));
+pub(super) fn described(failed_check: &FailedCheck<'_>) -> Option<Finding> {
+    let loss = lost_writes(failed_check)?;
+    let starts = failed_check.workloads.iter().flat_map(|workload| starts(failed_check, workload));
     if let Some(Start { pod, is_new_pod, .. }) = starts.into_iter().find(|start| start.divides(loss)) {
         let event = if is_new_pod {
             format!("the pod {pod} was replaced")
@@ -94,7 +94,7 @@ pub(super) fn described(broken: &Broken<'_>) -> Option<Finding> {
         };
         return Some(LostBefore { event }.into());
     }
-    let faults = &broken.failure.observations.faults;
+    let faults = &failed_check.failure.observations.faults;
     let is_complete = loss.others_before + loss.others_among == 0;
     if is_complete && loss.next_ms.is_none() && spans_a_fault(loss, faults) {
         return Some(LostAll.into());

@@ -1,6 +1,6 @@
 //! What led to a failure. Each rule reads what was observed, and says nothing unless that points to a cause. Pure.
 //!
-//! - `suspects`: the workloads and pods that a broken check is about
+//! - `suspects`: the workloads and pods that a failed check is about
 //! - `fields`: finds a field by its value
 //! - `loss`: which writes were lost, in relation to the fault; `data`: why
 //! - `lint_findings`: what the lint rules have found, and Services and PDBs that have such a finding
@@ -24,10 +24,10 @@ mod tests;
 use gauntlet_core::cause::{Cause, Explanation};
 use gauntlet_core::manifests::Manifests;
 use gauntlet_engine::failure::Failure;
-use suspects::Broken;
+use suspects::FailedCheck;
 
 /// All rules, the most specific first.
-const RULES: &[fn(&Broken<'_>) -> Vec<Cause>] = &[
+const RULES: &[fn(&FailedCheck<'_>) -> Vec<Cause>] = &[
     lint_findings::in_manifests,
     lint_findings::pdb_causes,
     lint_findings::service_causes,
@@ -47,15 +47,15 @@ const RULES: &[fn(&Broken<'_>) -> Vec<Cause>] = &[
     requests::to_terminating_pods,
 ];
 
-/// One explanation for each broken check about which there is anything to say.
+/// One explanation for each failed check about which there is anything to say.
 pub fn explain(failure: Failure<'_>) -> Vec<Explanation> {
     let manifests = Manifests::new(failure.manifests);
-    let results = failure.observations.checks.iter().filter(|result| result.is_broken());
+    let results = failure.observations.checks.iter().filter(|result| result.is_failed());
     let explanations = results.map(|result| {
-        let broken = Broken::new(failure, &manifests, result);
-        let mut causes: Vec<Cause> = RULES.iter().flat_map(|rule| rule(&broken)).collect();
+        let failed_check = FailedCheck::new(failure, &manifests, result);
+        let mut causes: Vec<Cause> = RULES.iter().flat_map(|rule| rule(&failed_check)).collect();
         causes.dedup();
-        Explanation { check: result.check.clone(), lost: loss::described(&broken), causes, logs: broken.logs() }
+        Explanation { check: result.check.clone(), lost: loss::described(&failed_check), causes, logs: failed_check.logs() }
     });
     explanations.filter(|explanation| explanation.lost.is_some() || !explanation.causes.is_empty() || !explanation.logs.is_empty()).collect()
 }

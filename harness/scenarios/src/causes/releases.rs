@@ -2,7 +2,7 @@
 
 use super::fields::{spec_field, with_value};
 use super::lint_findings::named_path;
-use super::suspects::Broken;
+use super::suspects::FailedCheck;
 use gauntlet_cluster::apply::name_of;
 use gauntlet_core::cause::Cause;
 use gauntlet_core::manifests::Manifest;
@@ -13,8 +13,8 @@ use gauntlet_experiments::replacement::StaleSettings;
 use serde_json::Value;
 
 /// The fields for which the API has refused objects.
-pub(super) fn refused(broken: &Broken<'_>) -> Vec<Cause> {
-    let finding = &broken.result.finding;
+pub(super) fn refused(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let finding = &failed_check.result.finding;
     let Some(messages) = finding.values.get("messages").filter(|_| finding.is::<NotAccepted>()) else { return vec![] };
     let cause_for = |manifest: &&Manifest| {
         let mut placed = manifest.object.clone();
@@ -22,34 +22,34 @@ pub(super) fn refused(broken: &Broken<'_>) -> Vec<Cause> {
         let message = [&manifest.object, &placed].into_iter().find_map(|object| messages[name_of(object)].as_str())?;
         Some(Cause::at(Field::new(manifest, named_path(message).unwrap_or_default())))
     };
-    broken.manifests.all.iter().filter_map(cause_for).collect()
+    failed_check.manifests.all.iter().filter_map(cause_for).collect()
 }
 
 /// Where a workload that was not restarted reads the settings that have changed.
-pub(super) fn stale(broken: &Broken<'_>) -> Vec<Cause> {
-    let finding = &broken.result.finding;
+pub(super) fn stale(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let finding = &failed_check.result.finding;
     let object = finding.values.get("object").and_then(Value::as_str).filter(|_| finding.is::<StaleSettings>());
     let Some((_, name)) = object.and_then(|object| object.split_once(' ')) else { return vec![] };
-    broken.workloads.iter().filter_map(|workload| with_value(workload.manifest, &|value| value == name)).map(Cause::at).collect()
+    failed_check.workloads.iter().filter_map(|workload| with_value(workload.manifest, &|value| value == name)).map(Cause::at).collect()
 }
 
 /// The keys of Secrets that a release has changed. Findings list each as `Secret db (password, token)`.
-pub(super) fn regenerated(broken: &Broken<'_>) -> Vec<Cause> {
-    let changed = broken.result.finding.values.get("changed").and_then(Value::as_array).into_iter().flatten();
+pub(super) fn regenerated(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let changed = failed_check.result.finding.values.get("changed").and_then(Value::as_array).into_iter().flatten();
     let cause_for = |changed: &Value| {
         let mut words =
             changed.as_str()?.strip_prefix("Secret ")?.split([' ', '(', ',', ')']).filter(|word| !word.is_empty());
         let name = words.next()?;
-        Some(Cause::at(Field::new(broken.manifests.by_kind("Secret").find(|secret| secret.name() == name)?, words.next()?)))
+        Some(Cause::at(Field::new(failed_check.manifests.by_kind("Secret").find(|secret| secret.name() == name)?, words.next()?)))
     };
     changed.filter_map(cause_for).collect()
 }
 
 /// The strategy that starts a new pod while the old one holds its volume.
-pub(super) fn held_volume(broken: &Broken<'_>) -> Vec<Cause> {
-    let cause = broken.result.finding.read::<NotStarted>().map(|not_started| not_started.cause);
+pub(super) fn held_volume(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let cause = failed_check.result.finding.read::<NotStarted>().map(|not_started| not_started.cause);
     let Some(StartupCause::VolumeInUse { is_update, .. }) = cause else { return vec![] };
-    broken
+    failed_check
         .workloads
         .iter()
         .map(|workload| Cause::at(spec_field(workload.manifest, &[if is_update { "strategy" } else { "replicas" }])))

@@ -1,7 +1,7 @@
 //! Why a Service has failed requests while its pods were replaced or lost.
 
 use super::fields::{container_field, spec_field};
-use super::suspects::{Broken, pods_of};
+use super::suspects::{FailedCheck, pods_of};
 use gauntlet_core::cause::Cause;
 use gauntlet_core::checks::findings::FailedRequests;
 use gauntlet_core::checks::judge::{FEW_REQUESTS_FAIL, UNAVAILABILITY};
@@ -28,8 +28,8 @@ findings! {
 }
 
 /// A time without any pod, which the strategy allows or the loss of one node has caused.
-pub(super) fn without_pods(broken: &Broken<'_>) -> Vec<Cause> {
-    let check = &broken.result.check;
+pub(super) fn without_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let check = &failed_check.result.check;
     if ![ALWAYS_A_POD, UNAVAILABILITY, FEW_REQUESTS_FAIL].into_iter().any(|kind| check.is(kind)) {
         return vec![];
     }
@@ -42,22 +42,22 @@ pub(super) fn without_pods(broken: &Broken<'_>) -> Vec<Cause> {
             return stops_all
                 .then(|| Cause::new(StopsAllPods { workload, replicas }, spec_field(server.manifest, &["strategy"])));
         }
-        let nodes = pods_of(server, &broken.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
+        let nodes = pods_of(server, &failed_check.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
         let [node] = <[String; 1]>::try_from(Vec::from_iter(nodes.collect::<BTreeSet<String>>())).ok()?;
-        let mut words = broken.failure.observations.faults.iter().flat_map(|fault| fault.description.split([' ', ',']));
+        let mut words = failed_check.failure.observations.faults.iter().flat_map(|fault| fault.description.split([' ', ',']));
         let key = ["affinity", "nodeSelector", "topologySpreadConstraints"]
             .into_iter()
             .find(|key| !server.spec()[*key].is_null());
         let field = Field::new(server.manifest, format!("template.spec.{}", key.unwrap_or("topologySpreadConstraints")));
         words.any(|word| word == node).then(|| Cause::new(AllOnOneNode { workload, node: node.clone() }, field))
     };
-    broken.workloads.iter().filter_map(cause_for).collect()
+    failed_check.workloads.iter().filter_map(cause_for).collect()
 }
 
 /// Requests that have failed while a Service kept lost or starting pods among its endpoints.
-pub(super) fn to_unready_pods(broken: &Broken<'_>) -> Vec<Cause> {
+pub(super) fn to_unready_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let publishes = |service: &&Manifest| service.object["spec"]["publishNotReadyAddresses"] == true;
-    let service = broken.service.filter(publishes).filter(|_| broken.result.check.is(FEW_REQUESTS_FAIL));
+    let service = failed_check.service.filter(publishes).filter(|_| failed_check.result.check.is(FEW_REQUESTS_FAIL));
     let cause = |service: &Manifest| {
         let finding = PublishesUnreadyPods { service: service.name().to_owned() };
         Cause::new(finding, spec_field(service, &["publishNotReadyAddresses"]))
@@ -66,9 +66,9 @@ pub(super) fn to_unready_pods(broken: &Broken<'_>) -> Vec<Cause> {
 }
 
 /// Requests that have failed just as pods began to terminate.
-pub(super) fn to_terminating_pods(broken: &Broken<'_>) -> Vec<Cause> {
-    let result = broken.result;
-    let finding = &broken.result.finding;
+pub(super) fn to_terminating_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
+    let result = failed_check.result;
+    let finding = &failed_check.result.finding;
     let is_planned = result.check.situation.as_ref().is_some_and(Situation::is_planned);
     let in_bursts = finding.read::<FailedRequests>().is_some_and(|requests| requests.in_short_bursts);
     if !is_planned || !(in_bursts || finding.is::<FailedWhileTerminating>()) {
@@ -82,5 +82,5 @@ pub(super) fn to_terminating_pods(broken: &Broken<'_>) -> Vec<Cause> {
         let field = container_field(server, serving, "lifecycle.preStop");
         serving["lifecycle"]["preStop"].is_null().then(|| Cause::new(NoPauseBeforeStop { container, workload }, field))
     };
-    broken.workloads.iter().filter_map(cause_for).collect()
+    failed_check.workloads.iter().filter_map(cause_for).collect()
 }

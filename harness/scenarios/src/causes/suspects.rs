@@ -1,4 +1,4 @@
-//! A broken check with the workloads that it is about, and what was seen of their pods.
+//! A failed check with the workloads that it is about, and what was seen of their pods.
 
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::ready::statuses;
@@ -17,7 +17,7 @@ use std::sync::Arc;
 /// The most logs of one explanation. Replicas write much the same.
 const LOGS: usize = 4;
 
-pub(super) struct Broken<'a> {
+pub(super) struct FailedCheck<'a> {
     pub failure: Failure<'a>,
     pub manifests: &'a Manifests<'a>,
     pub result: &'a CheckResult,
@@ -26,19 +26,19 @@ pub(super) struct Broken<'a> {
     pub workloads: Vec<Workload<'a>>,
 }
 
-impl<'a> Broken<'a> {
+impl<'a> FailedCheck<'a> {
     pub fn new(failure: Failure<'a>, manifests: &'a Manifests<'a>, result: &'a CheckResult) -> Self {
-        let mut broken = Self { failure, manifests, result, service: None, workloads: vec![] };
+        let mut failed_check = Self { failure, manifests, result, service: None, workloads: vec![] };
         if let Some(Subject::Client(name)) = &result.check.subject {
             // An endpoint for one pod or port has the Service's name first.
             let endpoint = failure.endpoints.iter().find(|endpoint| endpoint.name == *name);
             let name = endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |endpoint| &endpoint.service);
             let is_named_service =
                 |manifest: &&Manifest| manifest.name() == name && endpoint.is_none_or(|own| own.namespace == manifest.namespace());
-            broken.service = manifests.by_kind("Service").find(is_named_service);
+            failed_check.service = manifests.by_kind("Service").find(is_named_service);
         }
-        broken.workloads = manifests.workloads.iter().copied().filter(|workload| broken.is_about(workload)).collect();
-        broken
+        failed_check.workloads = manifests.workloads.iter().copied().filter(|workload| failed_check.is_about(workload)).collect();
+        failed_check
     }
 
     fn is_about(&self, workload: &Workload<'a>) -> bool {
@@ -70,7 +70,7 @@ impl<'a> Broken<'a> {
         pods_of(workload, &self.failure.facts.after)
     }
 
-    /// Whether the check is broken by pods that do not start, stay or get ready.
+    /// Whether the check fails because of pods that do not start, stay or get ready.
     pub fn is_of_pods(&self) -> bool {
         self.result.check.is(STEADY_STATE) || matches!(self.result.check.subject, Some(Subject::Workload(_)))
     }

@@ -115,7 +115,7 @@ fn lost(mount_path: &str, others_before: usize) -> Vec<String> {
         others_among: 0,
         next_ms: Some(105_000),
     };
-    let result = check("writes", Subject::client("db")).broken(Finding::quote("lost"));
+    let result = check("writes", Subject::client("db")).failed(Finding::quote("lost"));
     let files = vec![
         file("stores/shop.db-0.txt", "# CONFIG GET dir\ndir\n/data\n"),
         file("logs/gone/shop.db-0.db.old.log", "bye"),
@@ -148,7 +148,7 @@ fn an_application_is_blamed_only_if_the_loss_ends_with_its_pod_and_no_volume_out
         objects[0]["metadata"]["name"] = "web".into();
         let next_ms = Some(to_ms + 1000);
         let loss = Loss { from_ms: 0, to_ms, per_second: vec![20], others_before: 9, others_among: 0, next_ms };
-        let result = check("writes", Subject::client("notes")).broken(Finding::quote("lost"));
+        let result = check("writes", Subject::client("notes")).failed(Finding::quote("lost"));
         let result = result.at_moment(Moment { loss: Some(loss), ..Moment::default() });
         let lines = explained(&objects, result, &Facts::default());
         let causes = lines.iter().filter(|line| line.ends_with("its memory or the emptyDir spool @ volumes"));
@@ -158,7 +158,7 @@ fn an_application_is_blamed_only_if_the_loss_ends_with_its_pod_and_no_volume_out
 
 #[test]
 fn records_have_the_log_of_the_pod_that_serves_them_although_no_fault_has_hit_it() {
-    let result = check("writes", Subject::client("notes")).broken(Finding::quote("lost"));
+    let result = check("writes", Subject::client("notes")).failed(Finding::quote("lost"));
     let files = vec![file("logs/shop.db-0.db.log", "unknown host")];
     let facts = Facts { after: vec![pod("a", 0)], files, ..Facts::default() };
     let lines = explained(&objects("Deployment", json!({}), json!({})), result, &facts);
@@ -169,14 +169,14 @@ fn records_have_the_log_of_the_pod_that_serves_them_although_no_fault_has_hit_it
 fn a_pod_that_came_and_went_during_the_scenario_has_its_log() {
     let mut objects = objects("Deployment", json!({}), json!({}));
     objects[0]["metadata"]["name"] = "web".into();
-    let result = check("writes", Subject::client("notes")).broken(Finding::quote("lost"));
+    let result = check("writes", Subject::client("notes")).failed(Finding::quote("lost"));
     let facts = Facts { files: vec![file("logs/gone/shop.web-0.web.log", "falling back")], ..Facts::default() };
     assert_eq!(explained(&objects, result, &facts), ["diagnostics/a/logs/gone/shop.web-0.web.log"]);
 }
 
 #[test]
 fn a_pod_that_keeps_the_system_from_recovering_has_its_log() {
-    let result = Check::new("a", STEADY_STATE, "kept").broken(Finding::quote("not ready"));
+    let result = Check::new("a", STEADY_STATE, "kept").failed(Finding::quote("not ready"));
     let facts =
         Facts { after: vec![pod("a", 0)], files: vec![file("logs/shop.db-0.db.log", "locked")], ..Facts::default() };
     let lines = explained(&objects("Deployment", json!({}), json!({})), result, &facts);
@@ -189,7 +189,7 @@ fn a_probe_is_blamed_only_if_its_container_does_not_crash_by_itself() {
     let [namespace, about, reason, message] =
         ["shop", "Pod/db-0", "Unhealthy", "Readiness probe failed: status 404"].map(str::to_owned);
     let events = vec![KubernetesEvent { namespace, about, reason, message, warning: true, count: 3 }];
-    let result = check(WORKLOAD_STARTS, Subject::workload("db")).broken(Finding::quote("not ready"));
+    let result = check(WORKLOAD_STARTS, Subject::workload("db")).failed(Finding::quote("not ready"));
     let causes_with = |restarts| {
         explained(
             &objects,
@@ -208,7 +208,7 @@ fn a_probe_is_blamed_only_if_its_container_does_not_crash_by_itself() {
 #[test]
 fn a_read_only_root_is_blamed_only_if_the_log_complains_of_it() {
     let objects = objects("Deployment", json!({}), json!({"securityContext": {"readOnlyRootFilesystem": true}}));
-    let result = check(WORKLOAD_STARTS, Subject::workload("db")).broken(Finding::quote("crashes"));
+    let result = check(WORKLOAD_STARTS, Subject::workload("db")).failed(Finding::quote("crashes"));
     for (log, causes) in [("t cannot write /x: Read-only file system", 1), ("t bad option", 0)] {
         let facts = Facts {
             after: vec![pod("a", 2)],
@@ -236,7 +236,7 @@ fn failed_requests_lead_to_the_strategy_the_node_or_the_missing_hook() {
         (&two, &hook, FEW_REQUESTS_FAIL, Situation::Restarted, None),
         (&two, &json!({}), FEW_REQUESTS_FAIL, Situation::NodeLost, Some("template.spec.topologySpreadConstraints")),
     ] {
-        let result = check(kind, Subject::client("db")).when(situation).broken(bursts.clone());
+        let result = check(kind, Subject::client("db")).when(situation).failed(bursts.clone());
         let facts = Facts { before: vec![pod("a", 0)], ..Facts::default() };
         let lines = explained(&objects("Deployment", spec.clone(), container.clone()), result, &facts);
         assert_eq!(
@@ -249,7 +249,7 @@ fn failed_requests_lead_to_the_strategy_the_node_or_the_missing_hook() {
 #[test]
 fn failed_requests_lead_to_a_service_only_if_it_publishes_unready_pods() {
     let failed = FailedRequests { failed: 30, of: 90, limit_percent: 15.0, in_short_bursts: false };
-    let result = check(FEW_REQUESTS_FAIL, Subject::client("db")).when(Situation::NodeLost).broken(failed);
+    let result = check(FEW_REQUESTS_FAIL, Subject::client("db")).when(Situation::NodeLost).failed(failed);
     for publishes in [true, false] {
         let mut objects = objects("StatefulSet", json!({"replicas": 3}), json!({}));
         objects[1]["spec"]["publishNotReadyAddresses"] = publishes.into();
@@ -260,7 +260,7 @@ fn failed_requests_lead_to_a_service_only_if_it_publishes_unready_pods() {
 
 #[test]
 fn a_silent_service_leads_to_its_target_port_only_if_no_container_has_it() {
-    let result = check(SERVICE_ANSWERS, Subject::client("db")).broken(Finding::quote("refused"));
+    let result = check(SERVICE_ANSWERS, Subject::client("db")).failed(Finding::quote("refused"));
     let causes_with = |port| {
         let objects = objects("Deployment", json!({}), json!({"ports": [{"name": port, "containerPort": 8080}]}));
         explained(&objects, result.clone(), &Facts::default())
@@ -277,7 +277,7 @@ fn a_denied_request_points_to_the_role_of_its_account() {
     let mut denied = Finding::quote("denied");
     denied.values.extend([("request", "get leases"), ("account", "db")].map(|(key, value)| (key.into(), value.into())));
     let findings = [("Deployment db".to_owned(), vec![denied])].into();
-    let result = Check::new("a", "calls", "kept").broken(gauntlet_inspections::deployment::InManifests { findings });
+    let result = Check::new("a", "calls", "kept").failed(gauntlet_inspections::deployment::InManifests { findings });
     let mut objects = objects("Deployment", json!({}), json!({}));
     let unbound = explained(&objects, result.clone(), &Facts::default()).join("\n");
     assert!(

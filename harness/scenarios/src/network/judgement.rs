@@ -44,7 +44,7 @@ impl Judgement<'_> {
             let is_stated = !matches!(promised.outcome, None | Some(Outcome::Unconfirmed));
             for (concern, meant) in &prediction.meant {
                 let mut judged = self.probed(cell, meant, |_| true).judged(self.enforcement);
-                if judged.outcome == Some(Outcome::Broken) && !is_stated {
+                if judged.outcome == Some(Outcome::Failed) && !is_stated {
                     judged.outcome = Some(Outcome::Warning);
                     show_graver(shown, judged.clone());
                 }
@@ -123,7 +123,7 @@ impl Judgement<'_> {
 
 /// Of two equally grave cells, the later one is shown.
 fn show_graver(shown: &mut Cell, other: Cell) {
-    let order = [Outcome::Held, Outcome::Unconfirmed, Outcome::Warning, Outcome::Unknown, Outcome::Broken];
+    let order = [Outcome::Passed, Outcome::Unconfirmed, Outcome::Warning, Outcome::Inconclusive, Outcome::Failed];
     let gravity = |cell: &Cell| order.iter().position(|outcome| Some(*outcome) == cell.outcome);
     if gravity(&other) >= gravity(shown) {
         *shown = other;

@@ -11,7 +11,7 @@ use gauntlet_report::model::ScenarioOutcome;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Whether the last event decides the attempt, so that its run can be terminated: the expected check is broken, and
+/// Whether the last event decides the attempt, so that its run can be terminated: the expected check fails, and
 /// either it involves no fault or every injected fault is proven to have taken effect.
 pub fn is_decided(one: &Try, records: &[Record]) -> bool {
     let last = records.last().map(|record| &record.event);
@@ -21,18 +21,18 @@ pub fn is_decided(one: &Try, records: &[Record]) -> bool {
     }
     let mut injected = 0;
     let mut proven = 0;
-    let mut broken = Vec::new();
+    let mut failures = Vec::new();
     for record in records {
         match &record.event {
             Event::FaultInjecting { .. } => injected += 1,
             Event::FaultProven { proof, .. } if proof.is_shown() => proven += 1,
-            Event::Checked { result, .. } if result.is_broken() && one.target.expects(&result.check) => {
-                broken.push(result)
+            Event::Checked { result, .. } if result.is_failed() && one.target.expects(&result.check) => {
+                failures.push(result)
             }
             _ => {}
         }
     }
-    broken.into_iter().any(|result| is_without_fault(result) || (injected > 0 && injected == proven))
+    failures.into_iter().any(|result| is_without_fault(result) || (injected > 0 && injected == proven))
 }
 
 fn is_without_fault(result: &CheckResult) -> bool {
@@ -70,22 +70,22 @@ fn grade_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
     match outcome.verdict {
         Verdict::Passed(_) => (Grade::Passed, String::new()),
         Verdict::Skipped { .. } => (Grade::Skipped, outcome.reasons(run).join("; ")),
-        Verdict::Failed => (Grade::FalseAlarm, format!("by {}", names(broken(outcome)))),
+        Verdict::Failed => (Grade::FalseAlarm, format!("by {}", names(failures(outcome)))),
         _ => (Grade::Unclear, unclear(run, outcome)),
     }
 }
 
 fn grade_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_ended_early: bool) -> (Grade, String) {
-    let expected = || broken(outcome).filter(move |result| target.expects(&result.check));
-    let is_undecided = |result: &CheckResult| result.outcome == Outcome::Unknown && target.expects(&result.check);
+    let expected = || failures(outcome).filter(move |result| target.expects(&result.check));
+    let is_undecided = |result: &CheckResult| result.outcome == Outcome::Inconclusive && target.expects(&result.check);
     let by_expected = || (Grade::Killed, format!("by {}", names(expected())));
     match outcome.verdict {
         Verdict::Failed if expected().next().is_some() => by_expected(),
         Verdict::Failed if outcome.observations.checks.iter().any(is_undecided) => {
-            (Grade::Unclear, format!("`{}` is unknown; failed by {}", target.expected(), names(broken(outcome))))
+            (Grade::Unclear, format!("`{}` is inconclusive; failed by {}", target.expected(), names(failures(outcome))))
         }
         Verdict::Failed => {
-            (Grade::KilledByAnother, format!("by {}, and not for `{}`", names(broken(outcome)), target.expected()))
+            (Grade::KilledByAnother, format!("by {}, and not for `{}`", names(failures(outcome)), target.expected()))
         }
         Verdict::Passed(_) => (Grade::Survived, String::new()),
         // The verdict only reflects that the run was terminated.
@@ -103,8 +103,8 @@ fn is_proven(observations: &Observations, result: &CheckResult) -> bool {
         || (faults.iter().any(|fault| fault.effect.is_shown()) && faults.iter().all(|fault| fault.control.is_clean()))
 }
 
-fn broken(outcome: &ScenarioOutcome) -> impl Iterator<Item = &CheckResult> {
-    outcome.observations.checks.iter().filter(|result| result.is_broken())
+fn failures(outcome: &ScenarioOutcome) -> impl Iterator<Item = &CheckResult> {
+    outcome.observations.checks.iter().filter(|result| result.is_failed())
 }
 
 fn names<'a>(results: impl Iterator<Item = &'a CheckResult>) -> String {
@@ -156,17 +156,17 @@ mod tests {
             finished(verdict, observations)
         };
         for (outcome, target, grade, why) in [
-            (Some(Outcome::Broken), target_with_promise(None), Grade::Killed, "by takeover"),
-            (Some(Outcome::Broken), target_with_promise(Some("p")), Grade::Killed, "by takeover"),
+            (Some(Outcome::Failed), target_with_promise(None), Grade::Killed, "by takeover"),
+            (Some(Outcome::Failed), target_with_promise(Some("p")), Grade::Killed, "by takeover"),
             (
-                Some(Outcome::Broken),
+                Some(Outcome::Failed),
                 target_with_promise(Some("q")),
                 Grade::KilledByAnother,
                 "by takeover, and not for `q`",
             ),
-            (Some(Outcome::Held), target_with_promise(None), Grade::Survived, ""),
-            (Some(Outcome::Held), Target::Healthy, Grade::Passed, ""),
-            (Some(Outcome::Broken), Target::Healthy, Grade::FalseAlarm, "by takeover"),
+            (Some(Outcome::Passed), target_with_promise(None), Grade::Survived, ""),
+            (Some(Outcome::Passed), Target::Healthy, Grade::Passed, ""),
+            (Some(Outcome::Failed), Target::Healthy, Grade::FalseAlarm, "by takeover"),
             (None, target_with_promise(None), Grade::Unclear, "inconclusive: lost the cluster"),
         ] {
             assert_eq!(result_of(&one(target), &run(outcome), false), (grade, why.to_owned()));
@@ -178,13 +178,13 @@ mod tests {
     }
 
     #[test]
-    fn a_mutant_is_unclear_if_its_check_is_unknown_although_another_broke() {
+    fn a_mutant_is_unclear_if_its_check_is_inconclusive_although_another_broke() {
         let checks = vec![
-            Check::new("a.b", "takeover", "p").unknown(AsExpected),
-            Check::new("a.b", "rejoin", "q").broken(AsExpected),
+            Check::new("a.b", "takeover", "p").inconclusive(AsExpected),
+            Check::new("a.b", "rejoin", "q").failed(AsExpected),
         ];
         let run = finished(Verdict::Failed, Observations { checks, ..Observations::default() });
-        let expected = (Grade::Unclear, "`p` is unknown; failed by rejoin".to_owned());
+        let expected = (Grade::Unclear, "`p` is inconclusive; failed by rejoin".to_owned());
         assert_eq!(result_of(&one(target_with_promise(Some("p"))), &run, false), expected);
     }
 
@@ -199,7 +199,7 @@ mod tests {
         ] {
             let fault = FaultRecord::new(FaultId::new("crash-container", 1), "kill it", Control::from(control));
             let faults = vec![FaultRecord { effect, ..fault }];
-            let checks = vec![Check::new("a.b", "takeover", "p").broken(AsExpected)];
+            let checks = vec![Check::new("a.b", "takeover", "p").failed(AsExpected)];
             let run =
                 finished(Verdict::error("interrupted"), Observations { faults, checks, ..Observations::default() });
             assert_eq!(result_of(&one(target_with_promise(Some("p"))), &run, true).0, grade);
@@ -215,7 +215,7 @@ mod tests {
         let proven = |proof| Event::FaultProven { scenario: scenario(), fault: fault(), proof };
         let shown = Proof::Shown(gauntlet_core::Finding::quote("seen"));
         let missing = Proof::unchecked();
-        let checked = |check: Check| Event::Checked { scenario: scenario(), result: check.broken(AsExpected) };
+        let checked = |check: Check| Event::Checked { scenario: scenario(), result: check.failed(AsExpected) };
         let check = Check::new("a.b", "takeover", "p");
         let other = Check::new("a.b", "takeover", "q");
         for (events, expected) in [
@@ -236,7 +236,7 @@ mod tests {
     #[test]
     fn a_healthy_deployment_that_does_not_start_is_a_false_alarm() {
         let mut run = finished(Verdict::Skipped { reason: SkipReason::NotStarted }, Observations::default());
-        let checks = vec![Check::new(startup::SCENARIO, "workload-starts", "p").broken(AsExpected)];
+        let checks = vec![Check::new(startup::SCENARIO, "workload-starts", "p").failed(AsExpected)];
         let mut failed = finished(Verdict::Failed, Observations { checks, ..Observations::default() }).outcomes;
         failed[0].scenario = startup::SCENARIO.to_owned();
         run.outcomes.extend(failed);

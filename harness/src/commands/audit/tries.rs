@@ -31,7 +31,7 @@ pub enum Target {
     Healthy,
     Mutant {
         mutant: Mutant,
-        /// Ids under which results may report the broken promise: that of a built-in check, or of the equivalent promise.
+        /// Ids under which results may report the failed promise: that of a built-in check, or of the equivalent promise.
         /// Empty if any promise counts.
         promises: Vec<String>,
     },

@@ -126,7 +126,7 @@ fn unreached(check: &Check, store: &Store, workload: &str, settings: &str, answe
     let store = store.name.value.clone();
     let answer = answers.iter().map(|answer| causes(&answer.message)).collect::<Vec<_>>().join("; ");
     match is_certain {
-        true => check.broken(ProxyCloses { workload, store, answer }),
+        true => check.failed(ProxyCloses { workload, store, answer }),
         false => check.warning(ProxyRefuses { workload, store, answer }),
     }
 }
@@ -212,7 +212,7 @@ mod tests {
                 settings,
                 &[NoAnswer { is_closed, message: "broken pipe".to_owned() }],
             );
-            assert_eq!(result.is_broken(), fails, "{settings}");
+            assert_eq!(result.is_failed(), fails, "{settings}");
         }
     }
 }

@@ -47,7 +47,7 @@ async fn report(ctx: &InspectionContext, store: &Store, finding: Finding) -> Res
     let check = ctx.check(REPLICAS_IN_SYNC, built_in_check::SERVES.id).about(Subject::store(&store.name.value));
     let check = check.when(Situation::NoFault);
     let is_defect = finding.is::<NoReplica>() && must_replicate(ctx, store);
-    ctx.record(if is_defect { check.broken(finding.clone()) } else { check.warning(finding.clone()) });
+    ctx.record(if is_defect { check.failed(finding.clone()) } else { check.warning(finding.clone()) });
     ctx.inapplicable(finding);
     Ok(())
 }

@@ -27,8 +27,8 @@ impl Judged {
 
     /// Expects a failure by the check that the mutant names.
     pub fn expect_detection(&self, mutant: &Mutant) -> Result<(), Failed> {
-        let mut broken = self.observations.checks.iter().filter(|result| result.is_broken());
-        let is_detected = self.verdict == Verdict::Failed && broken.any(|result| mutant.is_noticed_by(&result.check));
+        let mut failed = self.observations.checks.iter().filter(|result| result.is_failed());
+        let is_detected = self.verdict == Verdict::Failed && failed.any(|result| mutant.is_noticed_by(&result.check));
         self.expect(is_detected, &format!("a failure of {}", mutant.check.as_ref().unwrap_or(&mutant.scenario)))
     }
 }

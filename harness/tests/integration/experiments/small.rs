@@ -83,7 +83,7 @@ impl Experiment {
         judged.expect_pass()?;
         for check in self.checks {
             let id = format!("{}/{check}", self.scenario);
-            let mut held = judged.observations.checks.iter().filter(|result| result.outcome == Outcome::Held);
+            let mut held = judged.observations.checks.iter().filter(|result| result.outcome == Outcome::Passed);
             judged.expect(held.any(|result| result.check.id.to_string() == id), &format!("{id} to hold"))?;
         }
         Ok(())

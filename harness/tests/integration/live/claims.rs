@@ -1,4 +1,4 @@
-//! Nothing is called held that was not tested, and a defect does not switch off its own test.
+//! Nothing is called passed that was not tested, and a defect does not switch off its own test.
 
 use crate::support::Place;
 use gauntlet_core::event::{Event, Record};
@@ -83,21 +83,21 @@ fn assert_has(found: &[String], expected: &[&str]) {
     }
 }
 
-fn a_promise_about_what_is_not_deployed_is_broken() {
+fn a_promise_about_what_is_not_deployed_fails() {
     live_test::require_root();
     let (code, found) = results("autoscaler.load,ingress.routes");
     let expected = [
-        "autoscaler.load/scales-out web broken",
-        "ingress.routes/certificate-fits web broken",
-        "ingress.routes/routes-answer admin broken",
-        "ingress.routes/routes-answer web held",
-        "ingress.routes/rate-limited web not-judged",
+        "autoscaler.load/scales-out web failed",
+        "ingress.routes/certificate-fits web failed",
+        "ingress.routes/routes-answer admin failed",
+        "ingress.routes/routes-answer web passed",
+        "ingress.routes/rate-limited web skipped",
     ];
     assert_has(&found, &expected);
     assert_eq!(code, 1);
 }
 
-fn a_promised_built_in_check_about_what_is_not_deployed_is_broken() {
+fn a_promised_built_in_check_about_what_is_not_deployed_fails() {
     live_test::require_root();
     let contract =
         "{name: shop, title: A shop, document: none, overlays: {production: {path: shop.yaml, default: true}},
@@ -116,7 +116,7 @@ fn a_port_that_policies_close_is_not_reported_to_answer() {
     live_test::require_root();
     let (_, found) = results("deployment.ready");
     let expected =
-        ["deployment.ready/service-answers web held", "deployment.ready/service-answers web (port 9000) not-judged"];
+        ["deployment.ready/service-answers web passed", "deployment.ready/service-answers web (port 9000) skipped"];
     assert_has(&found, &expected);
 }
 
@@ -128,9 +128,9 @@ fn no_stub_is_reported_to_have_run_without_a_cluster() {
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
-        a_promise_about_what_is_not_deployed_is_broken,
+        a_promise_about_what_is_not_deployed_fails,
         #[slow]
-        a_promised_built_in_check_about_what_is_not_deployed_is_broken,
+        a_promised_built_in_check_about_what_is_not_deployed_fails,
         #[slow]
         a_port_that_policies_close_is_not_reported_to_answer,
         no_stub_is_reported_to_have_run_without_a_cluster,

@@ -141,7 +141,7 @@ fn matrix(place: &Place) -> Ended {
     place.gauntlet(&["run", "./gauntlet", "--nodes", "2", "--stubs", "--only", "network.matrix"])
 }
 
-fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
+fn a_failed_unconfirmed_promise_fails_only_once_confirmed() {
     live_test::require_root();
     let place = Place::new();
     let contract = place.path("gauntlet/system.yaml");
@@ -161,13 +161,13 @@ fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
             "stubs ran in place of the programs of",
         ],
     );
-    assert!(!unconfirmed.stderr.contains("BROKEN"), "{}", unconfirmed.stderr);
+    assert!(!unconfirmed.stderr.contains("FAILED"), "{}", unconfirmed.stderr);
 
     let text = std::fs::read_to_string(&contract).unwrap();
     place.write("gauntlet/system.yaml", &text.replace("unconfirmed: true", "unconfirmed: false"));
     let confirmed = matrix(&place);
     confirmed.assert_stdout(1, &["network.matrix  failed"]);
-    assert!(confirmed.stderr.contains("BROKEN"), "{}", confirmed.stderr);
+    assert!(confirmed.stderr.contains("FAILED"), "{}", confirmed.stderr);
 
     place.write("shop.yaml", SHOP);
     let healthy = matrix(&place);
@@ -177,7 +177,7 @@ fn a_broken_unconfirmed_promise_fails_only_once_confirmed() {
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         #[slow]
-        a_broken_unconfirmed_promise_fails_only_once_confirmed,
+        a_failed_unconfirmed_promise_fails_only_once_confirmed,
         unreadable_manifests_are_invalid_input_and_nothing_is_written,
         a_kustomization_that_does_not_render_is_invalid_input,
         an_existing_contract_is_never_replaced,

@@ -62,7 +62,7 @@ spec:
 fn a_service_that_does_not_answer_keeps_no_other_from_being_judged() {
     live_test::require_root();
     let ended = ended(&Place::new(), &format!("{}{MUTE}", shop("settings")), "release.restart");
-    assert_says(&ended, 1, &["mute", "held: no more requests to web fail than allowed during the rolling restart"]);
+    assert_says(&ended, 1, &["mute", "passed: no more requests to web fail than allowed during the rolling restart"]);
 }
 
 /// The worker exits until the name of the database resolves, and first asks before the database runs.

@@ -32,13 +32,13 @@ fn steps_pass_and_are_reverted_and_a_failed_one_shows_its_line_and_a_diff() {
     let ended = place.gauntlet(&["run", &deployment(), "--schedule", "steps.yaml", "--allow-run"]);
     // An experiment ends at its first failed step, so the last step of each stands for all.
     let texts = [
-        "held: the step `run kubectl get configmap",
-        "held: the step `error ConfigMap extra` passes",
+        "passed: the step `run kubectl get configmap",
+        "passed: the step `error ConfigMap extra` passes",
         "steps.yaml:25: after 1s, Deployment web does not match",
         "--- expected +++ actual - spec.replicas: 5 + spec.replicas: 2",
     ];
     assert_says(&ended, 1, &texts);
-    assert_eq!(ended.words().matches("BROKEN:").count(), 1, "{}", ended.words());
+    assert_eq!(ended.words().matches("] FAILED:").count(), 1, "{}", ended.words());
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -1,4 +1,4 @@
-//! Tests the HTML report in a real browser: a recorded run with a broken promise loads without console output, its
+//! Tests the HTML report in a real browser: a recorded run with a failed promise loads without console output, its
 //! links resolve, its content matches the events, and keyboard controls work.
 //!
 //! Chromium is installed where that is possible; elsewhere these tests are ignored.

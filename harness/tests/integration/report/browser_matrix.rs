@@ -15,13 +15,13 @@ const DESTINATIONS: usize = 20;
 const PORTS: [u16; 3] = [80, 6379, 9121];
 const SCENARIO: &str = "network.matrix";
 
-/// Two cells differ: 7 → 3 on 6379 got through, and 30 → 12 on 80 is unknown.
+/// Two cells differ: 7 → 3 on 6379 got through, and 30 → 12 on 80 is inconclusive.
 fn cell(from: usize, to: usize, port: u16) -> Cell {
     let (differs, outcome) = match (from, to, port) {
-        (7, 3, 6379) => (true, Some(Outcome::Broken)),
-        (30, 12, 80) => (true, Some(Outcome::Unknown)),
+        (7, 3, 6379) => (true, Some(Outcome::Failed)),
+        (30, 12, 80) => (true, Some(Outcome::Inconclusive)),
         (_, _, 9121) => (false, None),
-        _ => (false, Some(Outcome::Held)),
+        _ => (false, Some(Outcome::Passed)),
     };
     let policies = vec!["web-in".to_owned()];
     let policy = PolicyEffect { end: ConnectionEnd::Destination, effect: Effect::Allowed, policies };
@@ -119,7 +119,7 @@ fn the_first_difference_is_selected_and_keys_find_the_others() {
         assert!(description.contains(part), "{part} is not in {description}");
     }
     assert_eq!((&seen["next"], &seen["focused"]), (&serde_json::json!([30, 36]), &true.into()));
-    assert!(seen["label"].as_str().unwrap().starts_with("unknown: source-30 → "), "{seen}");
+    assert!(seen["label"].as_str().unwrap().starts_with("inconclusive: source-30 → "), "{seen}");
     assert_eq!(seen["right"], serde_json::json!([7, 11]));
     assert!(seen["held"].as_str().unwrap().starts_with("left open"), "{seen}");
     assert_eq!(seen["down"], serde_json::json!([8, 11]));

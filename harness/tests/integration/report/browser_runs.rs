@@ -55,7 +55,7 @@ fn repetitions() -> Vec<Record> {
         }
         let second = match record.event.clone() {
             Event::ScenarioFinished { mut observations, took_ms, rerun, diagnostics, .. } => {
-                observations.checks.iter_mut().for_each(|check| check.outcome = Outcome::Held);
+                observations.checks.iter_mut().for_each(|check| check.outcome = Outcome::Passed);
                 let scenario = "redis.failover#2".into();
                 let verdict = observations.judge();
                 assert!(matches!(verdict, Verdict::Passed(_)), "{verdict:?}");
@@ -109,7 +109,7 @@ fn the_first_failure_is_on_the_first_screen() {
     let seen = seen(&records(), &["--window-size=1280,800"], script);
     assert!(seen["high"].as_f64().unwrap() <= 800.0, "{seen}");
     assert!(seen["top"].as_f64().unwrap() > 0.0 && seen["bottom"].as_f64().unwrap() <= 800.0, "{seen}");
-    assert!(seen["says"].as_str().unwrap().starts_with("Broken: With cluster-node-timeout 5000"), "{seen}");
+    assert!(seen["says"].as_str().unwrap().starts_with("Failed: With cluster-node-timeout 5000"), "{seen}");
 }
 
 /// In the dark scheme, text and charts have enough contrast.
@@ -118,7 +118,7 @@ fn a_dark_scheme_is_dark_and_can_be_read() {
         const light = (colour) => { const [r, g, b] = colour.match(/[\\d.]+/g).map(Number).map((c) => { c /= 255; return c <= .03928 ? c / 12.92 : ((c + .055) / 1.055) ** 2.4; }); return .2126 * r + .7152 * g + .0722 * b; };
         const ground = (one) => { for (; one; one = one.parentElement) { const colour = getComputedStyle(one).backgroundColor; if (colour !== 'rgba(0, 0, 0, 0)') return colour; } };
         const contrast = (what) => { const one = document.querySelector(what), [a, b] = [light(getComputedStyle(one).color), light(ground(one))]; return (Math.max(a, b) + .05) / (Math.min(a, b) + .05); };
-        const of = Object.fromEntries(['h1', '.failures .what', '.failures .why', '.badge.failed', 'cite a', '.mark.held', '.caveat', '.passage .dim'].map((what) => [what, contrast(what)]));
+        const of = Object.fromEntries(['h1', '.failures .what', '.failures .why', '.badge.failed', 'cite a', '.mark.passed', '.caveat', '.passage .dim'].map((what) => [what, contrast(what)]));
         return { dark: matchMedia('(prefers-color-scheme: dark)').matches, paper: light(ground(document.body)), ink: palette().ink, of };
     })()";
     let seen = seen(&records(), &["--blink-settings=preferredColorScheme=0"], script);

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 const MOST_LINES: usize = 140;
 const WIDEST: usize = 160;
 
-/// Faults and held checks per scenario; some real ones have a dozen faults and dozens of checks.
+/// Faults and passed checks per scenario; some real ones have a dozen faults and dozens of checks.
 const FAULTS: usize = 3;
 const CHECKS: usize = 20;
 
@@ -44,7 +44,7 @@ fn header(scenarios: &[&str], promises: Vec<Promised>) -> Event {
     })
 }
 
-/// The events of a scenario from start to verdict. `failure` is the message of a broken check, if any.
+/// The events of a scenario from start to verdict. `failure` is the message of a failed check, if any.
 fn events(scenario: &dyn Scenario, promise: &str, failure: Option<&str>) -> Vec<Event> {
     let info = scenario.info();
     let name = || info.name.to_owned();
@@ -76,10 +76,10 @@ fn events(scenario: &dyn Scenario, promise: &str, failure: Option<&str>) -> Vec<
             id: CheckId::new(info.name, &format!("check-{number}")),
             ..Check::new(info.name, "a check", promise)
         };
-        seen.checks.push(check.held(AsExpected).with(unavailability(number)));
+        seen.checks.push(check.passed(AsExpected).with(unavailability(number)));
     }
-    let broken = failure.map(|failure| Check::new(info.name, "broken", promise).broken(Finding::quote(failure)));
-    seen.checks.extend(broken);
+    let failed = failure.map(|failure| Check::new(info.name, "failed", promise).failed(Finding::quote(failure)));
+    seen.checks.extend(failed);
     events.extend(seen.checks.iter().map(|result| Event::Checked { scenario: name(), result: result.clone() }));
     events.push(finished(info.name, seen.judge(), seen));
     events
@@ -112,7 +112,7 @@ fn finished(scenario: &str, verdict: Verdict, observations: Observations) -> Eve
     }
 }
 
-/// The log lines of a run of Cordum. `failures` are the messages of broken checks, one in each of the first scenarios.
+/// The log lines of a run of Cordum. `failures` are the messages of failed checks, one in each of the first scenarios.
 fn log(failures: &[String]) -> Vec<String> {
     let contract = gauntlet_systems::load("cordum", &gauntlet_scenarios::registry::sections()).unwrap().contract;
     let deployment = contract.for_overlay(Some("production")).unwrap();

@@ -21,7 +21,7 @@ fn junit_of(records: &[Record]) -> Value {
 fn jenkins_accepts_the_file_and_parsers_find_the_whole_failure() {
     let seen = junit_of(&records());
     assert_eq!(seen["problems"], serde_json::json!([]));
-    // The scenario and 23 promises, of which two are broken and one held.
+    // The scenario and 23 promises, of which two failed and one passed.
     let promises = promises::judge_all(&RunModel::from_records(&records())).len() as u64;
     let skipped = seen["counts"][3].as_u64().unwrap();
     assert_eq!(seen["counts"], serde_json::json!([1 + promises, 3, 0, skipped]));
@@ -33,7 +33,7 @@ fn jenkins_accepts_the_file_and_parsers_find_the_whole_failure() {
     let text = failure["text"].as_str().unwrap();
     for record in records() {
         if let Event::Checked { result, .. } = record.event
-            && result.is_broken()
+            && result.is_failed()
         {
             assert!(
                 text.contains(&result.check.title()) && text.contains(&result.finding.to_string()),

@@ -145,8 +145,8 @@ impl<'a> Observed<'a> {
             trial.cannot_test(with_contract_lines(trial, why));
         } else if round == Round::First {
             let files = trial.written.as_ref().map(files::named).unwrap_or_default();
-            ctx.record(trial.check(BACKUP_JOB).held(DumpSucceeded { cron_job: trial.name() }));
-            ctx.record(trial.check(BACKUP_NOT_EMPTY).held(FilesWritten { cron_job: trial.name(), files }));
+            ctx.record(trial.check(BACKUP_JOB).passed(DumpSucceeded { cron_job: trial.name() }));
+            ctx.record(trial.check(BACKUP_NOT_EMPTY).passed(FilesWritten { cron_job: trial.name(), files }));
         }
         if may_have_more { [stores, Vec::from_iter(trial.saves.clone())].concat() } else { vec![] }
     }
@@ -259,7 +259,7 @@ impl<'a> Observed<'a> {
             (_, Some(compared)) => is_restored(self.ctx, check.clone(), Read::Compared(compared)),
             (_, None) if round == Round::First => true,
             (_, None) => {
-                self.ctx.record(check.not_judged(AgeUnknown));
+                self.ctx.record(check.skipped(AgeUnknown));
                 true
             }
         };

@@ -60,7 +60,7 @@ impl<'a> Observed<'a> {
     }
 
     fn has_failed(&self) -> bool {
-        self.ctx.results().iter().any(CheckResult::is_broken)
+        self.ctx.results().iter().any(CheckResult::is_failed)
     }
 }
 

@@ -76,7 +76,7 @@ pub(super) async fn run(trial: &Trial<'_>, check: &Check) -> Result<(), Error> {
             judge(trial, &run, &ended, check).await
         }
         // It may be waiting for the store, and may still report success.
-        Err(late) => check.not_judged(late),
+        Err(late) => check.skipped(late),
     };
     trial.ctx.record(result);
     trial.delete(&run.name).await
@@ -96,7 +96,7 @@ async fn judge(trial: &Trial<'_>, run: &Run, ended: &Ended, check: &Check) -> Ch
         .zip(trial.written.as_ref().ok())
         .map_or_else(Files::new, |(all, good)| files::named_like(good, all));
     if left.is_empty() {
-        check.held(DumpJobFailed { message: ended.why.clone() })
+        check.passed(DumpJobFailed { message: ended.why.clone() })
     } else {
         check.warning(PartialDumpLeft { cron_job: trial.name(), files: files::named(&left) })
     }

@@ -45,7 +45,7 @@ impl<'a> Observed<'a> {
         let may_run_any = ctx.is_named || ctx.cluster().capabilities().contains(&Capability::DivertHosts);
         if candidate.has_stub && candidate.is_called_backup {
             let check = ctx.check(BACKUP_JOB, built_in_check::DUMPS.id).about(Subject::store(&cron_job));
-            ctx.record(check.when(Situation::NoFault).not_judged(DumpByStub { cron_job }));
+            ctx.record(check.when(Situation::NoFault).skipped(DumpByStub { cron_job }));
         } else if candidate.has_stub {
             ctx.note(format!("the CronJob {cron_job} is not run, since a stub replaces its image"));
         } else if !may_run_any && !candidate.is_called_backup {

@@ -73,7 +73,7 @@ fn not_repeated(trial: &mut Trial<'_>) {
     trial.is_stale = true;
     let why = NoSecondDump { cron_job: trial.name() };
     if trial.has_dated_files() {
-        trial.ctx.record(trial.check(DATA_RESTORED).not_judged(why))
+        trial.ctx.record(trial.check(DATA_RESTORED).skipped(why))
     } else {
         trial.cannot_test(why)
     }

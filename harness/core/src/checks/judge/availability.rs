@@ -83,10 +83,10 @@ impl Demand {
         };
         if let Some(failures) = self.failed_percent.map(failures) {
             results.push(unless_tolerated(failures.check(history), &failures.tolerated));
-        } else if self.follows_stores && !results[0].is_broken() {
+        } else if self.follows_stores && !results[0].is_failed() {
             // A fault is healed once the application is served, which leaves too few requests to say that this holds.
             let limit = Limit { at_most: FAILED_AFTER_FOLLOWING_PERCENT, tolerable: Tolerable::Downtime };
-            results.extend(Some(failures(limit).check(history)).filter(CheckResult::is_broken));
+            results.extend(Some(failures(limit).check(history)).filter(CheckResult::is_failed));
         }
         if let Some(limit) = self.p99_us {
             let latency = Latency {
@@ -136,7 +136,7 @@ impl Demand {
         // Nothing was measured if all the time is tolerated.
         result.metrics.retain(|metric| metric.value > 0.0);
         let Some((us, reason)) = outage else { return result };
-        if result.outcome == Outcome::Held {
+        if result.outcome == Outcome::Passed {
             result.finding = OutageTolerated { us, reason, otherwise: result.finding }.into();
         }
         result.with(Metric::seconds(names::TOLERATED_OUTAGE, us as f64 / 1e6))
@@ -168,8 +168,8 @@ fn windows(tolerated_outages: &[ToleratedOutage<'_>]) -> Vec<TimeWindow> {
 
 /// Not judged if tolerated outages leave too few requests for a result.
 fn unless_tolerated(result: CheckResult, tolerated: &[TimeWindow]) -> CheckResult {
-    if result.outcome == Outcome::Unknown && !tolerated.is_empty() {
-        result.check.not_judged(AllTolerated)
+    if result.outcome == Outcome::Inconclusive && !tolerated.is_empty() {
+        result.check.skipped(AllTolerated)
     } else {
         result
     }

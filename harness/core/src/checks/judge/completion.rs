@@ -45,13 +45,13 @@ impl Completion {
         let check = self.check.named(JOBS_DONE);
         if judged().filter(has_failed).count() * 100 <= judged().count() * INTERRUPTED_PERCENT {
             let failed = jobs.iter().filter(has_failed).count();
-            return (failed > 0).then(|| check.not_judged(FailedJobsTolerated { failed }));
+            return (failed > 0).then(|| check.skipped(FailedJobsTolerated { failed }));
         }
         let mut states = BTreeMap::<String, u64>::new();
         judged().filter(has_failed).for_each(|(_, state)| *states.entry((*state).to_owned()).or_default() += 1);
         let first_us = judged().filter(has_failed).map(|(at_us, _)| *at_us).min()?;
         Some(
-            check.broken(JobsNotDone { of: judged().count() as u64, states, late: 0, limit_us: 0 }).at(first_us / 1000),
+            check.failed(JobsNotDone { of: judged().count() as u64, states, late: 0, limit_us: 0 }).at(first_us / 1000),
         )
     }
 

@@ -103,7 +103,7 @@ fn interruptions(judgement: &Judgement) -> Option<Vec<TimeWindow>> {
 
 /// Registers and changed keys have one check of their reads, which gets the worse of their results.
 fn add_reads(results: &mut Vec<CheckResult>, new: CheckResult) {
-    let severity = |result: &CheckResult| (result.is_broken(), result.outcome != Outcome::Held);
+    let severity = |result: &CheckResult| (result.is_failed(), result.outcome != Outcome::Passed);
     match results.iter_mut().find(|result| result.check.is(READS_CURRENT)) {
         Some(known) if severity(known) < severity(&new) => *known = new,
         Some(_) => {}
@@ -125,7 +125,7 @@ impl StoreData {
             (_, Some(windows)) => self.writes(writer, windows, history),
             (_, None) => {
                 let results = self.writes(writer, LossWindows::default(), history).into_iter();
-                results.filter(|result| result.check.is(NO_UNKNOWN_VALUES) && result.is_broken()).collect()
+                results.filter(|result| result.check.is(NO_UNKNOWN_VALUES) && result.is_failed()).collect()
             }
         }
     }
@@ -149,7 +149,7 @@ impl StoreData {
         };
         let mut results = writes.check(history);
         // A loss of writes that is already reported also takes overwrites and deletes back.
-        let without_loss = history.filter(|_| !results.iter().any(CheckResult::is_broken));
+        let without_loss = history.filter(|_| !results.iter().any(CheckResult::is_failed));
         // A store with revisions promises one order of all operations (etcd, "API guarantees").
         let is_ordered = matches!(self.model, Model::Revisions) && !may_lose;
         let consistency = if is_ordered { Consistency::Linearizable } else { Consistency::Current };

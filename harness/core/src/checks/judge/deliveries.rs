@@ -35,12 +35,12 @@ pub(super) fn check(check: &Check, judgement: &Judgement, history: Option<&Histo
     let lost = lost_outside(attempts, &windows);
     if let Some(first) = lost.first() {
         let pairs = lost.iter().filter_map(|attempt| attempt.group.as_ref()).map(OperationGroup::title).collect();
-        return check.broken(NotDelivered { messages: lost.len(), pairs }).at(first.invoked.wall_us / 1000);
+        return check.failed(NotDelivered { messages: lost.len(), pairs }).at(first.invoked.wall_us / 1000);
     }
     let having = |outcome| attempts.iter().filter(|attempt| attempt.outcome == outcome).count() as u64;
     match having(Outcome::Ok) {
-        0 => check.unknown(NothingSent),
-        messages => check.held(Delivered { messages, lost_in_faults: having(Outcome::Failed) }),
+        0 => check.inconclusive(NothingSent),
+        messages => check.passed(Delivered { messages, lost_in_faults: having(Outcome::Failed) }),
     }
 }
 

@@ -60,7 +60,7 @@ impl Judgement {
         writers.chain(others).collect::<BTreeSet<_>>().into_iter().collect()
     }
 
-    /// Judges the histories. Where nothing has happened to the deployment, only broken results are returned:
+    /// Judges the histories. Where nothing has happened to the deployment, only failed results are returned:
     /// data that met no fault says nothing of durability.
     pub fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Vec<CheckResult> {
         let data = self.writers.iter().flat_map(|writer| writer.check(self, histories(&writer.client)));
@@ -69,7 +69,7 @@ impl Judgement {
         let availability = self.demands.iter().flat_map(|demand| demand.check(self, &outages, &histories));
         let jobs = self.completions.iter().filter_map(|completion| completion.check(self, &final_states(histories(&completion.client)?)));
         let is_undisturbed = self.faults.is_empty() && self.situations.is_empty();
-        data.chain(availability).chain(jobs).filter(|result| result.is_broken() || !is_undisturbed).collect()
+        data.chain(availability).chain(jobs).filter(|result| result.is_failed() || !is_undisturbed).collect()
     }
 
     /// Gives a result with lost writes the situation of the faults during which they were lost, if that is one.

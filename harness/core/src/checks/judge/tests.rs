@@ -110,18 +110,18 @@ fn writer(model: Model, tolerance: Tolerance) -> Writer {
     Writer { check: Check::new("s", "c", "p"), client: "c".to_owned(), data: Data::Store(store.into()) }
 }
 
-const HELD: Option<Outcome> = Some(Outcome::Held);
-const BROKEN: Option<Outcome> = Some(Outcome::Broken);
+const PASSED: Option<Outcome> = Some(Outcome::Passed);
+const FAILED: Option<Outcome> = Some(Outcome::Failed);
 
 #[test]
 fn a_single_server_may_lose_what_the_end_of_its_process_explains() {
     for (persistence, impact, lost, expected) in [
-        (EVERY_SECOND, PoweredOff, 98..101, HELD),
-        (EVERY_SECOND, PoweredOff, 97..101, BROKEN),
-        (EVERY_SECOND, Killed, 99..100, BROKEN),
-        (Persistence::SyncedWithin(Duration::ZERO), PoweredOff, 99..100, BROKEN),
+        (EVERY_SECOND, PoweredOff, 98..101, PASSED),
+        (EVERY_SECOND, PoweredOff, 97..101, FAILED),
+        (EVERY_SECOND, Killed, 99..100, FAILED),
+        (Persistence::SyncedWithin(Duration::ZERO), PoweredOff, 99..100, FAILED),
         (Persistence::SyncedWithin(Duration::from_secs(120)), PoweredOff, 0..100, None),
-        (Persistence::AtStop, Stopped, 99..100, BROKEN),
+        (Persistence::AtStop, Stopped, 99..100, FAILED),
         (Persistence::AtStop, Killed, 0..100, None),
         (Persistence::Never, Stopped, 0..100, None),
     ] {
@@ -133,19 +133,19 @@ fn a_single_server_may_lose_what_the_end_of_its_process_explains() {
 #[test]
 fn an_asynchronous_store_may_lose_a_window_and_no_older_write() {
     for (alone_for, impact, pods, lost, expected) in [
-        (None, KeptDown, 1, 99..101, HELD),
-        (None, KeptDown, 1, 2..3, BROKEN),
-        (None, KeptDown, 1, 150..151, BROKEN),
-        (None, Unreachable, 1, 200..205, HELD),
-        (None, Impact::Paused, 1, 200..205, HELD),
-        (None, Impact::Paused, 1, 150..151, BROKEN),
-        (None, Stopped, 1, 300..301, BROKEN),
-        (None, Partitioned, 1, 100..200, HELD),
-        (Some(10), Partitioned, 1, 100..110, HELD),
-        (Some(10), Partitioned, 1, 100..120, BROKEN),
-        (Some(0), KeptDown, 1, 99..100, BROKEN),
-        (Some(0), PoweredOff, 1, 99..100, BROKEN),
-        (Some(0), PoweredOff, 3, 99..100, HELD),
+        (None, KeptDown, 1, 99..101, PASSED),
+        (None, KeptDown, 1, 2..3, FAILED),
+        (None, KeptDown, 1, 150..151, FAILED),
+        (None, Unreachable, 1, 200..205, PASSED),
+        (None, Impact::Paused, 1, 200..205, PASSED),
+        (None, Impact::Paused, 1, 150..151, FAILED),
+        (None, Stopped, 1, 300..301, FAILED),
+        (None, Partitioned, 1, 100..200, PASSED),
+        (Some(10), Partitioned, 1, 100..110, PASSED),
+        (Some(10), Partitioned, 1, 100..120, FAILED),
+        (Some(0), KeptDown, 1, 99..100, FAILED),
+        (Some(0), PoweredOff, 1, 99..100, FAILED),
+        (Some(0), PoweredOff, 3, 99..100, PASSED),
     ] {
         let outcome = durability(replicated(alone_for, None), vec![fault("db", impact, pods, 3)], lost.clone());
         assert_eq!(outcome, expected, "{alone_for:?} {impact:?} {pods} {lost:?}");
@@ -155,12 +155,12 @@ fn an_asynchronous_store_may_lose_a_window_and_no_older_write() {
 #[test]
 fn a_deleted_key_may_return_only_if_a_write_of_that_time_may_be_lost() {
     for (model, alone_for, deleted_at, returns, expected) in [
-        (Model::Writes, Some(0), 100, false, HELD),
-        (Model::Writes, Some(0), 100, true, BROKEN),
+        (Model::Writes, Some(0), 100, false, PASSED),
+        (Model::Writes, Some(0), 100, true, FAILED),
         (Model::Writes, None, 100, true, None),
-        (Model::Writes, None, 50, true, BROKEN),
-        (Model::Revisions, Some(0), 100, true, BROKEN),
-        (Model::Transactions, Some(0), 100, true, BROKEN),
+        (Model::Writes, None, 50, true, FAILED),
+        (Model::Revisions, Some(0), 100, true, FAILED),
+        (Model::Transactions, Some(0), 100, true, FAILED),
     ] {
         let mut history = history(0..0, 0..0);
         for (at, step) in [(1, Step::Create { value: "v".into() }), (deleted_at, Step::Delete)] {
@@ -178,7 +178,7 @@ fn a_deleted_key_may_return_only_if_a_write_of_that_time_may_be_lost() {
 
 #[test]
 fn only_a_store_with_revisions_must_keep_an_unacknowledged_value_that_was_read() {
-    for (model, expected) in [(Model::Writes, HELD), (Model::Revisions, BROKEN)] {
+    for (model, expected) in [(Model::Writes, PASSED), (Model::Revisions, FAILED)] {
         let mut history = history(0..0, 0..0);
         let steps = [Step::Create { value: "old".into() }, Step::Overwrite { value: "new".into() }, Step::Read];
         for (step, at) in steps.into_iter().zip([10, 20, 30]) {
@@ -200,7 +200,7 @@ fn only_a_store_with_revisions_must_keep_an_unacknowledged_value_that_was_read()
 
 #[test]
 fn a_share_is_a_second_limit_and_never_widens_the_window() {
-    for (percent, lost, expected) in [(1.0, 99..101, HELD), (1.0, 2..3, BROKEN), (0.3, 99..101, BROKEN)] {
+    for (percent, lost, expected) in [(1.0, 99..101, PASSED), (1.0, 2..3, FAILED), (0.3, 99..101, FAILED)] {
         assert_eq!(durability(replicated(None, Some(percent)), vec![fault("db", KeptDown, 1, 3)], lost), expected);
     }
 }
@@ -222,19 +222,19 @@ fn lost_writes_belong_to_the_fault_during_which_their_loss_ends_or_to_none() {
         (0..LENGTH, None),
     ] {
         let history = history(0..0, lost.clone());
-        let result = judgement.check(|_| Some(&history)).into_iter().find(CheckResult::is_broken).unwrap();
+        let result = judgement.check(|_| Some(&history)).into_iter().find(CheckResult::is_failed).unwrap();
         assert_eq!(result.check.situation, expected, "{lost:?}");
     }
 }
 
 #[test]
 fn no_loss_is_tolerated_for_a_fault_of_another_workload() {
-    assert_eq!(durability(replicated(None, Some(1.0)), vec![fault("web", PoweredOff, 1, 1)], 99..100), BROKEN);
+    assert_eq!(durability(replicated(None, Some(1.0)), vec![fault("web", PoweredOff, 1, 1)], 99..100), FAILED);
 }
 
 #[test]
 fn a_store_may_lose_writes_with_a_member_in_any_of_its_workloads() {
-    for (workload, expected) in [("copy", HELD), ("other", BROKEN)] {
+    for (workload, expected) in [("copy", PASSED), ("other", FAILED)] {
         assert_eq!(durability(replicated(None, None), vec![fault(workload, KeptDown, 1, 1)], 99..100), expected);
     }
 }
@@ -261,7 +261,7 @@ fn the_members_of_a_store_stub_for_each_other_across_workloads() {
 #[test]
 fn without_a_fault_only_a_loss_is_a_result() {
     assert_eq!(durability(single(EVERY_SECOND), vec![], 0..0), None);
-    assert_eq!(durability(single(EVERY_SECOND), vec![], 5..6), BROKEN);
+    assert_eq!(durability(single(EVERY_SECOND), vec![], 5..6), FAILED);
 }
 
 /// The results of requests to `server`. `web` calls `api`, which calls the store `db`.
@@ -309,11 +309,11 @@ fn an_applications_outage_is_tolerated_for_as_long_as_its_store_does_not_serve_a
     let data = Data::Store(store.into());
     judgement.writers.push(Writer { check: Check::new("s", "c", "p"), client: "db".to_owned(), data });
     for (of_store, of_application, expected) in [
-        (100..140, 100..168, HELD),
-        (100..140, 100..180, BROKEN),
-        (100..103, 100..168, BROKEN),
-        (0..0, 100..168, BROKEN),
-        (20..90, 100..168, BROKEN),
+        (100..140, 100..168, PASSED),
+        (100..140, 100..180, FAILED),
+        (100..103, 100..168, FAILED),
+        (0..0, 100..168, FAILED),
+        (20..90, 100..168, FAILED),
     ] {
         let store = history(of_store.clone(), 0..0);
         let application = history(of_application.clone(), 0..0);
@@ -328,10 +328,10 @@ fn an_application_that_keeps_sending_some_requests_to_a_lost_member_fails() {
     let mut judgement = judgement("web", Tolerable::Downtime, fault("db", KeptDown, 1, 3));
     judgement.demands[0].failed_percent = None;
     judgement.demands[0].follows_stores = true;
-    for (failing, is_broken) in [(100..130, false), (100..200, true)] {
+    for (failing, is_failed) in [(100..130, false), (100..200, true)] {
         let history = history_where(|at| failing.contains(&at) && at % 3 != 0, 0..0);
         let results = judgement.check(|_| Some(&history));
-        assert_eq!(results.iter().any(CheckResult::is_broken), is_broken, "{failing:?}");
+        assert_eq!(results.iter().any(CheckResult::is_failed), is_failed, "{failing:?}");
     }
 }
 
@@ -344,28 +344,28 @@ fn an_applications_outage_is_tolerated_only_for_its_only_replica_its_network_or_
     let mut on_several_lost_nodes = fault("web", PoweredOff, 2, 2);
     on_several_lost_nodes.targets[0].spans_failure_domains = true;
     for (fault, failed, expected) in [
-        (fault("web", Killed, 1, 1), 100..116, HELD),
-        (fault("web", Stopped, 1, 1), 100..116, HELD),
-        (fault("web", KeptDown, 2, 2), 100..200, HELD),
-        (fault("web", Impaired, 2, 2), 100..200, HELD),
-        (fault("db", Stopped, 1, 1), 100..265, HELD),
-        (fault("db", Stopped, 1, 1), 100..280, BROKEN),
-        (fault("db", KeptDown, 1, 3), 100..130, HELD),
-        (fault("db", KeptDown, 1, 3), 100..152, BROKEN),
-        (fault("db", KeptDown, 1, 3), 200..240, HELD),
-        (fault("db", KeptDown, 1, 3), 200..260, BROKEN),
-        (fault("db", KeptDown, 2, 3), 100..265, HELD),
-        (fault("db", Killed, 1, 3), 100..240, HELD),
-        (fault("db", Killed, 1, 3), 100..260, BROKEN),
-        (fault("web", Stopped, 1, 2), 100..116, BROKEN),
-        (fault("web", Stopped, 2, 2), 100..116, BROKEN),
-        (fault("api", Killed, 1, 2), 100..116, BROKEN),
-        (fault("api", PoweredOff, 2, 2), 100..116, BROKEN),
-        (fault("other", Killed, 1, 1), 100..116, BROKEN),
-        (surge, 100..116, BROKEN),
-        (beside_its_database, 100..116, BROKEN),
-        (on_several_lost_nodes.clone(), 100..200, HELD),
-        (on_several_lost_nodes, 100..290, BROKEN),
+        (fault("web", Killed, 1, 1), 100..116, PASSED),
+        (fault("web", Stopped, 1, 1), 100..116, PASSED),
+        (fault("web", KeptDown, 2, 2), 100..200, PASSED),
+        (fault("web", Impaired, 2, 2), 100..200, PASSED),
+        (fault("db", Stopped, 1, 1), 100..265, PASSED),
+        (fault("db", Stopped, 1, 1), 100..280, FAILED),
+        (fault("db", KeptDown, 1, 3), 100..130, PASSED),
+        (fault("db", KeptDown, 1, 3), 100..152, FAILED),
+        (fault("db", KeptDown, 1, 3), 200..240, PASSED),
+        (fault("db", KeptDown, 1, 3), 200..260, FAILED),
+        (fault("db", KeptDown, 2, 3), 100..265, PASSED),
+        (fault("db", Killed, 1, 3), 100..240, PASSED),
+        (fault("db", Killed, 1, 3), 100..260, FAILED),
+        (fault("web", Stopped, 1, 2), 100..116, FAILED),
+        (fault("web", Stopped, 2, 2), 100..116, FAILED),
+        (fault("api", Killed, 1, 2), 100..116, FAILED),
+        (fault("api", PoweredOff, 2, 2), 100..116, FAILED),
+        (fault("other", Killed, 1, 1), 100..116, FAILED),
+        (surge, 100..116, FAILED),
+        (beside_its_database, 100..116, FAILED),
+        (on_several_lost_nodes.clone(), 100..200, PASSED),
+        (on_several_lost_nodes, 100..290, FAILED),
     ] {
         let results = requests("web", Tolerable::Downtime, fault.clone(), failed.clone());
         let outcomes: Vec<_> = results.iter().map(|result| Some(result.outcome)).collect();
@@ -375,7 +375,7 @@ fn an_applications_outage_is_tolerated_only_for_its_only_replica_its_network_or_
 
 #[test]
 fn a_store_must_answer_after_its_failover_unless_too_many_members_are_lost() {
-    for (pods, failed, expected) in [(1, 100..120, HELD), (1, 100..140, BROKEN), (2, 100..200, HELD)] {
+    for (pods, failed, expected) in [(1, 100..120, PASSED), (1, 100..140, FAILED), (2, 100..200, PASSED)] {
         let results = requests("db", Tolerable::Failover, fault("db", PoweredOff, pods, 3), failed);
         assert_eq!(Some(results[0].outcome), expected, "{pods}");
     }
@@ -383,7 +383,7 @@ fn a_store_must_answer_after_its_failover_unless_too_many_members_are_lost() {
 
 #[test]
 fn a_limit_of_an_experiment_tolerates_no_outage() {
-    assert!(requests("web", Tolerable::Nothing, fault("web", Impaired, 2, 2), 100..116)[0].is_broken());
+    assert!(requests("web", Tolerable::Nothing, fault("web", Impaired, 2, 2), 100..116)[0].is_failed());
 }
 
 #[test]
@@ -404,10 +404,10 @@ fn jobs_must_succeed_while_pods_are_shut_down_gracefully_and_others_remain() {
     };
     for (impact, replicas, failed, expected) in [
         (Stopped, 2, 0..0, None),
-        (Stopped, 2, 110..130, BROKEN),
-        (Stopped, 2, 110..111, Some(Outcome::NotJudged)),
-        (Stopped, 1, 110..130, Some(Outcome::NotJudged)),
-        (Killed, 2, 110..130, Some(Outcome::NotJudged)),
+        (Stopped, 2, 110..130, FAILED),
+        (Stopped, 2, 110..111, Some(Outcome::Skipped)),
+        (Stopped, 1, 110..130, Some(Outcome::Skipped)),
+        (Killed, 2, 110..130, Some(Outcome::Skipped)),
     ] {
         let job = |at| (at * SECOND, if failed.contains(&at) { "failed" } else { "DONE" });
         let judgement = Judgement { faults: vec![fault("worker", impact, 1, replicas)], ..Judgement::default() };

@@ -75,14 +75,14 @@ impl Recovery {
         let judge = |(check, covered): &(Check, Option<OperationGroup>)| {
             let groups = match &behind {
                 Ok(groups) => groups,
-                Err(error) => return check.unknown(finding(Some(error.clone()))),
+                Err(error) => return check.inconclusive(finding(Some(error.clone()))),
             };
             let Some(group) = groups.iter().find(|group| covered.as_ref().is_none_or(|own| own == *group)) else {
-                return check.held(AsExpected);
+                return check.passed(AsExpected);
             };
             let attempts = history.into_iter().flat_map(|history| history.attempts.iter().rev());
             let mut of_group = attempts.filter(|attempt| attempt.group.as_ref() == Some(group));
-            check.broken(finding(of_group.find_map(|attempt| attempt.error.clone())))
+            check.failed(finding(of_group.find_map(|attempt| attempt.error.clone())))
         };
         self.checks.iter().map(judge).collect()
     }
@@ -91,7 +91,7 @@ impl Recovery {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Outcome::{Broken, Held, Unknown};
+    use crate::Outcome::{Failed, Passed, Inconclusive};
 
     fn service(name: &str) -> OperationGroup {
         OperationGroup::Service(name.to_owned())
@@ -107,12 +107,12 @@ mod tests {
     fn only_operations_that_are_known_to_be_behind_break_their_check() {
         let without = |tallies| Reading { after_us: 60, tallies };
         for (covered, last, expected) in [
-            (Some("web"), reading(50), Held),
-            (Some("web"), reading(5), Broken),
-            (Some("api"), reading(50), Broken),
-            (None, reading(50), Broken),
-            (Some("web"), without(Err("exec failed".to_owned())), Unknown),
-            (Some("web"), without(Ok(vec![])), Unknown),
+            (Some("web"), reading(50), Passed),
+            (Some("web"), reading(5), Failed),
+            (Some("api"), reading(50), Failed),
+            (None, reading(50), Failed),
+            (Some("web"), without(Err("exec failed".to_owned())), Inconclusive),
+            (Some("web"), without(Ok(vec![])), Inconclusive),
         ] {
             let recovery = Recovery {
                 client: "services".to_owned(),

@@ -118,7 +118,7 @@ impl StatusCheck {
     }
 
     pub fn decide(&self) -> Decision {
-        let Some(Sample { status, .. }) = self.samples.last() else { return self.unknown("no sample was taken") };
+        let Some(Sample { status, .. }) = self.samples.last() else { return self.inconclusive("no sample was taken") };
         match &self.condition {
             Condition::Replicating => self.replicating(status),
             Condition::WritesArrive => self.writes_arrive(status),
@@ -154,19 +154,19 @@ impl StatusCheck {
         Metric::seconds(metric, self.elapsed_us() as f64 / 1e6).limit(self.limit_us as f64 / 1e6)
     }
 
-    /// The check is broken if the wait ends while this is missing.
+    /// The check fails if the wait ends while this is missing.
     fn late(&self, missing: impl Into<String>) -> Decision {
         let missing = missing.into();
         let after_us = self.elapsed_us();
         let limit_us = Some(self.limit_us).filter(|limit_us| after_us > limit_us + limit_us / 2);
         let finding = Finding::from(TimedOut { after_us, limit_us, last_seen: Some(missing.clone()) });
-        Decision::pending(missing, self.check.broken(finding).at(self.deadline_ms()))
+        Decision::pending(missing, self.check.failed(finding).at(self.deadline_ms()))
     }
 
     /// The check is unknown if the wait ends without an answer.
-    fn unknown(&self, why: impl Into<String>) -> Decision {
+    fn inconclusive(&self, why: impl Into<String>) -> Decision {
         let why = why.into();
-        Decision::pending(why.clone(), self.check.unknown(StatusUnknown { why }))
+        Decision::pending(why.clone(), self.check.inconclusive(StatusUnknown { why }))
     }
 
     fn deadline_ms(&self) -> u64 {

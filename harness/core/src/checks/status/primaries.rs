@@ -30,7 +30,7 @@ findings! {
 impl StatusCheck {
     pub(super) fn takeover(&self, status: &Status, groups: &[String], lost: &[String]) -> Decision {
         if groups.is_empty() {
-            return Decision::failed(self.check.unknown(NoPrimaryLost));
+            return Decision::failed(self.check.inconclusive(NoPrimaryLost));
         }
         let successors = |status: &Status| -> Option<Vec<String>> {
             groups.iter().map(|group| status.group(group)?.successor(lost)).collect()
@@ -38,7 +38,7 @@ impl StatusCheck {
         let Some(by) = successors(status) else {
             let has_survivor = |group: &Group| group.members.iter().any(|member| !lost.contains(&member.pod));
             return match status.silence() {
-                Some(why) if status.groups.is_empty() || status.groups.iter().any(has_survivor) => self.unknown(why),
+                Some(why) if status.groups.is_empty() || status.groups.iter().any(has_survivor) => self.inconclusive(why),
                 _ => self.late("no other member is a primary"),
             };
         };
@@ -51,17 +51,17 @@ impl StatusCheck {
         Decision::met([match self.samples.iter().any(shows_delay) {
             true => {
                 let took = Took { us: self.elapsed_us(), limit_us: Some(self.limit_us) };
-                self.check.broken(took).at(self.deadline_ms())
+                self.check.failed(took).at(self.deadline_ms())
             }
-            false => self.check.held(TakenOver { by }),
+            false => self.check.passed(TakenOver { by }),
         }])
     }
 
     /// A lost primary counts as working until the others' timeout has passed, so its slots only seem to be served.
     pub(super) fn slots_served(&self, status: &Status, lost: &[String], obstacle: Option<&str>) -> Decision {
-        let Some(slots) = status.slots else { return self.unknown(status.silence().unwrap_or_default()) };
+        let Some(slots) = status.slots else { return self.inconclusive(status.silence().unwrap_or_default()) };
         if slots.is_majority() && status.groups.iter().all(|group| group.successor(lost).is_some()) {
-            return Decision::met([self.check.held(MembersAgree { agree: slots.agree, of: slots.of })]);
+            return Decision::met([self.check.passed(MembersAgree { agree: slots.agree, of: slots.of })]);
         }
         self.late(obstacle.unwrap_or("most members see slots without a primary"))
     }
@@ -73,7 +73,7 @@ impl StatusCheck {
         match member.problem() {
             _ if member.role == Role::Primary => self.late(format!("{pod} is a primary")),
             Some(why) => self.late(why),
-            None => Decision::met([self.check.held(AsExpected).with(self.time(names::REJOIN_TIME))]),
+            None => Decision::met([self.check.passed(AsExpected).with(self.time(names::REJOIN_TIME))]),
         }
     }
 
@@ -84,15 +84,15 @@ impl StatusCheck {
     pub(super) fn one_primary(&self, status: &Status, throughout: bool) -> Decision {
         let members = concurrent_primaries(&self.samples);
         if throughout && !members.is_empty() {
-            return Decision::failed(self.check.broken(Primaries { members }));
+            return Decision::failed(self.check.failed(Primaries { members }));
         }
         if let Some(members) = several_primaries(status) {
             let missing = format!("{} are all primaries", list(&members));
-            return Decision::pending(missing, self.check.broken(Primaries { members }));
+            return Decision::pending(missing, self.check.failed(Primaries { members }));
         }
         match status.primaries() {
-            primaries if primaries.is_empty() => self.unknown("no member answers as a primary"),
-            primaries => Decision::met([self.check.held(OnePrimaryEach { primaries })]),
+            primaries if primaries.is_empty() => self.inconclusive("no member answers as a primary"),
+            primaries => Decision::met([self.check.passed(OnePrimaryEach { primaries })]),
         }
     }
 

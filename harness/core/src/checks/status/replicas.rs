@@ -36,13 +36,13 @@ impl StatusCheck {
         let replicas = || status.groups.iter().flat_map(Group::replicas);
         if let Some(members) = status.groups.iter().map(Group::primaries).find(|primaries| primaries.len() > 1) {
             let missing = format!("{} are all primaries", list(&members));
-            return Decision::pending(missing, self.check.named(ONE_PRIMARY).broken(Primaries { members }));
+            return Decision::pending(missing, self.check.named(ONE_PRIMARY).failed(Primaries { members }));
         }
         if let Some(why) = replicas().filter(|member| !member.is_silent()).find_map(Member::problem) {
             return self.late(why);
         }
         if let Some(why) = replicas().find_map(Member::problem).or(status.error.clone()).or(status.silence()) {
-            return self.unknown(why);
+            return self.inconclusive(why);
         }
         status.groups.iter().find_map(|group| self.incomplete(group)).unwrap_or(Decision::met([]))
     }
@@ -52,7 +52,7 @@ impl StatusCheck {
         let expected = group.size.saturating_sub(1);
         let found = group.replicas().count();
         let check = self.check.named(REPLICAS_PER_PRIMARY).about(Subject::pod(&primary.pod));
-        let result = check.broken(OtherValue { expected: expected.to_string(), found: found.to_string() });
+        let result = check.failed(OtherValue { expected: expected.to_string(), found: found.to_string() });
         (found < expected)
             .then(|| Decision::pending(format!("{} has {}", primary.pod, plural(found, "replica")), result))
     }
@@ -65,14 +65,14 @@ impl StatusCheck {
         let mut replicas = Vec::new();
         for group in &status.groups {
             if let Some(member) = group.members.iter().find(|member| member.position.is_none()) {
-                return self.unknown(format!("{} does not report its position", member.pod));
+                return self.inconclusive(format!("{} does not report its position", member.pod));
             }
             if let Some(decision) = self.lacking_writes(group) {
                 return decision;
             }
             replicas.extend(group.replicas().map(|member| member.pod.clone()));
         }
-        Decision::met([self.check.held(WritesArrived { primaries: status.primaries(), replicas })])
+        Decision::met([self.check.passed(WritesArrived { primaries: status.primaries(), replicas })])
     }
 
     /// Says which replica lacks what the primary had in the previous sample. Clients go on writing, so a replica is
@@ -81,7 +81,7 @@ impl StatusCheck {
         group.primary()?.position.as_ref()?;
         let earlier = self.previous().and_then(|status| status.group(&group.name)?.primary());
         let Some((primary, written)) = earlier.and_then(|primary| Some((primary, primary.position.as_ref()?))) else {
-            return Some(self.unknown("the position of the primary was read only once"));
+            return Some(self.inconclusive("the position of the primary was read only once"));
         };
         let has_reached_write = |member: &&Member| member.position.as_ref().is_some_and(|own| own.has_reached(written));
         let behind = group.replicas().find(|member| !has_reached_write(member))?;
@@ -91,27 +91,27 @@ impl StatusCheck {
     pub(super) fn members_agree(&self, status: &Status) -> Decision {
         if !status.certificates.is_empty() {
             let finding = NamesNotCovered { certificates: status.certificates.clone() };
-            return Decision::failed(self.check.named(NAMES_COVERED).broken(finding));
+            return Decision::failed(self.check.named(NAMES_COVERED).failed(finding));
         }
         if let Some(why) = &status.error {
-            return self.unknown(why);
+            return self.inconclusive(why);
         }
         match status.groups.iter().find_map(|group| Some((&group.holds, self.behind(group)?))) {
-            None => Decision::met([self.check.held(AsExpected)]),
+            None => Decision::met([self.check.passed(AsExpected)]),
             Some((Holds::Everything | Holds::Nothing, decision)) => decision,
             // An application may still be creating its streams, or keep them busy.
-            Some((_, Decision { state: State::Pending(why), .. })) => self.unknown(why),
+            Some((_, Decision { state: State::Pending(why), .. })) => self.inconclusive(why),
             Some((_, decision)) => decision,
         }
     }
 
     pub(super) fn caught_up(&self, status: &Status) -> Decision {
         if let Some(why) = status.error.clone().filter(|_| status.groups.is_empty()) {
-            return self.unknown(why);
+            return self.inconclusive(why);
         }
         let metric = if self.check.is(REPLICAS_CURRENT) { names::REPLICAS_CURRENT_TIME } else { names::REJOIN_TIME };
         let behind = status.groups.iter().find_map(|group| self.behind(group));
-        behind.unwrap_or_else(|| Decision::met([self.check.held(AsExpected).with(self.time(metric))]))
+        behind.unwrap_or_else(|| Decision::met([self.check.passed(AsExpected).with(self.time(metric))]))
     }
 
     /// Says why not every member of a group that votes has its current data.
@@ -143,7 +143,7 @@ impl StatusCheck {
             lacking.map(|(group, count)| format!("{group} is on {} of {count} members", copies(status, group)));
         let lacking: Vec<String> = lacking.collect();
         if lacking.is_empty() {
-            return Decision::met([self.check.held(InSync { copies: before.clone() })]);
+            return Decision::met([self.check.passed(InSync { copies: before.clone() })]);
         }
         self.late(status.silence().unwrap_or(lacking.join(", ")))
     }

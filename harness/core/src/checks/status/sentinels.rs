@@ -30,16 +30,16 @@ impl StatusCheck {
     pub(super) fn sentinels_agree(&self, status: &Status) -> Decision {
         match (needed(status), problem(status)) {
             (_, Some(why)) => self.late(why),
-            (None, None) => self.unknown("the containers of its Sentinels were not found"),
+            (None, None) => self.inconclusive("the containers of its Sentinels were not found"),
             (Some(needed), None) => {
-                Decision::met([self.check.held(SentinelsNeeded { needed, of: status.sentinels.len() })])
+                Decision::met([self.check.passed(SentinelsNeeded { needed, of: status.sentinels.len() })])
             }
         }
     }
 
     pub(super) fn sentinels_to_spare(&self, status: &Status) -> Decision {
         let decision = self.sentinels_agree(status);
-        let Some(needed) = needed(status) else { return problem(status).map_or(decision, |why| self.unknown(why)) };
+        let Some(needed) = needed(status) else { return problem(status).map_or(decision, |why| self.inconclusive(why)) };
         let of = status.sentinels.len();
         if decision.state != State::Met || needed < of {
             return decision;
@@ -47,14 +47,14 @@ impl StatusCheck {
         let hint = "run at least three Sentinels, with a `quorum` below their number";
         let primaries = status.primaries();
         Decision::met([match status.sentinels.iter().any(|sentinel| primaries.contains(&sentinel.pod)) {
-            true => self.check.broken(Finding::from(SentinelLostWithPrimary { of }).hint(hint)),
+            true => self.check.failed(Finding::from(SentinelLostWithPrimary { of }).hint(hint)),
             false => self.check.warning(Finding::from(SentinelsNeeded { needed, of }).hint(hint)),
         }])
     }
 
     pub(super) fn sentinels_without_quorum(&self, status: &Status) -> Decision {
         match status.sentinels.iter().find(|sentinel| sentinel.has_quorum) {
-            Some(sentinel) => self.unknown(format!("the Sentinel in {} still has a quorum", sentinel.pod)),
+            Some(sentinel) => self.inconclusive(format!("the Sentinel in {} still has a quorum", sentinel.pod)),
             None => Decision::met([]),
         }
     }

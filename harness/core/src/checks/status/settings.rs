@@ -69,23 +69,23 @@ impl PromisedValue {
         let properties = values.keys().map(|pod| property(pod)).collect();
         let mut members = status.groups.iter().flat_map(|group| &group.members);
         Some(match members.find(|member| !values.contains_key(&member.pod)) {
-            _ if !differences.is_empty() => self.check.broken(Compared { properties, differences }),
+            _ if !differences.is_empty() => self.check.failed(Compared { properties, differences }),
             Some(member) => {
-                self.check.unknown(StatusUnknown { why: format!("{} did not return its {}", member.pod, self.name) })
+                self.check.inconclusive(StatusUnknown { why: format!("{} did not return its {}", member.pod, self.name) })
             }
-            None => self.check.held(Compared { properties, differences }),
+            None => self.check.passed(Compared { properties, differences }),
         })
     }
 }
 
 impl StatusCheck {
     pub(super) fn commits_confirmed(&self, status: &Status) -> Decision {
-        let Some(confirmation) = status.settings.confirmation else { return self.unknown("no primary answers") };
+        let Some(confirmation) = status.settings.confirmation else { return self.inconclusive("no primary answers") };
         let Confirmation { replicas, are_awaited } = confirmation;
         let finding = Confirmations { replicas, are_awaited };
         match confirmation.is_synchronous() {
-            true => Decision::met([self.check.held(finding)]),
-            false => Decision::pending("commits do not wait for a synchronous replica", self.check.broken(finding)),
+            true => Decision::met([self.check.passed(finding)]),
+            false => Decision::pending("commits do not wait for a synchronous replica", self.check.failed(finding)),
         }
     }
 
@@ -96,7 +96,7 @@ impl StatusCheck {
             _ => None,
         };
         let Some(own) = status.groups.iter().find(|group| group.holds == Holds::TestStream) else {
-            return self.unknown(status.silence().unwrap_or("the stream of Gauntlet's client is missing".to_owned()));
+            return self.inconclusive(status.silence().unwrap_or("the stream of Gauntlet's client is missing".to_owned()));
         };
         let (streams, others): (BTreeMap<String, usize>, BTreeMap<String, usize>) =
             status.groups.iter().filter_map(size_of).partition(|(name, _)| promised.contains(name));
@@ -104,13 +104,13 @@ impl StatusCheck {
         if !streams.is_empty() {
             let are_kept = streams.values().all(|size| *size == own.size);
             let finding = StreamReplicas { expected: own.size, streams };
-            results.push(if are_kept { self.check.held(finding) } else { self.check.broken(finding) });
+            results.push(if are_kept { self.check.passed(finding) } else { self.check.failed(finding) });
         }
         let small: Vec<String> =
             others.iter().filter(|(_, size)| **size < WITH_SPARE).map(|(name, _)| name.clone()).collect();
         if warns && !others.is_empty() {
             results.push(match small.is_empty() {
-                true => self.check.held(StreamsReplicated { streams: others.into_keys().collect() }),
+                true => self.check.passed(StreamsReplicated { streams: others.into_keys().collect() }),
                 false => self.check.warning(StreamsWithoutQuorum { streams: small }),
             });
         }

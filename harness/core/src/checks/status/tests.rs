@@ -1,7 +1,7 @@
 //! Each condition on short recordings: when it is met, and what the results are if the wait ends.
 
 use super::*;
-use crate::Outcome::{self, Broken, Held, Unknown, Warning};
+use crate::Outcome::{self, Failed, Passed, Inconclusive, Warning};
 use crate::status::{Agreement, Confirmation, Group, Health, Holds, Member, Position, Role, Sentinel};
 
 const SECOND_US: u64 = 1_000_000;
@@ -52,36 +52,36 @@ fn assert_outcomes(condition: &Condition, rows: &[(&str, Outcome)]) {
 fn replicas_must_follow_one_primary() {
     assert_outcomes(
         &Condition::Replicating,
-        &[("P r d", Broken), ("s P d", Broken), ("r r r", Broken), ("P r s", Unknown)],
+        &[("P r d", Failed), ("s P d", Failed), ("r r r", Failed), ("P r s", Inconclusive)],
     );
     assert_eq!(decide(Condition::Replicating, [store("r P r")]), Decision::met([]));
-    assert_eq!(outcomes(&decide(Condition::Replicating, [store("s P P")])), [("one-primary", Broken)]);
+    assert_eq!(outcomes(&decide(Condition::Replicating, [store("s P P")])), [("one-primary", Failed)]);
     let mut promised = store("P r");
     promised.groups[0].size = 3;
-    assert_eq!(outcomes(&decide(Condition::Replicating, [promised])), [("replicas-per-primary", Broken)]);
+    assert_eq!(outcomes(&decide(Condition::Replicating, [promised])), [("replicas-per-primary", Failed)]);
 }
 
 #[test]
 fn a_replica_must_reach_the_position_that_its_primary_had_before() {
-    let rows = [("P5 r3|P9 r5", Held), ("P5 r3|P9 r4", Broken), ("P5 r5", Unknown), ("P5 r|P9 r", Unknown)];
+    let rows = [("P5 r3|P9 r5", Passed), ("P5 r3|P9 r4", Failed), ("P5 r5", Inconclusive), ("P5 r|P9 r", Inconclusive)];
     assert_outcomes(&Condition::WritesArrive, &rows);
     let mut restarted = store("P9 r9");
     restarted.groups[0].members[1].position = Some(Position { log: "another".to_owned(), offset: 9 });
-    assert_eq!(outcomes(&decide(Condition::WritesArrive, [store("P5 r5"), restarted])), [("own", Broken)]);
+    assert_eq!(outcomes(&decide(Condition::WritesArrive, [store("P5 r5"), restarted])), [("own", Failed)]);
 }
 
 #[test]
 fn a_member_that_has_caught_up_may_lack_writes_in_flight() {
     let rows = [
-        ("P r r", Held),
-        ("P r r|P r l|P r l", Held),
-        ("P r l|P r l", Broken),
-        ("P r r|P r d|P r l", Broken),
-        ("P r s", Broken),
-        ("r r r", Broken),
+        ("P r r", Passed),
+        ("P r r|P r l|P r l", Passed),
+        ("P r l|P r l", Failed),
+        ("P r r|P r d|P r l", Failed),
+        ("P r s", Failed),
+        ("r r r", Failed),
         // It advances, and still falls behind.
-        ("P20 r20 r4|P31 r30 r19", Broken),
-        ("P42 r41 r25|P53 r52 r51", Held),
+        ("P20 r20 r4|P31 r30 r19", Failed),
+        ("P42 r41 r25|P53 r52 r51", Passed),
     ];
     assert_outcomes(&Condition::CaughtUp, &rows);
     assert_outcomes(&Condition::MembersAgree, &rows);
@@ -91,27 +91,27 @@ fn a_member_that_has_caught_up_may_lack_writes_in_flight() {
 fn a_stream_that_is_not_healthy_before_a_fault_is_no_failure() {
     let mut status = store("P r d");
     status.groups[0].holds = Holds::Stream("ORDERS".to_owned());
-    assert_eq!(outcomes(&decide(Condition::MembersAgree, [status])), [("own", Unknown)]);
+    assert_eq!(outcomes(&decide(Condition::MembersAgree, [status])), [("own", Inconclusive)]);
 }
 
 #[test]
 fn a_store_must_have_had_its_copies_at_some_time() {
     let condition = Condition::Copies([("the data".to_owned(), 3)].into());
-    assert_outcomes(&condition, &[("P r l", Held), ("P r r|P r d", Held), ("P P r", Broken), ("P r s|P d r", Broken)]);
+    assert_outcomes(&condition, &[("P r l", Passed), ("P r r|P r d", Passed), ("P P r", Failed), ("P r s|P d r", Failed)]);
 }
 
 #[test]
 fn a_takeover_is_late_only_if_a_sample_after_the_limit_lacks_it() {
     let condition = Condition::Takeover { groups: vec!["the data".to_owned()], lost: vec!["a".to_owned()] };
     let rows = [
-        ("s d|s P", Held),
-        ("s d|s d|s d|s P", Held),
-        ("s d|s d|s d|s d|s P", Broken),
-        ("s d|s d|s d|s d", Broken),
-        ("P d", Broken),
-        ("s s", Unknown),
+        ("s d|s P", Passed),
+        ("s d|s d|s d|s P", Passed),
+        ("s d|s d|s d|s d|s P", Failed),
+        ("s d|s d|s d|s d", Failed),
+        ("P d", Failed),
+        ("s s", Inconclusive),
         // All members were lost.
-        ("s", Broken),
+        ("s", Failed),
     ];
     assert_outcomes(&condition, &rows);
 }
@@ -119,7 +119,7 @@ fn a_takeover_is_late_only_if_a_sample_after_the_limit_lacks_it() {
 #[test]
 fn the_slots_of_a_lost_primary_that_still_counts_as_working_are_not_served() {
     for (elected, agree, expected) in
-        [(Some("b"), 3, Held), (Some("a"), 3, Broken), (None, 3, Broken), (Some("b"), 1, Broken)]
+        [(Some("b"), 3, Passed), (Some("a"), 3, Failed), (None, 3, Failed), (Some("b"), 1, Failed)]
     {
         let mut status = Status { slots: Some(Agreement { agree, of: 3 }), ..store("s P") };
         status.groups[0].holds = Holds::Shard { elected: elected.map(str::to_owned), hosts: vec![] };
@@ -132,14 +132,14 @@ fn the_slots_of_a_lost_primary_that_still_counts_as_working_are_not_served() {
 fn the_old_primary_has_rejoined_only_as_a_replica_in_sync() {
     assert_outcomes(
         &Condition::Rejoined("b".to_owned()),
-        &[("P r", Held), ("P P", Broken), ("P d", Broken), ("P", Broken)],
+        &[("P r", Passed), ("P P", Failed), ("P d", Failed), ("P", Failed)],
     );
 }
 
 #[test]
 fn two_primaries_must_end_unless_they_certainly_overlapped() {
     let condition = Condition::OnePrimary { throughout: true };
-    assert_outcomes(&condition, &[("P P|r P", Held), ("P P", Broken), ("s s", Unknown)]);
+    assert_outcomes(&condition, &[("P P|r P", Passed), ("P P", Failed), ("s s", Inconclusive)]);
     // A server with a time of its start stays a primary until it restarts.
     let started = |words: &str, start_of_first: &str| {
         let mut status = store(words);
@@ -148,9 +148,9 @@ fn two_primaries_must_end_unless_they_certainly_overlapped() {
         status
     };
     for (samples, expected) in [
-        ([("P P", "1"), ("P P", "1"), ("r P", "2")], Broken),
-        ([("P r", "1"), ("P P", "1"), ("r P", "2")], Held),
-        ([("P P", "1"), ("P P", "2"), ("r P", "3")], Held),
+        ([("P P", "1"), ("P P", "1"), ("r P", "2")], Failed),
+        ([("P r", "1"), ("P P", "1"), ("r P", "2")], Passed),
+        ([("P P", "1"), ("P P", "2"), ("r P", "3")], Passed),
     ] {
         let decision = decide(condition.clone(), samples.map(|(words, start)| started(words, start)));
         assert_eq!(outcomes(&decision), [("own", expected)], "{samples:?}");
@@ -161,7 +161,7 @@ fn two_primaries_must_end_unless_they_certainly_overlapped() {
 #[test]
 fn a_quorum_of_sentinels_must_outlast_the_pod_of_the_primary() {
     for (needed, pods, expected) in
-        [(Some(2), "abc", Held), (Some(3), "abc", Broken), (Some(3), "xyz", Warning), (None, "abc", Unknown)]
+        [(Some(2), "abc", Passed), (Some(3), "abc", Failed), (Some(3), "xyz", Warning), (None, "abc", Inconclusive)]
     {
         let problem = needed.is_none().then(|| "it does not answer".to_owned());
         let sentinel =
@@ -173,7 +173,7 @@ fn a_quorum_of_sentinels_must_outlast_the_pod_of_the_primary() {
 
 #[test]
 fn commits_must_wait_for_a_replica() {
-    for (replicas, are_awaited, expected) in [(1, true, Held), (0, true, Broken), (1, false, Broken)] {
+    for (replicas, are_awaited, expected) in [(1, true, Passed), (0, true, Failed), (1, false, Failed)] {
         let mut status = store("P r");
         status.settings.confirmation = Some(Confirmation { replicas, are_awaited });
         assert_eq!(outcomes(&decide(Condition::CommitsConfirmed, [status])), [("own", expected)]);
@@ -182,7 +182,7 @@ fn commits_must_wait_for_a_replica() {
 
 #[test]
 fn one_server_with_another_value_breaks_the_promise() {
-    for (values, expected) in [(&["5s", "5000ms"][..], Held), (&["5s", "10s"], Broken), (&["5s"], Unknown)] {
+    for (values, expected) in [(&["5s", "5000ms"][..], Passed), (&["5s", "10s"], Failed), (&["5s"], Inconclusive)] {
         let mut status = store("P r");
         let by_pod = ["a", "b"].iter().zip(values).map(|(pod, value)| ((*pod).to_owned(), (*value).to_owned()));
         status.settings.values.insert("timeout".to_owned(), by_pod.collect());
@@ -194,7 +194,7 @@ fn one_server_with_another_value_breaks_the_promise() {
 
 #[test]
 fn a_promised_stream_needs_its_replicas_and_another_small_one_is_a_warning() {
-    for (promised, size, expected) in [("S", 3, Held), ("S", 1, Broken), ("T", 3, Held), ("T", 1, Warning)] {
+    for (promised, size, expected) in [("S", 3, Passed), ("S", 1, Failed), ("T", 3, Passed), ("T", 1, Warning)] {
         let own = Group { holds: Holds::TestStream, size: 3, ..Group::default() };
         let stream = Group { holds: Holds::Stream("S".to_owned()), size, ..Group::default() };
         let condition = Condition::StreamReplicas { promised: vec![promised.to_owned()], warns: true };

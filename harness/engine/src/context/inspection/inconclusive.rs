@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 impl InspectionContext {
-    /// Changes the outcome to unknown if the check is broken only because these pods' probes timed out on an overloaded
+    /// Changes the outcome to inconclusive if the check fails only because these pods' probes timed out on an overloaded
     /// machine since the scenario began, or after a minute of extreme pressure.
     /// Otherwise adds why a container was killed.
     pub async fn unless_overloaded(
@@ -21,7 +21,7 @@ impl InspectionContext {
         namespace: &str,
         pods: &BTreeSet<String>,
     ) -> CheckResult {
-        if !result.is_broken() || pods.is_empty() {
+        if !result.is_failed() || pods.is_empty() {
             return result;
         }
         let snapshot = self.view().snapshot();
@@ -39,27 +39,27 @@ impl InspectionContext {
             }
         }
         match self.grading.processors.why_late(self.access(), namespace, &present, self.noticed.begun).await {
-            Some(finding) => CheckResult { outcome: Outcome::Unknown, finding, ..result },
+            Some(finding) => CheckResult { outcome: Outcome::Inconclusive, finding, ..result },
             None => self.grading.processors.unless_pods_starved(killed::explained(result, kill)),
         }
     }
 
-    /// Changes the outcome to unknown if the check has broken after a minute of extreme pressure.
+    /// Changes the outcome to inconclusive if the check has failed after a minute of extreme pressure.
     pub fn unless_starved(&self, result: CheckResult) -> CheckResult {
-        if result.is_broken() { self.grading.processors.unless_pods_starved(result) } else { result }
+        if result.is_failed() { self.grading.processors.unless_pods_starved(result) } else { result }
     }
 
-    /// The result for a Job that has not succeeded `within` its time: broken, with its cause and log. It is unknown
+    /// The result for a Job that has not succeeded `within` its time: failed, with its cause and log. It is inconclusive
     /// if the Job might succeed elsewhere: with its real image and Secrets, or with hosts outside of the cluster.
     pub async fn judge_failed_job(&self, check: &Check, job: &WorkloadRef, within: Duration) -> CheckResult {
         let namespaces = BTreeSet::from([job.namespace.clone()]);
         let start = Start { workloads: std::slice::from_ref(job), ..self.start(&self.release, &namespaces) };
         match start.explain(self.overlay_contract(), within, &self.grading.processors).await {
-            StartupFailure::Error(error) => check.unknown(error),
-            StartupFailure::Broken(results) => match results.into_iter().next() {
-                Some(result) if result.is_broken() => check.broken(result.finding),
-                Some(result) => check.unknown(result.finding),
-                None => check.unknown(Finding::quote(format!("the job {} succeeded late", job.name))),
+            StartupFailure::Error(error) => check.inconclusive(error),
+            StartupFailure::Failed(results) => match results.into_iter().next() {
+                Some(result) if result.is_failed() => check.failed(result.finding),
+                Some(result) => check.inconclusive(result.finding),
+                None => check.inconclusive(Finding::quote(format!("the job {} succeeded late", job.name))),
             },
         }
     }

@@ -15,9 +15,9 @@ impl ResultContext {
         if absent.is_empty() { Dependents::new() } else { absent.dependents_with(&self.connections()) }
     }
 
-    /// Changes the outcome to unknown if the check is about dependents only, their pods or their Services.
+    /// Changes the outcome to inconclusive if the check is about dependents only, their pods or their Services.
     pub(super) fn unless_operator_absent(&self, result: CheckResult) -> CheckResult {
-        let is_judged = matches!(result.outcome, Outcome::Held | Outcome::Broken);
+        let is_judged = matches!(result.outcome, Outcome::Passed | Outcome::Failed);
         if !is_judged || self.release.system.absent_operators.is_empty() {
             return result;
         }
@@ -25,9 +25,9 @@ impl ResultContext {
         let meant = result.check.subject.iter().flat_map(|subject| self.workloads_behind(subject));
         let reasons: Option<Vec<_>> = meant.map(|workload| dependents.get(&workload)).collect();
         let Some(reason) = reasons.and_then(|mut reasons| reasons.pop()) else { return result };
-        let seen = result.is_broken().then(|| result.finding.clone());
+        let seen = result.is_failed().then(|| result.finding.clone());
         let finding = Finding::from(OperatorAbsent { seen, ..reason.clone() });
-        CheckResult { outcome: Outcome::Unknown, finding, ..result }
+        CheckResult { outcome: Outcome::Inconclusive, finding, ..result }
     }
 
     fn workloads_behind(&self, subject: &Subject) -> Vec<Peer> {

@@ -80,25 +80,25 @@ impl ResultContext {
         let Grading { is_strict, accepted, processors, late_rules } = &*self.grading;
         let result = self.unless_operator_absent(result.strict(*is_strict));
         let result = match self.answered_by_stub(&result) {
-            Some(finding) => CheckResult { outcome: Outcome::NotJudged, finding, ..result },
+            Some(finding) => CheckResult { outcome: Outcome::Skipped, finding, ..result },
             None => result,
         };
         let result = if self.is_unconfirmed(&result.check.promise) { result.unconfirmed() } else { result };
         let result = processors.unless_overloaded(accepted::counted(accepted, result));
         let result = late_rules.unless_late(result);
-        let result = CheckResult { recorded_ms: result.is_broken().then(|| now_us() / 1000), ..result };
+        let result = CheckResult { recorded_ms: result.is_failed().then(|| now_us() / 1000), ..result };
         self.emitter.emit(Event::Checked { scenario: self.name.clone(), result: result.clone() });
-        if result.is_broken() {
+        if result.is_failed() {
             self.diagnostics.suspect();
         }
         self.observe(|observations| observations.checks.push(result));
     }
 
-    /// A finding if a check held only because a stub answered on an undeclared port, which says nothing about the
+    /// A finding if a check passed only because a stub answered on an undeclared port, which says nothing about the
     /// real program.
     fn answered_by_stub(&self, result: &CheckResult) -> Option<Finding> {
         // Pods are ready or not, whatever port they listen on.
-        let is_of_answers = result.outcome == Outcome::Held && !result.check.is(ALWAYS_A_POD);
+        let is_of_answers = result.outcome == Outcome::Passed && !result.check.is(ALWAYS_A_POD);
         let Some(Subject::Client(name)) = result.check.subject.as_ref().filter(|_| is_of_answers) else { return None };
         let endpoint = self.endpoints.iter().find(|endpoint| endpoint.name == *name)?;
         let port = self.undeclared_ports().iter().find(|port| port.is_behind(endpoint))?;
@@ -111,7 +111,7 @@ impl ResultContext {
         self.observe(|observations| observations.metrics.push(metric));
     }
 
-    /// Reports that a promise looks broken before it can be checked:
+    /// Reports that a promise seems to fail before it can be checked:
     /// diagnostics are collected before the fault is healed.
     pub fn suspect(&self, why: impl Into<String>) {
         self.note(why);
@@ -130,7 +130,7 @@ impl ResultContext {
 
     /// Breaks a promise because the deployment lacks what it is about: a defect must not switch off its own test.
     pub fn record_absent(&self, check: Check, absent: impl Into<Finding>) {
-        self.record(check.when(Situation::NoFault).broken(absent));
+        self.record(check.when(Situation::NoFault).failed(absent));
     }
 
     /// Runs a checker on an input and records the results. The input is saved for a recheck.

@@ -75,7 +75,7 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
     let promise = procedure.map_or(turn.settings.promise.as_str(), |procedure| procedure.promise.as_str());
     let check = ctx.check(NEW_CERTIFICATE_SERVED, promise).when(turn.settings.situation.clone());
     if servers.is_empty() {
-        ctx.record(check.unknown(NoCertificateServed));
+        ctx.record(check.inconclusive(NoCertificateServed));
     }
     moments.injected().await?;
     let began = Instant::now();
@@ -146,12 +146,12 @@ pub struct Presented {
 impl Presented {
     pub fn check(&self) -> CheckResult {
         if self.behind.is_empty() {
-            return self.check.held(Finding::took(self.after, None));
+            return self.check.passed(Finding::took(self.after, None));
         }
         let secret = self.secret.clone();
         let finding =
             OldCertificate { secret, port: self.port, pods: self.behind.clone(), after_us: micros(self.after) };
         // A server may reload only if its own certificate has changed.
-        if self.is_reissued { self.check.broken(finding) } else { self.check.warning(finding) }
+        if self.is_reissued { self.check.failed(finding) } else { self.check.warning(finding) }
     }
 }

@@ -27,7 +27,7 @@ pub(super) async fn tests_pass(ctx: &ScenarioContext) -> Result<bool, Error> {
 
 /// Uninstalls the charts, in the reverse order of their installation. After a failure they stay for its diagnosis.
 pub(super) async fn uninstalls(ctx: &ScenarioContext) -> Result<(), Error> {
-    if ctx.results().iter().any(CheckResult::is_broken) {
+    if ctx.results().iter().any(CheckResult::is_failed) {
         return Ok(());
     }
     for chart in ctx.deployed_release().charts().iter().rev() {
@@ -46,6 +46,6 @@ async fn test(ctx: &ScenarioContext, chart: &Package) -> Result<(), Error> {
     let Some(image) = replaced else { return ctx.check_helm(Step::Test, chart).await };
     let check =
         ctx.check(HELM_SUCCEEDS, built_in_check::HELM.id).about(Subject::object(format!("helm test {}", chart.name)));
-    ctx.record(check.not_judged(TestsNeedProgram { image: image.to_owned() }));
+    ctx.record(check.skipped(TestsNeedProgram { image: image.to_owned() }));
     Ok(())
 }

@@ -78,7 +78,7 @@ pub(super) async fn synced_writes_kept(turn: &Turn<'_>, moments: Moments<'_>) ->
     let mut stores = on_disks(ctx.overlay_contract(), &ctx.view().snapshot());
     stores.retain(|store| hit.iter().any(|workload| store.store.runs_in(&workload.name)));
     if stores.is_empty() {
-        ctx.record(turn.check(ACKNOWLEDGED_WRITES).unknown(NoDurableStoreVolumes));
+        ctx.record(turn.check(ACKNOWLEDGED_WRITES).inconclusive(NoDurableStoreVolumes));
         return Ok(());
     }
     let own = OwnVolumes::begin(ctx).await?;
@@ -247,7 +247,7 @@ fn judge(turn: &Turn<'_>, store: &StoreOnDisk<'_>, loss: PowerLoss, (window, lim
         let finding = DisksLostLittle { lost_us: loss.lost_us, allowed_us: micros(store.may_lose) };
         let check =
             check.named(if store.client.model() == Model::Messages { MESSAGES_INTACT } else { ACKNOWLEDGED_WRITES });
-        ctx.record(if may_lose_all { check.not_judged(finding) } else { check.unknown(finding) });
+        ctx.record(if may_lose_all { check.skipped(finding) } else { check.inconclusive(finding) });
     }
     turn.experiment.judge_later(move |ctx, histories| {
         let metric = Some(names::LONGEST_UNAVAILABILITY);

@@ -73,7 +73,7 @@ impl Pvcs {
                 let name = container["name"].as_str().unwrap_or_default();
                 match ctx.cluster().files(&workload.namespace, &pod.name_any(), name).await {
                     Ok(files) => usage.add(&pvcs, &files),
-                    Err(error) => ctx.record(check(ctx, &workload.name).not_judged(error)),
+                    Err(error) => ctx.record(check(ctx, &workload.name).skipped(error)),
                 }
             }
         }
@@ -131,7 +131,7 @@ impl Usage {
             Some((mounted, directory)) => {
                 Some(check.warning(PvcUnused { workload: check.subject_name().to_owned(), directory, mounted }))
             }
-            None => pvc(true).map(|mounted| check.held(PvcUsed { mounted })),
+            None => pvc(true).map(|mounted| check.passed(PvcUsed { mounted })),
         }
     }
 }
@@ -155,7 +155,7 @@ mod tests {
         for (files, expected) in [
             (vec![], None),
             (vec![journal], Some(Outcome::Warning)),
-            (vec![journal, ("/claim", "/claim/seed", false)], Some(Outcome::Held)),
+            (vec![journal, ("/claim", "/claim/seed", false)], Some(Outcome::Passed)),
             (vec![("/claim/hidden", "/claim/hidden/rows", true)], Some(Outcome::Warning)),
             (vec![("/", "/tmp/kafka-logs/meta.properties", true)], Some(Outcome::Warning)),
             (vec![("/site", "/site/index.html", false)], None),

@@ -76,7 +76,7 @@ impl Changes {
             let finding = TemplateChanged { workload: format!("{kind} {name}"), fields: fields.clone() };
             warnings.push(self.check.clone().about(Subject::workload(name)).warning(finding));
         }
-        if warnings.is_empty() { vec![self.check.held(AsExpected)] } else { warnings }
+        if warnings.is_empty() { vec![self.check.passed(AsExpected)] } else { warnings }
     }
 }
 
@@ -140,7 +140,7 @@ async fn fill<'a>(ctx: &'a ScenarioContext, access: &Check) -> Result<Vec<(&'a S
             Ok(_) => stores.push((store, None)),
             Err(message) => {
                 let check = access.clone().about(Subject::store(&store.name.value));
-                ctx.record(check.unknown(NoAccessBefore { message }));
+                ctx.record(check.inconclusive(NoAccessBefore { message }));
             }
         }
     }

@@ -36,7 +36,7 @@ pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) ->
     let pipelines: Vec<&Pipeline> =
         ctx.overlay_contract().pipelines().filter(|pipeline| pipeline.workers.iter().any(|name| is_hit(name))).collect();
     if pipelines.is_empty() {
-        ctx.record(turn.check(INTERRUPTED_RUNS_REPEATED).unknown(NoWorkerHit));
+        ctx.record(turn.check(INTERRUPTED_RUNS_REPEATED).inconclusive(NoWorkerHit));
     }
     let has_recovered = moments.recovered().await?;
     let inputs: Vec<InterruptedRuns> =
@@ -88,7 +88,7 @@ impl InterruptedRuns {
     pub fn check(&self, history: Option<&History>) -> CheckResult {
         match self.jobs(history) {
             Some(jobs) => self.check.with_outcome(jobs.outcome(), JobsInterrupted { jobs }),
-            None => self.check.not_judged(RunsNotReported),
+            None => self.check.skipped(RunsNotReported),
         }
     }
 }

@@ -75,8 +75,8 @@ pub struct ZoneSpread {
 impl ZoneSpread {
     pub fn check(&self) -> CheckResult {
         match self.only_zone.clone() {
-            None => self.check.held(AsExpected),
-            Some(zone) => self.check.broken(OneZone { zone }),
+            None => self.check.passed(AsExpected),
+            Some(zone) => self.check.failed(OneZone { zone }),
         }
     }
 }
@@ -115,9 +115,9 @@ impl ZoneQuorum {
     pub fn check(&self) -> CheckResult {
         let quorum = self.quorum;
         match fewest_left(&self.nodes.iter().map(String::as_str).collect::<Vec<_>>(), &self.zones) {
-            Some((zone, pods)) if pods >= quorum => self.check.held(OutsideZone { zone, pods, quorum }),
-            Some((zone, pods)) => self.check.broken(OutsideZone { zone, pods, quorum }),
-            None => self.check.unknown(NoReadyPod),
+            Some((zone, pods)) if pods >= quorum => self.check.passed(OutsideZone { zone, pods, quorum }),
+            Some((zone, pods)) => self.check.failed(OutsideZone { zone, pods, quorum }),
+            None => self.check.inconclusive(NoReadyPod),
         }
     }
 }

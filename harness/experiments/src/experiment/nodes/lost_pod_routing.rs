@@ -106,9 +106,9 @@ impl LostPodsAvoided {
         let amid_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
         let example = typical_failure(attempts.iter().copied());
         Some(match why_late(attempts, self.rate).filter(|_| is_too_much) {
-            Some(slowness) => self.check.unknown(slowness),
-            None if is_too_much => self.check.broken(finding.example(example)).at(amid_us / 1000),
-            None => self.check.held(finding),
+            Some(slowness) => self.check.inconclusive(slowness),
+            None if is_too_much => self.check.failed(finding.example(example)).at(amid_us / 1000),
+            None => self.check.passed(finding),
         })
     }
 }

@@ -81,9 +81,9 @@ enum Answer {
 impl FurtherEviction {
     pub fn check(&self) -> CheckResult {
         match &self.answer {
-            Answer::Refused => self.check.held(AsExpected),
-            Answer::Granted(finding) => self.check.broken(finding.clone()),
-            Answer::None(finding) => self.check.unknown(finding.clone()),
+            Answer::Refused => self.check.passed(AsExpected),
+            Answer::Granted(finding) => self.check.failed(finding.clone()),
+            Answer::None(finding) => self.check.inconclusive(finding.clone()),
         }
     }
 }

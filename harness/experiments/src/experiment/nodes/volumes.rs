@@ -60,10 +60,10 @@ pub struct Scheduled {
 impl Scheduled {
     pub fn check(&self) -> CheckResult {
         match &self.decision {
-            Ok(Replacement::KeptByVolume) => self.check.held(AsExpected),
-            Ok(Replacement::Moved(node)) => self.check.broken(VolumeMoved { node: node.clone() }),
-            Ok(Replacement::KeptOtherwise(why)) => self.check.not_judged(Finding::quote(why)),
-            Err(late) => self.check.unknown(late.clone()),
+            Ok(Replacement::KeptByVolume) => self.check.passed(AsExpected),
+            Ok(Replacement::Moved(node)) => self.check.failed(VolumeMoved { node: node.clone() }),
+            Ok(Replacement::KeptOtherwise(why)) => self.check.skipped(Finding::quote(why)),
+            Err(late) => self.check.inconclusive(late.clone()),
         }
     }
 }

@@ -38,7 +38,7 @@ use table::{Rule, RuleStatus, UntestedRoute, untested};
 
 findings! {
     MiddlewareLimitUntested { middleware: String, per_second: u32 } = "middleware-limit-untested" => format!(
-            "not judged: the limit of the Middleware {middleware}, since one client cannot distinguish {per_second} \
+            "skipped: the limit of the Middleware {middleware}, since one client cannot distinguish {per_second} \
              requests per second from a lower limit"
         );
     MiddlewaresLeftOut { kinds: Vec<String> } = "middlewares-left-out" => format!(
@@ -96,7 +96,7 @@ pub async fn judge(ctx: &InspectionContext) -> Result<bool, Error> {
         Err(why) => {
             for owner in routes.into_keys() {
                 let check = check(ctx, owner, &subject(rendered, ROUTE, owner), ROUTES_ANSWER);
-                ctx.record(check.unknown(Finding::quote(&why.message)));
+                ctx.record(check.inconclusive(Finding::quote(&why.message)));
             }
             return Ok(true);
         }
@@ -162,9 +162,9 @@ impl IngressRoute<'_> {
             own.iter().copied().filter(|route| !last_seen.contains_key(&route.url())).collect();
         let check = check(self.ctx, self.owner, &self.subject, ROUTES_ANSWER);
         self.record(match undeclared(self.ctx, &own) {
-            _ if !last_seen.is_empty() => check.broken(SilentRoutes { mistakes: BTreeMap::new(), last_seen }),
-            Some(why) => check.not_judged(why),
-            None => check.held(AsExpected),
+            _ if !last_seen.is_empty() => check.failed(SilentRoutes { mistakes: BTreeMap::new(), last_seen }),
+            Some(why) => check.skipped(why),
+            None => check.passed(AsExpected),
         });
         if let Some(first) = answering.first() {
             for (namespace, name) in self.middlewares() {
@@ -221,13 +221,13 @@ impl IngressRoute<'_> {
     /// client that is idle for a second or two.
     async fn rate(&self, check: &Check, limit: Limit, url: &str) {
         let first = limits(self.ctx, self.proxy, check, limit, url).await;
-        if first.outcome != Outcome::Held {
+        if first.outcome != Outcome::Passed {
             return self.record(first);
         }
         self.record(match self.proxy.burst(url, limit.above()).await.map(|sent| limit.judge(&sent)) {
-            Ok((Outcome::Broken, finding)) => check.broken(finding),
+            Ok((Outcome::Failed, finding)) => check.failed(finding),
             Ok(_) => first,
-            Err(message) => check.unknown(RequestFailed { url: url.to_owned(), message }),
+            Err(message) => check.inconclusive(RequestFailed { url: url.to_owned(), message }),
         });
     }
 }

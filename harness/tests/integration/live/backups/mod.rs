@@ -25,36 +25,36 @@ fn assert_ends(manifests: &[&str], code: i32, expected: &[(Outcome, &str)]) {
 
 fn dumps_that_together_lack_rows_fail_and_so_does_one_that_is_cut_short() {
     let expected = [
-        (Outcome::Broken, "the table shop/public.orders (1 copy) had 30 rows, and the backup has 0 rows"),
-        (Outcome::Broken, "dumps/short is damaged"),
+        (Outcome::Failed, "the table shop/public.orders (1 copy) had 30 rows, and the backup has 0 rows"),
+        (Outcome::Failed, "dumps/short is damaged"),
     ];
     assert_ends(&[POSTGRES, include_str!("wrong.yaml")], 1, &expected);
 }
 
 fn rows_in_parts_are_restored_after_their_definitions_and_a_report_is_no_backup() {
-    let expected = [(Outcome::Held, "compared: 2 tables, 39 rows"), (Outcome::Held, "its files are unchanged")];
+    let expected = [(Outcome::Passed, "compared: 2 tables, 39 rows"), (Outcome::Passed, "its files are unchanged")];
     assert_ends(&[POSTGRES, include_str!("apart.yaml")], 0, &expected);
 }
 
 fn chosen_tables_and_base_backups_are_restored_beside_an_encrypted_dump() {
-    assert_ends(&[POSTGRES, include_str!("formats.yaml")], 0, &[(Outcome::Held, "compared: 2 tables, 39 rows")]);
+    assert_ends(&[POSTGRES, include_str!("formats.yaml")], 0, &[(Outcome::Passed, "compared: 2 tables, 39 rows")]);
 }
 
 fn an_encrypted_dump_that_is_the_only_backup_is_inconclusive() {
     let encrypted = include_str!("formats.yaml").rsplit("---\n").next().unwrap().replace("encrypted", "backup");
-    assert_ends(&[POSTGRES, &encrypted], 3, &[(Outcome::Unknown, "workload: backup")]);
+    assert_ends(&[POSTGRES, &encrypted], 3, &[(Outcome::Inconclusive, "workload: backup")]);
 }
 
 fn a_report_fails_with_a_wrong_password_and_only_warns_without_its_table() {
     let report = include_str!("apart.yaml").rsplit("---\n").next().unwrap();
     let refused = report.replace("value: example", "value: former");
-    assert_ends(&[POSTGRES, &refused], 1, &[(Outcome::Broken, "password authentication failed")]);
+    assert_ends(&[POSTGRES, &refused], 1, &[(Outcome::Failed, "password authentication failed")]);
     let early = report.replace("TABLE orders", "TABLE invoices");
     assert_ends(&[POSTGRES, &early], 0, &[(Outcome::Warning, "does not exist")]);
 }
 
 fn a_snapshot_of_etcd_is_restored() {
-    assert_ends(&[include_str!("etcd.yaml")], 0, &[(Outcome::Held, "all of 180 keys")]);
+    assert_ends(&[include_str!("etcd.yaml")], 0, &[(Outcome::Passed, "all of 180 keys")]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -86,14 +86,14 @@ impl InspectionContext {
         for workload in self.workloads.iter() {
             let Some(ended) = first_end(workload, &snapshot, self.noticed.begun, is_unintended) else { continue };
             let check = self.check(ENOUGH_MEMORY, built_in_check::HAS_MEMORY.id);
-            let result = check.about(Subject::workload(&workload.name)).broken(ended.finding(Some(OUT_OF_MEMORY)));
+            let result = check.about(Subject::workload(&workload.name)).failed(ended.finding(Some(OUT_OF_MEMORY)));
             let pod = workload.pods(&snapshot).find(|pod| pod.name_any() == ended.pod);
             self.record(ended.dated(killed::explained(result, pod.and_then(|pod| killed::cause(pod, None, &[])))));
         }
     }
 
-    /// Records the OOM and repeated-warning checks as held, if they are. For scenarios that have observed the system
-    /// long enough; otherwise these checks are recorded only when broken.
+    /// Records the OOM and repeated-warning checks as passed, if they have. For scenarios that have observed the system
+    /// long enough; otherwise these checks are recorded only when they fail.
     pub fn confirm_unremarkable(&self) {
         let snapshot = self.view().snapshot();
         let lacks_memory = |workload| first_end(workload, &snapshot, self.noticed.begun, is_oom_killed).is_some();
@@ -103,9 +103,9 @@ impl InspectionContext {
         ] {
             let check = self.check(name, expected.id).when(Situation::NoFault);
             if name == ENOUGH_MEMORY && !self.cluster().enforces_limits() {
-                self.record(check.not_judged(LimitsNotEnforced));
+                self.record(check.skipped(LimitsNotEnforced));
             } else if holds {
-                self.record(check.held(AsExpected));
+                self.record(check.passed(AsExpected));
             }
         }
     }
@@ -135,7 +135,7 @@ impl InspectionContext {
     fn moved(&self, workload: &WorkloadRef, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
         let pods = ready.moved(workload, snapshot);
         let check = self.undisturbed(PODS_STAY, built_in_check::STAYS_READY.id, Subject::workload(&workload.name));
-        let result = (!pods.is_empty()).then(|| check.broken(PodsReplaced { pods }))?;
+        let result = (!pods.is_empty()).then(|| check.failed(PodsReplaced { pods }))?;
         // Failed probes never cause a pod to be replaced.
         Some(Change { result, namespace: workload.namespace.clone(), pods: BTreeSet::new() })
     }
@@ -145,11 +145,11 @@ impl InspectionContext {
         let unready = ready.unready(workload, snapshot);
         let ended = first_end(workload, snapshot, self.noticed.begun, |pod, _| ready.has_restarted(pod));
         let result = match &ended {
-            Some(ended) => ended.dated(check.broken(ended.finding(None))),
+            Some(ended) => ended.dated(check.failed(ended.finding(None))),
             None if unready.is_empty() => return None,
             None => {
                 let pods = unready.iter().map(|pod| ready::named_with_end(pod)).collect();
-                check.broken(NoLongerReady { pods })
+                check.failed(NoLongerReady { pods })
             }
         };
         let pods = unready.iter().map(|pod| pod.name_any()).chain(ended.map(|ended| ended.pod)).collect();
@@ -165,7 +165,7 @@ impl InspectionContext {
             let about = if is_of_workload { Subject::workload(about) } else { Subject::object(about) };
             let check = self.undisturbed(NO_REPEATED_WARNINGS, built_in_check::NO_WARNING_EVENTS.id, about);
             let pods = if is_of_others { BTreeSet::new() } else { pods };
-            Change { result: check.broken(RepeatedWarnings { messages }), namespace, pods }
+            Change { result: check.failed(RepeatedWarnings { messages }), namespace, pods }
         };
         repeated.map(change).collect()
     }

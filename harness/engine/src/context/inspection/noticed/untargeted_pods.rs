@@ -10,7 +10,7 @@ use kube::ResourceExt;
 
 findings! {
     UntargetedPodExited { pod: String, exit_code: i32, scenario: String } = "untargeted-pod-exited" => format!(
-            "not judged: a container of {pod} exited with code {exit_code} during {scenario}, though no fault was \
+            "skipped: a container of {pod} exited with code {exit_code} during {scenario}, though no fault was \
              injected there; it may depend on the fault's target"
         );
 }

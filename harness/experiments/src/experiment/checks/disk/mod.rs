@@ -89,12 +89,12 @@ impl FailedWrites {
         if let Some(hanging) =
             self.clients.iter().find(|of| of.errors < ERRORS && of.timeouts > of.errors.max(STRAY_TIMEOUTS))
         {
-            return self.check.broken(finding(hanging));
+            return self.check.failed(finding(hanging));
         }
         match self.clients.iter().filter(|of| of.errors > 0).max_by_key(|of| of.errors) {
-            Some(failing) => self.check.held(finding(failing)),
-            None if self.is_store => self.check.unknown(NoWriteFailed),
-            None => self.check.not_judged(NoWriteFailed),
+            Some(failing) => self.check.passed(finding(failing)),
+            None if self.is_store => self.check.inconclusive(NoWriteFailed),
+            None => self.check.skipped(NoWriteFailed),
         }
     }
 }
@@ -107,10 +107,10 @@ mod tests {
     #[test]
     fn writes_hang_if_any_client_gets_no_answers() {
         for (clients, expected) in [
-            ([(54, 0), (12, 1)], Outcome::Held),
-            ([(54, 0), (0, 1)], Outcome::Held),
-            ([(54, 0), (1, 4)], Outcome::Broken),
-            ([(0, 0), (0, 0)], Outcome::Unknown),
+            ([(54, 0), (12, 1)], Outcome::Passed),
+            ([(54, 0), (0, 1)], Outcome::Passed),
+            ([(54, 0), (1, 4)], Outcome::Failed),
+            ([(0, 0), (0, 0)], Outcome::Inconclusive),
         ] {
             let clients = clients.map(|(errors, timeouts)| Failures { errors, timeouts, example: None }).into();
             let input = FailedWrites { check: Check::new("disk.full", WRITES_FAIL, "p"), clients, is_store: true };

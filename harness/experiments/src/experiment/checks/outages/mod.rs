@@ -100,7 +100,7 @@ async fn judge(turn: &Turn<'_>, caller: &Caller<'_>, length: Duration) -> Result
     let [killed, _] = restarts::ended(&input.before, &input.after);
     let pods = killed.iter().filter_map(|container| Some(container.split_once('/')?.0.to_owned())).collect();
     for result in ctx.judge(&Default::default(), &input).results {
-        let is_certain = !result.is_broken() || restarts::has_error_status(&input.before, &input.after);
+        let is_certain = !result.is_failed() || restarts::has_error_status(&input.before, &input.after);
         ctx.record(if is_certain {
             result
         } else {
@@ -126,11 +126,11 @@ impl Restarts {
         let [killed, exited] = restarts::ended(&self.before, &self.after);
         let us = micros(self.length);
         if !killed.is_empty() {
-            self.check.broken(KilledForDependency { containers: killed, dependency: self.dependency.clone() })
+            self.check.failed(KilledForDependency { containers: killed, dependency: self.dependency.clone() })
         } else if self.tolerated > LONGEST {
-            self.check.not_judged(ProbesOutlastFault { us, tolerated_us: micros(self.tolerated) })
+            self.check.skipped(ProbesOutlastFault { us, tolerated_us: micros(self.tolerated) })
         } else {
-            self.check.held(NotKilled { us, exited })
+            self.check.passed(NotKilled { us, exited })
         }
     }
 }

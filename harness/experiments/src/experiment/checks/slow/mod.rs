@@ -116,9 +116,9 @@ impl Speeds {
 
     pub fn check(&self) -> CheckResult {
         match self.unlike() {
-            None if self.control.iter().all(|(_, sample)| sample.times.is_empty()) => self.check.not_judged(NoRequests),
-            None => self.check.held(Finding::took(self.after, Some(RETURNS_WITHIN))),
-            last_seen => self.check.broken(TimedOut { after_us: micros(self.after), limit_us: None, last_seen }),
+            None if self.control.iter().all(|(_, sample)| sample.times.is_empty()) => self.check.skipped(NoRequests),
+            None => self.check.passed(Finding::took(self.after, Some(RETURNS_WITHIN))),
+            last_seen => self.check.failed(TimedOut { after_us: micros(self.after), limit_us: None, last_seen }),
         }
     }
 }
@@ -156,9 +156,9 @@ impl DelayedRequests {
         let unanswered = times.iter().filter(|us| **us >= self.within_us).count();
         let finding = Unanswered { unanswered, of: times.len(), longest_us: *times.last()?, within_us: self.within_us };
         if unanswered > 0 {
-            Some(self.check.broken(finding))
+            Some(self.check.failed(finding))
         } else {
-            self.has_met_delay.then(|| self.check.held(finding))
+            self.has_met_delay.then(|| self.check.passed(finding))
         }
     }
 }

@@ -118,8 +118,8 @@ fn judge(check: &Check, pods: &[Termination]) -> Option<CheckResult> {
     });
     Some(match killed {
         Some(killed) => check.warning(Finding::from(killed).hint(HANDLE_SIGTERM)),
-        None if pods.iter().any(Termination::has_ended) => check.held(AsExpected),
-        None => check.not_judged(EndNotSeen { pod: pods.first()?.pod.name_any() }),
+        None if pods.iter().any(Termination::has_ended) => check.passed(AsExpected),
+        None => check.skipped(EndNotSeen { pod: pods.first()?.pod.name_any() }),
     })
 }
 
@@ -152,10 +152,10 @@ mod tests {
         let runs = json!({"running": {}});
         for (state, counts, expected) in [
             (ended(137, 40), true, Outcome::Warning),
-            (ended(137, 40), false, Outcome::Held),
-            (ended(137, 12), true, Outcome::Held),
-            (ended(143, 40), true, Outcome::Held),
-            (runs.clone(), true, Outcome::NotJudged),
+            (ended(137, 40), false, Outcome::Passed),
+            (ended(137, 12), true, Outcome::Passed),
+            (ended(143, 40), true, Outcome::Passed),
+            (runs.clone(), true, Outcome::Skipped),
         ] {
             let mut seen = Terminations::default();
             seen.observe(pod(30, &runs), 13_000_000);

@@ -54,7 +54,7 @@ impl DirectRequests {
         let all = history.into_iter().flat_map(|history| &history.attempts);
         let attempts: Vec<&Attempt> = all.filter(|attempt| attempt.group == group).collect();
         let result = judge(&self.check, &self.pod, &attempts, self.begun_us);
-        match why_late(attempts, Some(REQUESTS_PER_SECOND)).filter(|_| result.is_broken()) {
+        match why_late(attempts, Some(REQUESTS_PER_SECOND)).filter(|_| result.is_failed()) {
             Some(slowness) => result.inconclusive_because(slowness),
             None => result,
         }
@@ -75,17 +75,17 @@ fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> Chec
             let was_refused = failed.outcome == Outcome::Refused;
             let error = failed.error.clone().unwrap_or_default();
             let finding = Finding::from(FailedWhileTerminating { pod, was_refused, error });
-            check.broken(finding.hint(PRE_STOP_PAUSE)).at(failed.invoked.wall_us.max(begun_us) / 1000)
+            check.failed(finding.hint(PRE_STOP_PAUSE)).at(failed.invoked.wall_us.max(begun_us) / 1000)
         }
-        None if requests > 0 => check.held(AnsweredWhileTerminating { pod, requests }),
-        _ => check.not_judged(NoDirectAnswers { pod }),
+        None if requests > 0 => check.passed(AnsweredWhileTerminating { pod, requests }),
+        _ => check.skipped(NoDirectAnswers { pod }),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use gauntlet_core::Outcome::{Broken, Held, NotJudged};
+    use gauntlet_core::Outcome::{Failed, Passed, Skipped};
     use gauntlet_histories::history::{Operation, Stamp};
 
     fn attempt((from_ms, to_ms, outcome): (u64, u64, Outcome)) -> Attempt {
@@ -109,12 +109,12 @@ mod tests {
         let ok = |ms| (ms, ms, Outcome::Ok);
         let refused = |ms| (ms, ms, Outcome::Refused);
         for (why, requests, expected) in [
-            ("it pauses", vec![ok(1000), ok(5900), refused(6100)], Held),
-            ("it exits at once", vec![ok(1000), refused(5100)], Broken),
-            ("its node was quicker than the watch", vec![ok(1000), refused(4900)], Broken),
-            ("it interrupts a slow request", vec![ok(1000), (5500, 7000, Outcome::Unknown)], Broken),
-            ("it never answered", vec![refused(1000), refused(5100)], NotJudged),
-            ("the client had stopped", vec![ok(1000)], NotJudged),
+            ("it pauses", vec![ok(1000), ok(5900), refused(6100)], Passed),
+            ("it exits at once", vec![ok(1000), refused(5100)], Failed),
+            ("its node was quicker than the watch", vec![ok(1000), refused(4900)], Failed),
+            ("it interrupts a slow request", vec![ok(1000), (5500, 7000, Outcome::Unknown)], Failed),
+            ("it never answered", vec![refused(1000), refused(5100)], Skipped),
+            ("the client had stopped", vec![ok(1000)], Skipped),
         ] {
             let attempts: Vec<Attempt> = requests.into_iter().map(attempt).collect();
             let result = judge(&Check::new("s", "c", "p"), "web", &attempts.iter().collect::<Vec<_>>(), 5_000_000);

@@ -1,0 +1,219 @@
+//! The summary text of failed promises, shared by all reports.
+
+use crate::model::{RunModel, ScenarioOutcome};
+use crate::text;
+use crate::text::check::summary;
+use gauntlet_core::cause::{Cause, Explanation};
+use gauntlet_core::startup::NotStarted;
+use gauntlet_core::{CheckResult, Finding, Outcome, Verdict};
+
+/// A promise that failed in a scenario.
+pub struct FailedPromise<'a> {
+    /// The promise's text from the contract, if the run recorded it. `reference` is its source.
+    pub says: Option<&'a str>,
+    pub reference: &'a str,
+    pub lead: &'a CheckResult,
+    /// The other failed results of the same promise.
+    pub others: Vec<&'a CheckResult>,
+    /// Those of all of these results.
+    pub explanations: Vec<&'a Explanation>,
+}
+
+/// One entry per failed promise of a scenario. A result with a summary sentence leads; ties go to one with a known
+/// moment.
+pub fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<FailedPromise<'a>> {
+    let seen = &outcome.observations;
+    let mut results: Vec<&CheckResult> =
+        seen.checks.iter().filter(|result| result.is_failed() && !seen.is_in_doubt(result)).collect();
+    let mut promises: Vec<&str> = Vec::new();
+    for result in &results {
+        if !promises.contains(&result.check.promise.as_str()) {
+            promises.push(&result.check.promise);
+        }
+    }
+    results.sort_by_key(|result| (summary(result).is_none(), result.moment.is_none()));
+    let promise_entry = |id: &str| {
+        let mut of = results.iter().copied().filter(|result| result.check.promise == id);
+        let says = run.promise(id).map(|promised| promised.says.as_str()).filter(|says| !says.is_empty());
+        let explained =
+            |result: &CheckResult| outcome.observations.explanations.iter().find(|explanation| explanation.check == result.check);
+        let explanations = of.clone().filter_map(explained).collect();
+        Some(FailedPromise { says, reference: run.reference(id), lead: of.next()?, others: of.collect(), explanations })
+    };
+    promises.into_iter().filter_map(promise_entry).collect()
+}
+
+impl<'a> FailedPromise<'a> {
+    /// Which writes were lost, in relation to the fault.
+    pub fn lost(&self) -> Option<&'a Finding> {
+        self.explanations.iter().find_map(|explanation| explanation.lost.as_ref())
+    }
+
+    /// The distinct causes of its results.
+    pub fn causes(&self) -> Vec<&'a Cause> {
+        distinct(self.explanations.iter().flat_map(|explanation| &explanation.causes))
+    }
+
+    /// The paths of the logs of pods that are gone or have crashed.
+    pub fn logs(&self) -> Vec<&'a String> {
+        distinct(self.explanations.iter().flat_map(|explanation| &explanation.logs))
+    }
+
+    /// At most three lines: what was lost, the cause, and where to look.
+    fn explained(&self) -> Vec<String> {
+        let causes = self.causes();
+        let logs = self.logs();
+        let findings: Vec<String> =
+            causes.iter().filter_map(|cause| cause.finding.as_ref()).map(|finding| finding.message.replace('\n', "; ")).collect();
+        let mut places: Vec<String> = causes.iter().filter_map(|cause| place(cause)).collect();
+        if places.is_empty() {
+            places.extend(logs.first().map(|log| format!("log: {log}")));
+        }
+        let lost = self.lost().map(ToString::to_string).unwrap_or_default();
+        let lines = [("lost", lost), ("cause", findings.join("; ")), ("see", places.join("; "))];
+        lines
+            .into_iter()
+            .filter(|(_, text)| !text.is_empty())
+            .map(|(label, text)| format!("  {label}: {text}"))
+            .collect()
+    }
+
+    /// The headline: the lead result's summary, or else the failed promise.
+    pub fn sentence(&self) -> String {
+        let what = || self.says.map_or_else(|| self.lead.check.title(), str::to_owned);
+        summary(self.lead).unwrap_or_else(|| format!("Failed: {}", what()))
+    }
+
+    /// Plain-text form: the headline with the promise's id and reference, its explanation, then one line per result.
+    pub fn lines(&self) -> Vec<String> {
+        let place = [self.lead.check.promise.as_str(), self.reference];
+        let place = place.into_iter().filter(|part| !part.is_empty()).collect::<Vec<&str>>().join(", ");
+        let results = std::iter::once(self.lead).chain(self.others.iter().copied());
+        std::iter::once(format!("{} ({place})", self.sentence()))
+            .chain(self.explained())
+            .chain(results.map(|result| format!("  {}", seen(result).replace('\n', "\n    "))))
+            .collect()
+    }
+}
+
+fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
+    let mut all = Vec::new();
+    for item in items {
+        if !all.contains(&item) {
+            all.push(item);
+        }
+    }
+    all
+}
+
+/// `deploy/db.yaml:20 (StatefulSet db, containers[db].livenessProbe)`, or as much of it as is known.
+fn place(cause: &Cause) -> Option<String> {
+    let field = cause.field.as_ref()?;
+    Some(cause.line.as_ref().map_or_else(|| field.to_string(), |line| format!("{line} ({field})")))
+}
+
+/// What was expected, and what was seen.
+pub fn seen(result: &CheckResult) -> String {
+    format!("expected: {}; seen: {}", result.check.title(), result.finding)
+}
+
+impl ScenarioOutcome {
+    /// The reasons why the scenario did not pass: each failed promise, followed by its checks.
+    pub fn reasons(&self, run: &RunModel) -> Vec<String> {
+        let own = match self.verdict {
+            Verdict::Failed => {
+                let failed = failed_promises(run, self);
+                let open = text::verdict::left_open(&self.observations);
+                failed.iter().flat_map(FailedPromise::lines).chain(self.not_up_either()).chain(open).collect()
+            }
+            _ => text::verdict::reasons(&self.verdict, &self.observations),
+        };
+        [self.of_search(), own].concat()
+    }
+
+    /// What a search has found, or what all of its rounds have done; empty for other scenarios.
+    pub fn of_search(&self) -> Vec<String> {
+        let found = self.observations.found.iter().flat_map(|found| [found.sentence.clone(), found.replayed()]);
+        found.chain(self.observations.searched.iter().map(|searched| searched.sentence())).collect()
+    }
+
+    /// Other workloads that were not ready when the startup failure became certain.
+    fn not_up_either(&self) -> impl Iterator<Item = String> {
+        let others = self
+            .observations
+            .checks
+            .iter()
+            .filter(|result| result.outcome == Outcome::Inconclusive && result.finding.is::<NotStarted>());
+        others.filter_map(summary).map(|why| format!("also not ready: {why}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::tests::{finished, header, model, observations};
+    use gauntlet_core::check::Moment;
+    use gauntlet_core::{Check, Finding, Outcome};
+
+    fn result(promise: &str, name: &'static str, summary: Option<&str>) -> CheckResult {
+        let finding = Finding { summary: summary.map(str::to_owned), ..Finding::quote("after 9.1 s") };
+        Check::new("a", name, promise).failed(finding)
+    }
+
+    fn run(checks: Vec<CheckResult>) -> RunModel {
+        let mut seen = observations(Outcome::Failed);
+        seen.checks = checks;
+        model([header(&["a"]), finished("a", seen.judge(), seen)])
+    }
+
+    #[test]
+    fn the_headline_falls_back_from_summary_to_promise_to_title() {
+        for (promise, summary, expected) in [
+            (
+                "redis.failover",
+                Some("Clients waited for 40 s"),
+                "Clients waited for 40 s (redis.failover, guide, chapter 5)",
+            ),
+            ("redis.failover", None, "Failed: A replica takes over (redis.failover, guide, chapter 5)"),
+            ("of an older contract", None, "Failed: served in time (of an older contract)"),
+        ] {
+            let run = run(vec![result(promise, "served in time", summary)]);
+            let lines = failed_promises(&run, &run.outcomes[0])[0].lines();
+            assert_eq!(lines[0], expected);
+            assert!(lines[1].starts_with("  expected: served in time; seen: after 9.1 s"), "{lines:?}");
+        }
+    }
+
+    #[test]
+    fn a_failure_is_followed_by_the_later_error_and_by_what_that_may_explain() {
+        let mut seen = observations(Outcome::Failed);
+        seen.faults[0].healing_ms = Some(20);
+        seen.faults[0].healed = gauntlet_core::Proof::unchecked();
+        seen.checks[0].recorded_ms = Some(10);
+        seen.checks.push(Check::new("a", "steady", "q").failed(Finding::quote("no pod")).at(30));
+        seen.errors.push("cannot start the node".into());
+        let events = [header(&["a"]), finished("a", seen.judge(), seen)];
+        let run = model(events);
+        let reasons = run.outcomes[0].reasons(&run);
+        assert_eq!(reasons[2..], ["not completed: cannot start the node", "inconclusive, may have failed: steady: no pod"]);
+    }
+
+    #[test]
+    fn results_are_grouped_by_promise_with_the_most_informative_first() {
+        let checks = |known: &str| {
+            let checks =
+                [("p", "first", None), ("q", "second", None), ("p", "third", None), ("p", "fourth", Some("So"))];
+            let moment = |name| (name == known).then(Moment::default);
+            checks
+                .map(|(promise, name, summary)| CheckResult { moment: moment(name), ..result(promise, name, summary) })
+        };
+        let order = |known: &str| -> Vec<Vec<String>> {
+            let run = run(checks(known).to_vec());
+            let name = |result: &&CheckResult| result.check.id.name().to_owned();
+            let failed = failed_promises(&run, &run.outcomes[0]);
+            failed.iter().map(|one| std::iter::once(&one.lead).chain(&one.others).map(name).collect()).collect()
+        };
+        assert_eq!(order("third"), [vec!["fourth", "third", "first"], vec!["second"]]);
+        assert_eq!(order(""), [vec!["fourth", "first", "third"], vec!["second"]]);
+    }
+}
