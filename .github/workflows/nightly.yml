@@ -51,7 +51,7 @@ jobs:
           sudo install "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
       - run: sudo env "PATH=$PATH" scenarios/charts/run gauntlet ${{ matrix.chart }} ${{ matrix.variant }} --summary summary.md
       - name: Each confirmed defect must still be found
-        run: test -s summary.md && ! grep --ignore-case 'accepted as broken, but held' summary.md
+        run: test -s summary.md && ! grep --ignore-case 'expected to fail, but passed' summary.md
       - if: always()
         run: sudo chown -R "$USER" reports
       - if: always()

@@ -24,7 +24,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
         let own = entries.filter(|entry| {
             identity::objects(deployment, context.manifests, entry).into_iter().any(|manifest| std::ptr::eq(manifest, quota))
         });
-        // Accepted failures refer to a quota by its name in the contract.
+        // Expected failures refer to a quota by its name in the contract.
         match own.map(|entry| entry.name.as_deref()).max() {
             Some(name) => at_maximum(context, quota, name.unwrap_or(quota.name())),
             None => vec![],

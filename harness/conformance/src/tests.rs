@@ -1,7 +1,7 @@
 //! Tests of each compared property, passed and failed.
 
 use super::*;
-use gauntlet_core::accepted::counted;
+use gauntlet_core::expected_failure::counted;
 use gauntlet_core::property::Compared;
 use gauntlet_core::{Contract, Outcome, yaml};
 use serde_json::json;
@@ -12,19 +12,19 @@ fn objects() -> Vec<Value> {
     yaml::parse_all("production.yaml", MANIFESTS).unwrap()
 }
 
-/// Promise, check and subject of everything that is judged, not as promised and not accepted,
+/// Promise, check and subject of everything that is judged, not as promised and not expected to fail,
 /// with the first difference.
 fn failed(objects: &[Value]) -> Vec<String> {
-    with_outcome(objects, |outcome| ![Outcome::Passed, Outcome::Accepted, Outcome::Skipped].contains(&outcome))
+    with_outcome(objects, |outcome| ![Outcome::Passed, Outcome::ExpectedFailure, Outcome::Skipped].contains(&outcome))
 }
 
 fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<String> {
     let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
     let contract = Contract::parse("system.yaml", text).unwrap();
     let deployment = contract.for_overlay(None).unwrap();
-    let accepted = deployment.accepted();
+    let expected_failures = deployment.expected_failures();
     let results =
-        check("deployment.conformance", deployment, objects, &Ok(vec![])).into_iter().map(|result| counted(&accepted, result));
+        check("deployment.conformance", deployment, objects, &Ok(vec![])).into_iter().map(|result| counted(&expected_failures, result));
     let failed = results.filter(|result| is_wanted(result.outcome)).map(|result| {
         let Some(Compared { differences, .. }) = result.finding.read() else { panic!("{result:?}") };
         let PropertyDifference { property, expected, found } = &differences[0];
@@ -70,9 +70,9 @@ fn a_quota_is_compared_with_the_maximum_of_all_autoscalers_at_once() {
              promised <= {allowed}"
         )
     };
-    let accepted = with_outcome(&objects(), |outcome| outcome == Outcome::Accepted);
+    let expected_failures = with_outcome(&objects(), |outcome| outcome == Outcome::ExpectedFailure);
     assert_eq!(
-        accepted,
+        expected_failures,
         [
             exceeded("limits.cpu", "27.75", "16"),
             exceeded("limits.memory", "26.25Gi", "16Gi"),

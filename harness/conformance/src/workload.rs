@@ -78,7 +78,7 @@ pub fn mismatches(context: &Context<'_>) -> Vec<(String, PropertyDifference)> {
     named.collect()
 }
 
-/// A failed result for each workload that has fewer replicas than promised, unless the promise is accepted as failing
+/// A failed result for each workload that has fewer replicas than promised, unless the promise is expected to fail
 /// or unconfirmed.
 pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
     let OverlayContract { contract, overlay_name, .. } = context.deployment;
@@ -87,7 +87,7 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
         let own = promised.replicas_promise.as_ref().filter(|_| promised.replicas_in.contains_key(overlay_name));
         let promise = own.or(promised.promise.as_ref()).map_or(built_in_check::STARTS.id, |promise| promise.as_str());
         let is_tolerated =
-            contract.is_unconfirmed(promise) || contract.accepted.iter().any(|accepted| accepted.promise.value == promise);
+            contract.is_unconfirmed(promise) || contract.expected_failures.iter().any(|accepted| accepted.promise.value == promise);
         let check = Check::new(context.scenario, REPLICAS, promise).when(Situation::NoFault);
         let check = check.about(Subject::workload(promised.name.as_str()));
         (!differences.is_empty() && !is_tolerated).then(|| check.failed(Compared { properties, differences }))

@@ -464,11 +464,11 @@ impl CheckResult {
         Self { outcome, ..self }
     }
 
-    /// This result when failures of the promise are accepted: a failed outcome or a warning no longer counts.
+    /// This result when the promise is expected to fail: a failed outcome or a warning no longer counts.
     #[must_use]
-    pub fn accepted(self) -> Self {
+    pub fn expected_to_fail(self) -> Self {
         let is_failure = matches!(self.outcome, Outcome::Failed | Outcome::Warning);
-        let outcome = if is_failure { Outcome::Accepted } else { self.outcome };
+        let outcome = if is_failure { Outcome::ExpectedFailure } else { self.outcome };
         Self { outcome, ..self }
     }
 

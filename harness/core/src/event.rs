@@ -3,7 +3,7 @@
 //! The enum is closed on purpose: a consumer matches it exhaustively, so a new event is a compile error
 //! in each of them.
 
-use crate::accepted::Accepted;
+use crate::expected_failure::ExpectedFailure;
 use crate::check::{CheckResult, Metric};
 use crate::contents::{Commit, Contents};
 use crate::digest::Digest;
@@ -125,7 +125,7 @@ pub struct RunHeader {
     pub has_real_programs: bool,
     /// Known failures that do not affect the verdict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub accepted: Vec<Accepted>,
+    pub expected_failures: Vec<ExpectedFailure>,
     /// Notes for the reader on how the system was deployed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remarks: Vec<Finding>,

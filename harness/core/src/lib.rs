@@ -17,7 +17,7 @@
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
 //! - [`coverage`]: what was tested of each workload
-//! - [`accepted`]: known failures that do not affect the verdict
+//! - [`expected_failure`]: known failures that do not affect the verdict
 //! - [`built_in_check`]: built-in checks that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
 //! - [`address`], [`connections`]: addresses in settings, and the graph of who calls whom
@@ -44,7 +44,7 @@
 //! - [`duration`]: human-readable durations
 //! - [`dns`]: Kubernetes name validation
 
-pub mod accepted;
+pub mod expected_failure;
 pub mod address;
 pub mod admission;
 pub mod bytes;

@@ -1,7 +1,7 @@
 //! Proofs and results of one scenario, and the verdict that follows from them.
 //!
 //! [`Observations::judge`] is the only way to `passed`. It requires proof that every fault took effect and was healed,
-//! a clean control for each fault, and at least one check that passed, warned or whose failure is accepted.
+//! a clean control for each fault, and at least one check that passed, warned or whose failure is expected.
 //! If any of these is missing, the verdict is inconclusive, unless a failure was proven before.
 
 mod proven;

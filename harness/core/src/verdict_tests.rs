@@ -108,16 +108,16 @@ fn an_unconfirmed_promise_counts_for_nothing_whatever_was_seen() {
 }
 
 #[test]
-fn an_accepted_failure_decides_nothing_and_hides_no_other() {
-    let accepted = || check(Outcome::Failed).accepted();
-    assert_eq!(check(Outcome::Inconclusive).accepted().outcome, Outcome::Inconclusive);
+fn an_expected_failure_decides_nothing_and_hides_no_other() {
+    let expected_failure = || check(Outcome::Failed).expected_to_fail();
+    assert_eq!(check(Outcome::Inconclusive).expected_to_fail().outcome, Outcome::Inconclusive);
     for (others, word) in [
         (vec![], "passed"),
         (vec![check(Outcome::Passed)], "passed"),
         (vec![check(Outcome::Failed)], "failed"),
         (vec![check(Outcome::Inconclusive)], "inconclusive"),
     ] {
-        let checks = others.iter().cloned().chain([accepted()]).collect();
+        let checks = others.iter().cloned().chain([expected_failure()]).collect();
         let verdict = Observations { faults: vec![proven()], checks, ..Observations::default() }.judge();
         assert_eq!(verdict.word(), word, "{others:?}");
     }

@@ -202,12 +202,12 @@ impl<'a> ScenarioFacts<'a> {
                 return (subject == workload.name).then_some(Data::FilesOnly);
             }
             if writers.contains_key(subject) && INTEGRITY.contains(&result.check.id.name()) {
-                return matches!(result.seen_outcome(), Outcome::Failed | Outcome::Accepted).then_some(Data::Wrong);
+                return matches!(result.seen_outcome(), Outcome::Failed | Outcome::ExpectedFailure).then_some(Data::Wrong);
             }
             let is_read_back = writers.contains_key(subject) && READ_BACK.contains(&result.check.id.name());
             is_read_back.then(|| match result.seen_outcome() {
                 Outcome::Passed => Data::Verified,
-                Outcome::Failed | Outcome::Warning | Outcome::Accepted => Data::Lost,
+                Outcome::Failed | Outcome::Warning | Outcome::ExpectedFailure => Data::Lost,
                 Outcome::Inconclusive | Outcome::Unconfirmed | Outcome::Skipped => Data::LossNotJudged,
             })
         };
@@ -272,7 +272,7 @@ mod tests {
     fn data_is_verified_only_by_reading_back_what_its_own_client_wrote() {
         for (name, client, outcome, expected) in [
             ("records-kept", "notes", Outcome::Passed, Data::Verified),
-            ("records-kept", "notes", Outcome::Accepted, Data::Lost),
+            ("records-kept", "notes", Outcome::ExpectedFailure, Data::Lost),
             ("records-intact", "notes", Outcome::Failed, Data::Wrong),
             ("records-kept", "notes", Outcome::Inconclusive, Data::LossNotJudged),
             ("records-kept", "others", Outcome::Passed, Data::NotVerified),

@@ -43,7 +43,7 @@ pub(crate) fn header(options: &Options) -> RunHeader {
         promises: promised(&options.system, &options.known_scenarios),
         stubs: stubs(&options.system.contract, options.system.known_objects()),
         has_real_programs: ran_own_programs(&options.system.contract, options.system.known_objects()),
-        accepted: options.system.accepted.to_vec(),
+        expected_failures: options.system.expected_failures.to_vec(),
         remarks: options.system.remarks.clone(),
     }
 }

@@ -58,7 +58,7 @@ pub struct Deployed {
     pub(crate) earlier_runs: u32,
     /// The highest position in the plan of the scenarios that have disturbed it.
     pub(crate) disturbed_by: Option<usize>,
-    /// A scenario with an accepted failure under a fault, which may have left damage like any other failure.
+    /// A scenario with an expected failure under a fault, which may have left damage like any other failure.
     pub(crate) damaged_by: Option<String>,
     /// As they were right after the deployment.
     pub(crate) replicas: Replicas,

@@ -5,7 +5,7 @@ use gauntlet_cluster::chart::{self, Package};
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::render::{Rendered, Renderer};
 use gauntlet_cluster::{apply, images, namespaces, overlay, render};
-use gauntlet_core::accepted::{self, Accepted};
+use gauntlet_core::expected_failure::{self, ExpectedFailure};
 use gauntlet_core::admission::WITHOUT_NAME;
 use gauntlet_core::contents::Commit;
 use gauntlet_core::contract::OverlayContract;
@@ -46,8 +46,8 @@ pub struct System {
     pub chart_settings: chart::Settings,
     /// Remarks for the report about how the system is deployed.
     pub remarks: Vec<Finding>,
-    /// Accepted failures, which do not affect verdicts.
-    pub accepted: Arc<[Accepted]>,
+    /// Expected failures, which do not affect verdicts.
+    pub expected_failures: Arc<[ExpectedFailure]>,
     /// Whether warnings are failures.
     pub is_strict: bool,
     /// The names, or parts of names, by which the command line selects scenarios.
@@ -78,7 +78,7 @@ impl System {
         let text = contract.overlays.get(&overlay).and_then(|overlay| overlay.remark.clone());
         let remarks = text.into_iter().map(|text| Finding::from(OverlayNote { text })).collect();
         let left_out = vec![];
-        let accepted = Arc::default();
+        let expected_failures = Arc::default();
         let contract = Arc::new(contract);
         let rendered = Arc::default();
         Self {
@@ -93,7 +93,7 @@ impl System {
             inputs: Arc::default(),
             earlier_charts: vec![],
             remarks,
-            accepted,
+            expected_failures,
             is_strict: false,
             selection: Vec::new(),
             suspended: BTreeSet::new(),
@@ -201,19 +201,19 @@ impl System {
         }
     }
 
-    /// Accepts the contract's accepted failures, plus the `given` ones.
+    /// Sets the contract's expected failures, plus the `given` ones.
     #[must_use]
-    pub fn accepting(mut self, given: Vec<Accepted>) -> Self {
-        let of_contract = self.overlay_contract().map(OverlayContract::accepted).unwrap_or_default();
-        self.accepted = of_contract.into_iter().chain(given).collect();
-        let subjects = self.accepted.iter().filter_map(|accepted| accepted.subject.clone());
-        Arc::make_mut(&mut self.contract).origin.accepted_findings = subjects.collect();
+    pub fn expecting_failures(mut self, given: Vec<ExpectedFailure>) -> Self {
+        let of_contract = self.overlay_contract().map(OverlayContract::expected_failures).unwrap_or_default();
+        self.expected_failures = of_contract.into_iter().chain(given).collect();
+        let subjects = self.expected_failures.iter().filter_map(|entry| entry.subject.clone());
+        Arc::make_mut(&mut self.contract).origin.expected_findings = subjects.collect();
         self
     }
 
-    /// Builds observations from results: marks accepted failures.
+    /// Builds observations from results: marks expected failures.
     pub(crate) fn counted(&self, results: Vec<CheckResult>) -> Observations {
-        let counted = |result: CheckResult| accepted::counted(&self.accepted, result.strict(self.is_strict));
+        let counted = |result: CheckResult| expected_failure::counted(&self.expected_failures, result.strict(self.is_strict));
         Observations { checks: results.into_iter().map(counted).collect(), ..Observations::default() }
     }
 

@@ -1,4 +1,4 @@
-//! Subjects that a scenario has and cannot test. They make it inconclusive, unless the user accepts the gap.
+//! Subjects that a scenario has and cannot test. They make it inconclusive, unless the user expects the gap.
 
 use crate::context::ResultContext;
 use gauntlet_core::coverage::is_untested;
@@ -11,43 +11,43 @@ check_kinds! {
 }
 
 findings! {
-    NotTested { subject: String, why: Finding, accepted: Option<String> } = "not-tested" => {
-        let accepted = accepted.as_ref().map_or(String::new(), |reason| format!(" (accepted: {reason})"));
-        format!("{subject} is not tested{accepted}: {why}")
+    NotTested { subject: String, why: Finding, expected_because: Option<String> } = "not-tested" => {
+        let expected_because = expected_because.as_ref().map_or(String::new(), |reason| format!(" (expected: {reason})"));
+        format!("{subject} is not tested{expected_because}: {why}")
     };
 }
 
 impl ResultContext {
-    /// Records that the deployment has this subject, and that it cannot be tested. Unless the user has accepted that,
+    /// Records that the deployment has this subject, and that it cannot be tested. Unless the user expects that,
     /// the scenario does not pass.
     pub fn cannot_test(&self, subject: Subject, why: impl Into<Finding>) {
         let check = self.tested(subject);
-        let accepted = self.acceptance(&check);
-        let is_accepted = accepted.is_some();
-        let finding = Finding::from(NotTested { subject: check.subject_name().to_owned(), why: why.into(), accepted });
-        self.record(match is_accepted {
+        let expected_because = self.why_expected(&check);
+        let is_expected = expected_because.is_some();
+        let finding = Finding::from(NotTested { subject: check.subject_name().to_owned(), why: why.into(), expected_because });
+        self.record(match is_expected {
             true => check.skipped(finding),
-            false => check.inconclusive(finding.hint(&format!("to go on without it: --accept '{}=REASON'", COMPLETE.id))),
+            false => check.inconclusive(finding.hint(&format!("to go on without it: --expect-failure '{}=REASON'", COMPLETE.id))),
         });
     }
 
-    /// Whether the user has accepted that this subject is not tested.
-    pub fn accepts_untested(&self, subject: Subject) -> bool {
-        self.acceptance(&self.tested(subject)).is_some()
+    /// Whether the user expects that this subject is not tested.
+    pub fn is_expected_untested(&self, subject: Subject) -> bool {
+        self.why_expected(&self.tested(subject)).is_some()
     }
 
     /// Records a subject that is not tested and does not affect the verdict.
     pub fn record_gap(&self, subject: Subject, why: Finding) {
         let check = self.tested(subject);
-        self.record(check.skipped(NotTested { subject: check.subject_name().to_owned(), why, accepted: None }));
+        self.record(check.skipped(NotTested { subject: check.subject_name().to_owned(), why, expected_because: None }));
     }
 
     fn tested(&self, subject: Subject) -> Check {
         Check::new(self.info.name, TESTED, COMPLETE.id).about(subject)
     }
 
-    fn acceptance(&self, check: &Check) -> Option<String> {
-        self.grading.accepted.iter().find(|accepted| accepted.covers(check)).map(|accepted| accepted.reason.clone())
+    fn why_expected(&self, check: &Check) -> Option<String> {
+        self.grading.expected_failures.iter().find(|entry| entry.covers(check)).map(|entry| entry.reason.clone())
     }
 }
 

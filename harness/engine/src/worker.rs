@@ -270,7 +270,7 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
     let info = planned.scenario.info();
     let snapshot = deployed.view.snapshot();
     if let Some(scenario) = &deployed.damaged_by {
-        return Some(format!("{scenario} had an accepted failure"));
+        return Some(format!("{scenario} had an expected failure"));
     }
     if let Some(workload) = deployed.replicas.scaled_up(&snapshot) {
         return Some(format!("{workload} was scaled up and uses more of its quota"));
@@ -317,7 +317,7 @@ fn not_started(shared: &Shared, planned: &Planned) {
 pub(crate) fn report_start_failure(shared: &Shared, own: Option<&Planned>) -> bool {
     let Some(StartFailure { planned, checks, facts }) = shared.take_start_failure() else { return false };
     let name = own.map_or_else(|| shared.unjudged_name(startup::SCENARIO, planned.kubernetes), Planned::name);
-    // These failures cannot be accepted, because nothing else was tested.
+    // These failures cannot be expected failures, because nothing else was tested.
     let seen = Observations { checks, ..Observations::default() };
     finish_with(shared, (&name, own.unwrap_or(&planned)), seen, collected(shared, &planned), &facts);
     true
@@ -574,7 +574,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     let (diagnostics, facts) = diagnose(shared, &ctx, clean, before).await;
     observations.explanations = shared.explain(&observations, &facts);
     let took_ms = elapsed_ms(started);
-    if !observations.faults.is_empty() && observations.checks.iter().any(|check| check.outcome == Outcome::Accepted) {
+    if !observations.faults.is_empty() && observations.checks.iter().any(|check| check.outcome == Outcome::ExpectedFailure) {
         deployed.damaged_by = Some(name.clone());
     }
     let word = verdict.word();
@@ -723,7 +723,7 @@ fn result_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -> Re
         info: planned.scenario.info(),
         grading: Arc::new(Grading {
             is_strict: shared.options.system.is_strict,
-            accepted: shared.options.system.accepted.clone(),
+            expected_failures: shared.options.system.expected_failures.clone(),
             processors: Processors::from_cluster(deployed.cluster.as_ref()),
             late_rules: LateRules::watch(deployed.cluster.clone()),
         }),

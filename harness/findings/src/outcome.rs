@@ -14,8 +14,8 @@ pub enum Outcome {
     Inconclusive,
     /// No person has confirmed the promise, so what was seen is reported and decides nothing.
     Unconfirmed,
-    /// Failed, which is known and accepted, so that it decides nothing.
-    Accepted,
+    /// Failed, as expected. It decides nothing.
+    ExpectedFailure,
     /// A stub ran, and only the real program could decide: it is reported and decides nothing.
     Skipped,
 }

@@ -18,7 +18,7 @@ pub(crate) enum Cause {
 }
 
 /// Keeps the gravest finding of each cause, and names the objects of the others in its message. Findings against
-/// different built-in checks stay apart, since a whole built-in check can be accepted.
+/// different built-in checks stay apart, since a whole built-in check can be expected to fail.
 pub fn one_per_cause(findings: Vec<LintFinding<'_>>) -> Vec<LintFinding<'_>> {
     let mut numbered: Vec<(usize, LintFinding<'_>)> = findings.into_iter().enumerate().collect();
     numbered.sort_by_key(|(_, finding)| finding.problem.is_warning);

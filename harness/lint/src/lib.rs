@@ -4,7 +4,7 @@
 //! A rule is a file with its findings, and a line in `rules`: see `docs/contributing/adding-a-lint-rule.md`.
 
 mod absent_peers;
-pub mod acceptance;
+pub mod expected_finding;
 mod accounts;
 mod addresses;
 mod autoscalers;

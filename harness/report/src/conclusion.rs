@@ -5,7 +5,7 @@ use crate::model::RunModel;
 use gauntlet_core::words::plural;
 use gauntlet_core::{ExitCode, Outcome};
 
-/// `PASSED: 5 passed, 1 accepted failure, 2 gaps`
+/// `PASSED: 5 passed, 1 expected failure, 2 gaps`
 pub fn line(run: &RunModel) -> String {
     let of_scenarios = ["passed", "failed", "inconclusive", "skipped"].map(|word| {
         let suffix = if word == "passed" { run.passed_suffix() } else { "" };
@@ -16,7 +16,7 @@ pub fn line(run: &RunModel) -> String {
     let counted = |count: usize, noun: &str| (count, plural(count, noun));
     let others = [
         (unjudged, format!("{unjudged} without a verdict")),
-        counted(checks.filter(|check| check.outcome == Outcome::Accepted).count(), "accepted failure"),
+        counted(checks.filter(|check| check.outcome == Outcome::ExpectedFailure).count(), "expected failure"),
         counted(run.warnings().len(), "warning"),
         counted(coverage::gaps(run).len(), "gap"),
     ];
@@ -45,7 +45,7 @@ mod tests {
     fn the_line_agrees_with_the_exit_code_and_counts_what_does_not_affect_it() {
         for (outcome, exit, expected) in [
             (Outcome::Passed, Some(ExitCode::Passed), "PASSED: 1 passed"),
-            (Outcome::Accepted, Some(ExitCode::Passed), "PASSED: 1 passed, 1 accepted failure"),
+            (Outcome::ExpectedFailure, Some(ExitCode::Passed), "PASSED: 1 passed, 1 expected failure"),
             (Outcome::Warning, Some(ExitCode::Passed), "PASSED: 1 passed, 1 warning"),
             (Outcome::Failed, Some(ExitCode::Failed), "FAILED: 1 failed"),
             (Outcome::Passed, Some(ExitCode::Inconclusive), "INCONCLUSIVE: 1 passed"),

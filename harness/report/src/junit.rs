@@ -198,8 +198,8 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> TestCase
     }
     let observations = &outcome.observations;
     let checks = observations.checks.iter().map(|r| {
-        let accepted = run.why_accepted(r).map_or(String::new(), |why| format!("; {why}"));
-        format!("{}: {}: {}{accepted}", run.word(r), r.check.title(), r.finding)
+        let why_expected = run.why_expected(r).map_or(String::new(), |why| format!("; {why}"));
+        format!("{}: {}: {}{why_expected}", run.word(r), r.check.title(), r.finding)
     });
     let faults = observations.faults.iter().map(fault);
     // Jenkins and GitLab turn attachments into links. Each needs its own line.

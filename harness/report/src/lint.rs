@@ -13,7 +13,7 @@ use gauntlet_lint::Problem;
 #[derive(Debug, Default)]
 pub struct Report {
     pub applications: Vec<Summary>,
-    /// Errors and warnings, also accepted ones.
+    /// Errors and warnings, also expected ones.
     pub found: Vec<Located>,
     /// Errors only if nothing supplies what the manifests lack.
     pub unchecked: Vec<Located>,
@@ -45,12 +45,12 @@ pub struct Located {
     /// `Kind namespace/name`
     pub object: String,
     pub problem: Problem,
-    /// What `--accept` takes: an id for each name under which the object is deployed. None if it cannot be accepted.
+    /// What `--expect-failure` takes: an id for each name under which the object is deployed. None if it cannot be marked as expected.
     pub ids: Vec<String>,
     /// The names of those that have it.
     pub applications: Vec<String>,
-    /// The reason for which it is accepted.
-    pub accepted: Option<String>,
+    /// The reason for which it is expected.
+    pub expected_because: Option<String>,
 }
 
 /// Something of an application that was not checked.
@@ -93,6 +93,6 @@ impl Report {
     }
 
     fn fails(&self, finding: &Located) -> bool {
-        finding.accepted.is_none() && (self.is_strict || !finding.problem.is_warning)
+        finding.expected_because.is_none() && (self.is_strict || !finding.problem.is_warning)
     }
 }

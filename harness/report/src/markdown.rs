@@ -58,7 +58,7 @@ pub fn render(run: &RunModel) -> String {
         let _ = writeln!(text, "{}\n", tested.join(" · "));
     }
     for outcome in &run.outcomes {
-        let without_effect = outcome.accepted(run).into_iter().chain(outcome.unconfirmed());
+        let without_effect = outcome.expected_failures(run).into_iter().chain(outcome.unconfirmed());
         let without_effect = without_effect.map(|line| escaped(&line));
         let of_search = outcome.of_search().into_iter().map(|line| escaped(&line));
         for reason in of_search.chain(reasons(run, outcome)).chain(without_effect) {

@@ -3,7 +3,7 @@
 use crate::text;
 use crate::timeline::{At, ScenarioTimeline};
 use crate::times::Times;
-use gauntlet_core::accepted::Accepted;
+use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::connections::{Graph, failed};
 use gauntlet_core::contents::Contents;
 use gauntlet_core::digest::Digest;
@@ -230,10 +230,10 @@ impl RunModel {
             caveats
                 .push(format!("{} of {all} promises are unconfirmed and affect no verdict: {ids}", unconfirmed.len()));
         }
-        let ids = header.accepted.iter().filter(|accepted| self.holds_again(accepted)).map(scope);
+        let ids = header.expected_failures.iter().filter(|entry| self.passes_again(entry)).map(scope);
         let ids: Vec<String> = ids.collect();
         if !ids.is_empty() {
-            caveats.push(format!("accepted as broken, but held in this run: {}", ids.join(", ")));
+            caveats.push(format!("expected to fail, but passed in this run: {}", ids.join(", ")));
         }
         caveats.extend(header.remarks.iter().chain(&self.remarks).map(ToString::to_string));
         // Once a scenario has run, the table of workloads says what ran in them.
@@ -297,23 +297,23 @@ impl RunModel {
         checks.filter(|result| result.outcome == Outcome::Warning).filter_map(shown).collect()
     }
 
-    /// Why a failure is accepted. `None` for every other result.
-    pub fn why_accepted(&self, result: &CheckResult) -> Option<String> {
-        Some(format!("accepted: {}", self.acceptance(result)?))
+    /// Why a failure is expected. `None` for every other result.
+    pub fn why_expected(&self, result: &CheckResult) -> Option<String> {
+        Some(format!("expected to fail: {}", self.reason_for_expecting(result)?))
     }
 
-    /// The reason, link and end date with which a failure is accepted.
-    fn acceptance(&self, result: &CheckResult) -> Option<String> {
-        let mut entries = self.header.iter().flat_map(|header| &header.accepted);
-        let entry = entries.find(|accepted| accepted.accepts(result));
-        entry.filter(|_| result.outcome == Outcome::Accepted).map(text::promise::acceptance)
+    /// The reason, link and end date with which a failure is expected.
+    fn reason_for_expecting(&self, result: &CheckResult) -> Option<String> {
+        let mut entries = self.header.iter().flat_map(|header| &header.expected_failures);
+        let entry = entries.find(|entry| entry.matches(result));
+        entry.filter(|_| result.outcome == Outcome::ExpectedFailure).map(text::promise::why_expected)
     }
 
-    /// Whether an accepted failure was checked and all of its checks passed.
-    fn holds_again(&self, accepted: &Accepted) -> bool {
+    /// Whether an expected failure was checked and all of its checks passed.
+    fn passes_again(&self, entry: &ExpectedFailure) -> bool {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
-        let mut checks = checks.filter(|result| accepted.covers(&result.check)).peekable();
-        !accepted.is_intermittent() && checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Passed)
+        let mut checks = checks.filter(|result| entry.covers(&result.check)).peekable();
+        !entry.is_intermittent() && checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Passed)
     }
 
     /// The suffix for *passed* if none of the deployment's own programs ran.
@@ -351,23 +351,23 @@ impl RunModel {
     }
 }
 
-/// The promise of an accepted failure, with the check and the subject to which it is limited.
-fn scope(accepted: &Accepted) -> String {
-    let limits: Vec<&str> = [&accepted.check, &accepted.subject].into_iter().flatten().map(String::as_str).collect();
-    if limits.is_empty() { accepted.promise.clone() } else { format!("{} ({})", accepted.promise, limits.join(" of ")) }
+/// The promise of an expected failure, with the check and the subject to which it is limited.
+fn scope(entry: &ExpectedFailure) -> String {
+    let limits: Vec<&str> = [&entry.check, &entry.subject].into_iter().flatten().map(String::as_str).collect();
+    if limits.is_empty() { entry.promise.clone() } else { format!("{} ({})", entry.promise, limits.join(" of ")) }
 }
 
 impl ScenarioOutcome {
-    /// Failures that are accepted, each with the reason.
-    pub fn accepted(&self, run: &RunModel) -> Vec<String> {
+    /// Failures that are expected, each with the reason.
+    pub fn expected_failures(&self, run: &RunModel) -> Vec<String> {
         let checks = self.observations.checks.iter();
-        checks.filter_map(|result| Some(format!("{}\n  {}", looks(result), run.why_accepted(result)?))).collect()
+        checks.filter_map(|result| Some(format!("{}\n  {}", looks(result), run.why_expected(result)?))).collect()
     }
 
-    /// Each promise with accepted failures and the reason, without what was seen.
-    pub fn acceptances(&self, run: &RunModel) -> BTreeSet<String> {
+    /// Each promise with expected failures and the reason, without what was seen.
+    pub fn expected_failure_reasons(&self, run: &RunModel) -> BTreeSet<String> {
         let line = |result: &CheckResult| {
-            Some(format!("accepted failure ({}): {}", result.check.promise, run.acceptance(result)?))
+            Some(format!("expected failure ({}): {}", result.check.promise, run.reason_for_expecting(result)?))
         };
         self.observations.checks.iter().filter_map(line).collect()
     }

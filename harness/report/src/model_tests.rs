@@ -245,9 +245,9 @@ fn duplicate_remarks_appear_once_in_every_report() {
 }
 
 #[test]
-fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again() {
+fn an_expected_failure_is_in_every_report_with_its_reason_until_it_passes_again() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
-    let accepted = Accepted {
+    let entry = ExpectedFailure {
         cause: None,
         promise: "redis.failover".into(),
         subject: None,
@@ -255,21 +255,21 @@ fn an_accepted_failure_is_in_every_report_with_its_reason_until_it_holds_again()
         reason: "the new release is late".into(),
         link: Some("https://issues.example/7".into()),
     };
-    let header = RunHeader { accepted: vec![accepted], ..header };
+    let header = RunHeader { expected_failures: vec![entry], ..header };
     let run = |outcome: Outcome| {
         let mut seen = observations(outcome);
-        seen.checks = seen.checks.into_iter().map(CheckResult::accepted).collect();
+        seen.checks = seen.checks.into_iter().map(CheckResult::expected_to_fail).collect();
         let events = [Event::RunStarted(header.clone()), finished("a", seen.judge(), seen)];
         model(events)
     };
     let failed = run(Outcome::Failed);
     let passed = run(Outcome::Passed);
     assert_eq!((failed.count("passed"), failed.caveats()), (1, vec![]));
-    assert_eq!(passed.caveats(), ["accepted as broken, but held in this run: redis.failover"]);
+    assert_eq!(passed.caveats(), ["expected to fail, but passed in this run: redis.failover"]);
     let table = crate::table::render(&failed, Path::new("r"), false);
-    assert!(table.contains("  accepted failure (redis.failover): the new release is late, "), "{table}");
+    assert!(table.contains("  expected failure (redis.failover): the new release is late, "), "{table}");
     for report in every_report(&failed) {
-        for expected in ["accepted failure", "the new release is late", "issues.example/7"] {
+        for expected in ["expected failure", "the new release is late", "issues.example/7"] {
             assert!(report.contains(expected), "{expected}: {report}");
         }
     }
@@ -329,7 +329,7 @@ fn scenarios_without_a_verdict_are_known() {
 }
 
 #[test]
-fn an_accepted_failure_is_named_with_its_check_and_subject() {
+fn an_expected_failure_is_named_with_its_check_and_subject() {
     for (check, subject, expected) in [
         (None, None, "jobs"),
         (Some("node.loss/no-job-lost"), None, "jobs (node.loss/no-job-lost)"),
@@ -337,8 +337,8 @@ fn an_accepted_failure_is_named_with_its_check_and_subject() {
     ] {
         let check = check.map(str::to_owned);
         let subject = subject.map(str::to_owned);
-        let accepted =
-            Accepted { promise: "jobs".into(), check, subject, cause: None, reason: String::new(), link: None };
-        assert_eq!(scope(&accepted), expected);
+        let entry =
+            ExpectedFailure { promise: "jobs".into(), check, subject, cause: None, reason: String::new(), link: None };
+        assert_eq!(scope(&entry), expected);
     }
 }

@@ -1,6 +1,6 @@
 //! The results that a promise can have in a run.
 
-use gauntlet_core::accepted::Accepted;
+use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::event::Promised;
 use gauntlet_core::verdict::SkipReason;
 use gauntlet_core::{Capability, CheckResult};
@@ -52,10 +52,10 @@ pub enum PromiseResult<'a> {
     Warned {
         warning: &'a CheckResult,
     },
-    /// Failed, which is known and accepted.
-    Accepted {
+    /// Failed, as expected.
+    ExpectedFailure {
         failure: &'a CheckResult,
-        entry: Option<&'a Accepted>,
+        entry: Option<&'a ExpectedFailure>,
     },
     NotJudged(NotJudged<'a>),
 }

@@ -45,9 +45,9 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     if !inconclusive.is_empty() {
         return PromiseResult::NotJudged(NotJudged::Inconclusive { scenarios: inconclusive });
     }
-    if let Some(failure) = first(Outcome::Accepted) {
-        let mut entries = run.header.iter().flat_map(|header| &header.accepted);
-        return PromiseResult::Accepted { failure, entry: entries.find(|entry| entry.accepts(failure)) };
+    if let Some(failure) = first(Outcome::ExpectedFailure) {
+        let mut entries = run.header.iter().flat_map(|header| &header.expected_failures);
+        return PromiseResult::ExpectedFailure { failure, entry: entries.find(|entry| entry.matches(failure)) };
     }
     if let Some(warning) = first(Outcome::Warning) {
         return PromiseResult::Warned { warning };

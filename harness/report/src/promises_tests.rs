@@ -67,11 +67,11 @@ fn a_promise_is_passed_failed_or_skipped_with_a_reason() {
 }
 
 #[test]
-fn the_headline_counts_accepted_failures() {
-    let run = run(&["a"], |_| {}, with(Outcome::Accepted));
+fn the_headline_counts_expected_failures() {
+    let run = run(&["a"], |_| {}, with(Outcome::ExpectedFailure));
     assert_eq!(
         headline(&judge_all(&run)).unwrap(),
-        "1 of 1 promises of this overlay judged; 1 of them broken, accepted"
+        "1 of 1 promises of this overlay judged; 1 of them expected failure"
     );
 }
 

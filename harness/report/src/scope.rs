@@ -90,14 +90,14 @@ fn substituted(run: &RunModel) -> Option<String> {
 
 fn not_judged(run: &RunModel) -> Option<String> {
     let checks = run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
-    let accepted: BTreeSet<&str> =
-        checks.filter(|check| check.outcome == Outcome::Accepted).map(|check| check.check.promise.as_str()).collect();
+    let expected_failures: BTreeSet<&str> =
+        checks.filter(|check| check.outcome == Outcome::ExpectedFailure).map(|check| check.check.promise.as_str()).collect();
     let promises = promises::judge_all(run);
     let open = promises.iter().filter(|promise| promise.is_of_overlay() && !promise.is_judged()).count();
     let some = |count: usize, noun: &str, what: &str| (count > 0).then(|| format!("{} {what}", plural(count, noun)));
     some(run.count("inconclusive"), "scenario", "could not be judged")
         .or_else(|| {
-            (!accepted.is_empty()).then(|| format!("failures are accepted for {}", Vec::from_iter(accepted).join(", ")))
+            (!expected_failures.is_empty()).then(|| format!("failures are expected for {}", Vec::from_iter(expected_failures).join(", ")))
         })
         .or_else(|| coverage::gaps(run).into_iter().next())
         .or_else(|| some(open, "promise", "of the contract remained unjudged"))

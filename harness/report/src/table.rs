@@ -153,7 +153,7 @@ fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, width: usi
     let metrics = metrics(outcome, WIDTH.saturating_sub(start(&word).chars().count()));
     let word = if colour { format!("\x1b[{}m{word}\x1b[0m", paint(&outcome.verdict)) } else { word };
     let _ = writeln!(text, "{}", (start(&word) + &printable(&metrics)).trim_end());
-    let reasons = outcome.reasons(run).into_iter().chain(outcome.acceptances(run)).chain(outcome.unconfirmed());
+    let reasons = outcome.reasons(run).into_iter().chain(outcome.expected_failure_reasons(run)).chain(outcome.unconfirmed());
     let mut reasons: Vec<String> = reasons.collect();
     if reasons.len() > REASONS {
         let more = reasons.split_off(REASONS).len();

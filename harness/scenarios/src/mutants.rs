@@ -1,5 +1,5 @@
 //! Tests of the bundled mutants: each scenario, promise and check has one, which proves that it can fail. Failures
-//! that are accepted link to their findings.
+//! that are expected link to their findings.
 
 use crate::registry;
 use crate::systems;
@@ -29,16 +29,16 @@ fn scenarios(contract: &Contract) -> Vec<&'static dyn Scenario> {
 }
 
 /// Whether no mutant could fail on a promise: no scenario of this system judges it, or all of its failures are
-/// accepted.
+/// expected to fail.
 fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
     let id = promise.id.value.as_str();
-    let mut accepted = contract.accepted.iter().filter(|entry| entry.overlays.is_empty());
+    let mut expected_failures = contract.expected_failures.iter().filter(|entry| entry.overlays.is_empty());
     let mut deployments = contract.overlays.keys().filter_map(|overlay| contract.for_overlay(Some(overlay)));
     let mut has_judge =
         || deployments.any(|deployment| plan::judges(&scenarios(contract), deployment).contains_key(id));
     promise.judged_in.is_some()
         || (contract.absent_program(promise).is_some() && !has_judge())
-        || accepted.any(|entry| entry.promise.value == id && entry.subject.is_none() && entry.check.is_none())
+        || expected_failures.any(|entry| entry.promise.value == id && entry.subject.is_none() && entry.check.is_none())
 }
 
 #[test]
@@ -130,12 +130,12 @@ fn mutants_name_promises_checks_and_overlays_that_exist() {
 }
 
 #[test]
-fn every_accepted_failure_links_to_its_finding() {
+fn every_expected_failure_links_to_its_finding() {
     let mut wrong = Vec::new();
     for name in systems::names().unwrap() {
         let found = systems::load(&name).unwrap_or_else(|error| panic!("{error}"));
         let findings = std::fs::read_to_string(found.directory.join("FINDINGS.md")).unwrap();
-        for entry in &found.contract.accepted {
+        for entry in &found.contract.expected_failures {
             let anchor = entry.link.as_deref().and_then(|link| link.strip_prefix("FINDINGS.md#"));
             if anchor.is_none_or(|anchor| !findings.contains(&format!("<a id=\"{anchor}\">"))) {
                 wrong.push(format!("{name}: {}", entry.promise.value));

@@ -243,9 +243,9 @@ pub struct LintArgs {
     #[arg(long)]
     pub strict: bool,
 
-    /// Accept one finding, or all against a built-in check: they are reported, but do not fail (can be repeated)
+    /// Expect one finding, or all against a built-in check: they are reported, but do not fail (can be repeated)
     #[arg(long, value_name = "ID=REASON")]
-    pub accept: Vec<String>,
+    pub expect_failure: Vec<String>,
 
     /// Also write the findings to FILE as JUnit XML
     #[arg(long, value_name = "FILE")]
@@ -341,7 +341,7 @@ pub struct ListArgs {
     #[arg(long, value_name = "NAME|DIR")]
     pub system: Option<String>,
 
-    /// Show what is expected of every deployment, and why; --accept takes these ids
+    /// Show what is expected of every deployment, and why; --expect-failure takes these ids
     #[arg(long, conflicts_with = "system")]
     pub built_in_checks: bool,
 }

@@ -138,10 +138,10 @@ pub struct RunArgs {
     )]
     pub seed: Option<u64>,
 
-    /// Accept failures of a promise: they are reported, but do not fail the run (can be repeated).
+    /// Expect a promise to fail: its failures are reported, but do not fail the run (can be repeated).
     /// Reports show the ids, also those of built-in checks such as kubernetes.drains and of single findings in manifests
     #[arg(long, value_name = "PROMISE=REASON", hide_short_help = true)]
-    pub accept: Vec<String>,
+    pub expect_failure: Vec<String>,
 
     /// Exit with 0 instead of 3 if all scenarios are skipped, or one that --only names in full
     #[arg(long, hide_short_help = true)]

@@ -24,7 +24,7 @@ use crate::deployment::namespace;
 use crate::deployment::repository::NotRead;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, ExitCode};
-use gauntlet_lint::acceptance::Acceptance;
+use gauntlet_lint::expected_finding::ExpectedFinding;
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::{Report, Summary};
 use inputs::Entry;
@@ -36,11 +36,11 @@ use std::path::Path;
 /// An option is invalid, the only input cannot be read, or a file cannot be written.
 pub async fn lint(mut arguments: LintArgs) -> Result<ExitCode, Error> {
     arguments.chart.kube_version = Some(arguments.kubernetes.to_string());
-    let acceptances = arguments.accept.iter().map(|text| Acceptance::parse(text)).collect::<Result<Vec<_>, Error>>()?;
+    let expected_findings = arguments.expect_failure.iter().map(|text| ExpectedFinding::parse(text)).collect::<Result<Vec<_>, Error>>()?;
     let mut lines = Lines::new(std::env::current_dir().with_context(|| "cannot find the current directory")?);
     let entries = inputs::read(&arguments, &mut lines).await?;
     let mut report = check(&arguments, &entries, &mut lines).await;
-    accept(&acceptances, &mut report);
+    mark_expected(&expected_findings, &mut report);
     report.found = causes::merged(report.found);
     report.unchecked = causes::merged(report.unchecked);
     let advice = namespace::advice(report.found.iter().map(|finding| &finding.problem));
@@ -92,17 +92,17 @@ fn notes(entries: &[Entry]) -> Vec<String> {
     names.into_iter().map(|(remark, names)| format!("note: {}: {remark}", names.join(", "))).collect()
 }
 
-/// Marks the accepted findings, and names the acceptances that match none.
-fn accept(acceptances: &[Acceptance], report: &mut Report) {
-    for acceptance in acceptances {
+/// Marks the expected findings, and names the ids that match none.
+fn mark_expected(expected_findings: &[ExpectedFinding], report: &mut Report) {
+    for expected in expected_findings {
         let mut matching =
-            report.found.iter_mut().filter(|located| located.ids.iter().any(|id| acceptance.accepts(id))).peekable();
+            report.found.iter_mut().filter(|located| located.ids.iter().any(|id| expected.matches(id))).peekable();
         if matching.peek().is_none() {
             report
                 .remarks
-                .push(format!("note: {} is accepted, but matches no finding that can be accepted", acceptance.id));
+                .push(format!("note: {} is expected to fail, but matches no finding that can be expected", expected.id));
         }
-        matching.for_each(|finding| finding.accepted = Some(acceptance.reason.clone()));
+        matching.for_each(|finding| finding.expected_because = Some(expected.reason.clone()));
     }
 }
 

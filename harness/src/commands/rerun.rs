@@ -65,7 +65,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.options("--overlay", overlay);
     words.options("--schedule", arguments.schedule.as_deref().map(Path::display));
     words.options("--get", &arguments.get);
-    words.options("--accept", &arguments.accept);
+    words.options("--expect-failure", &arguments.expect_failure);
     words.0.extend(arguments.strict.then(|| "--strict".to_owned()));
     words.option("--cluster", &cluster.cluster);
     words.options("--nodes", arguments.nodes);
@@ -219,7 +219,7 @@ mod tests {
             "gauntlet run --exact --only redis.failover --repeat 10 --parallel 2 --keep=failed",
             "gauntlet run nexus --only drain",
             "gauntlet run --ideal --dns-ttl 30",
-            "gauntlet run ./shop --smoke --accept 'kubernetes.drains=one replica'",
+            "gauntlet run ./shop --smoke --expect-failure 'kubernetes.drains=one replica'",
             "gauntlet run ./chart --values a.yaml --values 'b c.yaml' --from ./old",
             "gauntlet run ./live --load-restrictor LoadRestrictionsNone",
             "gauntlet run install.yaml -n argocd",

@@ -67,7 +67,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     plan.check_host_commands(&arguments)?;
     let RunPlan { mut system, scenarios: planned, of_all_shards, tests } = plan;
     let schedule = schedule::schedule(&arguments, provider.as_ref(), &planned, &system)?;
-    let accepted = deployment::accepted(&system.contract, &arguments.accept)?;
+    let expected_failures = deployment::expected_failures(&system.contract, &arguments.expect_failure)?;
     let interrupted = interrupt::token()?;
     let prepared = PreparedRun { arguments: &arguments, system: &system, scenarios: &planned };
     let prepare = async {
@@ -85,7 +85,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     }
     let id = super::run_id::unused(&arguments.report);
     let seed = arguments.seed.map_or_else(|| Seed::short(uuid::Uuid::new_v4().as_u64_pair().1), Seed);
-    let system = system.accepting(accepted);
+    let system = system.expecting_failures(expected_failures);
     let directory = Directory::create(&arguments.report, &id)?;
     let reporters = Reporters::new(reporters(&arguments, &directory, summary, verbose));
     let rendered = system.charts().into_iter().flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks));

@@ -130,7 +130,7 @@ pub async fn load(paths: &[String], settings: &Settings, arguments: &RunArgs) ->
     if inputs.iter().any(|input| !input.applications.is_empty()) {
         all.leave_to_controllers();
     }
-    all.remarks.extend(unread::remarks(all.unread.into_iter().map(|unread| unread.error).collect(), &arguments.accept)?);
+    all.remarks.extend(unread::remarks(all.unread.into_iter().map(|unread| unread.error).collect(), &arguments.expect_failure)?);
     let mut system = system(&inputs, all.units)?;
     system.remarks.extend(all.remarks);
     Ok(system)

@@ -33,12 +33,12 @@ use gauntlet_cluster::chart::{is_chart, is_remote};
 use gauntlet_cluster::host;
 use gauntlet_cluster::render::is_kustomization;
 use gauntlet_cluster::render::references::References;
-use gauntlet_core::accepted::Accepted;
+use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::manifests::node_count;
 use gauntlet_core::{Contract, Error, built_in_check, findings, suggest};
 use gauntlet_engine::system::System;
-use gauntlet_lint::acceptance::Acceptance;
+use gauntlet_lint::expected_finding::ExpectedFinding;
 use gauntlet_scenarios::registry;
 use gauntlet_systems as systems;
 use manifests::STANDARD_INPUT;
@@ -59,7 +59,7 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     let mut system = named(arguments).await?.modelled(!pulls_images, &registry::sections()).await?;
     system.check_replacements(!pulls_images)?;
     check_names(&system).await?;
-    system.remarks.extend(unread::remarks(unread::of_overlay(&system.left_out), &arguments.accept)?);
+    system.remarks.extend(unread::remarks(unread::of_overlay(&system.left_out), &arguments.expect_failure)?);
     let nodes = node_count::nodes_needed(&system.render().await?.objects);
     let has_size = arguments.nodes.is_some() || system.overlay_contract().is_some_and(|deployment| deployment.overlay.nodes.is_some());
     if !has_size && u64::from(nodes) > node_count::MIN_NODES {
@@ -137,16 +137,16 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
     inputs::load(&arguments.deployments, &arguments.chart.settings(), arguments).await
 }
 
-/// Failures that the command accepts, given as `PROMISE=REASON`, or with the id of one finding in the manifests.
+/// Failures that the command expects, given as `PROMISE=REASON`, or with the id of one finding in the manifests.
 ///
 /// # Errors
 /// No promise or built-in check has that id, or there is no reason.
-pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, Error> {
+pub fn expected_failures(contract: &Contract, given: &[String]) -> Result<Vec<ExpectedFailure>, Error> {
     let ids = contract.promises.iter().map(|promise| promise.id.as_str());
     let known: Vec<&str> = ids.chain(built_in_check::ALL.map(|expected| expected.id)).collect();
-    let accepted = |text: &String| {
+    let parse = |text: &String| {
         let (id, reason) = text.split_once('=').unwrap_or((text, ""));
-        let entry = |promise: &str, subject: Option<String>| Accepted {
+        let entry = |promise: &str, subject: Option<String>| ExpectedFailure {
             promise: promise.to_owned(),
             check: None,
             subject,
@@ -155,27 +155,27 @@ pub fn accepted(contract: &Contract, given: &[String]) -> Result<Vec<Accepted>, 
             link: None,
         };
         if !known.contains(&id) && id.contains(':') {
-            let Acceptance { built_in_check, id, .. } = Acceptance::parse(text)?;
+            let ExpectedFinding { built_in_check, id, .. } = ExpectedFinding::parse(text)?;
             return Ok(entry(contract.promise_of(built_in_check.id), Some(id)));
         }
         if !known.contains(&id) {
-            let error = Error::input(format!("--accept: no promise is called `{id}`"));
+            let error = Error::input(format!("--expect-failure: no promise is called `{id}`"));
             return Err(suggest::sentence(id, known.iter().copied()).into_iter().fold(error, Error::hint));
         }
         if reason.trim().is_empty() {
             return Err(
-                Error::input(format!("--accept {id}: a reason is required")).hint(format!("--accept '{id}=REASON'"))
+                Error::input(format!("--expect-failure {id}: a reason is required")).hint(format!("--expect-failure '{id}=REASON'"))
             );
         }
         let promise = contract.promise_of(id);
         if promise != id {
-            // It would accept everything else that the promise covers.
-            return Err(Error::input(format!("--accept: `{id}` is judged as the promise `{promise}`"))
-                .hint("accept that promise, or one check of it under `accepted` in the contract"));
+            // It would match everything else that the promise covers.
+            return Err(Error::input(format!("--expect-failure: `{id}` is judged as the promise `{promise}`"))
+                .hint("name that promise, or one check of it under `expectedFailures` in the contract"));
         }
         Ok(entry(id, None))
     };
-    given.iter().map(accepted).collect()
+    given.iter().map(parse).collect()
 }
 
 /// The overlay of that name, or the default one.

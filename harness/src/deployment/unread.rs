@@ -1,4 +1,4 @@
-//! A run does not begin while something that it has to deploy is unread, unless the user accepts that.
+//! A run does not begin while something that it has to deploy is unread, unless the user expects that.
 
 use super::selection::controllers::is_declaration;
 use gauntlet_cluster::apply::name_of;
@@ -8,17 +8,17 @@ use gauntlet_core::{Error, ExitCode, Finding, findings};
 use serde_json::Value;
 
 findings! {
-    UnreadAccepted { what: String, reason: String } = "unread-accepted"
-        => format!("not tested (accepted: {reason}): {what}");
+    UnreadExpected { what: String, reason: String } = "unread-expected"
+        => format!("not tested (expected: {reason}): {what}");
 }
 
-/// The remarks for what is `unread`. `accepted` are the values of `--accept`.
+/// The remarks for what is `unread`. `expected_failures` are the values of `--expect-failure`.
 ///
 /// # Errors
-/// The input is invalid, or the gap is not accepted. The error names all that is unread.
-pub fn remarks(unread: Vec<Error>, accepted: &[String]) -> Result<Vec<Finding>, Error> {
+/// The input is invalid, or the gap is not expected. The error names all that is unread.
+pub fn remarks(unread: Vec<Error>, expected_failures: &[String]) -> Result<Vec<Finding>, Error> {
     let lines: Vec<String> = unread.iter().map(|error| error.message.clone()).collect();
-    let reason = accepted.iter().find_map(|acceptance| acceptance.strip_prefix(COMPLETE.id)?.strip_prefix('='));
+    let reason = expected_failures.iter().find_map(|acceptance| acceptance.strip_prefix(COMPLETE.id)?.strip_prefix('='));
     let Some(worst) = unread.into_iter().min_by_key(|error| error.exit_code() != ExitCode::BadInput) else {
         return Ok(vec![]);
     };
@@ -26,10 +26,10 @@ pub fn remarks(unread: Vec<Error>, accepted: &[String]) -> Result<Vec<Finding>, 
     match reason {
         _ if error.exit_code() == ExitCode::BadInput => Err(error),
         None => {
-            Err(error.hint(format!("nothing was deployed; to test what was read: --accept '{}=REASON'", COMPLETE.id)))
+            Err(error.hint(format!("nothing was deployed; to test what was read: --expect-failure '{}=REASON'", COMPLETE.id)))
         }
         Some(reason) => {
-            Ok(lines.into_iter().map(|what| UnreadAccepted { what, reason: reason.into() }.into()).collect())
+            Ok(lines.into_iter().map(|what| UnreadExpected { what, reason: reason.into() }.into()).collect())
         }
     }
 }
@@ -48,15 +48,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_accepted_gap_lets_a_run_begin() {
+    fn only_an_expected_gap_lets_a_run_begin() {
         let gap = || Error::harness("no answer");
-        for (unread, accepted, expected) in [
+        for (unread, given, expected) in [
             (vec![], "other=why", Ok(0)),
             (vec![gap()], "other=why", Err(ExitCode::Inconclusive)),
             (vec![gap()], "coverage.complete=why", Ok(1)),
             (vec![gap(), Error::input("no such path")], "coverage.complete=why", Err(ExitCode::BadInput)),
         ] {
-            assert_eq!(remarks(unread, &[accepted.into()]).map(|remarks| remarks.len()).map_err(|error| error.exit_code()), expected);
+            assert_eq!(remarks(unread, &[given.into()]).map(|remarks| remarks.len()).map_err(|error| error.exit_code()), expected);
         }
     }
 }

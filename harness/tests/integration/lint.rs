@@ -1,4 +1,4 @@
-//! `lint` with several applications, accepted findings, and objects that are defined twice.
+//! `lint` with several applications, expected findings, and objects that are defined twice.
 
 use crate::manifests::{ONLY, WEB, ends};
 use crate::support::Place;
@@ -63,15 +63,15 @@ spec:
     }
 }
 
-fn one_finding_is_accepted_in_lint_and_in_a_run() {
+fn one_finding_is_expected_in_lint_and_in_a_run() {
     let place =
         Place::with_files(&[("one.yaml", &needing(&["a"])), ("two.yaml", &needing(&["a", "b"])), ("none.yaml", WEB)]);
-    let output = ends(&place, "lint one.yaml --rules-only", 1, "--accept '");
-    let accept = output.split('\'').nth(1).unwrap().replace("REASON", "by-hand");
+    let output = ends(&place, "lint one.yaml --rules-only", 1, "--expect-failure '");
+    let id = output.split('\'').nth(1).unwrap().replace("REASON", "by-hand");
     for command in ["lint --rules-only", &format!("run {ONLY}")] {
-        ends(&place, &format!("{command} one.yaml --accept {accept}"), 0, "by-hand");
-        ends(&place, &format!("{command} two.yaml --accept {accept}"), 1, "ConfigMap b");
-        ends(&place, &format!("{command} none.yaml --accept {accept}"), 0, "matches no finding");
+        ends(&place, &format!("{command} one.yaml --expect-failure {id}"), 0, "by-hand");
+        ends(&place, &format!("{command} two.yaml --expect-failure {id}"), 1, "ConfigMap b");
+        ends(&place, &format!("{command} none.yaml --expect-failure {id}"), 0, "matches no finding");
     }
 }
 
@@ -112,7 +112,7 @@ pub fn tests() -> Vec<live_test::Test> {
         a_base_and_its_overlay_have_one_report_with_each_cause_once,
         siblings_supply_objects_and_a_broken_one_does_not_end_the_others,
         an_unread_chart_explains_only_what_it_may_supply,
-        one_finding_is_accepted_in_lint_and_in_a_run,
+        one_finding_is_expected_in_lint_and_in_a_run,
         an_object_that_one_cluster_gets_in_two_ways_is_an_error,
     ]
 }

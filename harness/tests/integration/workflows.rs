@@ -51,9 +51,9 @@ fn the_action_passes_its_arguments_unexpanded() {
     for (command, args, shard, expected, output) in [
         (
             "run",
-            "'my app'\n--accept \"a=$(id); *\"",
+            "'my app'\n--expect-failure \"a=$(id); *\"",
             "",
-            "run|my app|--accept|a=$(id); *|--report|out|--summary|summary|",
+            "run|my app|--expect-failure|a=$(id); *|--report|out|--summary|summary|",
             "cluster=embedded",
         ),
         ("run", "app --cluster kind", "2/4", "run|app|--cluster|kind|--report|out|--shard|2/4|", "cluster=kind"),

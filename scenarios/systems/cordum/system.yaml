@@ -774,7 +774,7 @@ backups:
     overlays: [production]
 
 # Findings of FINDINGS.md.
-accepted:
+expectedFailures:
   - &stores-keep-certificates
     promise: certificates.rotation
     check: certificate.renewal/new-certificate-served
@@ -789,7 +789,7 @@ accepted:
     reason: the base has no volume for NATS, so its streams are gone with its pod (finding 42)
     link: FINDINGS.md#finding-42
   # Each scenario that may replace the pod of NATS or Redis. `worker.loss` does not, and judges losses.
-  # Duplicated jobs are accepted nowhere.
+  # Duplicated jobs are expected nowhere.
   - &jobs-are-lost
     promise: scheduler.locking
     check: release.restart/no-job-lost

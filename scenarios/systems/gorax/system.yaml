@@ -834,7 +834,7 @@ monitoring:
   promise: metrics
   overlays: [production]
 
-accepted:
+expectedFailures:
   - promise: scaling.production
     check: connection-pools/step-passes
     subject: run sh -c sh connection-pools/open.sh $(sh connection-pools/needed.sh prod)

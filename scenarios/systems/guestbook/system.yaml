@@ -148,7 +148,7 @@ objectives:
     plainLossPercent: 0
     promise: entries
 
-accepted:
+expectedFailures:
   - promise: availability
     reason: no follower takes over from the leader (finding 6)
     link: FINDINGS.md#finding-6

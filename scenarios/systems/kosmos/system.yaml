@@ -694,7 +694,7 @@ objects:
 nodes: {count: 3, cpu: "4", memory: 8G, storage: 100G, promise: nodes, overlays: [production, printed, canary]}
 
 # Findings of FINDINGS.md.
-accepted:
+expectedFailures:
   - promise: nodes
     check: deployment.conformance/volumes
     overlays: [production, printed, canary]

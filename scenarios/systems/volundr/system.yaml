@@ -17,12 +17,12 @@ overlays:
   alternatives:
     path: deploy/alternatives
     rendered: rendered/alternatives.yaml
-  # Every line of the checklist is checked here, and those that are not met are under `accepted`.
+  # Every line of the checklist is checked here, and those that are not met are under `expectedFailures`.
   development:
     path: deploy/development
     rendered: rendered/development.yaml
     remark: >-
-      this is an installation for development: every line of the checklist that it does not meet is reported as an accepted failure
+      this is an installation for development: every line of the checklist that it does not meet is reported as an expected failure
 
 # In the order of the checklist's groups.
 promises:
@@ -627,7 +627,7 @@ objects:
      has: {spec: {template: {spec: {containers: [{name: volundr, readinessProbe: {httpGet: {port: 8080, path: /health}}}]}}}}}
 
 # Lines of the checklist that an installation for development does not meet, each by the group that it stands in.
-accepted:
+expectedFailures:
   - &plain-http
     promise: ingress.tls
     check: deployment.conformance/ingress

@@ -71,8 +71,8 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
     Recheck { scenario: scenario.to_owned(), old: old.clone(), new, rows, controls, kept }
 }
 
-/// Carries the recorded qualifiers over to a new result: an unconfirmed promise stays unconfirmed, an accepted failure
-/// stays accepted, a check that was not judged cannot hold, and a finding blamed on an overloaded machine stays so.
+/// Carries the recorded qualifiers over to a new result: an unconfirmed promise stays unconfirmed, an expected failure
+/// stays expected, a check that was skipped cannot pass, and a finding blamed on an overloaded machine stays so.
 fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
     let was_overloaded =
         |old: &&CheckResult| old.finding.read::<ExternalCause>().is_some_and(|tolerated| is_same(&tolerated.seen, &new.finding));
@@ -84,7 +84,7 @@ fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
             CheckResult { outcome: Outcome::Skipped, ..new.clone() }
         }
         Some(Outcome::Unconfirmed) => new.clone().unconfirmed(),
-        Some(Outcome::Accepted) => new.clone().accepted(),
+        Some(Outcome::ExpectedFailure) => new.clone().expected_to_fail(),
         old => new.clone().strict(old == Some(Outcome::Failed)),
     }
 }

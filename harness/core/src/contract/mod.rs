@@ -17,12 +17,12 @@
 //! - [`check`]: validation: dangling references and contradictions
 //! - `defaults`: what a contract may leave out because it follows from the rest
 //! - [`overlay_contract`]: the contract as one overlay deploys it
-//! - [`accepted`]: known failures that do not affect the verdict
+//! - [`expected_failure`]: known failures that do not affect the verdict
 //! - [`section`]: the keys that scenarios own
 //! - `schema`: the JSON schema of values that are parsed from text. The schema and the reference page are generated
 //!   from the doc comments of the types, which are therefore written for users
 
-pub mod accepted;
+pub mod expected_failure;
 pub mod candidate;
 pub mod check;
 pub mod command;
@@ -141,7 +141,7 @@ impl Contract {
             limits_startup: document.has(&["steadyState", "within"]),
             has_operators: false,
             twins: vec![],
-            accepted_findings: vec![],
+            expected_findings: vec![],
         };
         Ok(Self { origin, ..document.read().map_err(only)? })
     }

@@ -1,6 +1,6 @@
 //! The contract as a whole: promises, overlays, and the tables that say what is promised.
 
-use super::accepted::AcceptedFailure;
+use super::expected_failure::ExpectedFailureEntry;
 use super::network::Network;
 use super::object::ObjectFields;
 use super::objective::{Objectives, Pipeline, Serving, SteadyState};
@@ -99,7 +99,7 @@ pub struct Contract {
     pub objectives: Objectives,
     /// Known failures that do not affect the verdict.
     #[serde(default)]
-    pub accepted: Vec<AcceptedFailure>,
+    pub expected_failures: Vec<ExpectedFailureEntry>,
     #[serde(skip)]
     pub(super) sections: Sections,
     /// Whether the manifests have a NetworkPolicy. Only a model knows.
@@ -132,8 +132,8 @@ pub struct Origin {
     pub has_operators: bool,
     /// All definitions of the objects that one input defines in different ways. Only the last of each is deployed.
     pub twins: Vec<serde_json::Value>,
-    /// The ids of the findings in the manifests that are accepted one by one.
-    pub accepted_findings: Vec<String>,
+    /// The ids of the findings in the manifests that are expected one by one.
+    pub expected_findings: Vec<String>,
 }
 
 /// A name in a section that stands for something in the manifests.

@@ -1,6 +1,6 @@
 //! The view of a contract for one overlay: entries of other overlays are omitted, and overrides are resolved.
 
-use super::accepted::AcceptedFailure;
+use super::expected_failure::ExpectedFailureEntry;
 use super::model::{Contract, Overlay, Promise};
 use super::object::{Autoscaler, Pdb, DefaultResources, ObjectFields};
 use super::objective::{Consensus, Failover, Pipeline, Serving};
@@ -107,7 +107,7 @@ impl<'a> OverlayContract<'a> {
         ingresses: |c| &c.ingresses => Ingress;
         objects: |c| &c.objects => ObjectFields;
         promises: |c| &c.promises => Promise;
-        accepted_failures: |c| &c.accepted => AcceptedFailure;
+        expected_failure_entries: |c| &c.expected_failures => ExpectedFailureEntry;
     }
 
     /// The PDBs that `objects` promises, each with a number of pods for one workload of the file.

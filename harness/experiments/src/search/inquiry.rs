@@ -73,7 +73,7 @@ impl Inquiry {
     pub fn new(symptom: Symptom, first: TrialResult) -> Self {
         let mut shrinker = Shrinker::new();
         let stage = match symptom.gravity {
-            SymptomSeverity::Final | SymptomSeverity::Accepted => Stage::Done,
+            SymptomSeverity::Final | SymptomSeverity::ExpectedFailure => Stage::Done,
             SymptomSeverity::Proven | SymptomSeverity::Suspected if first.course.steps.len() > 1 => {
                 let alone = shrinker.next(&first.course.steps, first.suspect(&symptom));
                 alone.map_or(Stage::Confirm, |candidate| Stage::Guess(candidate.steps))

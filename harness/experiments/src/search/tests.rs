@@ -52,7 +52,7 @@ enum Reaction {
     StaysDown,
     /// The control was not clean.
     SeemsToLoseData,
-    IsAccepted,
+    FailsAsExpected,
     IsUndecided,
     HasNoEffect,
     IsNotHealed,
@@ -102,7 +102,7 @@ impl Fake {
                 Reaction::LosesData | Reaction::SeemsToLoseData => (ACKNOWLEDGED_WRITES, Outcome::Failed),
                 Reaction::LosesRecords => (RECORDS_CURRENT, Outcome::Failed),
                 Reaction::StaysDown => (STEADY_STATE, Outcome::Failed),
-                Reaction::IsAccepted => (ACKNOWLEDGED_WRITES, Outcome::Accepted),
+                Reaction::FailsAsExpected => (ACKNOWLEDGED_WRITES, Outcome::ExpectedFailure),
                 Reaction::IsUndecided => (ACKNOWLEDGED_WRITES, Outcome::Inconclusive),
                 _ => (STEADY_STATE, Outcome::Passed),
             };
@@ -261,11 +261,11 @@ fn unproven_faults_count_for_nothing_and_a_fault_that_is_not_healed_is_inconclus
 }
 
 #[test]
-fn without_shrinking_the_first_confirmed_failure_ends_the_search_and_an_accepted_one_does_not() {
+fn without_shrinking_the_first_confirmed_failure_ends_the_search_and_an_expected_one_does_not() {
     let settings = Settings { shrink_for: None, ..TEN_MINUTES };
     let (fake, verdict) = Fake::search(settings, 1, 1000, |_, _| Reaction::StaysDown);
     assert_eq!((verdict, fake.trials, fake.finding().1.symptom.as_str()), (Verdict::Failed, 2, "steady-state of web"));
-    let (fake, verdict) = Fake::search(settings, 1, 1000, |_, _| Reaction::IsAccepted);
+    let (fake, verdict) = Fake::search(settings, 1, 1000, |_, _| Reaction::FailsAsExpected);
     assert!(matches!(verdict, Verdict::Passed(_)) && fake.now >= settings.length);
     assert_eq!((fake.finding().0, fake.finding().1.replays), ("passed", 0));
 }

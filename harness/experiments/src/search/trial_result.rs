@@ -52,8 +52,8 @@ pub enum SymptomSeverity {
     Final,
     /// Something could not be decided. Unless that recurs, the trial counts for nothing.
     Undecided,
-    /// The user has accepted the failure. It is reported with its round, and not replayed.
-    Accepted,
+    /// The user expects the failure. It is reported with its round, and not replayed.
+    ExpectedFailure,
 }
 
 /// What has gone wrong, without all that differs between replays.
@@ -126,20 +126,20 @@ impl TrialResult {
 
     /// Whether its verdict says something about the deployment.
     pub fn is_judged(&self) -> bool {
-        self.trial.verdict == Verdict::Failed || self.symptoms().iter().all(|symptom| symptom.gravity == SymptomSeverity::Accepted)
+        self.trial.verdict == Verdict::Failed || self.symptoms().iter().all(|symptom| symptom.gravity == SymptomSeverity::ExpectedFailure)
     }
 
-    /// With those that are accepted.
+    /// With those that are expected.
     fn failures(&self) -> impl Iterator<Item = &CheckResult> {
         let seen = &self.trial.observations;
         let counts = |result: &CheckResult| result.is_failed() && !seen.is_in_doubt(result);
-        seen.checks.iter().filter(move |result| counts(result) || result.outcome == Outcome::Accepted)
+        seen.checks.iter().filter(move |result| counts(result) || result.outcome == Outcome::ExpectedFailure)
     }
 
     fn of_failure(&self, result: &CheckResult) -> Vec<Symptom> {
         let check = &result.check;
         let gravity = match is_time_limit(check) {
-            _ if result.outcome == Outcome::Accepted => SymptomSeverity::Accepted,
+            _ if result.outcome == Outcome::ExpectedFailure => SymptomSeverity::ExpectedFailure,
             _ if check.situation == Some(Situation::NoFault) || self.course.steps.is_empty() => SymptomSeverity::Final,
             true => SymptomSeverity::Suspected,
             false => SymptomSeverity::Proven,

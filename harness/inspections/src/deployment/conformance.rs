@@ -67,7 +67,7 @@ mod tests {
     use super::*;
     use crate::systems;
     use gauntlet_core::Error;
-    use gauntlet_core::accepted::counted;
+    use gauntlet_core::expected_failure::counted;
     use gauntlet_core::{Outcome, yaml};
     use std::collections::BTreeMap;
 
@@ -99,7 +99,7 @@ mod tests {
             let deployment = system.contract.for_overlay(Some(overlay)).unwrap();
             let text = std::fs::read_to_string(system.directory.join(format!("rendered/{overlay}.yaml"))).unwrap();
             let rendered = yaml::parse_all(&of, &text).unwrap();
-            let accepted = deployment.accepted();
+            let expected_failures = deployment.expected_failures();
             for (expected, object, changes) in variants {
                 let (kind, name) = object.trim_start_matches('+').split_once('/').unwrap();
                 let at = rendered.iter().position(|object| object["kind"] == kind && object["metadata"]["name"] == name).unwrap();
@@ -107,7 +107,7 @@ mod tests {
                 objects.extend(object.starts_with('+').then(|| rendered[at].clone()));
                 changes.iter().for_each(|(path, value)| change(&mut objects[at], &rendered[at], path, value));
                 let results = Conformance.check_manifests(deployment, &objects, &Err(Error::harness("none"))).unwrap();
-                let mut results: Vec<_> = results.into_iter().map(|result| counted(&accepted, result)).collect();
+                let mut results: Vec<_> = results.into_iter().map(|result| counted(&expected_failures, result)).collect();
                 results.retain(|result| result.outcome != Outcome::Passed);
                 let has = |outcome| results.iter().any(|result| result.outcome == outcome);
                 let found = if has(Outcome::Failed) {

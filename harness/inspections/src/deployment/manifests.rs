@@ -9,7 +9,7 @@ use gauntlet_core::finding::{AsExpected, by_name};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
 use gauntlet_engine::{InspectionContext, Plan, Scenario};
-use gauntlet_lint::{EncryptedValues, Findings, LintFinding, acceptance, twins};
+use gauntlet_lint::{EncryptedValues, Findings, LintFinding, expected_finding, twins};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ findings! {
     pub InManifests { findings: BTreeMap<String, Vec<Finding>> } = "in-manifests"
         => by_name(findings)
         => "{finding}";
-    NothingToAccept { id: String } = "nothing-to-accept" => format!("{id} is accepted, but matches no finding");
+    ExpectedFindingAbsent { id: String } = "expected-finding-absent" => format!("{id} is expected to fail, but matches no finding");
 }
 
 pub struct Manifests;
@@ -68,9 +68,9 @@ impl Scenario for Manifests {
         let origin = &deployment.contract.origin;
         let definitions = Manifest::rendered(if origin.twins.is_empty() { objects } else { &origin.twins });
         findings.extend(twins::findings(&definitions));
-        let (accepted, findings): (Vec<_>, Vec<_>) = gauntlet_lint::one_per_cause(findings)
+        let (expected_findings, findings): (Vec<_>, Vec<_>) = gauntlet_lint::one_per_cause(findings)
             .into_iter()
-            .partition(|finding| origin.accepted_findings.contains(&finding.id()));
+            .partition(|finding| origin.expected_findings.contains(&finding.id()));
         let advised = if deployment.contract.is_written() { finding } else { with_advice };
         let (warnings, findings): (Vec<_>, Vec<_>) = findings.into_iter().partition(|finding| finding.problem.is_warning);
         let results = |expected: BuiltInCheck| {
@@ -85,8 +85,8 @@ impl Scenario for Manifests {
                 let hints = error.hints.iter().map(|hint| format!("\nhint: {hint}")).collect::<String>();
                 check.inconclusive(Finding::quote(format!("no API server could be asked: {error}{hints}")))
             });
-            let ids = origin.accepted_findings.iter().filter(|id| id.split(':').next() == Some(expected.id));
-            let singles: Vec<CheckResult> = ids.map(|id| single(&check, id, &accepted, expected)).collect();
+            let ids = origin.expected_findings.iter().filter(|id| id.split(':').next() == Some(expected.id));
+            let singles: Vec<CheckResult> = ids.map(|id| single(&check, id, &expected_findings, expected)).collect();
             judged
                 .into_iter()
                 .chain(singles)
@@ -102,23 +102,23 @@ pub(super) async fn already_decided(_ctx: &InspectionContext) -> Result<(), Erro
     Err(Error::harness("this scenario is decided by the manifests alone"))
 }
 
-/// The result for an accepted finding. Its subject is the id, by which the engine accepts this result and no other.
-fn single(check: &Check, id: &str, accepted: &[LintFinding<'_>], expected: BuiltInCheck) -> CheckResult {
+/// The result for an expected finding. Its subject is the id, by which the engine matches this result and no other.
+fn single(check: &Check, id: &str, expected_findings: &[LintFinding<'_>], expected: BuiltInCheck) -> CheckResult {
     let check = check.clone().about(Subject::entry(id));
-    let own: Vec<LintFinding<'_>> = accepted.iter().filter(|finding| finding.id() == id).cloned().collect();
+    let own: Vec<LintFinding<'_>> = expected_findings.iter().filter(|finding| finding.id() == id).cloned().collect();
     match finding(&own, expected) {
         Some(finding) if own.iter().all(|finding| finding.problem.is_warning) => check.warning(finding),
         Some(finding) => check.failed(finding),
-        None => check.skipped(NothingToAccept { id: id.to_owned() }),
+        None => check.skipped(ExpectedFindingAbsent { id: id.to_owned() }),
     }
 }
 
-/// As [`finding`], with how to accept each finding.
+/// As [`finding`], with how to mark each finding as expected.
 fn with_advice(findings: &[LintFinding<'_>], expected: BuiltInCheck) -> Option<Finding> {
     let all = finding(findings, expected)?;
     let summary = all.message.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<&str>>().join("; ");
     let own = findings.iter().filter(|finding| finding.breaks == expected);
-    Some(own.fold(all.summarized(summary), |all, finding| all.hint(&acceptance::advice(&[finding.id()]))))
+    Some(own.fold(all.summarized(summary), |all, finding| all.hint(&expected_finding::advice(&[finding.id()]))))
 }
 
 /// The findings against one built-in check, by object; `None` if there are none.

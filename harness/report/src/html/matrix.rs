@@ -137,7 +137,7 @@ fn placed<'a>(matrix: &'a Matrix, sources: &[&str], columns: &[Column<'_>]) -> V
 fn verdict(cell: &Cell) -> (&'static str, &'static str) {
     match cell.outcome {
         Some(Outcome::Passed) => ("passed", "as expected"),
-        Some(Outcome::Failed | Outcome::Accepted) => ("failed", "failed"),
+        Some(Outcome::Failed | Outcome::ExpectedFailure) => ("failed", "failed"),
         Some(Outcome::Warning) => ("warning", "warning"),
         Some(Outcome::Inconclusive | Outcome::Skipped) => ("inconclusive", "inconclusive"),
         Some(Outcome::Unconfirmed) => ("unconfirmed", "differs from an unconfirmed table"),
@@ -147,7 +147,7 @@ fn verdict(cell: &Cell) -> (&'static str, &'static str) {
 
 fn sign(cell: &Cell) -> CellStyle {
     let (class, shape) = match (cell.outcome, &cell.expected) {
-        (Some(Outcome::Failed | Outcome::Accepted), _) => ("failed", "✕"),
+        (Some(Outcome::Failed | Outcome::ExpectedFailure), _) => ("failed", "✕"),
         (Some(Outcome::Warning), _) => ("inconclusive", "!"),
         (Some(Outcome::Inconclusive | Outcome::Unconfirmed | Outcome::Skipped), _) => ("inconclusive", "?"),
         (Some(Outcome::Passed), Expected::Allowed(_)) => ("allowed", "●"),

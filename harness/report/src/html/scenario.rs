@@ -248,7 +248,7 @@ fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
         Outcome::Failed => 0,
         Outcome::Inconclusive | Outcome::Warning => 1,
         Outcome::Unconfirmed => 2,
-        Outcome::Accepted => 3,
+        Outcome::ExpectedFailure => 3,
         Outcome::Skipped => 4,
         Outcome::Passed => 5,
     });
@@ -265,7 +265,7 @@ fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
             name: result.check.title(),
             summary: text::check::summary(result),
             detail: std::iter::once(result.finding.to_string())
-                .chain(run.why_accepted(result))
+                .chain(run.why_expected(result))
                 .collect::<Vec<String>>()
                 .join("; "),
             promise: result.check.promise.clone(),

@@ -228,10 +228,10 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         n => format!(" {n} skipped."),
     };
     let passed = plural(count("passed"), "scenario");
-    let accepted = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::Accepted));
-    let but = match accepted.map(|result| &result.check.promise).collect::<BTreeSet<_>>().len() {
+    let expected_failures = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::ExpectedFailure));
+    let but = match expected_failures.map(|result| &result.check.promise).collect::<BTreeSet<_>>().len() {
         0 => String::new(),
-        promises => format!(" except for {promises} with accepted failures"),
+        promises => format!(" except for {promises} with expected failures"),
     };
     let what = if is_only_configured(run, &passing) { format!("is {}", text::promise::CONFIGURED) } else { "passed".into() };
     let checks = plural(passing.len(), "check");

@@ -13,7 +13,7 @@ fn report() -> Report {
         problem: Problem::new("", Finding::quote("it selects no pods")),
         ids: vec!["id".into()],
         applications: vec!["shop".into()],
-        accepted: None,
+        expected_because: None,
     };
     let applications = vec![Summary { name: "shop".into(), objects: Some(2) }];
     Report { applications, found: vec![found], ..Report::default() }
@@ -44,12 +44,12 @@ fn junit_has_a_failure_for_each_object_and_is_never_empty() {
 }
 
 #[test]
-fn an_accepted_finding_stays_visible_with_its_reason() {
+fn an_expected_finding_stays_visible_with_its_reason() {
     let mut report = report();
-    report.found[0].accepted = Some("spare".into());
+    report.found[0].expected_because = Some("spare".into());
     assert_eq!(report.exit_code(), ExitCode::Passed);
-    assert_eq!(report.lines()[1], "2 objects, 1 finding accepted");
-    assert!(report.junit().unwrap().contains("accepted (spare)"));
+    assert_eq!(report.lines()[1], "2 objects, 1 finding expected");
+    assert!(report.junit().unwrap().contains("expected failure (spare)"));
 }
 
 #[test]

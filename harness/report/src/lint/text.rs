@@ -2,7 +2,7 @@
 
 use super::{Gap, GapKind, Located, Report};
 use gauntlet_core::words::plural;
-use gauntlet_lint::acceptance;
+use gauntlet_lint::expected_finding;
 use std::fmt;
 
 impl fmt::Display for Gap {
@@ -23,7 +23,7 @@ impl Report {
         for finding in &self.found {
             lines.push(self.line(finding));
             if self.fails(finding) && !finding.ids.is_empty() {
-                lines.push(format!("  hint: {}", acceptance::advice(&finding.ids)));
+                lines.push(format!("  hint: {}", expected_finding::advice(&finding.ids)));
             }
         }
         lines.extend(self.remarks.iter().cloned());
@@ -43,8 +43,8 @@ impl Report {
 
     /// In the `file:line:` format of compilers, which editors recognize.
     pub(super) fn line(&self, finding: &Located) -> String {
-        let level = match &finding.accepted {
-            Some(reason) => format!("accepted ({reason}): "),
+        let level = match &finding.expected_because {
+            Some(reason) => format!("expected failure ({reason}): "),
             None if finding.problem.is_warning => "warning: ".to_owned(),
             None => String::new(),
         };
@@ -90,13 +90,13 @@ impl Report {
     /// The numbers of one application or of all, without those that are zero.
     fn counts(&self, application: Option<&String>) -> Vec<String> {
         let is_own = |located: &&Located| application.is_none_or(|name| located.applications.contains(name));
-        let (accepted, open): (Vec<_>, Vec<_>) = self.found.iter().filter(is_own).partition(|located| located.accepted.is_some());
+        let (expected, open): (Vec<_>, Vec<_>) = self.found.iter().filter(is_own).partition(|located| located.expected_because.is_some());
         let warnings = open.iter().filter(|located| located.problem.is_warning).count();
         let gaps = self.gaps.iter().filter(|gap| application.is_none_or(|name| gap.application == *name));
         let counts = [
             (open.len() - warnings, "error", ""),
             (warnings, "warning", ""),
-            (accepted.len(), "finding", " accepted"),
+            (expected.len(), "finding", " expected"),
             (self.unchecked.iter().filter(is_own).count(), "item", " not checked"),
             (gaps.filter(|gap| matches!(gap.kind, GapKind::Setting { .. })).count(), "setting", " not understood"),
         ];

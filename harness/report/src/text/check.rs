@@ -11,7 +11,7 @@ pub fn word(result: &CheckResult) -> &'static str {
         (Outcome::Failed, _) => "failed",
         (Outcome::Warning, _) => "warning",
         (Outcome::Inconclusive, _) => "inconclusive",
-        (Outcome::Accepted, _) => "accepted failure",
+        (Outcome::ExpectedFailure, _) => "expected failure",
         (Outcome::Skipped, _) => "skipped",
         (Outcome::Unconfirmed, Some(Outcome::Passed)) => "unconfirmed, looks held",
         (Outcome::Unconfirmed, Some(Outcome::Failed | Outcome::Warning)) => "unconfirmed, looks broken",

@@ -2,7 +2,7 @@
 
 use super::verdict::skipped;
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
-use gauntlet_core::accepted::Accepted;
+use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::event::RunHeader;
 use gauntlet_core::words::list;
 use gauntlet_core::{CheckResult, Outcome};
@@ -15,8 +15,8 @@ const WARNED: &str = "with a warning";
 
 const PARTLY: &str = "partly judged";
 
-/// The label of a promise whose failures are all accepted.
-const ACCEPTED: &str = "broken, accepted";
+/// The label of a promise whose failures are all expected.
+const EXPECTED_FAILURE: &str = "expected failure";
 
 /// The label of a promise's result.
 pub fn word(result: &PromiseResult<'_>) -> &'static str {
@@ -26,7 +26,7 @@ pub fn word(result: &PromiseResult<'_>) -> &'static str {
         PromiseResult::Configured { .. } => CONFIGURED,
         PromiseResult::Failed { .. } => "failed",
         PromiseResult::Warned { .. } => WARNED,
-        PromiseResult::Accepted { .. } => ACCEPTED,
+        PromiseResult::ExpectedFailure { .. } => EXPECTED_FAILURE,
         PromiseResult::NotJudged(NotJudged::Unconfirmed) => "unconfirmed",
         PromiseResult::NotJudged(_) => "not judged",
     }
@@ -52,15 +52,15 @@ pub fn why(result: &PromiseResult<'_>) -> Option<String> {
         PromiseResult::Configured { program } => Some(format!("{program} enforces it, but did not run")),
         PromiseResult::Failed { scenarios } => Some(format!("in {}", names(scenarios))),
         PromiseResult::Warned { warning } => Some(warning.finding.to_string()),
-        PromiseResult::Accepted { failure, entry } => {
-            Some(format!("{}; seen: {}", entry.map(acceptance).unwrap_or_default(), failure.finding))
+        PromiseResult::ExpectedFailure { failure, entry } => {
+            Some(format!("{}; seen: {}", entry.map(why_expected).unwrap_or_default(), failure.finding))
         }
         PromiseResult::NotJudged(reason) => Some(reason_of(reason)),
     }
 }
 
-/// The reason and the link with which a failure is accepted.
-pub fn acceptance(entry: &Accepted) -> String {
+/// The reason and the link with which a failure is expected.
+pub fn why_expected(entry: &ExpectedFailure) -> String {
     [Some(entry.reason.clone()), entry.link.clone()].into_iter().flatten().collect::<Vec<String>>().join(", ")
 }
 
@@ -96,7 +96,7 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
         0 => String::new(),
         count => format!("; {count} of them {label}"),
     };
-    let caveats = [ACCEPTED, WARNED, PARTLY, CONFIGURED].map(of_them).concat();
+    let caveats = [EXPECTED_FAILURE, WARNED, PARTLY, CONFIGURED].map(of_them).concat();
     let elsewhere = match promises.len() - of_overlay {
         0 => String::new(),
         count => format!("; {count} more left to another system"),

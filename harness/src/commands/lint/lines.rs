@@ -30,7 +30,7 @@ impl Lines {
             problem: finding.problem.clone(),
             ids: vec![finding.id()],
             applications: vec![application.to_owned()],
-            accepted: None,
+            expected_because: None,
         }
     }
 

@@ -20,7 +20,7 @@ findings! {
     NotDeployable { message: String } = "not-deployable" => message.clone();
 }
 
-/// Adds what is not known of an application. An error that hides its objects cannot be accepted.
+/// Adds what is not known of an application. An error that hides its objects cannot be marked as expected.
 pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
     let application = &entry.application;
     let (file, line, object) = place(entry, lines);
@@ -46,7 +46,7 @@ pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
                 problem,
                 ids: vec![],
                 applications,
-                accepted: None,
+                expected_because: None,
             });
             report.remarks.extend(error.hints.iter().map(|hint| format!("hint: {}: {hint}", application.name)));
         }

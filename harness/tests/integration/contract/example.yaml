@@ -96,7 +96,7 @@ objectives:
       unconfirmed: true
   drain: {within: 5m, unavailableAtMost: [], plainLossPercent: 0, promise: availability, unconfirmed: true}
 
-accepted:
+expectedFailures:
   - {promise: availability, reason: a second replica comes with the next release}
 
 clients:

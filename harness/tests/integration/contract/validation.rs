@@ -146,7 +146,7 @@ fn every_mistake_is_reported_at_once() {
 
 fn an_unknown_key_or_value_is_reported_with_all_that_are_allowed_there() {
     for (from, to, expected) in [
-        ("document:", "zzz:", &["hint: allowed here: name, title, document, ", ", objectives, accepted"][..]),
+        ("document:", "zzz:", &["hint: allowed here: name, title, document, ", ", objectives, expectedFailures"][..]),
         ("{elections: 2", "{election: 2", &["hint: did you mean `elections`? allowed here: elections, plus, atMost"]),
     ] {
         let errors = mistakes(from, to);

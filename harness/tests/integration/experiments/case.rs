@@ -52,7 +52,7 @@ impl Case {
         let overlay = self.overlay_contract().overlay_name.to_owned();
         let mutant = self.mutant.as_ref().map(|mutant| mutant.directory.clone());
         let system = System::new(self.found.contract.clone(), self.found.directory.clone(), overlay, mutant);
-        system.accepting(vec![]).modelled(is_simulated, &registry::sections()).await
+        system.expecting_failures(vec![]).modelled(is_simulated, &registry::sections()).await
     }
 
     /// The system as the engine takes it, once the machine has what the scenario needs on an embedded cluster.

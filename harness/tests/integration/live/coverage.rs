@@ -46,7 +46,7 @@ fn a_scenario_that_is_named_in_full_has_to_run() {
 
 fn a_store_that_cannot_be_tested_makes_its_scenarios_inconclusive() {
     live_test::require_root();
-    let says = ["locked is not tested: it accepts no write", "--accept 'coverage.complete=", "1 inconclusive"];
+    let says = ["locked is not tested: it accepts no write", "--expect-failure 'coverage.complete=", "1 inconclusive"];
     assert_ends(&locked(), "--only pod.kill", 3, &says);
     let without_slots = server("locked", "redis:7", 6379, &format!("exec {REDIS} --cluster-enabled yes"));
     assert_ends(&without_slots, "--only redis.failover --allow-empty", 3, &says);
@@ -64,10 +64,10 @@ fn the_table_tells_verified_data_from_files_and_gaps() {
         "writes, probes verified kill-pods",
         "connections files only kill-pods",
         "warning: ledger writes to /books, which is on no PVC, while its PVC at /claim stays empty",
-        "gap: locked is not tested (accepted: later)",
+        "gap: locked is not tested (expected: later)",
         "PASSED: 1 passed, 1 warning, 2 gaps",
     ];
-    assert_ends(&manifests.concat(), "--only pod.kill --accept coverage.complete=later", 0, &says);
+    assert_ends(&manifests.concat(), "--only pod.kill --expect-failure coverage.complete=later", 0, &says);
 }
 
 fn a_service_that_only_answers_503_has_not_been_seen_to_serve() {

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=../../../experiments/test.schema.json
-# The last step fails, which the contract accepts (finding 11). The steps before it show that the scripts work.
+# The last step fails, which the contract expects (finding 11). The steps before it show that the scripts work.
 name: production
 description: PostgreSQL accepts the connections of all pools at once, at the maximum of the HPAs and during a rollout.
 promise: scaling.production

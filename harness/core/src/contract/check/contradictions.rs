@@ -21,7 +21,7 @@ pub(super) fn check(validation: &mut Validation<'_>) {
     tokens(validation);
     consensus(validation);
     network(validation);
-    accepted(validation);
+    expected_failures(validation);
     nodes(validation);
     promises_of_other_overlays(validation);
 }
@@ -82,11 +82,11 @@ fn document(validation: &mut Validation<'_>) {
     }
 }
 
-/// An accepted failure needs a reason.
-fn accepted(validation: &mut Validation<'_>) {
-    for entry in &validation.contract.accepted {
+/// An expected failure needs a reason.
+fn expected_failures(validation: &mut Validation<'_>) {
+    for entry in &validation.contract.expected_failures {
         if entry.reason.value.trim().is_empty() {
-            validation.add(&entry.reason, "an accepted failure needs a reason");
+            validation.add(&entry.reason, "an expected failure needs a reason");
         }
     }
 }

@@ -74,7 +74,7 @@ fn overlays(validation: &mut Validation<'_>) {
         .chain(c.records.iter().map(|x| &x.overlays))
         .chain(c.endpoints.iter().map(|x| &x.overlays))
         .chain(c.promises.iter().map(|x| &x.overlays))
-        .chain(c.accepted.iter().map(|x| &x.overlays))
+        .chain(c.expected_failures.iter().map(|x| &x.overlays))
         .chain(p.certificates.iter().map(|x| &x.overlays))
         .chain(p.secrets.iter().map(|x| &x.overlays))
         .chain(p.pvcs.iter().map(|x| &x.overlays));
@@ -126,13 +126,13 @@ fn promises(validation: &mut Validation<'_>) {
         }
     }
     let any: Vec<&str> = known.iter().copied().chain(expected).collect();
-    for entry in &c.accepted {
+    for entry in &c.expected_failures {
         validation.require_known("promise or built-in check", &entry.promise, &any);
         let id = entry.promise.as_str();
         let promise = c.promise_of(&entry.promise);
         if promise != id {
             let message = format!("`{id}` is judged as the promise `{promise}`");
-            validation.add_hinted(&entry.promise, message, "accept that promise, or one `check` of it");
+            validation.add_hinted(&entry.promise, message, "name that promise, or one `check` of it");
         }
     }
 }

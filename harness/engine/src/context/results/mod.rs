@@ -8,7 +8,7 @@ use crate::bus::{Emitter, now_us};
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::histories::{self, ClientHistories};
 use crate::overload::{LateRules, Processors};
-use gauntlet_core::accepted::{self, Accepted};
+use gauntlet_core::expected_failure::{self, ExpectedFailure};
 use gauntlet_core::checks::kinds::ALWAYS_A_POD;
 use gauntlet_core::checks::step::StepResult;
 use gauntlet_core::checks::{CheckInput, Checked, SavedInput};
@@ -52,7 +52,7 @@ pub struct ResultContext {
 /// The choices of the user and the state of the machine that decide how much a result counts.
 pub(crate) struct Grading {
     pub is_strict: bool,
-    pub accepted: Arc<[Accepted]>,
+    pub expected_failures: Arc<[ExpectedFailure]>,
     /// CPU pressure readings, if the cluster runs on this machine.
     pub processors: Processors,
     pub late_rules: LateRules,
@@ -73,18 +73,18 @@ impl ResultContext {
         Check::new(self.info.name, kind, self.contract.promise_of(promise))
     }
 
-    /// Records a result. Unconfirmed promises and accepted failures do not affect the verdict. A stub's responses
+    /// Records a result. Unconfirmed promises and expected failures do not affect the verdict. A stub's responses
     /// on an undeclared port are not judged, and a limit narrowly exceeded on an overloaded machine, or while Service
     /// rules were late, is unknown.
     pub fn record(&self, result: CheckResult) {
-        let Grading { is_strict, accepted, processors, late_rules } = &*self.grading;
+        let Grading { is_strict, expected_failures, processors, late_rules } = &*self.grading;
         let result = self.unless_operator_absent(result.strict(*is_strict));
         let result = match self.answered_by_stub(&result) {
             Some(finding) => CheckResult { outcome: Outcome::Skipped, finding, ..result },
             None => result,
         };
         let result = if self.is_unconfirmed(&result.check.promise) { result.unconfirmed() } else { result };
-        let result = processors.unless_overloaded(accepted::counted(accepted, result));
+        let result = processors.unless_overloaded(expected_failure::counted(expected_failures, result));
         let result = late_rules.unless_late(result);
         let result = CheckResult { recorded_ms: result.is_failed().then(|| now_us() / 1000), ..result };
         self.emitter.emit(Event::Checked { scenario: self.name.clone(), result: result.clone() });

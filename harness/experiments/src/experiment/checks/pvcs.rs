@@ -87,7 +87,7 @@ fn check(ctx: &ScenarioContext, workload: &str) -> Check {
 /// A store whose gap is accepted counts as a program without a driver.
 fn has_driver(ctx: &ScenarioContext, workload: &str) -> bool {
     let open = ctx.unusable_stores().iter().filter(|(store, why)| {
-        matches!(why, Unusable::Untestable(_)) && !ctx.accepts_untested(Subject::store(&store.name.value))
+        matches!(why, Unusable::Untestable(_)) && !ctx.is_expected_untested(Subject::store(&store.name.value))
     });
     ctx.overlay_contract().stores().chain(open.map(|(store, _)| store)).any(|store| store.involves(workload))
 }

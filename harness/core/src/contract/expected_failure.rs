@@ -1,4 +1,4 @@
-//! Known failures, as a contract lists them. [`crate::accepted`] applies them to results.
+//! Known failures, as a contract lists them. [`crate::expected_failure`] applies them to results.
 
 use super::reference::{OverlayFilter, Ref};
 use crate::yaml::Located;
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// A known failure. It is reported with its reason, and does not affect the verdict.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
-pub struct AcceptedFailure {
+pub struct ExpectedFailureEntry {
     /// The id of a promise, or of a built-in check that no promise covers.
     pub promise: Ref,
     /// Only this check, such as `redis.failover/replica-takeover`. A `*` matches any text.
@@ -22,7 +22,7 @@ pub struct AcceptedFailure {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
-    /// Why the failure is accepted, for reports.
+    /// Why the failure is expected, for reports.
     pub reason: Located<String>,
     /// A link to details, such as an issue.
     #[serde(default)]

@@ -1,4 +1,4 @@
-//! The ids of findings, by which `--accept` takes a single one.
+//! The ids of findings, by which `--expect-failure` takes a single one.
 
 use super::LintFinding;
 use gauntlet_core::built_in_check::{ALL, BuiltInCheck};
@@ -19,21 +19,21 @@ impl LintFinding<'_> {
     }
 }
 
-/// How to accept the finding that has these ids: one for each name under which its object is deployed.
+/// How to mark the finding that has these ids as expected: one for each name under which its object is deployed.
 pub fn advice(ids: &[String]) -> String {
-    ids.iter().fold("if that is intended:".to_owned(), |text, id| format!("{text} --accept '{id}=REASON'"))
+    ids.iter().fold("if that is intended:".to_owned(), |text, id| format!("{text} --expect-failure '{id}=REASON'"))
 }
 
-/// One `--accept`.
+/// One `--expect-failure`.
 #[derive(Debug, Clone)]
-pub struct Acceptance {
+pub struct ExpectedFinding {
     pub built_in_check: BuiltInCheck,
     /// That of a finding, or that of the built-in check for all of its findings.
     pub id: String,
     pub reason: String,
 }
 
-impl Acceptance {
+impl ExpectedFinding {
     /// Reads `ID=REASON`.
     ///
     /// # Errors
@@ -42,19 +42,19 @@ impl Acceptance {
         let (id, reason) = text.split_once('=').unwrap_or((text, ""));
         let parts: Vec<&str> = id.split(':').collect();
         let Some(built_in_check) = ALL.into_iter().find(|check| check.id == parts[0] && [1, 3].contains(&parts.len())) else {
-            let error = Error::input(format!("--accept: `{id}` is not the id of a finding or of a built-in check"));
+            let error = Error::input(format!("--expect-failure: `{id}` is not the id of a finding or of a built-in check"));
             let meant = suggest::closest(id, ALL.map(|check| check.id)).map(|meant| format!("did you mean `{meant}`?"));
             return Err(error.hint(meant.unwrap_or_else(|| "copy it from the hint below the finding".to_owned())));
         };
         if reason.trim().is_empty() {
-            let error = Error::input(format!("--accept {id}: a reason is required"));
-            return Err(error.hint(format!("--accept '{id}=REASON'")));
+            let error = Error::input(format!("--expect-failure {id}: a reason is required"));
+            return Err(error.hint(format!("--expect-failure '{id}=REASON'")));
         }
         Ok(Self { built_in_check, id: id.to_owned(), reason: reason.to_owned() })
     }
 
-    /// Whether it accepts the finding with this id.
-    pub fn accepts(&self, id: &str) -> bool {
+    /// Whether it matches the finding with this id.
+    pub fn matches(&self, id: &str) -> bool {
         id == self.id || id.split(':').next() == Some(&self.id)
     }
 }
@@ -75,16 +75,16 @@ mod tests {
     }
 
     #[test]
-    fn an_id_accepts_its_finding_in_any_file_and_no_other() {
-        let acceptance = Acceptance::parse(&format!("{}=known", id("a.yaml", "shop", "db"))).unwrap();
+    fn an_id_matches_its_finding_in_any_file_and_no_other() {
+        let expected = ExpectedFinding::parse(&format!("{}=known", id("a.yaml", "shop", "db"))).unwrap();
         let ids = [id("b.yaml", "shop", "db"), id("a.yaml", "market", "db"), id("a.yaml", "shop", "cache")];
-        assert_eq!(ids.map(|id| acceptance.accepts(&id)), [true, false, false]);
+        assert_eq!(ids.map(|id| expected.matches(&id)), [true, false, false]);
     }
 
     #[test]
-    fn an_acceptance_needs_a_whole_id_and_a_reason() {
+    fn an_expected_finding_needs_a_whole_id_and_a_reason() {
         for text in ["kubernetes.starts", "kubernetes.starts= ", "kubernetes.starts:Pod/web=known", "starts=known"] {
-            assert!(Acceptance::parse(text).is_err(), "{text}");
+            assert!(ExpectedFinding::parse(text).is_err(), "{text}");
         }
     }
 }

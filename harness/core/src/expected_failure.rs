@@ -1,9 +1,9 @@
-//! Accepted failures: known failures that are reported but do not affect the verdict.
+//! Expected failures: known failures that are reported but do not affect the verdict.
 
 use crate::check::{Check, CheckResult, Subject};
 use crate::checks::findings::StaleAddress;
 use crate::contract::OverlayContract;
-use crate::contract::accepted::FailureCause;
+use crate::contract::expected_failure::FailureCause;
 use crate::finding::Finding;
 use crate::pattern;
 use crate::startup::NotStarted;
@@ -16,9 +16,9 @@ impl FailureCause {
     }
 }
 
-/// A failure that a run accepts.
+/// A failure that a run expects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
-pub struct Accepted {
+pub struct ExpectedFailure {
     /// As results name it.
     pub promise: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -32,9 +32,9 @@ pub struct Accepted {
     pub link: Option<String>,
 }
 
-impl Accepted {
-    /// Whether this result is accepted if it is a failure.
-    pub fn accepts(&self, result: &CheckResult) -> bool {
+impl ExpectedFailure {
+    /// Whether this result is expected if it is a failure.
+    pub fn matches(&self, result: &CheckResult) -> bool {
         self.covers(&result.check)
             && self.cause.is_none_or(|cause| FailureCause::from_finding(&result.finding) == Some(cause))
     }
@@ -53,15 +53,15 @@ impl Accepted {
     }
 }
 
-/// Marks the result as accepted if one of these entries accepts it.
-pub fn counted(accepted: &[Accepted], result: CheckResult) -> CheckResult {
-    if accepted.iter().any(|one| one.accepts(&result)) { result.accepted() } else { result }
+/// Marks the result as an expected failure if one of these entries matches it.
+pub fn counted(expected_failures: &[ExpectedFailure], result: CheckResult) -> CheckResult {
+    if expected_failures.iter().any(|one| one.matches(&result)) { result.expected_to_fail() } else { result }
 }
 
 impl OverlayContract<'_> {
-    /// The failures that the contract accepts for this overlay.
-    pub fn accepted(self) -> Vec<Accepted> {
-        let entries = self.accepted_failures().map(|entry| Accepted {
+    /// The failures that the contract expects for this overlay.
+    pub fn expected_failures(self) -> Vec<ExpectedFailure> {
+        let entries = self.expected_failure_entries().map(|entry| ExpectedFailure {
             promise: entry.promise.value.clone(),
             check: entry.check.clone(),
             subject: entry.subject.clone(),
@@ -92,35 +92,35 @@ prerequisites: {namespaces: [shop]}
 workloads: []
 steadyState: {within: 5m}
 objectives: {}
-accepted:
+expectedFailures:
 ";
 
-    fn accepted(entries: &str, overlay: &str) -> Vec<Accepted> {
+    fn expected_failures(entries: &str, overlay: &str) -> Vec<ExpectedFailure> {
         let contract = Contract::parse("system.yaml", &format!("{SHOP}{entries}")).unwrap();
-        contract.for_overlay(Some(overlay)).unwrap().accepted()
+        contract.for_overlay(Some(overlay)).unwrap().expected_failures()
     }
 
     #[test]
     fn an_entry_covers_its_promise_and_its_overlay() {
         let entry = "  - {promise: updates, reason: known, overlays: [base]}\n";
-        let known = accepted(entry, "base");
+        let known = expected_failures(entry, "base");
         assert!(known[0].covers(&Check::new("release.restart", "restarts", "updates")));
         assert!(!known[0].covers(&Check::new("release.restart", "restarts", "kubernetes.starts")));
-        assert_eq!(accepted(entry, "production"), []);
+        assert_eq!(expected_failures(entry, "production"), []);
     }
 
     #[test]
     fn an_entry_may_be_for_some_checks_only() {
         for check in ["release.restart/restarts", "release.restart/*"] {
             let entry = format!("  - {{promise: updates, check: {check}, reason: known}}\n");
-            let known = accepted(&entry, "base");
+            let known = expected_failures(&entry, "base");
             assert!(known[0].covers(&Check::new("release.restart", "restarts", "updates")));
             assert!(!known[0].covers(&Check::new("release.rollback", "restarts", "updates")));
         }
     }
 
     #[test]
-    fn an_entry_with_a_cause_accepts_no_other_failure_of_its_check() {
+    fn an_entry_with_a_cause_matches_no_other_failure_of_its_check() {
         let client = || "db".to_owned();
         let us = 30;
         let limit_us = 20;
@@ -128,14 +128,14 @@ accepted:
         let unavailable = Finding::from(Unavailable { client: client(), group: None, us, limit_us });
         let refused = |message: &str| Finding::from(StartupCause::PodsRefused { message: message.into() });
         for (cause, finding, expected) in [
-            ("stale-dns", stale.clone(), Outcome::Accepted),
+            ("stale-dns", stale.clone(), Outcome::ExpectedFailure),
             ("stale-dns", unavailable, Outcome::Failed),
-            ("quota", refused("pods is forbidden: exceeded quota: shop"), Outcome::Accepted),
+            ("quota", refused("pods is forbidden: exceeded quota: shop"), Outcome::ExpectedFailure),
             ("quota", refused("violates PodSecurity"), Outcome::Failed),
             ("quota", stale, Outcome::Failed),
         ] {
             let entry = format!("  - {{promise: updates, cause: {cause}, reason: known}}\n");
-            let known = accepted(&entry, "base");
+            let known = expected_failures(&entry, "base");
             let result = counted(&known, Check::new("release.restart", "served", "updates").failed(finding));
             assert_eq!(result.outcome, expected, "{cause}: {:?}", result.finding);
         }
@@ -148,7 +148,7 @@ accepted:
                 "  - {promise: update, reason: known}\n",
                 "system.yaml:13:15: no promise or built-in check is called `update`",
             ),
-            // It would accept everything else that the promise covers.
+            // It would match everything else that the promise covers.
             ("  - {promise: kubernetes.rolling-restart, reason: known}\n", "is judged as the promise `updates`"),
             ("  - {promise: updates, reason: \"\"}\n", "needs a reason"),
         ] {
