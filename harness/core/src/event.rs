@@ -177,7 +177,7 @@ pub struct Promised {
     /// The bundled system whose contract judges the promise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub judged_in: Option<String>,
-    /// The program responsible for the promise, if it did not run: the promise is then configured, not proven.
+    /// The program responsible for the promise, if it did not run: only its settings are then checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub absent_program: Option<String>,
 }

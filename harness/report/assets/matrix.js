@@ -1,8 +1,8 @@
 // The network matrix grid: describes the selected cell, moves the selection with the arrow keys, and hides rows and columns
 // that do not match the filter.
 
-const VERDICTS = { passed: "as expected", failed: "failed", inconclusive: "inconclusive", warning: "warning", unconfirmed: "differs from an unconfirmed table", open: "left open" };
-const DIFFERS = new Set(["failed", "inconclusive", "warning", "unconfirmed"]);
+const VERDICTS = { passed: "as expected", failed: "failed", inconclusive: "inconclusive", warning: "warning", open: "left open" };
+const DIFFERS = new Set(["failed", "inconclusive", "warning"]);
 
 class ReachGrid {
   constructor(host) {

@@ -115,8 +115,8 @@ fn promises(run: &RunModel) -> Option<TestSuite> {
     (!promises.is_empty()).then_some(suite)
 }
 
-/// A promise's test status. Inconclusive is an error; anything else that is neither passed nor failed is skipped with a
-/// reason.
+/// A promise's test status. Inconclusive is an error; anything else that has neither passed in full nor failed is
+/// skipped with a reason.
 fn status_of_promise(promise: &JudgedPromise<'_>) -> TestCaseStatus {
     let mut status = match &promise.result {
         PromiseResult::Passed => return TestCaseStatus::success(),

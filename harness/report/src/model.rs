@@ -4,6 +4,7 @@ use crate::text;
 use crate::timeline::{At, ScenarioTimeline};
 use crate::times::Times;
 use gauntlet_core::expected_failure::ExpectedFailure;
+use gauntlet_core::words::plural;
 use gauntlet_core::connections::{Graph, failed};
 use gauntlet_core::contents::Contents;
 use gauntlet_core::digest::Digest;
@@ -207,7 +208,7 @@ impl RunModel {
         planned.map(String::as_str).filter(|name| self.outcome(name).is_none()).collect()
     }
 
-    /// The label of a result. It is never "passed" if the program responsible for the promise did not run.
+    /// The label of a result. It says so if the program responsible for the promise did not run.
     pub fn word(&self, result: &CheckResult) -> &'static str {
         text::promise::word_of_check(self.header.as_ref(), result)
     }
@@ -372,15 +373,14 @@ impl ScenarioOutcome {
         self.observations.checks.iter().filter_map(line).collect()
     }
 
-    /// Lines for unconfirmed promises: details of checks that appear not to hold, and a count of the rest.
+    /// Lines for unconfirmed promises: details of checks that did not pass, and a count of the rest.
     pub fn unconfirmed(&self) -> Vec<String> {
         let checks = self.observations.checks.iter().filter(|result| result.outcome == Outcome::Unconfirmed);
         let (passed, others): (Vec<&CheckResult>, Vec<&CheckResult>) =
             checks.partition(|result| result.seen_outcome() == Outcome::Passed);
         let mut lines: Vec<String> = others.into_iter().map(looks).collect();
         if !passed.is_empty() {
-            let what = if passed.len() == 1 { "1 check looks".to_owned() } else { format!("{} checks look", passed.len()) };
-            lines.push(format!("unconfirmed: {what} passed, but the promises are not confirmed"));
+            lines.push(format!("skipped (promise not confirmed): {} would have passed", plural(passed.len(), "check")));
         }
         lines
     }

@@ -173,7 +173,7 @@ fn unconfirmed_promises_and_stubs_are_caveats() {
         ]
     );
     let lines = run.outcomes[0].unconfirmed();
-    assert!(lines[0].starts_with("unconfirmed, looks broken: a replica takes over"), "{lines:?}");
+    assert!(lines[0].starts_with("warning (promise not confirmed): a replica takes over"), "{lines:?}");
 }
 
 #[test]

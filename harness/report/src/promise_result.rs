@@ -93,8 +93,10 @@ pub enum NotJudged<'a> {
     Open {
         check: &'a CheckResult,
     },
-    /// The promise is unconfirmed.
-    Unconfirmed,
+    /// The promise is unconfirmed, so its checks decide nothing.
+    Unconfirmed {
+        has_failed: bool,
+    },
     /// The run ended before these scenarios.
     Ended {
         scenarios: BTreeSet<&'a str>,

@@ -63,7 +63,11 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
             scenarios => PromiseResult::PassedWithout { scenarios },
         },
         (None, Some(check)) => PromiseResult::NotJudged(NotJudged::Open { check }),
-        (None, None) if first(Outcome::Unconfirmed).is_some() => PromiseResult::NotJudged(NotJudged::Unconfirmed),
+        (None, None) if first(Outcome::Unconfirmed).is_some() => {
+            let has_failed =
+                seen.iter().any(|(_, result)| matches!(result.seen_outcome(), Outcome::Failed | Outcome::Warning));
+            PromiseResult::NotJudged(NotJudged::Unconfirmed { has_failed })
+        }
         (None, None) if !seen.is_empty() => {
             PromiseResult::NotJudged(NotJudged::Inconclusive { scenarios: scenarios(&|_, _| true) })
         }

@@ -41,24 +41,24 @@ fn a_promise_is_passed_failed_or_skipped_with_a_reason() {
     for (run, expected) in [
         (run(&["a"], same, with(Outcome::Passed)), ("passed", "")),
         (run(&["a"], same, with(Outcome::Failed)), ("failed", "in a")),
-        (run(&["a"], same, with(Outcome::Inconclusive)), ("not judged", "inconclusive in a")),
+        (run(&["a"], same, with(Outcome::Inconclusive)), ("inconclusive", "in a")),
         (
             run(&["a"], same, vec![finished("a", Verdict::error("lost"), nothing())]),
-            ("not judged", "inconclusive in a"),
+            ("inconclusive", "in a"),
         ),
         (
             run(&["a"], same, vec![finished("a", skipped(), nothing())]),
-            ("not judged", "a was skipped: nothing to test"),
+            ("skipped", "a was skipped: nothing to test"),
         ),
         (
             run(&["a"], same, vec![finished("a", lacking(Capability::StopNode), nothing())]),
-            ("not judged", "a needs stop-node, which this cluster does not support"),
+            ("skipped", "a needs stop-node, which this cluster does not support"),
         ),
-        (run(&["a"], same, empty.clone()), ("not judged", "the run ended before a")),
-        (run(&["b"], same, empty.clone()), ("not judged", "not selected: a")),
+        (run(&["a"], same, empty.clone()), ("skipped", "the run ended before a")),
+        (run(&["b"], same, empty.clone()), ("skipped", "not selected: a")),
         (
             run(&["b"], |promised| promised.judged_by = BTreeSet::new(), empty),
-            ("not judged", "no entry of the contract refers to it"),
+            ("skipped", "no entry of the contract refers to it"),
         ),
     ] {
         let (word, why) = word_and_reason(&run);
@@ -71,8 +71,23 @@ fn the_headline_counts_expected_failures() {
     let run = run(&["a"], |_| {}, with(Outcome::ExpectedFailure));
     assert_eq!(
         headline(&judge_all(&run)).unwrap(),
-        "1 of 1 promises of this overlay judged; 1 of them expected failure"
+        "1 of 1 promises of this overlay judged; 1 of them failed as expected"
     );
+}
+
+#[test]
+fn an_unconfirmed_promise_is_a_warning_if_a_check_failed_and_otherwise_skipped() {
+    for (outcome, expected) in [
+        (Outcome::Failed, ("warning", "a check failed, but the promise is not confirmed")),
+        (Outcome::Passed, ("skipped", "the promise is not confirmed")),
+        (Outcome::Inconclusive, ("skipped", "the promise is not confirmed")),
+    ] {
+        let mut seen = observations(outcome);
+        seen.checks = seen.checks.into_iter().map(gauntlet_core::CheckResult::unconfirmed).collect();
+        let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
+        let (word, why) = word_and_reason(&run);
+        assert_eq!((word, why.as_str()), expected);
+    }
 }
 
 /// A check that passed after an unproven fault does not count.
@@ -81,7 +96,7 @@ fn a_promise_does_not_hold_after_an_unproven_fault() {
     let mut seen = observations(Outcome::Passed);
     seen.faults[0].effect = gauntlet_core::Proof::unchecked();
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
-    assert_eq!(word_and_reason(&run), ("not judged", "inconclusive in a".to_owned()));
+    assert_eq!(word_and_reason(&run), ("inconclusive", "in a".to_owned()));
 }
 
 #[test]
@@ -90,15 +105,15 @@ fn a_promise_of_which_something_was_skipped_has_passed_in_part() {
     let open = seen.checks[0].check.named("other").skipped(Finding::quote("a stub answers"));
     seen.checks.push(open);
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
-    assert_eq!(word_and_reason(&run), ("partly judged", "what was judged passed; open: a stub answers".to_owned()));
+    assert_eq!(word_and_reason(&run), ("passed", "only in part; skipped: a stub answers".to_owned()));
 }
 
 #[test]
-fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
+fn a_promise_passes_only_in_part_until_all_of_its_scenarios_have_a_result() {
     let both = |promised: &mut Promised| promised.judged_by = ["a", "b"].map(str::to_owned).into();
     let passed = observations(Outcome::Passed);
     let nothing = Observations::default;
-    let partly = ("partly judged", "what was judged passed; no result from b");
+    let partly = ("passed", "only in part; no result from b");
     for (of_b, expected) in [
         (None, partly),
         (Some(finished("b", lacking(Capability::StopNode), nothing())), partly),
@@ -110,7 +125,7 @@ fn a_promise_is_partly_judged_until_all_of_its_scenarios_have_a_result() {
         let run = run(&["a", "b"], both, with(Outcome::Passed).into_iter().chain(of_b).collect());
         let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
-        assert_eq!(headline(&judge_all(&run)).unwrap().ends_with("; 1 of them partly judged"), expected == partly);
+        assert_eq!(headline(&judge_all(&run)).unwrap().ends_with("; 1 of them passed (in part)"), expected == partly);
     }
 }
 
@@ -119,7 +134,7 @@ fn a_promise_of_an_absent_program_is_configured_or_failed() {
     let absent = |promised: &mut Promised| promised.absent_program = Some("shop/web".into());
     let passed = run(&["a"], absent, with(Outcome::Passed));
     let directory = std::path::Path::new("r");
-    assert_eq!(word_and_reason(&passed), ("configured, not proven", "shop/web enforces it, but did not run".to_owned()));
+    assert_eq!(word_and_reason(&passed), ("passed", "settings only: shop/web enforces it, but did not run".to_owned()));
     for report in [
         crate::table::render(&passed, directory, false),
         crate::table::promises(&passed),
@@ -127,7 +142,7 @@ fn a_promise_of_an_absent_program_is_configured_or_failed() {
         crate::html::render(&passed).unwrap(),
         crate::junit::render(&passed, directory).unwrap(),
     ] {
-        assert!(report.contains("configured, not proven"), "{report}");
+        assert!(report.contains("settings only"), "{report}");
     }
     assert_eq!(word_and_reason(&run(&["a"], absent, with(Outcome::Failed))).0, "failed");
 }
@@ -143,17 +158,17 @@ fn observed_behaviour_proves_a_promise_of_an_external_program() {
         let check = seen.checks[0].check.clone();
         seen.checks = findings.into_iter().map(|finding| check.passed(finding)).collect();
         let events = [Event::RunStarted(header), finished("a", seen.judge(), seen)];
-        word_and_reason(&model(events)).0
+        word_and_reason(&model(events)).1
     };
-    assert_eq!(run_with(vec![setting()]), "configured, not proven");
-    assert_eq!(run_with(vec![setting(), Finding::quote("a pod was refused")]), "passed");
+    assert_eq!(run_with(vec![setting()]), "settings only: a policy engine enforces it, but did not run");
+    assert_eq!(run_with(vec![setting(), Finding::quote("a pod was refused")]), "");
 }
 
 #[test]
 fn promises_of_another_system_are_listed_but_not_counted() {
     let elsewhere = |promised: &mut Promised| promised.judged_in = Some("depot".into());
     let run = run(&["b"], elsewhere, vec![]);
-    assert_eq!(word_and_reason(&run), ("not judged", "the system depot judges it".to_owned()));
+    assert_eq!(word_and_reason(&run), ("skipped", "the system depot judges it".to_owned()));
     assert_eq!(
         headline(&judge_all(&run)).unwrap(),
         "0 of 0 promises of this overlay judged; 1 more left to another system"
@@ -167,7 +182,7 @@ fn a_promise_without_a_judge_needs_the_program_that_enforces_it() {
         promised.absent_program = Some("shop/api".into());
     };
     let expected = "it needs the real shop/api, which does not run here".to_owned();
-    assert_eq!(word_and_reason(&run(&["b"], enforced, vec![])), ("not judged", expected));
+    assert_eq!(word_and_reason(&run(&["b"], enforced, vec![])), ("skipped", expected));
 }
 
 #[test]
@@ -189,9 +204,9 @@ fn every_promise_is_in_every_report_with_its_reason() {
     let promises = judge_all(&run);
     assert_eq!(headline(&promises).as_deref(), Some("1 of 3 promises of this overlay judged"));
     let passed = format!("passed: {}", promises[0].promised.id);
-    assert_eq!(by_result(&promises), [passed.as_str(), "not judged, without an entry: logs, tokens"]);
+    assert_eq!(by_result(&promises), [passed.as_str(), "skipped (no entry refers to it): logs, tokens"]);
     let many = [vec![promises[0].clone(); 11], vec![promises[1].clone()]].concat();
-    assert_eq!(by_result(&many), ["not judged, without an entry: logs", "passed: the other 11"]);
+    assert_eq!(by_result(&many), ["skipped (no entry refers to it): logs", "passed: the other 11"]);
     let sections: Vec<(&str, usize)> = by_section(&promises).iter().map(|(name, of)| (*name, of.len())).collect();
     assert_eq!(sections, [("chapter 5", 2), ("Security", 1)]);
     let directory = std::path::Path::new("r");

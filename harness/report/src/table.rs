@@ -123,7 +123,7 @@ pub fn promises(run: &RunModel) -> String {
             let why = text::promise::why(&promise.result).map_or(String::new(), |why| format!(": {why}"));
             let word = text::promise::word(&promise.result);
             let promised = promise.promised;
-            let line = format!("  {word:22}  {} ({}){why}", promised.says, promised.id);
+            let line = format!("  {word:16}  {} ({}){why}", promised.says, promised.id);
             let _ = writeln!(text, "{}", printable(&line).replace('\n', " "));
         }
     }
@@ -332,7 +332,7 @@ mod tests {
     fn an_unconfirmed_promise_that_seems_to_fail_is_neither_passed_nor_failed() {
         let text = render(&an_unconfirmed_promise_seems_to_fail(), Path::new("r"), false);
         assert!(text.contains("  a  inconclusive"), "{text}");
-        assert!(text.contains("      unconfirmed, looks broken: a replica takes over from the lost primary"), "{text}");
+        assert!(text.contains("      warning (promise not confirmed): a replica takes over from the lost primary"), "{text}");
         assert!(!text.contains("passed") && !text.contains("failed"), "{text}");
         assert!(text.contains("1 of 1 promises are unconfirmed and affect no verdict"), "{text}");
     }

@@ -226,7 +226,7 @@ pub struct Promise {
     #[serde(default)]
     pub built_in_checks: Vec<Located<String>>,
     /// The program that enforces the promise: the name of an image under `images`, or a `from` under `crds`. If a
-    /// stub or nothing runs in its place, a promise that holds is reported as *configured, not proven*.
+    /// stub or nothing runs in its place, a promise that passes is reported as *passed (settings only)*.
     #[serde(default)]
     pub enforced_by: Option<Ref>,
     /// The bundled system whose contract judges it, since it is not about what is deployed here.

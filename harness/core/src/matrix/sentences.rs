@@ -30,7 +30,7 @@ pub fn tally(tally: &Tally) -> String {
     let text = if *warnings > 0 { format!("{text}, {warnings} with a warning") } else { text };
     match unconfirmed {
         0 => text,
-        n => format!("{text}, {n} different from an unconfirmed table"),
+        n => format!("{text}, {n} with a warning (table not confirmed)"),
     }
 }
 

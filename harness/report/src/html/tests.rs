@@ -66,7 +66,7 @@ fn the_headline_states_the_runs_result() {
 #[test]
 fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
     for (others, expected) in [
-        (0, "Every promise that was tried is configured, not proven: 1 scenario, 1 check."),
+        (0, "Every promise that was tried passed (settings only): 1 scenario, 1 check."),
         (1, "Every promise that was tried passed: 1 scenario, 2 checks."),
     ] {
         let Event::RunStarted(mut header) = header(&["a"]) else { panic!("no header") };
@@ -79,7 +79,7 @@ fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
         seen.checks.extend(std::iter::repeat_n(other, others));
         let page = page(vec![Event::RunStarted(header), finished("a", seen.judge(), seen)]);
         assert_eq!(headline(&page), expected);
-        assert!(page.contains("1 of 1 promises of this overlay judged; 1 of them configured, not proven."));
+        assert!(page.contains("1 of 1 promises of this overlay judged; 1 of them passed (settings only)."));
     }
 }
 
@@ -133,7 +133,7 @@ fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
     let page = page(unconfirmed_events());
     assert_eq!(headline(&page), "No promise of the contract is confirmed, so no verdict counts.");
     for expected in
-        ["unconfirmed, looks broken", "0 of 1 check would have passed, and none counts", "the real program was not run"]
+        ["warning (promise not confirmed)", "0 of 1 check would have passed, and none counts", "the real program was not run"]
     {
         assert!(page.contains(expected), "{expected} is not in the HTML report");
     }

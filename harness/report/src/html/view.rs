@@ -233,7 +233,7 @@ fn headline(run: &RunModel) -> (&'static str, String) {
         0 => String::new(),
         promises => format!(" except for {promises} with expected failures"),
     };
-    let what = if is_only_configured(run, &passing) { format!("is {}", text::promise::CONFIGURED) } else { "passed".into() };
+    let what = if is_only_configured(run, &passing) { text::promise::SETTINGS_ONLY } else { "passed" };
     let checks = plural(passing.len(), "check");
     let manifests = run.passed_suffix();
     let counts = [(run.warnings().len(), "warning"), (coverage::gaps(run).len(), "gap")];

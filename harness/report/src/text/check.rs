@@ -4,7 +4,7 @@ use gauntlet_core::finding::TimedOut;
 use gauntlet_core::startup::NotStarted;
 use gauntlet_core::{CheckResult, Outcome};
 
-/// The label of a result's outcome.
+/// The label of a result's outcome. A check of an unconfirmed promise is a warning if it failed, and otherwise skipped.
 pub fn word(result: &CheckResult) -> &'static str {
     match (result.outcome, result.unconfirmed_outcome) {
         (Outcome::Passed, _) => "passed",
@@ -13,9 +13,8 @@ pub fn word(result: &CheckResult) -> &'static str {
         (Outcome::Inconclusive, _) => "inconclusive",
         (Outcome::ExpectedFailure, _) => "expected failure",
         (Outcome::Skipped, _) => "skipped",
-        (Outcome::Unconfirmed, Some(Outcome::Passed)) => "unconfirmed, looks held",
-        (Outcome::Unconfirmed, Some(Outcome::Failed | Outcome::Warning)) => "unconfirmed, looks broken",
-        (Outcome::Unconfirmed, _) => "unconfirmed, inconclusive",
+        (Outcome::Unconfirmed, Some(Outcome::Failed | Outcome::Warning)) => "warning (promise not confirmed)",
+        (Outcome::Unconfirmed, _) => "skipped (promise not confirmed)",
     }
 }
 

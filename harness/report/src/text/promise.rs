@@ -8,27 +8,42 @@ use gauntlet_core::words::list;
 use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Label of a promise whose settings are as promised, but whose enforcing program did not run.
-pub const CONFIGURED: &str = "configured, not proven";
+/// The label of a promise or check whose settings are as promised, but whose enforcing program did not run.
+pub const SETTINGS_ONLY: &str = "passed (settings only)";
 
-const WARNED: &str = "with a warning";
-
-const PARTLY: &str = "partly judged";
+/// The label of a promise of which some checks passed, and the others did not run.
+const IN_PART: &str = "passed (in part)";
 
 /// The label of a promise whose failures are all expected.
 const EXPECTED_FAILURE: &str = "expected failure";
 
-/// The label of a promise's result.
+/// The label of a promise's result. [`why`] gives the reason.
 pub fn word(result: &PromiseResult<'_>) -> &'static str {
     match result {
-        PromiseResult::Passed => "passed",
-        PromiseResult::PassedInPart { .. } | PromiseResult::PassedWithout { .. } => PARTLY,
-        PromiseResult::Configured { .. } => CONFIGURED,
+        PromiseResult::Passed
+        | PromiseResult::PassedInPart { .. }
+        | PromiseResult::PassedWithout { .. }
+        | PromiseResult::Configured { .. } => "passed",
         PromiseResult::Failed { .. } => "failed",
-        PromiseResult::Warned { .. } => WARNED,
+        PromiseResult::Warned { .. } | PromiseResult::NotJudged(NotJudged::Unconfirmed { has_failed: true }) => {
+            "warning"
+        }
         PromiseResult::ExpectedFailure { .. } => EXPECTED_FAILURE,
-        PromiseResult::NotJudged(NotJudged::Unconfirmed) => "unconfirmed",
-        PromiseResult::NotJudged(_) => "not judged",
+        PromiseResult::NotJudged(NotJudged::Inconclusive { .. }) => "inconclusive",
+        PromiseResult::NotJudged(_) => "skipped",
+    }
+}
+
+/// The label of a promise's result with a short reason, by which promises are grouped and counted.
+fn group(result: &PromiseResult<'_>) -> String {
+    match result {
+        PromiseResult::PassedInPart { .. } | PromiseResult::PassedWithout { .. } => IN_PART.to_owned(),
+        PromiseResult::Configured { .. } => SETTINGS_ONLY.to_owned(),
+        PromiseResult::NotJudged(reason) => match short(reason) {
+            Some(reason) => format!("{} ({reason})", word(result)),
+            None => word(result).to_owned(),
+        },
+        _ => word(result).to_owned(),
     }
 }
 
@@ -36,20 +51,20 @@ pub fn word(result: &PromiseResult<'_>) -> &'static str {
 pub fn word_of_check(header: Option<&RunHeader>, result: &CheckResult) -> &'static str {
     let absent_program = header.and_then(|header| header.absent_program(result));
     match result.outcome {
-        Outcome::Passed if absent_program.is_some() => CONFIGURED,
+        Outcome::Passed if absent_program.is_some() => SETTINGS_ONLY,
         _ => super::check::word(result),
     }
 }
 
-/// Explains a result: why the promise is neither passed nor failed, or where it fails. `None` if it passed.
+/// Explains a result: why the promise has not passed in full, or where it failed. `None` if it has.
 pub fn why(result: &PromiseResult<'_>) -> Option<String> {
     match result {
         PromiseResult::Passed => None,
-        PromiseResult::PassedInPart { open } => Some(format!("what was judged passed; open: {}", open.finding)),
+        PromiseResult::PassedInPart { open } => Some(format!("only in part; skipped: {}", open.finding)),
         PromiseResult::PassedWithout { scenarios } => {
-            Some(format!("what was judged passed; no result from {}", names(scenarios)))
+            Some(format!("only in part; no result from {}", names(scenarios)))
         }
-        PromiseResult::Configured { program } => Some(format!("{program} enforces it, but did not run")),
+        PromiseResult::Configured { program } => Some(format!("settings only: {program} enforces it, but did not run")),
         PromiseResult::Failed { scenarios } => Some(format!("in {}", names(scenarios))),
         PromiseResult::Warned { warning } => Some(warning.finding.to_string()),
         PromiseResult::ExpectedFailure { failure, entry } => {
@@ -76,9 +91,10 @@ fn reason_of(reason: &NotJudged<'_>) -> String {
             format!("{} {needs} {}, which this cluster does not support", names(scenarios), list(&missing))
         }
         NotJudged::Skipped { scenario, reason } => format!("{scenario} was skipped: {}", skipped(reason)),
-        NotJudged::Inconclusive { scenarios } => format!("inconclusive in {}", names(scenarios)),
+        NotJudged::Inconclusive { scenarios } => format!("in {}", names(scenarios)),
         NotJudged::Open { check } => check.finding.to_string(),
-        NotJudged::Unconfirmed => "no person has confirmed it".to_owned(),
+        NotJudged::Unconfirmed { has_failed: true } => "a check failed, but the promise is not confirmed".to_owned(),
+        NotJudged::Unconfirmed { has_failed: false } => "the promise is not confirmed".to_owned(),
         NotJudged::Ended { scenarios } => format!("the run ended before {}", names(scenarios)),
         NotJudged::NothingFound { scenarios } => format!("{} found nothing to check for it", names(scenarios)),
     }
@@ -92,11 +108,17 @@ fn names(scenarios: &BTreeSet<&str>) -> String {
 pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let of_overlay = promises.iter().filter(|promise| promise.is_of_overlay()).count();
     let judged = promises.iter().filter(|promise| promise.is_judged()).count();
-    let of_them = |label: &str| match promises.iter().filter(|promise| word(&promise.result) == label).count() {
+    let of_them = |(label, words): (&str, &str)| match promises.iter().filter(|promise| group(&promise.result) == label).count() {
         0 => String::new(),
-        count => format!("; {count} of them {label}"),
+        count => format!("; {count} of them {words}"),
     };
-    let caveats = [EXPECTED_FAILURE, WARNED, PARTLY, CONFIGURED].map(of_them).concat();
+    let counted = [
+        (EXPECTED_FAILURE, "failed as expected"),
+        ("warning", "with a warning"),
+        (IN_PART, IN_PART),
+        (SETTINGS_ONLY, SETTINGS_ONLY),
+    ];
+    let caveats = counted.map(of_them).concat();
     let elsewhere = match promises.len() - of_overlay {
         0 => String::new(),
         count => format!("; {count} more left to another system"),
@@ -112,11 +134,7 @@ pub fn by_result(promises: &[JudgedPromise<'_>]) -> Vec<String> {
     const LISTED: usize = 10;
     let mut groups: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for promise in promises {
-        let label = match &promise.result {
-            PromiseResult::NotJudged(reason) => format!("not judged, {}", short(reason)),
-            result => word(result).to_owned(),
-        };
-        groups.entry(label).or_default().push(&promise.promised.id);
+        groups.entry(group(&promise.result)).or_default().push(&promise.promised.id);
     }
     let mut groups: Vec<(String, Vec<&str>)> = groups.into_iter().collect();
     groups.sort_by_key(|(_, ids)| ids.len());
@@ -126,19 +144,18 @@ pub fn by_result(promises: &[JudgedPromise<'_>]) -> Vec<String> {
     groups.into_iter().map(|(label, ids)| format!("{label}: {}", ids.join(", "))).chain(rest).collect()
 }
 
-/// A short form of the reason, by which promises are grouped.
-fn short(reason: &NotJudged<'_>) -> &'static str {
+/// A short form of the reason. `None` if it would only repeat the label.
+fn short(reason: &NotJudged<'_>) -> Option<&'static str> {
     match reason {
-        NotJudged::NoEntry => "without an entry",
-        NotJudged::OtherSystem { .. } => "judged by another system",
-        NotJudged::NeedsProgram { .. } => "in need of the real program",
-        NotJudged::NotSelected { .. } => "not selected",
-        NotJudged::Capabilities { .. } => "not supported by this cluster",
-        NotJudged::Skipped { .. } => "skipped",
-        NotJudged::Inconclusive { .. } => "inconclusive",
-        NotJudged::Open { .. } => "only the real program or more time could tell",
-        NotJudged::Unconfirmed => "unconfirmed",
-        NotJudged::Ended { .. } => "not reached",
-        NotJudged::NothingFound { .. } => "not checked",
+        NotJudged::NoEntry => Some("no entry refers to it"),
+        NotJudged::OtherSystem { .. } => Some("judged by another system"),
+        NotJudged::NeedsProgram { .. } => Some("needs the real program"),
+        NotJudged::NotSelected { .. } => Some("not selected"),
+        NotJudged::Capabilities { .. } => Some("not supported by this cluster"),
+        NotJudged::Skipped { .. } | NotJudged::Inconclusive { .. } => None,
+        NotJudged::Open { .. } => Some("needs the real program or more time"),
+        NotJudged::Unconfirmed { .. } => Some("not confirmed"),
+        NotJudged::Ended { .. } => Some("not reached"),
+        NotJudged::NothingFound { .. } => Some("nothing to check"),
     }
 }

@@ -29,9 +29,9 @@ fn a_route_that_its_controller_refuses_is_found_though_a_proxy_answers() {
     ended.assert_stdout(1, &["HTTPRoute outside/cart is not accepted"]);
 }
 
-fn a_promise_with_endpoints_that_have_no_address_is_partly_judged() {
+fn a_promise_with_endpoints_that_have_no_address_passes_only_in_part() {
     let ended = ready("no-address");
-    ended.assert_stdout(0, &["partly judged: outside"]);
+    ended.assert_stdout(0, &["passed (in part): outside"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {
@@ -42,7 +42,7 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         another_certificate_than_that_of_the_ingress_is_found,
         #[slow]
-        a_promise_with_endpoints_that_have_no_address_is_partly_judged,
+        a_promise_with_endpoints_that_have_no_address_passes_only_in_part,
         #[slow]
         a_route_that_its_controller_refuses_is_found_though_a_proxy_answers,
     ]
