@@ -54,13 +54,14 @@ fn a_chart_sees_the_chosen_version_and_only_its_apis() {
 }
 
 fn a_chart_sees_the_kinds_of_its_own_crds() {
-    let place = with_template(r#"{{ fail (cat "served:" (.Capabilities.APIVersions.Has "a.example/v1/Cart")) }}"#);
-    ends(&place, "lint shop --rules-only", 2, "served: false");
+    let guard = r#"{{ if .Capabilities.APIVersions.Has "a.example/v1/Cart" }}{{ fail "it is served" }}{{ end }}"#;
+    let place = with_template(&format!("{guard}\n{WEB}"));
+    ends(&place, "lint shop --rules-only", 0, "1 object");
     let definition = "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, \
         metadata: {name: carts.a.example}, \
         spec: {group: a.example, names: {kind: Cart, plural: carts}, versions: [{name: v1, served: true}]}}";
     place.write("shop/crds/cart.yaml", definition);
-    ends(&place, "lint shop --rules-only", 2, "served: true");
+    ends(&place, "lint shop --rules-only", 2, "it is served");
 }
 
 /// The run renders the chart without a cluster, and Helm then installs it on one.
