@@ -104,7 +104,10 @@ fn mounts(mountinfo: &str) -> impl Iterator<Item = MountPoint<'_>> {
         let place = fields.next()?;
         let options = fields.next()?;
         let of_all = file_system.rsplit(' ').next()?;
-        Some(MountPoint { path: place, is_read_only: options.split(',').chain(of_all.split(',')).any(|option| option == "ro") })
+        Some(MountPoint {
+            path: place,
+            is_read_only: options.split(',').chain(of_all.split(',')).any(|option| option == "ro"),
+        })
     })
 }
 
@@ -145,7 +148,8 @@ mod tests {
     #[test]
     fn only_the_processes_of_the_other_container_are_read() {
         let found = read(proc("server\0--port=1\0", MOUNTS).path()).unwrap();
-        let names: Vec<(u32, &str)> = found.processes.iter().map(|process| (process.id, process.name.as_str())).collect();
+        let names: Vec<(u32, &str)> =
+            found.processes.iter().map(|process| (process.id, process.name.as_str())).collect();
         assert_eq!(names, [(1, "server"), (12, "worker")]);
         let first = &found.processes[0];
         assert_eq!((&first.users[..], &first.groups[..]), (&[999, 999, 0, 999][..], &[998; 4][..]));

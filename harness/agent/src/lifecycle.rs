@@ -32,7 +32,8 @@ pub fn run_program(name: &str, level: &str, program: impl Future<Output = Result
     init_logging(level);
     init_crypto();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let ended = runtime.context("the asynchronous runtime could not be started").and_then(|runtime| runtime.block_on(program));
+    let ended =
+        runtime.context("the asynchronous runtime could not be started").and_then(|runtime| runtime.block_on(program));
     ended.unwrap_or_else(|error| {
         eprintln!("{name}: {error:#}");
         ExitCode::FAILURE

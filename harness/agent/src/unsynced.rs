@@ -1,6 +1,6 @@
 //! `agent unsynced`: measures how much data a disk loses in a power loss. It repeatedly writes the time to two files on
-//! a volume, and syncs only one. After a restart, the synced file has the time of the power loss, and the other has the time
-//! up to which all writes reached the disk.
+//! a volume, and syncs only one. After a restart, the synced file has the time of the power loss, and the other has the
+//! time up to which all writes reached the disk.
 //!
 //! Read the result from the file [`LOST`] with `agent dataset read-note`.
 

@@ -8,7 +8,8 @@ pub const ANNOTATION: &str = "gauntlet.test/replaces";
 /// The domains that a Service replaces, in lower case and without a final dot.
 pub fn hosts(service: &Value) -> Vec<String> {
     let text = service["metadata"]["annotations"][ANNOTATION].as_str().unwrap_or_default();
-    let words = text.split(|character: char| character == ',' || character.is_whitespace()).filter(|word| !word.is_empty());
+    let words =
+        text.split(|character: char| character == ',' || character.is_whitespace()).filter(|word| !word.is_empty());
     words.map(|word| word.trim_end_matches('.').to_lowercase()).collect()
 }
 

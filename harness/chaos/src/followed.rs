@@ -1,7 +1,7 @@
 //! A container in which a fault is injected again and again, so that it also hits new processes and restarts.
 
-use crate::fault::FaultContext;
 use crate::crash::started;
+use crate::fault::FaultContext;
 use crate::replace::PodId;
 use gauntlet_cluster::Cluster;
 use gauntlet_cluster::exec::ContainerRef;

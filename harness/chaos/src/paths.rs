@@ -251,8 +251,13 @@ mod tests {
     }
 
     fn texts(from: Party, to: Party, both_ways: bool, ports: &[u16]) -> Vec<String> {
-        let fault =
-            TrafficFault { from: vec![from], to: vec![to], both_ways, ports: ports.to_vec(), effect: Effect::Partition };
+        let fault = TrafficFault {
+            from: vec![from],
+            to: vec![to],
+            both_ways,
+            ports: ports.to_vec(),
+            effect: Effect::Partition,
+        };
         paths(&snapshot(), &fault).iter().map(Path::to_string).collect()
     }
 

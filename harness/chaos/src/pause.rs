@@ -3,9 +3,9 @@
 //! The other processes run on, and the kernel still accepts its connections. If a liveness probe restarts the container
 //! meanwhile, the new process is not paused.
 
+use crate::crash::{PodDeleted, started, starts_within, status_of};
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
-use crate::crash::{PodDeleted, started, starts_within, status_of};
 use crate::replace::{PodId, SHOWS_WITHIN};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;

@@ -150,7 +150,9 @@ impl Release {
         containers.any(|container| match self.defect {
             Defect::Image => container.image.as_deref() == Some(IMAGE),
             Defect::Program => container.command.as_ref().is_some_and(|command| *command == [PROGRAM]),
-            Defect::Settings | Defect::Unnoticed => container.env.iter().flatten().any(|variable| variable.name == VARIABLE),
+            Defect::Settings | Defect::Unnoticed => {
+                container.env.iter().flatten().any(|variable| variable.name == VARIABLE)
+            }
         })
     }
 

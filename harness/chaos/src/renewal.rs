@@ -51,7 +51,8 @@ impl Fault for RenewCertificate {
             Ok(secret) => secret.data.unwrap_or_default(),
             Err(error) => return Proof::Missing(error.into()),
         };
-        let is_renewed = self.files.iter().all(|(key, file)| data.get(key).is_some_and(|stored| stored.0 == file.as_bytes()));
+        let is_renewed =
+            self.files.iter().all(|(key, file)| data.get(key).is_some_and(|stored| stored.0 == file.as_bytes()));
         let finding = SecretRenewed { name: self.secret.clone(), is_renewed }.into();
         if is_renewed { Proof::Shown(finding) } else { Proof::Missing(finding) }
     }

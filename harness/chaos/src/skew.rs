@@ -2,10 +2,10 @@
 //!
 //! The proofs are times that the application has read by itself. One that never asks the vDSO has no proof.
 
+use crate::crash::status_of;
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use crate::followed::{Followed, PAUSE};
-use crate::crash::status_of;
 use crate::replace::SHOWS_WITHIN;
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;

@@ -1,7 +1,7 @@
 //! Disturbs the traffic between some parties until healed.
 //!
-//! A partition is proven by connections between its parties: each responds before the partition, none responds during it while
-//! packets are dropped, and each responds again afterwards. A refusal is proven in the same way.
+//! A partition is proven by connections between its parties: each responds before the partition, none responds during
+//! it while packets are dropped, and each responds again afterwards. A refusal is proven in the same way.
 //! Faults that only degrade traffic are proven by their counters.
 
 use crate::dialling;
@@ -266,7 +266,11 @@ impl Disturbance for TrafficDisturbed {
             Party::Address { .. } => true,
         };
         let is_partition = self.fault.ports.is_empty() && self.fault.effect == Effect::Partition;
-        self.fault.from.iter().any(includes).then_some(if is_partition { Impact::Partitioned } else { Impact::Impaired })
+        self.fault.from.iter().any(includes).then_some(if is_partition {
+            Impact::Partitioned
+        } else {
+            Impact::Impaired
+        })
     }
 
     fn description(&self) -> String {

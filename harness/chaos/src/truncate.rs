@@ -5,7 +5,7 @@ use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
-use gauntlet_cluster::pvcs::{Pvc, MOUNT};
+use gauntlet_cluster::pvcs::{MOUNT, Pvc};
 use gauntlet_core::dataset::damage::Damage;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::proof::NotRecorded;
@@ -180,7 +180,11 @@ mod tests {
             (content(10, "b"), false, false),
             (Content { file: "other".into(), ..content(5, "b") }, false, false),
         ] {
-            assert_eq!((is_truncated(&whole, &now).is_ok(), is_whole(&whole, &now).is_ok()), (truncated, healed), "{now:?}");
+            assert_eq!(
+                (is_truncated(&whole, &now).is_ok(), is_whole(&whole, &now).is_ok()),
+                (truncated, healed),
+                "{now:?}"
+            );
             assert_eq!(is_changed(&whole, &now).is_ok(), now == content(10, "b"), "{now:?}");
         }
     }

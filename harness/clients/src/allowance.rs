@@ -29,13 +29,19 @@ impl Server {
             return Self::Store;
         }
         let manifests = Manifests::new(&rendered);
-        let workloads = manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.namespace == endpoint.namespace);
-        let behind: Vec<&Workload<'_>> =
-            workloads.filter(|workload| manifests.services(workload).any(|service| service.name() == endpoint.service)).collect();
+        let workloads = manifests
+            .workloads
+            .iter()
+            .filter(|workload| workload.is_serving() && workload.namespace == endpoint.namespace);
+        let behind: Vec<&Workload<'_>> = workloads
+            .filter(|workload| manifests.services(workload).any(|service| service.name() == endpoint.service))
+            .collect();
         let mut containers = behind.iter().flat_map(|workload| workload.containers_and_sidecars());
         if deployment.stores().any(|store| behind.iter().any(|workload| store.involves(workload.name))) {
             Self::Store
-        } else if endpoint.is_outside() || containers.any(|container| is_substitute(container, &deployment.contract.images)) {
+        } else if endpoint.is_outside()
+            || containers.any(|container| is_substitute(container, &deployment.contract.images))
+        {
             Self::Other
         } else {
             Self::Program
@@ -72,7 +78,8 @@ pub fn default_errors(ctx: &DeploymentContext, endpoint: Option<&Endpoint>) -> P
 /// The promise that checks of the endpoint count for in this situation.
 pub fn promise<'a>(ctx: &'a DeploymentContext, endpoint: &Endpoint, situation: &Situation) -> &'a str {
     let objective = ctx.overlay_contract().serving(endpoint);
-    let promise =
-        objective.and_then(|objective| objective.rollout_limit(situation).map(|limit| &limit.promise).or(objective.promise.as_ref()));
+    let promise = objective.and_then(|objective| {
+        objective.rollout_limit(situation).map(|limit| &limit.promise).or(objective.promise.as_ref())
+    });
     promise.map_or(built_in_check::SERVES.id, |promise| promise.as_str())
 }

@@ -48,8 +48,11 @@ pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &C
     for pipeline in ctx.overlay_contract().pipelines() {
         let client = pipeline.name.value.clone();
         let check = check.named("jobs").about(Subject::client(&client));
-        let seen = histories.get(&client).and_then(|history| not_done(history, &pipeline.done_state, pipeline.done_within.0));
-        if let Some(finding) = seen.filter(|finding| finding.read::<JobsNotDone>().is_some_and(|not_done| !not_done.states.is_empty())) {
+        let seen =
+            histories.get(&client).and_then(|history| not_done(history, &pipeline.done_state, pipeline.done_within.0));
+        if let Some(finding) =
+            seen.filter(|finding| finding.read::<JobsNotDone>().is_some_and(|not_done| !not_done.states.is_empty()))
+        {
             ctx.record(check.named(JOBS_DONE).failed(finding));
             are_done = false;
         }
@@ -104,7 +107,9 @@ impl JobsDone {
 }
 
 fn is_tolerated(finding: &Finding, percent: u64) -> bool {
-    finding.read::<JobsNotDone>().is_some_and(|not_done| (not_done.late + not_done.states.values().sum::<u64>()) * 100 <= not_done.of * percent)
+    finding
+        .read::<JobsNotDone>()
+        .is_some_and(|not_done| (not_done.late + not_done.states.values().sum::<u64>()) * 100 <= not_done.of * percent)
 }
 
 /// Checks that no request of a group succeeded while there was no quorum for it.
@@ -161,7 +166,8 @@ pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 /// Evaluates the control: whether the same clients, without a fault, saw nothing that could be blamed on one.
 pub fn control(ctx: &InspectionContext, histories: &Histories) -> Control {
     let mut clients =
-        [Client::for_data(ctx.overlay_contract()), Client::pinned(ctx.overlay_contract()), vec![Client::Services]].concat();
+        [Client::for_data(ctx.overlay_contract()), Client::pinned(ctx.overlay_contract()), vec![Client::Services]]
+            .concat();
     clients.retain(|client| histories.get(client.name()).is_some());
     if clients.is_empty() {
         return Proof::Shown(NoClients.into()).into();

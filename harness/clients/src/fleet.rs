@@ -15,7 +15,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::status::Status;
-use gauntlet_core::{CheckResult, Error, Finding, Situation, Subject, check_kinds, built_in_check};
+use gauntlet_core::{CheckResult, Error, Finding, Situation, Subject, built_in_check, check_kinds};
 use gauntlet_engine::InspectionContext;
 use gauntlet_engine::bus::now_us;
 use gauntlet_engine::histories::{self, ClientHistories};
@@ -556,7 +556,8 @@ fn refusal(response: &str) -> String {
 async fn valid_tokens(ctx: &InspectionContext) -> Result<BTreeMap<String, (String, String)>, Error> {
     let mut tokens = BTreeMap::new();
     for token in ctx.overlay_contract().tokens() {
-        let value = Signer::load(ctx.access(), ctx.overlay_contract(), token).await?.header_value(BTreeMap::new(), false)?;
+        let value =
+            Signer::load(ctx.access(), ctx.overlay_contract(), token).await?.header_value(BTreeMap::new(), false)?;
         tokens.insert(token.name.value.clone(), (AUTHORIZATION.to_owned(), value));
     }
     Ok(tokens)

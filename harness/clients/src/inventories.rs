@@ -92,7 +92,13 @@ async fn sample(ctx: &InspectionContext, store: &Store, within: Duration) -> Res
     Ok(Sample { inventory: inventory::read(ctx, store, within).await?, at_us: now_us() })
 }
 
-fn input(ctx: &InspectionContext, store: &Store, check: Check, before: Vec<Sample>, course: &ExperimentProgress) -> DataKept {
+fn input(
+    ctx: &InspectionContext,
+    store: &Store,
+    check: Check,
+    before: Vec<Sample>,
+    course: &ExperimentProgress,
+) -> DataKept {
     let mut transient = section::patterns(ctx.overlay_contract(), store, &[Declared::Transient]);
     let may_lose_all = may_lose_all(ctx, store, course.started_us);
     if may_lose_all && is_cache(ctx.overlay_contract(), store) {

@@ -12,7 +12,7 @@ use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::objective::Pipeline;
 use gauntlet_core::duration::micros;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::{Check, Error, Outcome, Subject, check_kinds, built_in_check};
+use gauntlet_core::{Check, Error, Outcome, Subject, built_in_check, check_kinds};
 use gauntlet_engine::InspectionContext;
 use gauntlet_histories::history::OperationGroup;
 use serde_json::Value;
@@ -92,8 +92,9 @@ impl<'a> Fleet<'a> {
         let ignored: Vec<OperationGroup> =
             of_stores.map(|endpoint| OperationGroup::Service(endpoint.name.clone())).collect();
         let clients = self.clients().into_iter().filter(|client| client.store().is_none());
-        let waits: Vec<_> =
-            clients.map(|client| self.await_recovery(client, FOLLOWS_STORE_WITHIN + BEYOND_TOLERATED, &ignored)).collect();
+        let waits: Vec<_> = clients
+            .map(|client| self.await_recovery(client, FOLLOWS_STORE_WITHIN + BEYOND_TOLERATED, &ignored))
+            .collect();
         let is_behind = |recovery: &Recovery| self.client(&recovery.client).is_some() && !is_served(recovery, &ignored);
         if join_all(waits).await.iter().any(is_behind) {
             self.ctx.suspect("the application is not served, although its store is".to_owned());

@@ -98,8 +98,9 @@ fn writers(ctx: &ScenarioContext) -> Vec<Client<'_>> {
     }
     let before = ctx.before_release();
     clients.retain(|client| {
-        let is_new =
-            client.store().is_some_and(|store| is_new(store, ctx.overlay_contract(), before.overlay_contract(), &ctx.workloads));
+        let is_new = client
+            .store()
+            .is_some_and(|store| is_new(store, ctx.overlay_contract(), before.overlay_contract(), &ctx.workloads));
         if is_new {
             ctx.note(format!(
                 "{} gets no client, since the previous release does not have it in this form",
@@ -196,8 +197,9 @@ async fn add_writers<'a>(
 
 /// Records may be written slowly, and are read only after their delay.
 fn progress_timeout(ctx: &InspectionContext) -> Duration {
-    let time_needed =
-        |records: &Records| records.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / records.writes_per_second.max(1);
+    let time_needed = |records: &Records| {
+        records.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / records.writes_per_second.max(1)
+    };
     MIN_SUCCESSES_WITHIN + ctx.overlay_contract().records().map(time_needed).max().unwrap_or_default()
 }
 

@@ -196,7 +196,9 @@ impl Access {
             ),
         };
         let error = Error::input(format!("cannot use the API server {}: {why}", self.server));
-        let proxy = read(&self.kubeconfig).ok().and_then(|kubeconfig| proxy::hint(&kubeconfig, self.context.as_deref(), &self.server));
+        let proxy = read(&self.kubeconfig)
+            .ok()
+            .and_then(|kubeconfig| proxy::hint(&kubeconfig, self.context.as_deref(), &self.server));
         proxy.into_iter().fold(error, Error::hint).hint(hint)
     }
 }

@@ -94,7 +94,9 @@ pub async fn refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result
     match (Applying { access, run, among_others: false, dry_run: true }).apply(objects).await {
         Ok(_) => Ok(vec![]),
         // Other refusals may depend on objects that do not exist yet.
-        Err(NotApplied::Refused { refusals, .. }) => Ok(refusals.into_iter().filter(|refusal| refusal.is_invalid).collect()),
+        Err(NotApplied::Refused { refusals, .. }) => {
+            Ok(refusals.into_iter().filter(|refusal| refusal.is_invalid).collect())
+        }
         Err(NotApplied::Error(error)) => Err(error),
     }
 }
@@ -234,7 +236,9 @@ impl Applying<'_> {
             label(&mut object, self.run);
             let name = name_of(&object);
             match self.apply_in_time(&kinds, &object).await {
-                Ok(warnings) => warnings.into_iter().for_each(|warning| warned.entry(warning).or_default().push(name.clone())),
+                Ok(warnings) => {
+                    warnings.into_iter().for_each(|warning| warned.entry(warning).or_default().push(name.clone()))
+                }
                 Err(Refused { message, is_invalid }) => refusals.push(Refusal { object: name, message, is_invalid }),
             }
         }
@@ -329,9 +333,9 @@ pub(crate) async fn await_served(access: &Access, definition: &Value) -> Result<
 async fn is_discovered(access: &Access, group_version: &str, kind: &str) -> bool {
     let (groups, kinds) =
         tokio::join!(access.client.list_api_groups(), access.client.list_api_group_resources(group_version));
-    groups
-        .is_ok_and(|list| list.groups.iter().flat_map(|group| &group.versions).any(|version| version.group_version == group_version))
-        && kinds.is_ok_and(|list| list.resources.iter().any(|resource| resource.kind == kind))
+    groups.is_ok_and(|list| {
+        list.groups.iter().flat_map(|group| &group.versions).any(|version| version.group_version == group_version)
+    }) && kinds.is_ok_and(|list| list.resources.iter().any(|resource| resource.kind == kind))
 }
 
 /// Sets the run label on an object and on its templates.

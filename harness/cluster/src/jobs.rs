@@ -190,8 +190,9 @@ const SUSPENDED: &str = "gauntlet.test/suspended";
 
 /// The objects, in which the CronJobs with these names start no Job by their schedules.
 pub fn suspended(mut objects: Vec<Value>, names: &BTreeSet<String>) -> Vec<Value> {
-    let is_meant =
-        |object: &&mut Value| object["kind"] == "CronJob" && names.iter().any(|name| object["metadata"]["name"] == *name);
+    let is_meant = |object: &&mut Value| {
+        object["kind"] == "CronJob" && names.iter().any(|name| object["metadata"]["name"] == *name)
+    };
     for object in objects.iter_mut().filter(is_meant).filter(|object| object["spec"]["suspend"] != true) {
         let mut annotations = object["metadata"]["annotations"].as_object().cloned().unwrap_or_default();
         annotations.insert(SUSPENDED.to_owned(), "true".into());

@@ -140,7 +140,9 @@ async fn remove_namespaces(
 ) -> Vec<Result<String, Error>> {
     let api: Api<Namespace> = Api::all(access.client.clone());
     let volumes = retained_volumes::stop_retaining(access, &namespaces).await;
-    let gone = futures::future::join_all(namespaces.into_iter().map(|namespace| remove_namespace(&api, namespace, until))).await;
+    let gone =
+        futures::future::join_all(namespaces.into_iter().map(|namespace| remove_namespace(&api, namespace, until)))
+            .await;
     let mut results: Vec<_> = gone.into_iter().map(|name| name.map(|name| format!("namespace {name}"))).collect();
     for volume in volumes {
         let gone = async {

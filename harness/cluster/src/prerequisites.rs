@@ -9,7 +9,7 @@ use crate::tls::{Issuer, Signers};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::contract::prerequisites::{Pvc, Piece, Secret, SecretValue, SourcedSecret};
+use gauntlet_core::contract::prerequisites::{Piece, Pvc, Secret, SecretValue, SourcedSecret};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::{Error, yaml};
 use k8s_openapi::api::core::v1 as api;
@@ -24,7 +24,12 @@ use std::sync::Arc;
 ///
 /// # Errors
 /// A file cannot be read, or the API rejected an object.
-pub async fn create(access: &Access, run: &str, deployment: OverlayContract<'_>, directory: &Path) -> Result<(), Error> {
+pub async fn create(
+    access: &Access,
+    run: &str,
+    deployment: OverlayContract<'_>,
+    directory: &Path,
+) -> Result<(), Error> {
     apply::apply(access, run, all(&access.signers, deployment, directory)?).await?;
     Ok(())
 }
@@ -34,7 +39,12 @@ pub async fn create(access: &Access, run: &str, deployment: OverlayContract<'_>,
 ///
 /// # Errors
 /// As [`create`].
-pub async fn complete(access: &Access, run: &str, deployment: OverlayContract<'_>, directory: &Path) -> Result<(), Error> {
+pub async fn complete(
+    access: &Access,
+    run: &str,
+    deployment: OverlayContract<'_>,
+    directory: &Path,
+) -> Result<(), Error> {
     let names = deployment.contract.prerequisites.namespaces.iter().map(|name| name.value.clone()).collect();
     let existing = Existing::read(access, &names).await;
     for name in &names {
@@ -104,11 +114,29 @@ pub fn crds_and_pvcs(deployment: OverlayContract<'_>, directory: &Path) -> Resul
 /// A file that cannot be read.
 pub fn described(deployment: OverlayContract<'_>, directory: &Path) -> Result<Vec<Value>, Error> {
     let mut all = [crds_and_pvcs(deployment, directory)?, namespaces(deployment)].concat();
-    all.extend(deployment.contract.prerequisites.authorities.iter().map(|authority| json!([*authority.name, authority.common_name])));
-    all.extend(deployment.secrets().map(|secret| json!([*secret.namespace, *secret.name, format!("{:?}", secret.values)])));
+    all.extend(
+        deployment
+            .contract
+            .prerequisites
+            .authorities
+            .iter()
+            .map(|authority| json!([*authority.name, authority.common_name])),
+    );
+    all.extend(
+        deployment.secrets().map(|secret| json!([*secret.namespace, *secret.name, format!("{:?}", secret.values)])),
+    );
     all.extend(deployment.contract.prerequisites.sourced.iter().map(|source| json!(format!("{source:?}"))));
     all.extend(deployment.certificates().map(|certificate| {
-        let contents = format!("{:?}", (&certificate.common_name, &certificate.dns_names, &certificate.usage, &certificate.keys, &certificate.aliases));
+        let contents = format!(
+            "{:?}",
+            (
+                &certificate.common_name,
+                &certificate.dns_names,
+                &certificate.usage,
+                &certificate.keys,
+                &certificate.aliases
+            )
+        );
         json!([*certificate.namespace, *certificate.secret, *certificate.authority, contents])
     }));
     Ok(all)

@@ -35,7 +35,8 @@ pub enum TlsPreamble {
 
 /// The certificates in a PEM file; none if it has anything invalid.
 pub fn chain_in(pem: &[u8]) -> Chain {
-    let found: Result<Chain, _> = CertificateDer::pem_slice_iter(pem).map(|parsed| parsed.map(|certificate| certificate.to_vec())).collect();
+    let found: Result<Chain, _> =
+        CertificateDer::pem_slice_iter(pem).map(|parsed| parsed.map(|certificate| certificate.to_vec())).collect();
     found.unwrap_or_default()
 }
 

@@ -88,7 +88,11 @@ fn answers(text: &str, targets: &[Target]) -> Result<Vec<ProbeResult>, String> {
     let answers: Vec<Answer> = serde_json::from_str(text).map_err(|error| error.to_string())?;
     let answer_for = |target: &Target| {
         let is_from_target = |answer: &&Answer| answer.protocol == target.protocol && answer.target == target.address;
-        answers.iter().find(is_from_target).map(|answer| answer.outcome).ok_or_else(|| format!("no answer about {target}"))
+        answers
+            .iter()
+            .find(is_from_target)
+            .map(|answer| answer.outcome)
+            .ok_or_else(|| format!("no answer about {target}"))
     };
     targets.iter().map(answer_for).collect()
 }

@@ -51,7 +51,8 @@ pub(crate) fn counts(kind: &str, place: NamespacedName<'_>, snapshot: &Snapshot)
             // With `OnDelete` or a partition, pods of the old revision may remain.
             let rolls = strategy.is_none_or(|strategy| {
                 strategy.type_.as_deref() != Some("OnDelete")
-                    && strategy.rolling_update.as_ref().and_then(|rolling_update| rolling_update.partition).unwrap_or(0) == 0
+                    && strategy.rolling_update.as_ref().and_then(|rolling_update| rolling_update.partition).unwrap_or(0)
+                        == 0
             });
             let updated = if rolls { status.updated_replicas.unwrap_or(0) } else { i32::MAX };
             let ready = status.ready_replicas.unwrap_or(0).min(updated);
@@ -195,7 +196,10 @@ pub fn port_of(pod: &Pod, port: &Value) -> Option<u64> {
 /// The known ends of a container, the latest first.
 pub fn terminations<'a>(pod: &'a Pod, container: &'a str) -> impl Iterator<Item = &'a ContainerStateTerminated> {
     let statuses = statuses(pod).filter(move |status| status.name == container);
-    statuses.flat_map(|status| [&status.state, &status.last_state]).flatten().filter_map(|state| state.terminated.as_ref())
+    statuses
+        .flat_map(|status| [&status.state, &status.last_state])
+        .flatten()
+        .filter_map(|state| state.terminated.as_ref())
 }
 
 /// The pod's name, with a container's last termination if there is one.

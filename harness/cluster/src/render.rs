@@ -207,7 +207,8 @@ pub fn read(path: &Path) -> Result<Rendered, Error> {
 /// The text is not YAML, or one of its documents is not a Kubernetes object.
 pub fn parse(name: &str, text: &str) -> Result<Vec<Value>, Error> {
     let objects = yaml::parse_all(name, text).map_err(|problem| Error::input(problem.to_string()))?;
-    let is_hidden = |object: &Value| [&object["kind"], &object["metadata"]["name"]].into_iter().any(sops::has_ciphertext);
+    let is_hidden =
+        |object: &Value| [&object["kind"], &object["metadata"]["name"]].into_iter().any(sops::has_ciphertext);
     if let Some(n) = objects.iter().position(is_hidden) {
         let message = format!("{name}: SOPS has encrypted the kind or the name of document {}", n + 1);
         return Err(Error::input(message).hint(sops::TO_READ));
@@ -216,7 +217,10 @@ pub fn parse(name: &str, text: &str) -> Result<Vec<Value>, Error> {
     {
         Some(n) => Err(Error::input(format!("{name}: document {} is not a Kubernetes object", n + 1))
             .hint("every object has apiVersion and kind")),
-        None => Ok(objects.into_iter().map(|object| if sync::is_annotated(&object) { sync::named(object) } else { object }).collect()),
+        None => Ok(objects
+            .into_iter()
+            .map(|object| if sync::is_annotated(&object) { sync::named(object) } else { object })
+            .collect()),
     }
 }
 

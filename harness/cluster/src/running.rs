@@ -42,7 +42,8 @@ pub fn pods(restarts: &[Restart]) -> BTreeSet<String> {
 
 /// The containers that run together: the regular ones, and init containers with `restartPolicy: Always`.
 pub fn containers_and_sidecars(spec: &PodSpec) -> impl Iterator<Item = &Container> {
-    let sidecars = spec.init_containers.iter().flatten().filter(|container| container.restart_policy.as_deref() == Some("Always"));
+    let sidecars =
+        spec.init_containers.iter().flatten().filter(|container| container.restart_policy.as_deref() == Some("Always"));
     spec.containers.iter().chain(sidecars)
 }
 

@@ -23,7 +23,8 @@ const IN_PATH: &AsciiSet = &IN_QUERY.remove(b'/');
 pub fn is_mentioned(text: &str) -> bool {
     const WORDS: [&str; 9] = ["s3", "s3api", "s3cmd", "s5cmd", "sigv4", "rclone", "mc", "mcli", "minio"];
     let text = text.to_lowercase();
-    text.contains("aws_") || text.split(|character: char| !character.is_alphanumeric()).any(|word| WORDS.contains(&word))
+    text.contains("aws_")
+        || text.split(|character: char| !character.is_alphanumeric()).any(|word| WORDS.contains(&word))
 }
 
 /// Whether a CronJob mentions S3, or a ConfigMap or Secret that it names does.

@@ -86,7 +86,8 @@ impl<'a> Signer<'a> {
     /// The entry names a shared secret, and it cannot be read.
     pub async fn load(access: &Access, deployment: OverlayContract<'_>, entry: &'a Token) -> Result<Self, Error> {
         let Some(wanted) = &entry.secret else { return Ok(Self { entry, secret: None }) };
-        let namespace = deployment.workload(entry.workload.as_str()).map_or("default", |workload| workload.namespace.as_str());
+        let namespace =
+            deployment.workload(entry.workload.as_str()).map_or("default", |workload| workload.namespace.as_str());
         let name = wanted.secret.as_str();
         let key = wanted.key.as_str();
         let doing = || format!("cannot sign tokens with {key} of secret {namespace}/{name}");
@@ -208,7 +209,8 @@ fn replace(value: &mut Value, address: &str, published: &str) -> usize {
                 fields.remove(REMOTE);
                 fields.insert(LOCAL.to_owned(), json!({"inline_string": published}));
             }
-            usize::from(has_address) + fields.values_mut().map(|value| replace(value, address, published)).sum::<usize>()
+            usize::from(has_address)
+                + fields.values_mut().map(|value| replace(value, address, published)).sum::<usize>()
         }
         Value::Array(items) => items.iter_mut().map(|value| replace(value, address, published)).sum(),
         _ => 0,
@@ -234,7 +236,8 @@ tokens:
     #[test]
     fn a_signature_has_two_numbers_of_full_length() {
         let der = |numbers: [&[u8]; 2]| {
-            let numbers: Vec<u8> = numbers.iter().flat_map(|number| [&[2, number.len() as u8][..], number].concat()).collect();
+            let numbers: Vec<u8> =
+                numbers.iter().flat_map(|number| [&[2, number.len() as u8][..], number].concat()).collect();
             [&[0x30, numbers.len() as u8][..], &numbers].concat()
         };
         let long = [&[0][..], &[0xff; 32]].concat();

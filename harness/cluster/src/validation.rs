@@ -78,7 +78,8 @@ async fn discover(access: &Access) -> Result<Discovery, Error> {
 
 /// The objects that a cluster is expected to have. Manifests that define any RuntimeClass must define all.
 fn assumed(objects: &[Value]) -> Vec<Value> {
-    let named = |pointer| objects.iter().filter_map(|object| object.pointer(pointer)?.as_str()).collect::<BTreeSet<&str>>();
+    let named =
+        |pointer| objects.iter().filter_map(|object| object.pointer(pointer)?.as_str()).collect::<BTreeSet<&str>>();
     let namespace = |name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
     let class = |name| {
         json!({
@@ -108,7 +109,9 @@ fn for_any_network(service: &Value) -> Value {
             spec.remove(key);
         }
     }
-    if names(spec, "ipFamilies", |family| family == "IPv6") || names(spec, "ipFamilyPolicy", |policy| policy == "RequireDualStack") {
+    if names(spec, "ipFamilies", |family| family == "IPv6")
+        || names(spec, "ipFamilyPolicy", |policy| policy == "RequireDualStack")
+    {
         spec.retain(|key, _| !key.starts_with("ipFamil"));
     }
     service

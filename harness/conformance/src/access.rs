@@ -79,7 +79,8 @@ fn leads_to(context: &Context<'_>, ingress: &Manifest, backend: &Value, route: &
     };
     let workload = context.manifests.workloads.iter().find(|workload| workload.name == route.workload.value);
     let Some(workload) = workload else { return false };
-    let is_in_front = context.manifests.services(workload).any(|selecting| selecting.object["metadata"] == service["metadata"]);
+    let is_in_front =
+        context.manifests.services(workload).any(|selecting| selecting.object["metadata"] == service["metadata"]);
     let port = list(&service["spec"], "ports").find(|port| match &backend["port"]["name"] {
         Value::Null => port["port"] == backend["port"]["number"],
         name => port["name"] == *name,

@@ -78,11 +78,13 @@ fn service_port<'a>(context: &Context<'a>, namespace: &str, backend: &Value) -> 
     let service = context.object("Service", namespace, backend["name"].as_str()?)?;
     let port = &backend["port"];
     let wanted = [&port["name"], &port["number"], port].into_iter().find(|value| !value.is_null())?;
-    list(&service["spec"], "ports").find(|service_port| service_port["name"] == *wanted || service_port["port"] == *wanted)
+    list(&service["spec"], "ports")
+        .find(|service_port| service_port["name"] == *wanted || service_port["port"] == *wanted)
 }
 
 fn add_implied_to_pod(context: &Context<'_>, namespace: &str, pod: &mut Value) {
-    let sidecars = list(pod, "initContainers").filter(|container| container["restartPolicy"] == "Always").cloned().collect();
+    let sidecars =
+        list(pod, "initContainers").filter(|container| container["restartPolicy"] == "Always").cloned().collect();
     append(pod, "containers", sidecars);
     let inherited = pod["securityContext"].clone();
     for pointer in ["/containers", "/initContainers"] {
@@ -140,7 +142,8 @@ fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) 
         let prefix = source["prefix"].as_str().unwrap_or_default();
         let from = &source["secretRef"];
         let secrets = context.deployment.secrets().filter(|secret| secret.namespace.value == namespace);
-        for key in secrets.filter(|secret| from["name"] == secret.name.as_str()).flat_map(|secret| secret.values.keys()) {
+        for key in secrets.filter(|secret| from["name"] == secret.name.as_str()).flat_map(|secret| secret.values.keys())
+        {
             let name = format!("{prefix}{key}");
             let from = json!({"secretKeyRef": {"name": from["name"], "key": key, "optional": from["optional"]}});
             imported.entry(name.clone()).or_insert_with(|| json!({"name": name, "valueFrom": from}));
@@ -158,7 +161,8 @@ fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) 
 pub fn add_implied(context: &Context<'_>, manifest: &Manifest, object: &mut Value) {
     if let Some(pod) = spec_path(object).and_then(|path| object.pointer_mut(path)) {
         let apart = &pod["affinity"]["podAntiAffinity"];
-        let preferred = list(apart, "preferredDuringSchedulingIgnoredDuringExecution").map(|term| &term["podAffinityTerm"]);
+        let preferred =
+            list(apart, "preferredDuringSchedulingIgnoredDuringExecution").map(|term| &term["podAffinityTerm"]);
         let terms = list(apart, "requiredDuringSchedulingIgnoredDuringExecution").chain(preferred).cloned().collect();
         append(pod, "topologySpreadConstraints", terms);
     }
@@ -194,7 +198,12 @@ fn add_policies(context: &Context<'_>, policy: &Manifest, spec: &mut Value) {
 
 /// The objects in the list at a JSON pointer.
 pub fn items<'a>(object: &'a mut Value, pointer: &str) -> impl Iterator<Item = &'a mut Value> + use<'a> {
-    object.pointer_mut(pointer).and_then(Value::as_array_mut).into_iter().flatten().filter(|element| element.is_object())
+    object
+        .pointer_mut(pointer)
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+        .filter(|element| element.is_object())
 }
 
 fn append(object: &mut Value, key: &str, more: Vec<Value>) {

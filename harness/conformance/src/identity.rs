@@ -23,27 +23,37 @@ const APPLY_TO: [(&str, &str); 6] = [
 
 /// The objects of an entry. One of another name counts only if no entry names it,
 /// and the contract says what it applies to.
-pub fn objects<'a>(deployment: OverlayContract<'_>, manifests: &Manifests<'a>, entry: &ObjectFields) -> Vec<&'a Manifest> {
+pub fn objects<'a>(
+    deployment: OverlayContract<'_>,
+    manifests: &Manifests<'a>,
+    entry: &ObjectFields,
+) -> Vec<&'a Manifest> {
     let kind = entry.kind.as_str();
-    let named: Vec<_> = manifests.by_kind(kind).filter(|manifest| entry.refers_to(kind, manifest.namespace(), manifest.name())).collect();
+    let named: Vec<_> = manifests
+        .by_kind(kind)
+        .filter(|manifest| entry.refers_to(kind, manifest.namespace(), manifest.name()))
+        .collect();
     let Some(name) = entry.name.as_deref().filter(|_| named.is_empty() && !entry.absent) else { return named };
     let serves_purpose = |found: &&Manifest| {
         let naming = |name| {
-            deployment.objects().filter(move |entry| entry.name.is_some() && entry.refers_to(kind, found.namespace(), name))
+            deployment
+                .objects()
+                .filter(move |entry| entry.name.is_some() && entry.refers_to(kind, found.namespace(), name))
         };
         let mut promised = naming(name).flat_map(|entry| [&entry.has, &entry.exactly]);
         let has = |fields: Value| Matching::new(manifests, found).matches("", &fields, &found.object);
         let has_same_target = match kind {
             "LimitRange" | "ResourceQuota" => entry.namespace.is_some(),
-            "RoleBinding" | "ClusterRoleBinding" => {
-                promised.any(|fields| fields["roleRef"]["name"].is_string() && has(json!({"roleRef": fields["roleRef"]})))
-            }
+            "RoleBinding" | "ClusterRoleBinding" => promised
+                .any(|fields| fields["roleRef"]["name"].is_string() && has(json!({"roleRef": fields["roleRef"]}))),
             "Ingress" => {
                 let entries = deployment.ingresses().filter(|ingress| ingress.name.value == name);
                 entries.flat_map(|entry| ingresses(manifests, entry)).any(|ingress| std::ptr::eq(ingress, *found))
             }
             _ => APPLY_TO.into_iter().find(|(known, _)| *known == kind).is_some_and(|(_, field)| {
-                promised.any(|fields| !fields["spec"][field].is_null() && has(json!({"spec": {field: fields["spec"][field]}})))
+                promised.any(|fields| {
+                    !fields["spec"][field].is_null() && has(json!({"spec": {field: fields["spec"][field]}}))
+                })
             }),
         };
         has_same_target && entry.refers_to(kind, found.namespace(), name) && naming(found.name()).next().is_none()
@@ -63,7 +73,10 @@ pub fn ingresses<'a>(manifests: &Manifests<'a>, entry: &Ingress) -> Vec<&'a Mani
     }
     let is_routed = |name: &str| entry.routes.iter().any(|route| route.workload.value == name);
     let routed = manifests.workloads.iter().filter(|workload| is_routed(workload.name));
-    let services: Vec<_> = routed.flat_map(|workload| manifests.services(workload)).map(|service| (service.namespace(), service.name())).collect();
+    let services: Vec<_> = routed
+        .flat_map(|workload| manifests.services(workload))
+        .map(|service| (service.namespace(), service.name()))
+        .collect();
     others.retain(|ingress| {
         let paths = rules(ingress).into_iter().flat_map(|rule| list(&rule["http"], "paths"));
         let mut backends = paths.filter_map(|path| path["backend"]["service"]["name"].as_str());
@@ -84,7 +97,9 @@ pub(super) fn rules_for<'a>(ingress: &'a Manifest, host: Option<&str>) -> Vec<&'
 
 /// The ServiceMonitors that scrape a target's port, each with its endpoint. The one with the promised names is first.
 pub(super) fn scrapes<'a>(manifests: &Manifests<'a>, target: &Target) -> Vec<(&'a Manifest, &'a Value)> {
-    let Some(workload) = manifests.workloads.iter().find(|workload| workload.name == target.workload.value) else { return vec![] };
+    let Some(workload) = manifests.workloads.iter().find(|workload| workload.name == target.workload.value) else {
+        return vec![];
+    };
     let is_promised = |port: &Value| workload.port(port) == Some(target.port.value);
     let mut found = Vec::new();
     for monitor in manifests.by_kind("ServiceMonitor") {
@@ -95,10 +110,14 @@ pub(super) fn scrapes<'a>(manifests: &Manifests<'a>, target: &Target) -> Vec<(&'
                 Value::Null => is_promised(&endpoint["targetPort"]),
                 name => port["name"] == *name,
             };
-            found.extend(list(&monitor.object["spec"], "endpoints").filter(leads_there).map(|endpoint| (monitor, endpoint)));
+            found.extend(
+                list(&monitor.object["spec"], "endpoints").filter(leads_there).map(|endpoint| (monitor, endpoint)),
+            );
         }
     }
-    found.sort_by_key(|(monitor, endpoint)| (monitor.name() != target.name, endpoint["port"] != target.port_name.as_str()));
+    found.sort_by_key(|(monitor, endpoint)| {
+        (monitor.name() != target.name, endpoint["port"] != target.port_name.as_str())
+    });
     found
 }
 
@@ -120,7 +139,9 @@ pub(super) fn alert<'a>(manifests: &Manifests<'a>, promised: &Alert) -> Option<&
     let groups = manifests.by_kind("PrometheusRule").flat_map(|rule| list(&rule.object["spec"], "groups"));
     let alerts = groups.flat_map(|group| list(group, "rules")).filter(|rule| rule["alert"].is_string());
     let is_named = |rule: &Value| rule["alert"] == promised.name.as_str();
-    let is_same = |rule: &Value| rule["expr"].as_str().is_some_and(|expression| promql::is_same(expression, &promised.expression));
+    let is_same = |rule: &Value| {
+        rule["expr"].as_str().is_some_and(|expression| promql::is_same(expression, &promised.expression))
+    };
     let candidates = alerts.filter(|rule| is_named(rule) || is_same(rule));
     candidates.min_by_key(|rule| (!is_named(rule), rule["labels"]["severity"] != promised.severity.as_str()))
 }

@@ -36,7 +36,12 @@ use std::fmt::Display;
 
 /// One result for each entry of the contract that names a promise. `scenario` is the one that they belong to.
 /// `answers` may be empty unless the comparison [`depends_on_defaults`].
-pub fn check(scenario: &str, deployment: OverlayContract<'_>, objects: &[Value], answers: &Answers) -> Vec<CheckResult> {
+pub fn check(
+    scenario: &str,
+    deployment: OverlayContract<'_>,
+    objects: &[Value],
+    answers: &Answers,
+) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);
     let context = Context { scenario, deployment, manifests: &manifests };

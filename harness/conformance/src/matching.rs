@@ -94,13 +94,16 @@ impl<'a> Matching<'a> {
         if expected.is_null() || found.is_null() {
             return ZERO_IF_OMITTED.contains(&key) && (*expected == false || *expected == 0);
         }
-        let [wanted, text] = [expected, found].map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+        let [wanted, text] =
+            [expected, found].map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned));
         let means_the_same = match (self.manifest.kind(), key) {
             (_, "image") => self.is_image(&wanted, &text),
             ("Ingress", "host" | "hosts") => dns::matches_host(&text, &wanted),
             ("Service", "targetPort") => self.is_port("selector", expected, found),
             ("NetworkPolicy", _) if path == "spec.ingress.ports.port" => self.is_port("podSelector", expected, found),
-            (_, "port") => self.workload().and_then(|workload| workload.port(expected)).is_some_and(|port| *found == port),
+            (_, "port") => {
+                self.workload().and_then(|workload| workload.port(expected)).is_some_and(|port| *found == port)
+            }
             (_, "maxSurge" | "maxUnavailable" | "minAvailable") => self.is_share(key, &wanted, &text),
             // Argo Rollouts and Traefik read a number as seconds.
             ("Rollout", "duration") | ("Middleware", "period") => both(&wanted, &text, |duration| {

@@ -78,7 +78,9 @@ fn compare_objects(
     let matching = |manifest| Matching { ordered: promised.in_order, ..Matching::new(context.manifests, manifest) };
     let mut comparison = Comparison::default();
     if promised.absent {
-        let there = found.into_iter().filter(|manifest| promised.has.is_null() || has(context, matching(manifest), &promised.has));
+        let there = found
+            .into_iter()
+            .filter(|manifest| promised.has.is_null() || has(context, matching(manifest), &promised.has));
         let there: Vec<&str> = there.map(Manifest::name).collect();
         comparison.expect(&promised.kind.value, there.is_empty(), "none", there.join(", "));
         return comparison;
@@ -90,7 +92,9 @@ fn compare_objects(
         let is_named = promised.name.as_deref() == Some(manifest.name());
         let place = if is_named { String::new() } else { format!("{}: ", manifest.name()) };
         let mut defaulted = manifest.clone();
-        if let Some((_, stored)) = stored.iter().find(|(applied, _)| std::ptr::eq(*applied, manifest) && applied.kind() != "Secret") {
+        if let Some((_, stored)) =
+            stored.iter().find(|(applied, _)| std::ptr::eq(*applied, manifest) && applied.kind() != "Secret")
+        {
             effective::add_defaults(&mut defaulted.object, stored);
         }
         let mut effective = effective::object(context, &defaulted);
@@ -129,14 +133,19 @@ fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
     for volume in effective::items(pod, "/volumes") {
         let mut source = volume.as_object().cloned().unwrap_or_default();
         let Some(name) = source.remove("name").filter(|_| !source.is_empty()) else { continue };
-        let has_source =
-            |volume: &&Value| source.iter().all(|(key, of)| volume[key].is_object() && matching.matches(key, of, &volume[key]));
-        let Some(same) = list(found, "volumes").filter(has_source).min_by_key(|volume| volume["name"] != name) else { continue };
+        let has_source = |volume: &&Value| {
+            source.iter().all(|(key, of)| volume[key].is_object() && matching.matches(key, of, &volume[key]))
+        };
+        let Some(same) = list(found, "volumes").filter(has_source).min_by_key(|volume| volume["name"] != name) else {
+            continue;
+        };
         volume["name"] = same["name"].clone();
         names.push((name, &same["name"]));
     }
     for containers in ["/containers", "/initContainers"] {
-        for mount in effective::items(pod, containers).flat_map(|container| effective::items(container, "/volumeMounts")) {
+        for mount in
+            effective::items(pod, containers).flat_map(|container| effective::items(container, "/volumeMounts"))
+        {
             if let Some((_, name)) = names.iter().find(|(promised, _)| mount["name"] == *promised) {
                 mount["name"] = (*name).clone();
             }
@@ -149,7 +158,9 @@ fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
 fn set_fields(expected: &Value, found: &Value) -> Value {
     match expected {
         _ if found.is_null() => Value::Null,
-        Value::Object(fields) => fields.iter().map(|(key, value)| (key.clone(), set_fields(value, &found[key]))).collect(),
+        Value::Object(fields) => {
+            fields.iter().map(|(key, value)| (key.clone(), set_fields(value, &found[key]))).collect()
+        }
         _ => expected.clone(),
     }
 }

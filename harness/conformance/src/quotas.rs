@@ -22,7 +22,9 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let room = context.manifests.by_kind("ResourceQuota").flat_map(|quota| {
         let entries = deployment.objects().filter(|entry| !entry.absent && entry.kind.value == quota.kind());
         let own = entries.filter(|entry| {
-            identity::objects(deployment, context.manifests, entry).into_iter().any(|manifest| std::ptr::eq(manifest, quota))
+            identity::objects(deployment, context.manifests, entry)
+                .into_iter()
+                .any(|manifest| std::ptr::eq(manifest, quota))
         });
         // Expected failures refer to a quota by its name in the contract.
         match own.map(|entry| entry.name.as_deref()).max() {

@@ -23,8 +23,9 @@ fn with_outcome(objects: &[Value], is_wanted: impl Fn(Outcome) -> bool) -> Vec<S
     let contract = Contract::parse("system.yaml", text).unwrap();
     let deployment = contract.for_overlay(None).unwrap();
     let expected_failures = deployment.expected_failures();
-    let results =
-        check("deployment.conformance", deployment, objects, &Ok(vec![])).into_iter().map(|result| counted(&expected_failures, result));
+    let results = check("deployment.conformance", deployment, objects, &Ok(vec![]))
+        .into_iter()
+        .map(|result| counted(&expected_failures, result));
     let failed = results.filter(|result| is_wanted(result.outcome)).map(|result| {
         let Some(Compared { differences, .. }) = result.finding.read() else { panic!("{result:?}") };
         let PropertyDifference { property, expected, found } = &differences[0];
@@ -249,8 +250,9 @@ fn an_account_that_needs_no_api_has_no_roles() {
 #[test]
 fn required_secret_must_not_be_optional() {
     let mut objects = objects();
-    let dashboard =
-        objects.iter_mut().find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "cordum-dashboard");
+    let dashboard = objects
+        .iter_mut()
+        .find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "cordum-dashboard");
     let env = dashboard.unwrap().pointer_mut("/spec/template/spec/containers/0/env").and_then(Value::as_array_mut);
     let key = env.unwrap().iter_mut().find(|variable| variable["name"] == "API_KEY");
     key.unwrap()["valueFrom"]["secretKeyRef"]["optional"] = json!(true);
@@ -261,8 +263,9 @@ fn required_secret_must_not_be_optional() {
 #[test]
 fn a_workload_of_another_kind_or_none_is_found() {
     let mut objects = objects();
-    let dashboard =
-        objects.iter_mut().find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "cordum-dashboard");
+    let dashboard = objects
+        .iter_mut()
+        .find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "cordum-dashboard");
     dashboard.unwrap()["kind"] = json!("DaemonSet");
     assert!(
         failed(&objects)
@@ -279,7 +282,8 @@ fn a_workload_of_another_kind_or_none_is_found() {
 fn workload_of_other_overlays_must_be_absent() {
     let base = include_str!("../../../scenarios/systems/cordum/deploy/k8s/base.yaml");
     let base = yaml::parse_all("base.yaml", base).unwrap();
-    let nats = base.into_iter().find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "nats").unwrap();
+    let nats =
+        base.into_iter().find(|object| object["kind"] == "Deployment" && object["metadata"]["name"] == "nats").unwrap();
     let with = |kind: &str, namespace: &str| {
         let mut objects = objects();
         let mut added = nats.clone();
@@ -309,7 +313,9 @@ fn misfits_are_found_without_a_promise() {
             .for_each(change);
         let misfits = mismatches(contract.for_overlay(None).unwrap(), &objects).into_iter();
         misfits
-            .map(|(name, difference)| format!("{name} {}: {} for {}", difference.property, difference.found, difference.expected))
+            .map(|(name, difference)| {
+                format!("{name} {}: {} for {}", difference.property, difference.found, difference.expected)
+            })
             .collect::<Vec<String>>()
     };
     assert_eq!(found(&|_| ()), [""; 0]);

@@ -9,7 +9,7 @@ use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::pod_template::{KINDS, service_account};
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::property::{ABSENT, Compared, PropertyDifference, or_absent};
-use gauntlet_core::{check_kinds, built_in_check};
+use gauntlet_core::{built_in_check, check_kinds};
 use serde_json::Value;
 
 check_kinds! {
@@ -29,7 +29,8 @@ fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let mut results = Vec::new();
     for found in &context.manifests.workloads {
-        let has_same_name = |entry: &&WorkloadEntry| (entry.namespace.as_str(), entry.name.as_str()) == (found.namespace, found.name);
+        let has_same_name =
+            |entry: &&WorkloadEntry| (entry.namespace.as_str(), entry.name.as_str()) == (found.namespace, found.name);
         if deployment.listed_workloads().any(|workload| has_same_name(&workload)) {
             continue;
         }
@@ -38,7 +39,9 @@ fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
             promise.is_some_and(|promise| deployment.promises().any(|known| known.id.value == promise.value))
         };
         let mut elsewhere = deployment.contract.workloads.iter().filter(has_same_name);
-        let Some(listed) = elsewhere.find(|entry| entry.kind.as_str() == found.kind && is_promised(entry)) else { continue };
+        let Some(listed) = elsewhere.find(|entry| entry.kind.as_str() == found.kind && is_promised(entry)) else {
+            continue;
+        };
         let overlays: Vec<String> = listed.overlays.iter().map(|overlay| overlay.value.clone()).collect();
         let deployed = format!("in {}", deployment.overlay_name);
         let mut comparison = Comparison::default();
@@ -86,8 +89,8 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
         let Comparison { properties, differences } = fewer_replicas(context, promised)?;
         let own = promised.replicas_promise.as_ref().filter(|_| promised.replicas_in.contains_key(overlay_name));
         let promise = own.or(promised.promise.as_ref()).map_or(built_in_check::STARTS.id, |promise| promise.as_str());
-        let is_tolerated =
-            contract.is_unconfirmed(promise) || contract.expected_failures.iter().any(|accepted| accepted.promise.value == promise);
+        let is_tolerated = contract.is_unconfirmed(promise)
+            || contract.expected_failures.iter().any(|accepted| accepted.promise.value == promise);
         let check = Check::new(context.scenario, REPLICAS, promise).when(Situation::NoFault);
         let check = check.about(Subject::workload(promised.name.as_str()));
         (!differences.is_empty() && !is_tolerated).then(|| check.failed(Compared { properties, differences }))

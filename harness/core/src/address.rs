@@ -106,7 +106,11 @@ mod tests {
             ("http://db.$(DOMAIN)", None),
             ("unix:///run/db.sock", None),
         ] {
-            assert_eq!(Address::parse(text).map(|address| (address.host, address.port_or_default())), expected, "{text}");
+            assert_eq!(
+                Address::parse(text).map(|address| (address.host, address.port_or_default())),
+                expected,
+                "{text}"
+            );
         }
     }
 }

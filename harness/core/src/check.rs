@@ -2,7 +2,7 @@
 
 pub use gauntlet_findings::Outcome;
 
-use crate::finding::{Finding, ExternalCause};
+use crate::finding::{ExternalCause, Finding};
 use crate::timeline::{Loss, Operations};
 use gauntlet_histories::history::OperationGroup;
 use serde::{Deserialize, Serialize};
@@ -472,8 +472,8 @@ impl CheckResult {
         Self { outcome, ..self }
     }
 
-    /// This result when a cause outside of the deployment may explain it: inconclusive, with what was seen wrapped in the
-    /// finding of that cause. Its metrics are dropped, so that other runs are not compared with them.
+    /// This result when a cause outside of the deployment may explain it: inconclusive, with what was seen wrapped in
+    /// the finding of that cause. Its metrics are dropped, so that other runs are not compared with them.
     #[must_use]
     pub fn inconclusive_because(self, cause: impl Into<Finding>) -> Self {
         let finding = ExternalCause { cause: cause.into(), seen: self.finding }.into();

@@ -40,7 +40,8 @@ impl fmt::Display for Commit {
 pub fn object_digests(objects: &[Value]) -> BTreeMap<String, String> {
     let entry = |object: &Value| {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-        let namespace = object["metadata"]["namespace"].as_str().map_or(String::new(), |namespace| format!("{namespace}/"));
+        let namespace =
+            object["metadata"]["namespace"].as_str().map_or(String::new(), |namespace| format!("{namespace}/"));
         let name = format!("{} {namespace}{}", text(&object["kind"]), text(&object["metadata"]["name"]));
         let mut object = object.clone();
         let is_secret = object["kind"] == "Secret";

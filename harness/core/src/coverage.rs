@@ -1,7 +1,7 @@
 //! What a scenario or a run has tested of each workload, and what it could not test.
 
-use crate::check::Check;
 use crate::built_in_check;
+use crate::check::Check;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -86,7 +86,8 @@ pub enum Gap {
 pub fn merged<'a>(entries: impl IntoIterator<Item = &'a Coverage>) -> Vec<Coverage> {
     let mut all: Vec<Coverage> = Vec::new();
     for entry in entries {
-        let Some(known) = all.iter_mut().find(|other| other.namespace == entry.namespace && other.workload == entry.workload)
+        let Some(known) =
+            all.iter_mut().find(|other| other.namespace == entry.namespace && other.workload == entry.workload)
         else {
             all.push(entry.clone());
             continue;

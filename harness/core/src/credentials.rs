@@ -32,7 +32,9 @@ impl fmt::Debug for Credentials {
 
 /// Whether a word has the form of the secret key of a NATS user.
 pub fn is_nkey_seed(word: &str) -> bool {
-    word.len() == 58 && word.starts_with("SU") && word.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit())
+    word.len() == 58
+        && word.starts_with("SU")
+        && word.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit())
 }
 
 /// TLS that accepts any certificate of the server: its pods are the run's own, and are also dialled by their addresses.

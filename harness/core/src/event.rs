@@ -3,11 +3,11 @@
 //! The enum is closed on purpose: a consumer matches it exhaustively, so a new event is a compile error
 //! in each of them.
 
-use crate::expected_failure::ExpectedFailure;
+use crate::built_in_check::{self, BuiltInCheck};
 use crate::check::{CheckResult, Metric};
 use crate::contents::{Commit, Contents};
 use crate::digest::Digest;
-use crate::built_in_check::{self, BuiltInCheck};
+use crate::expected_failure::ExpectedFailure;
 use crate::finding::Finding;
 use crate::matrix::Matrix;
 use crate::proof::Proof;

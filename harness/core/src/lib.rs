@@ -44,9 +44,9 @@
 //! - [`duration`]: human-readable durations
 //! - [`dns`]: Kubernetes name validation
 
-pub mod expected_failure;
 pub mod address;
 pub mod admission;
+pub mod built_in_check;
 pub mod bytes;
 pub mod capability;
 pub mod cause;
@@ -58,6 +58,7 @@ pub mod connections;
 pub mod contents;
 pub mod contract;
 pub mod coverage;
+pub mod credentials;
 pub mod database_migration;
 pub mod dataset;
 pub mod digest;
@@ -65,11 +66,10 @@ pub mod dns;
 pub mod error;
 pub mod event;
 pub mod exchange;
-pub mod built_in_check;
+pub mod expected_failure;
 pub mod ingress_probe;
 pub mod interval;
 pub mod inventory;
-pub mod credentials;
 pub mod manifests;
 pub mod matrix;
 pub mod names;
@@ -80,6 +80,7 @@ pub mod proof;
 pub mod property;
 pub mod quantile;
 pub mod redact;
+pub mod resolved_image;
 pub mod run;
 pub mod s3_signature;
 pub mod scaling;
@@ -90,7 +91,6 @@ pub mod shard;
 pub mod startup;
 pub mod status;
 pub mod suggest;
-pub mod resolved_image;
 pub mod terminal;
 pub mod timeline;
 pub mod verdict;

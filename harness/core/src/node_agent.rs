@@ -64,7 +64,8 @@ pub enum Response {
     Done,
     /// There was nothing to revert: it was already reverted, or never applied.
     NotInEffect,
-    /// A container was released. `ran_ms` is the longest that replacement processes can have run while it was kept down.
+    /// A container was released. `ran_ms` is the longest that replacement processes can have run while it was kept
+    /// down.
     #[serde(rename_all = "kebab-case")]
     Released {
         ran_ms: u64,

@@ -11,7 +11,9 @@ const DIGITS: &str = "123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNO";
 
 /// The value of `--expect-placement`: for each workload a character for each pod, as in `12.3.123`.
 pub fn encode(placement: &Placement, workers: &[String]) -> String {
-    let digit = |node: &String| workers.iter().zip(DIGITS.chars()).find(|(worker, _)| *worker == node).map_or('0', |pair| pair.1);
+    let digit = |node: &String| {
+        workers.iter().zip(DIGITS.chars()).find(|(worker, _)| *worker == node).map_or('0', |pair| pair.1)
+    };
     placement.values().map(|nodes| nodes.iter().map(digit).collect::<String>()).collect::<Vec<_>>().join(".")
 }
 

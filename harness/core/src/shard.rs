@@ -112,8 +112,9 @@ mod tests {
 
     #[test]
     fn every_item_is_in_one_shard_and_the_times_are_balanced() {
-        let part =
-            |text: &str| text.parse::<Shard>().unwrap().select(vec![1, 9, 2, 0, 3, 4], |seconds| Duration::from_secs(*seconds));
+        let part = |text: &str| {
+            text.parse::<Shard>().unwrap().select(vec![1, 9, 2, 0, 3, 4], |seconds| Duration::from_secs(*seconds))
+        };
         assert_eq!([part("1/2"), part("2/2")], [vec![1, 9], vec![2, 0, 3, 4]]);
         assert_eq!((part("1/1").len(), part("9/9").len()), (6, 0));
     }

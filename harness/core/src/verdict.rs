@@ -50,7 +50,8 @@ impl From<Proof> for Control {
     }
 }
 
-/// One fault of a scenario: its kind, and a number that no other fault of the scenario has, such as `crash-container-1`.
+/// One fault of a scenario: its kind, and a number that no other fault of the scenario has, such as
+/// `crash-container-1`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(transparent)]

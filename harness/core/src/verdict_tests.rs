@@ -196,8 +196,7 @@ fn a_missing_proof_leaves_the_failures_before_it() {
 
 #[test]
 fn a_skip_has_each_reason_once() {
-    let checks =
-        ["one node", "a stub", "one node"].map(|why| Check::new("a", "b", "p").skipped(Finding::quote(why)));
+    let checks = ["one node", "a stub", "one node"].map(|why| Check::new("a", "b", "p").skipped(Finding::quote(why)));
     let verdict = Observations { checks: checks.into(), without_fault: true, ..Observations::default() }.judge();
     let reasons = vec![Finding::quote("one node"), Finding::quote("a stub")];
     assert_eq!(verdict, Verdict::Skipped { reason: SkipReason::AllChecksSkipped { reasons } });

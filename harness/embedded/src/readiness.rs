@@ -17,8 +17,9 @@ const LOG_INTERVAL: Duration = Duration::from_secs(20);
 
 /// Waits until a cluster with this many nodes can run pods. The launcher has the deadline.
 pub(crate) async fn wait(store: &Store, nodes: usize) {
-    let ready =
-        || store.until(&[NODES, SERVICE_ACCOUNTS, CONFIG_MAPS, API_SERVICES], |objects| missing(objects, nodes).is_none());
+    let ready = || {
+        store.until(&[NODES, SERVICE_ACCOUNTS, CONFIG_MAPS, API_SERVICES], |objects| missing(objects, nodes).is_none())
+    };
     while tokio::time::timeout(LOG_INTERVAL, ready()).await.is_err() {
         tracing::warn!("waiting for {}", missing(store, nodes).unwrap_or_default());
     }

@@ -177,8 +177,11 @@ fn has_room(samples: &[Sample], workers: usize) -> bool {
 
 /// The highest sustained load of one worker in the whole run. A deployment that has needed it once will need it again.
 fn peak_of_one(samples: &[Sample]) -> f64 {
-    let of_one: Vec<f64> =
-        samples.iter().filter(|sample| !sample.has_launch).map(|sample| sample.busy / sample.workers.max(1) as f64).collect();
+    let of_one: Vec<f64> = samples
+        .iter()
+        .filter(|sample| !sample.has_launch)
+        .map(|sample| sample.busy / sample.workers.max(1) as f64)
+        .collect();
     of_one.windows(PEAK).map(|window| window.iter().sum::<f64>() / PEAK as f64).fold(0.0, f64::max)
 }
 

@@ -56,7 +56,8 @@ const STEPS: usize = 50;
 pub(crate) fn are_expected(release: &Release) -> bool {
     let system = &release.system;
     let all = Manifest::rendered(system.known_objects());
-    let is_real = |workload: &Workload<'_>| !images::is_substitute(&workload.spec()["containers"][0], &system.contract.images);
+    let is_real =
+        |workload: &Workload<'_>| !images::is_substitute(&workload.spec()["containers"][0], &system.contract.images);
     !resources(release).is_empty() || controllers::find(&Manifests::new(&all)).iter().any(is_real)
 }
 
@@ -153,7 +154,8 @@ impl Controllers<'_> {
             }
             was_unfinished |= !created.unfinished.is_empty();
             let is_at_rest = last_work.elapsed() >= QUIET_FOR && (!is_silent || begun.elapsed() >= BEGINS_WITHIN);
-            let has_news = long_running(&created.objects) != *awaited || ending.iter().any(|workload| workload.has_failed(&snapshot));
+            let has_news = long_running(&created.objects) != *awaited
+                || ending.iter().any(|workload| workload.has_failed(&snapshot));
             let within = if was_unfinished { DONE_WITHIN } else { ENDS_WITHIN };
             if is_at_rest || has_news || started.elapsed() >= within {
                 return Ok(created);
@@ -174,7 +176,8 @@ impl Controllers<'_> {
             let name = name_of(&resource.object);
             match controllers::is_done(resource) {
                 Some(false) => created.unfinished.push(name),
-                _ if objects.iter().any(|other| other.object != resource.object && custom::is_for(other, resource)) => {}
+                _ if objects.iter().any(|other| other.object != resource.object && custom::is_for(other, resource)) => {
+                }
                 _ if controllers::is_settings(&manifests, resource) => created.settings.push(name),
                 is_done => {
                     let has_status = resource.object["status"].as_object().is_some_and(|status| !status.is_empty());
@@ -264,7 +267,9 @@ fn failures(workload: &WorkloadRef, snapshot: &Snapshot) -> i32 {
 
 /// The workloads among created objects that are meant to stay.
 pub(crate) fn long_running(objects: &[Value]) -> BTreeSet<WorkloadRef> {
-    workloads(&Vec::from_iter(objects.iter().filter(|manifest| !custom::is_transient(manifest)).cloned())).into_iter().collect()
+    workloads(&Vec::from_iter(objects.iter().filter(|manifest| !custom::is_transient(manifest)).cloned()))
+        .into_iter()
+        .collect()
 }
 
 /// Those that run to completion. They are up while they run, and their controller may delete them.
@@ -275,5 +280,8 @@ fn ending(objects: &[Value]) -> Vec<WorkloadRef> {
 
 /// Each as `Kind namespace/name`.
 pub(crate) fn names(workloads: impl IntoIterator<Item = WorkloadRef>) -> Vec<String> {
-    workloads.into_iter().map(|workload| format!("{} {}/{}", workload.kind, workload.namespace, workload.name)).collect()
+    workloads
+        .into_iter()
+        .map(|workload| format!("{} {}/{}", workload.kind, workload.namespace, workload.name))
+        .collect()
 }

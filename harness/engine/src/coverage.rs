@@ -57,8 +57,10 @@ pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Cover
         seen,
     };
     let has_run = |workload: &&Workload<'_>| workload.kind != "CronJob" && workload.initial_replicas() > 0;
-    let programs = |workload: &Workload<'_>| workload.all_containers().map(|container| program(ctx, container)).collect();
-    let unlabelled_pods = manifests.unusable.iter().map(|(workload, _)| workload).filter(|workload| workload.kind == "Pod");
+    let programs =
+        |workload: &Workload<'_>| workload.all_containers().map(|container| program(ctx, container)).collect();
+    let unlabelled_pods =
+        manifests.unusable.iter().map(|(workload, _)| workload).filter(|workload| workload.kind == "Pod");
     manifests
         .workloads
         .iter()
@@ -79,8 +81,9 @@ fn program(ctx: &DeploymentContext, container: &Value) -> Program {
 /// The kinds of the faults that took effect on a workload.
 pub(crate) fn faults_on(seen: &Observations, namespace: &str, workload: &str) -> BTreeSet<String> {
     let proven = seen.faults.iter().filter(|fault| fault.effect.is_shown()).filter_map(|fault| fault.interval.as_ref());
-    let met =
-        proven.filter(|fault| fault.targets.iter().any(|target| target.namespace == namespace && target.workload == workload));
+    let met = proven.filter(|fault| {
+        fault.targets.iter().any(|target| target.namespace == namespace && target.workload == workload)
+    });
     met.map(|fault| fault.kind.clone()).collect()
 }
 
@@ -140,8 +143,9 @@ impl<'a> ScenarioFacts<'a> {
         };
         let stores = deployment.stores().filter(|store| store.workloads().any(is_this_workload));
         let pipelines = deployment.pipelines().filter(|pipeline| is_this_workload(&pipeline.workload.value));
-        let records =
-            deployment.records().filter(|records| records.requests().any(|request| self.serves(workload, request.host())));
+        let records = deployment
+            .records()
+            .filter(|records| records.requests().any(|request| self.serves(workload, request.host())));
         let own = deployment.entries::<OwnClient>().filter(|client| is_this_workload(&client.workload.value));
         stores
             .map(|store| (store.name.as_str(), Requests::Writes))
@@ -185,7 +189,8 @@ impl<'a> ScenarioFacts<'a> {
 
     /// What is known of its data without any check; `None` if nothing suggests that it has any.
     fn held_data(&self, workload: &'a Workload<'a>, writers: &BTreeMap<&str, Requests>) -> Option<Data> {
-        let has_pvc = workload.is_serving() && Container::all(self.manifests, workload).any(|container| container.has_pvc());
+        let has_pvc =
+            workload.is_serving() && Container::all(self.manifests, workload).any(|container| container.has_pvc());
         let is_known =
             workload.is_serving() && stores::main_container(self.manifests, workload).is_some_and(stores::is_store);
         let is_store = is_known || writers.values().any(|kind| *kind == Requests::Writes);
@@ -202,7 +207,8 @@ impl<'a> ScenarioFacts<'a> {
                 return (subject == workload.name).then_some(Data::FilesOnly);
             }
             if writers.contains_key(subject) && INTEGRITY.contains(&result.check.id.name()) {
-                return matches!(result.seen_outcome(), Outcome::Failed | Outcome::ExpectedFailure).then_some(Data::Wrong);
+                return matches!(result.seen_outcome(), Outcome::Failed | Outcome::ExpectedFailure)
+                    .then_some(Data::Wrong);
             }
             let is_read_back = writers.contains_key(subject) && READ_BACK.contains(&result.check.id.name());
             is_read_back.then(|| match result.seen_outcome() {

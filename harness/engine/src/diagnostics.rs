@@ -94,9 +94,12 @@ impl Collector {
         let Target { directory, scenario, bounds } = target;
         let stages = Stages { emitter: &self.emitter };
         let work = async {
-            let Some(deployment) = self.system.overlay_contract() else { return Err(Error::harness("no such overlay")) };
+            let Some(deployment) = self.system.overlay_contract() else {
+                return Err(Error::harness("no such overlay"));
+            };
             let running = self.confirmed.get().map(Confirmed::by_workload);
-            let deployment = OverlayContract { contract: running.as_ref().unwrap_or(deployment.contract), ..deployment };
+            let deployment =
+                OverlayContract { contract: running.as_ref().unwrap_or(deployment.contract), ..deployment };
             let mut namespaces = namespaces(&self.system);
             let began = Instant::now();
             let within = LIST_TIMEOUT.min(bounds.within / 2);

@@ -28,7 +28,8 @@ pub(crate) fn files(run: &Path, directory: &Path, known: &mut BTreeSet<String>) 
     let shares = shares(&files);
     let with_excerpt = |((path, bytes), share): ((PathBuf, u64), u64)| {
         let unreadable = |_| Excerpt { text: String::new(), is_truncated: true };
-        let Excerpt { text: excerpt, is_truncated: truncated } = excerpt(&run.join(&path), bytes, share).unwrap_or_else(unreadable);
+        let Excerpt { text: excerpt, is_truncated: truncated } =
+            excerpt(&run.join(&path), bytes, share).unwrap_or_else(unreadable);
         DiagnosticsFile { path: path.display().to_string(), bytes, excerpt, truncated }
     };
     files.into_iter().zip(shares).map(with_excerpt).collect()
@@ -116,7 +117,9 @@ mod tests {
         let files = files(run.path(), Path::new("diagnostics/a"), &mut BTreeSet::new());
         let paths: Vec<&str> = files.iter().map(|file| file.path.as_str()).collect();
         assert_eq!(paths, ["diagnostics/a/logs/a.log", "diagnostics/a/logs/b.json", "diagnostics/a/logs/c.txt"]);
-        assert!(files[0].truncated && files[0].excerpt.ends_with("line 9999\n") && files[0].excerpt.starts_with("line "));
+        assert!(
+            files[0].truncated && files[0].excerpt.ends_with("line 9999\n") && files[0].excerpt.starts_with("line ")
+        );
         assert!(files[1].truncated && files[1].excerpt.starts_with("line 0\n") && files[1].excerpt.len() <= 24 * 1024);
         assert_eq!((files[2].excerpt.as_str(), files[2].truncated, files[2].bytes), ("short", false, 5));
     }

@@ -48,7 +48,8 @@ pub struct Facts {
 /// The events of these namespaces since a time. One that cannot be read has none, and its diagnostics say why.
 pub(crate) async fn events(access: &Access, namespaces: &BTreeSet<String>, since: Timestamp) -> Vec<KubernetesEvent> {
     let is_recent = |event: &&Event| {
-        let last = event.last_timestamp.as_ref().map(|time| time.0).or_else(|| event.event_time.as_ref().map(|time| time.0));
+        let last =
+            event.last_timestamp.as_ref().map(|time| time.0).or_else(|| event.event_time.as_ref().map(|time| time.0));
         last.is_none_or(|last| last >= since)
     };
     let mut events = Vec::new();

@@ -40,8 +40,9 @@ impl System {
         let encrypted: Vec<Value> =
             self.given.iter().flatten().filter(|object| sops::has_ciphertext(object)).cloned().collect();
         let encrypted = Manifest::rendered(&encrypted);
-        let used =
-            encrypted.iter().filter(|manifest| manifest.namespace() == workload.namespace && own.contains(&(manifest.kind(), manifest.name())));
+        let used = encrypted.iter().filter(|manifest| {
+            manifest.namespace() == workload.namespace && own.contains(&(manifest.kind(), manifest.name()))
+        });
         used.map(|manifest| format!("{} {}", manifest.kind(), manifest.name())).collect()
     }
 }
@@ -85,16 +86,26 @@ pub(crate) fn may_depend_on_values(cause: &StartupCause) -> bool {
 fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<String> {
     let manifest = Manifest { object: pod, file: String::new() };
     let Some(pod) = Workload::from_pod(&manifest) else { return vec![] };
-    if pod.all_containers().any(|container| container["name"].as_str() == failed && container["command"][0] == PROGRAM) {
+    if pod.all_containers().any(|container| container["name"].as_str() == failed && container["command"][0] == PROGRAM)
+    {
         return vec![];
     }
     let secrets = prerequisites.secrets.iter().map(|secret| (secret.namespace.as_str(), secret.name.as_str()));
-    let certificates = prerequisites.certificates.iter().map(|certificate| (certificate.namespace.as_str(), certificate.secret.as_str()));
+    let certificates = prerequisites
+        .certificates
+        .iter()
+        .map(|certificate| (certificate.namespace.as_str(), certificate.secret.as_str()));
     let generated: Vec<(&str, &str)> = secrets.chain(certificates).collect();
-    let name = |required: RequiredObject<'_>| required.key.map_or_else(|| required.name.to_owned(), |key| format!("{}/{key}", required.name));
+    let name = |required: RequiredObject<'_>| {
+        required.key.map_or_else(|| required.name.to_owned(), |key| format!("{}/{key}", required.name))
+    };
     let is_hidden = |needed: &RequiredObject<'_>| {
-        let sourced = prerequisites.sourced.iter().filter(|source| source.namespace == pod.namespace && source.name == needed.name);
-        let values = sourced.flat_map(|source| &source.values).filter(|(key, _)| needed.key.is_none_or(|wanted| wanted == *key));
+        let sourced = prerequisites
+            .sourced
+            .iter()
+            .filter(|source| source.namespace == pod.namespace && source.name == needed.name);
+        let values =
+            sourced.flat_map(|source| &source.values).filter(|(key, _)| needed.key.is_none_or(|wanted| wanted == *key));
         values.flat_map(|(_, pieces)| pieces).any(|piece| piece.generated().is_some())
     };
     let used = pod.secrets().filter(|needed| generated.contains(&(pod.namespace, needed.name)) || is_hidden(needed));
@@ -141,7 +152,10 @@ mod tests {
             let missing = failed(StartupCause::MissingObject { object: "ConfigMap a".into() });
             let mut results = [unless_generated(crash(1), values), crash(1), crash(127), missing];
             mark_dependents_inconclusive(&mut results, &BTreeSet::new());
-            assert_eq!(results.map(|result| result.outcome == Outcome::Inconclusive), [is_inconclusive, is_inconclusive, false, false]);
+            assert_eq!(
+                results.map(|result| result.outcome == Outcome::Inconclusive),
+                [is_inconclusive, is_inconclusive, false, false]
+            );
         }
     }
 }

@@ -7,8 +7,8 @@ use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_core::Error;
 use gauntlet_core::manifests::known_images::official_image_meant;
 use gauntlet_core::manifests::{list, replacement};
-use gauntlet_core::startup::{StartupCause, exit_reason};
 use gauntlet_core::resolved_image::ResolvedImage;
+use gauntlet_core::startup::{StartupCause, exit_reason};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -76,10 +76,13 @@ pub(crate) fn unavailable(release: &Release) -> Option<Error> {
     // A contract with packaged programs has chosen what runs, and may leave out a job that only runs on a schedule.
     let is_left_out = |object: &Value| object["kind"] == "CronJob" && release.system.contract.packaged_programs;
     let started = release.objects.iter().filter(|object| object["spec"]["replicas"] != 0);
-    let is_unusable = |name: &str| matches!(release.system.resolved_images.get(name), Some(ResolvedImage::Unusable { .. }));
-    let needed = started.flat_map(|object| images::names(object).filter(|name| !is_left_out(object) || is_unusable(name)));
+    let is_unusable =
+        |name: &str| matches!(release.system.resolved_images.get(name), Some(ResolvedImage::Unusable { .. }));
+    let needed =
+        started.flat_map(|object| images::names(object).filter(|name| !is_left_out(object) || is_unusable(name)));
     let line = |name: &str| {
-        let (ResolvedImage::Unavailable { message } | ResolvedImage::Unusable { message }) = release.system.resolved_images.get(name)?
+        let (ResolvedImage::Unavailable { message } | ResolvedImage::Unusable { message }) =
+            release.system.resolved_images.get(name)?
         else {
             return None;
         };
@@ -248,7 +251,8 @@ mod tests {
     #[test]
     fn a_failure_is_inconclusive_for_a_host_outside_or_for_what_a_packaged_program_lacks() {
         let real = ResolvedImage::Real { digest: String::new(), source: String::new() };
-        let packaged = |because: Option<&str>| ResolvedImage::Packaged { version: None, because: because.map(str::to_owned) };
+        let packaged =
+            |because: Option<&str>| ResolvedImage::Packaged { version: None, because: because.map(str::to_owned) };
         let container =
             json!({"image": "redis:7", "args": ["192.0.2.7"], "volumeMounts": [{"mountPath": "/settings"}]});
         let objects = [json!({"kind": "Service", "metadata": {"name": "db"}})];
@@ -322,7 +326,8 @@ mod tests {
             ("postgres 15.8", "postgres:17", "unrecognized configuration parameter", true),
             ("busybox 1.35.0", "alpine:3.20", "the settings are incomplete", false),
         ] {
-            let resolved = &ResolvedImage::Packaged { version: Some(program.to_owned()), because: Some("offline".to_owned()) };
+            let resolved =
+                &ResolvedImage::Packaged { version: Some(program.to_owned()), because: Some("offline".to_owned()) };
             let container = &json!({"image": image});
             let lines = &Vec::from_iter(log.lines().map(str::to_owned));
             let failing = Failing { container, resolved, lines, missed_hosts: &[], exits: true };

@@ -99,7 +99,8 @@ impl ScenarioContext {
     async fn entrances(&self) -> Result<Entrances, Error> {
         let ingresses: Api<Ingress> = Api::all(self.access().client.clone());
         let ingresses = ingresses.list(&ListParams::default()).await.with_context(|| "cannot list ingresses")?;
-        let ingresses = ingresses.items.iter().map(|ingress| serde_json::to_value(ingress).unwrap_or_default()).collect();
+        let ingresses =
+            ingresses.items.iter().map(|ingress| serde_json::to_value(ingress).unwrap_or_default()).collect();
         let gateways = self.list_gateway_objects("Gateway").await?;
         let mut routes = Vec::new();
         if !gateways.is_empty() {

@@ -47,7 +47,8 @@ impl<'a> PhaseRun<'a> {
     ) -> Vec<Self> {
         let mut left = release.charts();
         let new = |phase: &'a Phase| {
-            let charts = left.extract_if(.., |chart| phase.objects.iter().any(|object| release.is_of_chart(object, chart)));
+            let charts =
+                left.extract_if(.., |chart| phase.objects.iter().any(|object| release.is_of_chart(object, chart)));
             Self { phase, charts: charts.collect(), start, run, progress }
         };
         phases.iter().map(new).collect()
@@ -69,14 +70,17 @@ impl<'a> PhaseRun<'a> {
 
     /// Deletes those of these objects that cannot be updated, where their application says so.
     pub async fn make_way(&self, objects: &[Value]) -> Result<(), Error> {
-        let forced =
-            Vec::from_iter(objects.iter().filter(|object| updates::is_forced(object, &self.start.system.inputs)).cloned());
+        let forced = Vec::from_iter(
+            objects.iter().filter(|object| updates::is_forced(object, &self.start.system.inputs)).cloned(),
+        );
         if forced.is_empty() {
             return Ok(());
         }
         let refusals = apply::refusals(self.start.cluster.access(), self.run, forced.clone()).await?;
-        self.delete(forced.iter().filter(|object| refusals.iter().any(|refusal| refusal.object == name_of(object))).collect())
-            .await
+        self.delete(
+            forced.iter().filter(|object| refusals.iter().any(|refusal| refusal.object == name_of(object))).collect(),
+        )
+        .await
     }
 
     /// Waits for what the next phase needs, and deletes the hooks of the syncs that have thereby ended.
@@ -99,19 +103,25 @@ impl<'a> PhaseRun<'a> {
     pub fn awaited(&self, release: &Release) -> Vec<WorkloadRef> {
         let Phase { is_awaited: true, objects: awaited, ending, hooks, .. } = self.phase else { return vec![] };
         let charts: BTreeSet<&str> = awaited.iter().filter_map(|object| release.chart_of(object)).collect();
-        let rendered = release.objects.iter().filter(|object| release.chart_of(object).is_some_and(|chart| charts.contains(chart)));
+        let rendered = release
+            .objects
+            .iter()
+            .filter(|object| release.chart_of(object).is_some_and(|chart| charts.contains(chart)));
         let named = workloads(&Vec::from_iter(awaited.iter().chain(rendered).cloned()));
         let ending = workloads(ending);
         let long_running = release.workloads.iter().filter(|workload| is_among(workload, &named));
-        let long_running =
-            long_running.map(|workload| WorkloadRef { may_run_on: workload.may_run_on && !is_among(workload, &ending), ..workload.clone() });
+        let long_running = long_running.map(|workload| WorkloadRef {
+            may_run_on: workload.may_run_on && !is_among(workload, &ending),
+            ..workload.clone()
+        });
         Vec::from_iter(BTreeSet::from_iter(long_running.chain(workloads(hooks))))
     }
 
     /// Waits until the view no longer shows the awaited workloads as they were before they were applied.
     async fn await_view(&self) -> Result<(), Error> {
-        let is_shown =
-            |object: &&Value| ["Deployment", "StatefulSet", "DaemonSet", "Job"].iter().any(|kind| object["kind"] == *kind);
+        let is_shown = |object: &&Value| {
+            ["Deployment", "StatefulSet", "DaemonSet", "Job"].iter().any(|kind| object["kind"] == *kind)
+        };
         let objects: Vec<&Value> = self.phase.objects.iter().filter(is_shown).collect();
         let look = || async {
             let live = self.live(&objects).await?;
@@ -129,7 +139,9 @@ impl<'a> PhaseRun<'a> {
             return Ok(());
         }
         let mut live = self.live(&objects).await?;
-        live.retain(|(_, metadata)| metadata.labels.as_ref().and_then(|labels| labels.get(RUN_LABEL)).is_some_and(|run| run == self.run));
+        live.retain(|(_, metadata)| {
+            metadata.labels.as_ref().and_then(|labels| labels.get(RUN_LABEL)).is_some_and(|run| run == self.run)
+        });
         let own: Vec<Value> = live.into_iter().map(|(object, _)| object).collect();
         removal::delete(self.start, &own, self.progress).await
     }

@@ -27,7 +27,11 @@ pub enum Rules {
 impl Rules {
     /// For objects that no Flux or Argo CD object declares, by their annotations.
     pub fn from_manifests(manifests: &[Manifest], is_chart: bool) -> Self {
-        if !is_chart && manifests.iter().any(|manifest| sync::is_annotated(&manifest.object)) { Self::ArgoCd } else { Self::Plain }
+        if !is_chart && manifests.iter().any(|manifest| sync::is_annotated(&manifest.object)) {
+            Self::ArgoCd
+        } else {
+            Self::Plain
+        }
     }
 }
 
@@ -42,7 +46,12 @@ pub struct Input {
 impl Input {
     /// `after` has the indices of the earlier inputs that are up before this one begins.
     pub fn new(manifests: &[Manifest], rules: Rules, after: Vec<usize>) -> Self {
-        Self { objects: manifests.iter().map(|manifest| id(&manifest.object)).collect(), rules, after, declaration: None }
+        Self {
+            objects: manifests.iter().map(|manifest| id(&manifest.object)).collect(),
+            rules,
+            after,
+            declaration: None,
+        }
     }
 
     /// With the object of Flux or Argo CD that declares it.
@@ -54,7 +63,8 @@ impl Input {
 
 fn id(object: &Value) -> [String; 3] {
     let metadata = &object["metadata"];
-    [&object["kind"], &metadata["namespace"], &metadata["name"]].map(|field| field.as_str().unwrap_or("default").to_owned())
+    [&object["kind"], &metadata["namespace"], &metadata["name"]]
+        .map(|field| field.as_str().unwrap_or("default").to_owned())
 }
 
 /// The first input that has an object. None has what Gauntlet adds.
@@ -89,7 +99,8 @@ impl Phase {
         let ends = |object: &&Value| match object["kind"].as_str() {
             Some("Job") => rules != Rules::Plain,
             Some("Pod") => {
-                rules == Rules::ArgoCd && object["spec"]["restartPolicy"].as_str().is_some_and(|policy| policy != "Always")
+                rules == Rules::ArgoCd
+                    && object["spec"]["restartPolicy"].as_str().is_some_and(|policy| policy != "Always")
             }
             _ => false,
         };
@@ -114,7 +125,8 @@ pub(crate) fn split(objects: &[Value], inputs: &[Input]) -> Vec<Phase> {
     let mut last_phases: Vec<usize> = Vec::new();
     for (at, input) in inputs.iter().enumerate() {
         let first = phases.len();
-        let mut after: Vec<usize> = [0].into_iter().chain(input.after.iter().map(|earlier| last_phases[*earlier])).collect();
+        let mut after: Vec<usize> =
+            [0].into_iter().chain(input.after.iter().map(|earlier| last_phases[*earlier])).collect();
         for group in groups(&of_inputs[at], input.rules, &resources) {
             phases.push(Phase::new(group, input.rules, after));
             after = vec![phases.len() - 1];
@@ -158,9 +170,9 @@ pub(crate) async fn advance<'a, E>(
 
 /// The objects of one input in groups, each of which waits for the one before. There is at least one.
 fn groups(own: &[&Manifest], rules: Rules, resources: &[&Manifest]) -> Vec<Vec<Value>> {
-    let has_webhook = own
-        .iter()
-        .any(|manifest| INTERCEPTING.contains(&manifest.kind()) || manifest.object["spec"]["conversion"]["strategy"] == "Webhook");
+    let has_webhook = own.iter().any(|manifest| {
+        INTERCEPTING.contains(&manifest.kind()) || manifest.object["spec"]["conversion"]["strategy"] == "Webhook"
+    });
     let mut groups: BTreeMap<(Step, bool), Vec<Value>> = BTreeMap::new();
     for manifest in own {
         let is_later = has_webhook && resources.iter().any(|resource| std::ptr::eq(*resource, *manifest));
@@ -179,7 +191,8 @@ fn steps(manifest: &Manifest, all: &[&Manifest]) -> BTreeSet<Step> {
         return own;
     }
     let spec = &manifest.object["spec"];
-    let resources = all.iter().filter(|manifest| spec["group"] == manifest.group() && spec["names"]["kind"] == manifest.kind());
+    let resources =
+        all.iter().filter(|manifest| spec["group"] == manifest.group() && spec["names"]["kind"] == manifest.kind());
     resources.flat_map(|resource| sync::steps(&resource.object)).chain(own).min().into_iter().collect()
 }
 
@@ -205,10 +218,17 @@ mod tests {
         let inputs =
             given.iter().map(|(objects, after)| Input::new(&Manifest::rendered(objects), rules, after.to_vec()));
         let objects: Vec<Value> = given.iter().flat_map(|(objects, _)| objects.to_vec()).collect();
-        let names = |all: Vec<Value>| all.iter().filter_map(|object| object["metadata"]["name"].as_str()).collect::<String>();
+        let names =
+            |all: Vec<Value>| all.iter().filter_map(|object| object["metadata"]["name"].as_str()).collect::<String>();
         let phases = split(&objects, &Vec::from_iter(inputs));
         let line = |phase: Phase| {
-            format!("{:?}{}{}{}", phase.after, names(phase.objects), "!".repeat(phase.is_awaited.into()), names(phase.deleted))
+            format!(
+                "{:?}{}{}{}",
+                phase.after,
+                names(phase.objects),
+                "!".repeat(phase.is_awaited.into()),
+                names(phase.deleted)
+            )
         };
         phases.into_iter().map(line).collect()
     }

@@ -72,7 +72,9 @@ impl Planned {
     /// The cluster that it needs for the system.
     pub fn cluster(&self, system: &System) -> ClusterNeed {
         let has_previous = system.previous.is_some();
-        system.overlay_contract().map_or(self.scenario.info().cluster, |deployment| self.scenario.cluster(deployment, has_previous))
+        system
+            .overlay_contract()
+            .map_or(self.scenario.info().cluster, |deployment| self.scenario.cluster(deployment, has_previous))
     }
 
     /// Whether it always deploys the release that `--from` names first.
@@ -162,7 +164,8 @@ pub fn on_cluster(planned: &[Planned], system: &System, objects: &[Value]) -> Ve
         !lacks_previous
             && deployments.any(|deployment| {
                 applies(*scenario, deployment).is_ok()
-                    && (awaits_helm(*scenario, system) || scenario.check_manifests(deployment, &objects, &Ok(vec![])).is_none())
+                    && (awaits_helm(*scenario, system)
+                        || scenario.check_manifests(deployment, &objects, &Ok(vec![])).is_none())
             })
     };
     without_repeats(planned).into_iter().map(|planned| planned.scenario).filter(needs_cluster).collect()
@@ -182,7 +185,9 @@ pub fn without_repeats(planned: &[Planned]) -> Vec<Planned> {
 /// The capabilities needed by the scenarios that apply to the deployment.
 pub fn needs(planned: &[Planned], deployment: OverlayContract<'_>) -> BTreeSet<Capability> {
     let applying = planned.iter().filter(|planned| applies(planned.scenario, deployment).is_ok());
-    applying.flat_map(|planned| [planned.scenario.info().needs, &planned.scenario.further_needs(deployment)].concat()).collect()
+    applying
+        .flat_map(|planned| [planned.scenario.info().needs, &planned.scenario.further_needs(deployment)].concat())
+        .collect()
 }
 
 /// Why a scenario cannot run on this many worker nodes; `None` if it can.

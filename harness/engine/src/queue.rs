@@ -26,7 +26,9 @@ pub(crate) fn take(queue: &mut Vec<Queued>, position: Option<usize>, workers: u3
     let all: Duration = queue.iter().map(|queued| queued.expected).sum();
     let longest = (0..queue.len()).rev().max_by_key(|at| queue[*at].expected);
     let critical = longest.filter(|at| workers > 1 && queue[*at].expected * workers >= all);
-    let order = |queued: Queued| (queued.repetition, queued.rank, queued.is_last, Some(queued.position) < position, queued.position);
+    let order = |queued: Queued| {
+        (queued.repetition, queued.rank, queued.is_last, Some(queued.position) < position, queued.position)
+    };
     let next = critical.or_else(|| (0..queue.len()).min_by_key(|at| order(queue[*at])))?;
     Some(queue.remove(next))
 }

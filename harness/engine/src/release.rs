@@ -80,9 +80,13 @@ impl Release {
         for chart in system.charts() {
             of_charts.extend(chart.objects.iter().map(|object| (name_of(object), release_id(chart))));
             // Helm waits for these itself.
-            workloads.retain(|workload| !chart.objects.iter().any(|object| hooks::is_transient(object) && is(object, workload)));
+            workloads.retain(|workload| {
+                !chart.objects.iter().any(|object| hooks::is_transient(object) && is(object, workload))
+            });
         }
-        for hook in objects.iter().filter(|object| sync::is_transient(object) && phases::is_synced(object, &system.inputs)) {
+        for hook in
+            objects.iter().filter(|object| sync::is_transient(object) && phases::is_synced(object, &system.inputs))
+        {
             // Its phase waits for it.
             workloads.retain(|workload| !is(hook, workload));
         }
@@ -144,7 +148,11 @@ impl Release {
     }
 
     /// The release of a system that is deployed before another.
-    pub(crate) async fn before(system: &System, provider: &dyn Provider, resolved_images: &ResolvedImages) -> Result<Self, Error> {
+    pub(crate) async fn before(
+        system: &System,
+        provider: &dyn Provider,
+        resolved_images: &ResolvedImages,
+    ) -> Result<Self, Error> {
         let objects = adapted(provider, system.render().await?.objects.clone(), system);
         let mut system = system.clone().with_namespaces(&objects);
         system.resolved_images = used_images(resolved_images, &system, &objects);
@@ -175,8 +183,10 @@ impl Release {
             self.objects.iter().cloned().partition(|object| self.is_of_chart(object, chart));
         let persistent: Vec<Value> = rendered.iter().filter(|object| !hooks::is_transient(object)).cloned().collect();
         let has = |objects: &[Value], workload: &WorkloadRef| objects.iter().any(|object| is(object, workload));
-        let kept = self.workloads.iter().filter(|workload| !has(&before, workload) || has(&persistent, workload)).cloned();
-        let workloads = kept.chain(workloads(&persistent).into_iter().filter(|workload| !has(&before, workload))).collect();
+        let kept =
+            self.workloads.iter().filter(|workload| !has(&before, workload) || has(&persistent, workload)).cloned();
+        let workloads =
+            kept.chain(workloads(&persistent).into_iter().filter(|workload| !has(&before, workload))).collect();
         let mut of_charts = self.of_charts.clone();
         of_charts.extend(rendered.iter().map(|object| (name_of(object), release_id(chart))));
         Self { given, workloads, of_charts, ..Self::new(self.system.clone(), [others, rendered].concat()) }
@@ -237,7 +247,8 @@ pub(crate) fn post_rendered(
 ) -> Vec<Value> {
     // Objects of Flux and Argo CD were taken out when they were followed.
     let has = |all: &[Value], object: &Value| all.iter().any(|other| name_of(other) == name_of(object));
-    objects.retain(|object| !has(&chart.objects, object) || system.given.as_ref().is_none_or(|given| has(given, object)));
+    objects
+        .retain(|object| !has(&chart.objects, object) || system.given.as_ref().is_none_or(|given| has(given, object)));
     let is_left_out = |object: &Value| {
         let is_alike = |other: &Value| ["apiVersion", "kind"].iter().all(|key| other[key] == object[key]);
         let is_whole_kind = object["kind"] != "Secret" && !system.known_objects().iter().any(is_alike);
@@ -245,7 +256,8 @@ pub(crate) fn post_rendered(
     };
     let others: Vec<&Value> = system.known_objects().iter().filter(|known| !chart.objects.contains(known)).collect();
     let replaced = |object: Value| {
-        let is_same_object = |other: &&Value| other["apiVersion"] == object["apiVersion"] && name_of(other) == name_of(&object);
+        let is_same_object =
+            |other: &&Value| other["apiVersion"] == object["apiVersion"] && name_of(other) == name_of(&object);
         others.iter().copied().find(is_same_object).filter(|_| hooks::is_installed(&object)).cloned().unwrap_or(object)
     };
     adapted(provider, objects.into_iter().filter(|object| !is_left_out(object)).map(replaced).collect(), system)
@@ -260,7 +272,8 @@ fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
     endpoints.extend(entrance::endpoints(objects, &endpoints, is_real));
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
-    let stores: Vec<&Store> = system.overlay_contract().into_iter().flat_map(|deployment| deployment.stores()).collect();
+    let stores: Vec<&Store> =
+        system.overlay_contract().into_iter().flat_map(|deployment| deployment.stores()).collect();
     let is_of_store = |endpoint: &Endpoint| {
         let mut members =
             manifests.workloads.iter().filter(|workload| stores.iter().any(|store| store.involves(workload.name)));
@@ -283,7 +296,9 @@ pub(crate) fn with_pods(endpoints: &[Endpoint], snapshot: &Snapshot) -> Arc<[End
 
 /// These workloads, of which all Jobs but the `awaited` ones count as up while they run.
 fn awaiting_only(awaited: &[&str], workloads: &[WorkloadRef]) -> Arc<[WorkloadRef]> {
-    let changed = |workload: &WorkloadRef| if awaited.contains(&workload.name.as_str()) { workload.clone() } else { workload.without_end() };
+    let changed = |workload: &WorkloadRef| {
+        if awaited.contains(&workload.name.as_str()) { workload.clone() } else { workload.without_end() }
+    };
     workloads.iter().map(changed).collect()
 }
 
@@ -356,7 +371,8 @@ mod tests {
     fn only_the_named_jobs_are_awaited() {
         let workloads = [("Job", "init"), ("Job", "report"), ("Deployment", "web")];
         let workloads = workloads.map(|(kind, name)| WorkloadRef::new(kind, "shop", name));
-        let may_run_on: Vec<bool> = awaiting_only(&["init"], &workloads).iter().map(|workload| workload.may_run_on).collect();
+        let may_run_on: Vec<bool> =
+            awaiting_only(&["init"], &workloads).iter().map(|workload| workload.may_run_on).collect();
         assert_eq!(may_run_on, [false, true, false]);
     }
 

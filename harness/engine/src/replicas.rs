@@ -13,7 +13,8 @@ pub(crate) struct Replicas(Vec<(WorkloadRef, i32)>);
 impl Replicas {
     pub fn new(objects: &[Value], workloads: &[WorkloadRef], snapshot: &Snapshot) -> Self {
         let has_quota = objects.iter().any(|object| object["kind"] == "ResourceQuota");
-        let scalable = workloads.iter().filter(|workload| has_quota && ["Deployment", "StatefulSet"].contains(&&*workload.kind));
+        let scalable =
+            workloads.iter().filter(|workload| has_quota && ["Deployment", "StatefulSet"].contains(&&*workload.kind));
         Self(
             scalable
                 .filter_map(|workload| workload.counts(snapshot).map(|(_, wanted)| (workload.clone(), wanted)))

@@ -86,8 +86,9 @@ struct Unscheduled {
 fn unscheduled(pods: &[(&str, &Pod)]) -> Option<Unscheduled> {
     let unscheduled_pod = |(workload, pod): &(&str, &Pod)| {
         let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
-        let refused =
-            conditions.find(|condition| condition.type_ == "PodScheduled" && condition.reason.as_deref() == Some("Unschedulable"))?;
+        let refused = conditions.find(|condition| {
+            condition.type_ == "PodScheduled" && condition.reason.as_deref() == Some("Unschedulable")
+        })?;
         let message = refused.message.clone().unwrap_or_default();
         Some(Unscheduled { workload: (*workload).to_owned(), pod: pod.name_any(), message })
     };
@@ -99,7 +100,8 @@ fn unscheduled(pods: &[(&str, &Pod)]) -> Option<Unscheduled> {
 /// The largest `minReadySeconds`: a rollout can pause this long with all pods ready.
 fn longest_min_ready(snapshot: &Snapshot) -> Duration {
     let deployments = snapshot.deployments.iter().filter_map(|deployment| deployment.spec.as_ref()?.min_ready_seconds);
-    let stateful_sets = snapshot.stateful_sets.iter().filter_map(|stateful_set| stateful_set.spec.as_ref()?.min_ready_seconds);
+    let stateful_sets =
+        snapshot.stateful_sets.iter().filter_map(|stateful_set| stateful_set.spec.as_ref()?.min_ready_seconds);
     let daemon_sets = snapshot.daemon_sets.iter().filter_map(|daemon_set| daemon_set.spec.as_ref()?.min_ready_seconds);
     let seconds = deployments.chain(stateful_sets).chain(daemon_sets).max().unwrap_or(0);
     Duration::from_secs(seconds.unsigned_abs().into())

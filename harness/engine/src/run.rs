@@ -165,7 +165,8 @@ async fn execute(
             emitter.emit(Event::Note { scenario: None, text: rendered.by.to_string() });
             let digest = digest(emitter, &listing, &rendered.objects, &resolved_images, &options.expected);
             let objects = adapted(options.provider.as_ref(), rendered.objects.clone(), &options.system);
-            let misfits = options.system.overlay_contract().and_then(|deployment| misfits(deployment, &rendered.objects));
+            let misfits =
+                options.system.overlay_contract().and_then(|deployment| misfits(deployment, &rendered.objects));
             let placed = placed_anywhere(&rendered.objects, &objects);
             let known = [left_out(&rendered.objects, &objects), placed, misfits, own_keys(&objects)];
             for remark in known.into_iter().flatten().chain(options.provider.remarks(&objects)) {

@@ -420,7 +420,9 @@ impl Deployer<'_> {
         // An invalid object is a check result, not an error of this stage.
         let apply = async {
             match apply::apply_or_refusals(access, self.run, objects).await {
-                Err(NotApplied::Refused { refusals, .. }) if refusals.iter().any(|refusal| refusal.is_invalid) => Ok(refusals),
+                Err(NotApplied::Refused { refusals, .. }) if refusals.iter().any(|refusal| refusal.is_invalid) => {
+                    Ok(refusals)
+                }
                 Err(error) => Err(Error::from(error)),
                 Ok(warned) => {
                     self.report(warned);

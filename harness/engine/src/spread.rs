@@ -19,7 +19,8 @@ impl Spread {
 
     /// The name of a workload that has gathered on one node.
     pub fn gathered(&self, snapshot: &Snapshot) -> Option<&str> {
-        let found = self.0.iter().find(|(workload, before)| has_gathered(&workload.kind, *before, &nodes(workload, snapshot)));
+        let found =
+            self.0.iter().find(|(workload, before)| has_gathered(&workload.kind, *before, &nodes(workload, snapshot)));
         found.map(|(workload, _)| workload.name.as_str())
     }
 }

@@ -10,7 +10,9 @@ use gauntlet_core::coverage::is_untested;
 use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::scenario::ClusterNeed;
-use gauntlet_core::{Check, CheckResult, Contract, Error, Finding, Outcome, Situation, Subject, built_in_check, findings};
+use gauntlet_core::{
+    Check, CheckResult, Contract, Error, Finding, Outcome, Situation, Subject, built_in_check, findings,
+};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -86,7 +88,10 @@ fn record_duplicate_names(ctx: &ResultContext) {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
     for (own, _) in manifests.unusable.iter().filter(|(workload, _)| workload.is_serving()) {
-        let first = manifests.workloads.iter().find(|workload| workload.name == own.name && workload.namespace != own.namespace);
+        let first = manifests
+            .workloads
+            .iter()
+            .find(|workload| workload.name == own.name && workload.namespace != own.namespace);
         let Some(first) = first else { continue };
         let subject = Subject::object(format!("{} {}/{}", own.kind, own.namespace, own.name));
         let why = SameName { namespace: first.namespace.to_owned() };
@@ -109,12 +114,12 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
             Some(planned @ Subject::Store(_)) => *planned == subject,
             _ => has_no_plan_left,
         };
-        let had_plan = plans.iter().any(|plan| is_for_subject(plan) && (plan.obstacle().is_none() || plan.is_untestable))
-            || might_be_subject(scenario, ctx, store);
-        let was_met =
-            ctx.overlay_contract().workloads_of(store).into_iter().any(|entry| {
-                ctx.observe(|seen| !coverage::faults_on(seen, &entry.namespace.value, &entry.name.value).is_empty())
-            });
+        let had_plan =
+            plans.iter().any(|plan| is_for_subject(plan) && (plan.obstacle().is_none() || plan.is_untestable))
+                || might_be_subject(scenario, ctx, store);
+        let was_met = ctx.overlay_contract().workloads_of(store).into_iter().any(|entry| {
+            ctx.observe(|seen| !coverage::faults_on(seen, &entry.namespace.value, &entry.name.value).is_empty())
+        });
         let (Unusable::Absent(why) | Unusable::Replica(why) | Unusable::Untestable(why) | Unusable::Split(why)) =
             unusable;
         if had_plan && has_no_plan_left {

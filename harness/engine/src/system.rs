@@ -5,12 +5,12 @@ use gauntlet_cluster::chart::{self, Package};
 use gauntlet_cluster::host::programs;
 use gauntlet_cluster::render::{Rendered, Renderer};
 use gauntlet_cluster::{apply, images, namespaces, overlay, render};
-use gauntlet_core::expected_failure::{self, ExpectedFailure};
 use gauntlet_core::admission::WITHOUT_NAME;
 use gauntlet_core::contents::Commit;
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::contract::section::Section;
+use gauntlet_core::expected_failure::{self, ExpectedFailure};
 use gauntlet_core::manifests::lines::Source;
 use gauntlet_core::manifests::{Manifest, Manifests, replacement, sops, sync};
 use gauntlet_core::resolved_image::ResolvedImages;
@@ -154,7 +154,8 @@ impl System {
             let manifests = Manifest::rendered(&given);
             self.inputs = [Input::new(&manifests, Rules::from_manifests(&manifests, is_chart), vec![])].into();
         }
-        let skipped = given.extract_if(.., |object| sync::steps(object).is_empty() && phases::is_synced(object, &self.inputs));
+        let skipped =
+            given.extract_if(.., |object| sync::steps(object).is_empty() && phases::is_synced(object, &self.inputs));
         let objects: Vec<String> = skipped.map(|object| apply::name_of(&object)).collect();
         self.remarks.extend((!objects.is_empty()).then(|| HooksNotApplied { objects }.into()));
         given
@@ -169,7 +170,12 @@ impl System {
         for workload in contract.workloads.iter_mut().filter(|workload| workload.container.is_none()) {
             let place = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
             let found = manifests.workloads.iter().find(|found| (found.kind, found.namespace, found.name) == place);
-            let names = || found.into_iter().flat_map(|found| found.containers()).filter_map(|container| container["name"].as_str());
+            let names = || {
+                found
+                    .into_iter()
+                    .flat_map(|found| found.containers())
+                    .filter_map(|container| container["name"].as_str())
+            };
             workload.container = names().find(|name| *name == place.2).or_else(|| names().next()).map(str::to_owned);
         }
         Self { contract: Arc::new(contract), ..self }
@@ -179,7 +185,8 @@ impl System {
     #[must_use]
     pub(crate) fn with_namespaces(self, objects: &[Value]) -> Self {
         let mut contract = Contract::clone(&self.contract);
-        let of_releases = self.charts().into_iter().filter_map(|chart| chart.namespace.as_deref()).map(namespaces::object);
+        let of_releases =
+            self.charts().into_iter().filter_map(|chart| chart.namespace.as_deref()).map(namespaces::object);
         contract.add_namespaces_of(&[objects.to_vec(), self.later_hooks(), of_releases.collect()].concat());
         Self { contract: Arc::new(contract), ..self }
     }
@@ -213,7 +220,8 @@ impl System {
 
     /// Builds observations from results: marks expected failures.
     pub(crate) fn counted(&self, results: Vec<CheckResult>) -> Observations {
-        let counted = |result: CheckResult| expected_failure::counted(&self.expected_failures, result.strict(self.is_strict));
+        let counted =
+            |result: CheckResult| expected_failure::counted(&self.expected_failures, result.strict(self.is_strict));
         Observations { checks: results.into_iter().map(counted).collect(), ..Observations::default() }
     }
 
@@ -293,7 +301,8 @@ impl System {
 
     /// The load restrictor for the overlay and what stands beside it: its mutants and previous release.
     pub fn restrictor_of_overlay(&self) -> LoadRestrictor {
-        self.overlay_contract().map_or(self.restrictor, |deployment| self.restrictor.max(deployment.overlay.load_restrictor))
+        self.overlay_contract()
+            .map_or(self.restrictor, |deployment| self.restrictor.max(deployment.overlay.load_restrictor))
     }
 
     async fn render_now(&self) -> Result<Rendered, Error> {
@@ -303,9 +312,9 @@ impl System {
                 let namespace = overlay.namespace.as_ref().map(|namespace| namespace.as_str());
                 Ok(chart::render(mutant, &self.chart_settings, namespace).await?.into())
             }
-            Some(mutant) => {
-                render::mutant(mutant, self.restrictor_of_overlay()).await.map(|objects| overlay::in_namespace(objects, overlay))
-            }
+            Some(mutant) => render::mutant(mutant, self.restrictor_of_overlay())
+                .await
+                .map(|objects| overlay::in_namespace(objects, overlay)),
             None => overlay::render(&self.directory, overlay, self.restrictor, &self.chart_settings).await,
         };
         with_objects(&self.overlay, rendered?)

@@ -1,8 +1,8 @@
 //! Subjects that a scenario has and cannot test. They make it inconclusive, unless the user expects the gap.
 
 use crate::context::ResultContext;
-use gauntlet_core::coverage::is_untested;
 use gauntlet_core::built_in_check::COMPLETE;
+use gauntlet_core::coverage::is_untested;
 use gauntlet_core::verdict::Reason;
 use gauntlet_core::{Check, Finding, Subject, Verdict, check_kinds, findings};
 
@@ -24,10 +24,12 @@ impl ResultContext {
         let check = self.tested(subject);
         let expected_because = self.why_expected(&check);
         let is_expected = expected_because.is_some();
-        let finding = Finding::from(NotTested { subject: check.subject_name().to_owned(), why: why.into(), expected_because });
+        let finding =
+            Finding::from(NotTested { subject: check.subject_name().to_owned(), why: why.into(), expected_because });
         self.record(match is_expected {
             true => check.skipped(finding),
-            false => check.inconclusive(finding.hint(&format!("to go on without it: --expect-failure '{}=REASON'", COMPLETE.id))),
+            false => check
+                .inconclusive(finding.hint(&format!("to go on without it: --expect-failure '{}=REASON'", COMPLETE.id))),
         });
     }
 

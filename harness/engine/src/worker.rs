@@ -6,6 +6,7 @@ use crate::context::{DeploymentContext, InspectionContext, ResultContext, Scenar
 use crate::diagnostics_session::DiagnosticsSession;
 use crate::directory::Directory;
 use crate::failure::{self, Facts};
+use crate::image_failures;
 use crate::overload::{LateRules, Processors};
 use crate::placement;
 use crate::plan::{Planned, awaits_helm, skip_reason, too_few_nodes};
@@ -19,7 +20,6 @@ use crate::shared::{AbortReason, Shared, StartFailure};
 use crate::stages::{EventProgress, Stages, elapsed_ms};
 use crate::startup::{self, StartupFailure};
 use crate::subjects;
-use crate::image_failures;
 use crate::system::System;
 use crate::trials::{self, Trial, Trials};
 use crate::{coverage, decisions, untested};
@@ -59,7 +59,9 @@ findings! {
 pub(crate) async fn work(shared: &Shared, is_first: bool) {
     let mut worker = Worker { shared, number: shared.new_worker(), clusters: 0, current: None };
     while let Some(_admission) = shared.capacity.admit(is_first, || shared.has_work(is_first)).await {
-        while let Some(queued) = shared.next(is_first, worker.current.as_ref().and_then(|deployed| deployed.disturbed_by)) {
+        while let Some(queued) =
+            shared.next(is_first, worker.current.as_ref().and_then(|deployed| deployed.disturbed_by))
+        {
             match shared.planned(queued).scenario.trials() {
                 Some(trials) => Box::pin(worker.take_trials(queued, trials)).await,
                 None => worker.take(queued).await,
@@ -138,8 +140,8 @@ impl Worker<'_> {
         if !awaits_helm(planned.scenario, &shared.options.system) {
             return None;
         }
-        let has_images =
-            image_failures::missing(&shared.release).is_empty() && image_failures::unavailable(&shared.release).is_none();
+        let has_images = image_failures::missing(&shared.release).is_empty()
+            && image_failures::unavailable(&shared.release).is_none();
         if self.current.is_none() && has_images {
             let id = self.next_cluster_id();
             match Box::pin(deploy(shared, id, planned)).await {
@@ -283,7 +285,8 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
     if let Some(workload) = deployed.spread.gathered(&snapshot).filter(|_| takes_nodes && !info.suspends_availability) {
         return Some(format!("earlier faults have gathered the pods of {workload} on one node"));
     }
-    let contract = deployed.confirmed.get().map_or(&shared.options.system.contract, |confirmed| &confirmed.contract).clone();
+    let contract =
+        deployed.confirmed.get().map_or(&shared.options.system.contract, |confirmed| &confirmed.contract).clone();
     let mut ctx = context(shared, planned, deployed).muted();
     ctx.deployed_mut().contract = contract;
     planned.scenario.leftover(&ctx).await
@@ -333,7 +336,8 @@ fn previous_not_up(shared: &Shared, planned: &Planned, cause: StartupFailure) {
         StartupFailure::Failed(checks) => {
             let text = "the previous release does not come up, so there is nothing to upgrade".to_owned();
             shared.emitter.emit(Event::Note { scenario: Some(planned.name()), text });
-            let checks = checks.into_iter().map(|result| CheckResult { outcome: Outcome::Inconclusive, ..result }).collect();
+            let checks =
+                checks.into_iter().map(|result| CheckResult { outcome: Outcome::Inconclusive, ..result }).collect();
             let seen = Observations { checks, ..Observations::default() };
             finish_with(shared, (&planned.name(), planned), seen, collected(shared, planned), &Facts::default());
         }
@@ -574,7 +578,9 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     let (diagnostics, facts) = diagnose(shared, &ctx, clean, before).await;
     observations.explanations = shared.explain(&observations, &facts);
     let took_ms = elapsed_ms(started);
-    if !observations.faults.is_empty() && observations.checks.iter().any(|check| check.outcome == Outcome::ExpectedFailure) {
+    if !observations.faults.is_empty()
+        && observations.checks.iter().any(|check| check.outcome == Outcome::ExpectedFailure)
+    {
         deployed.damaged_by = Some(name.clone());
     }
     let word = verdict.word();
@@ -771,7 +777,8 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
     let scenario = planned.scenario;
     let mut task = tokio::spawn(subjects::run(scenario, ctx.clone(), shared.options.confirm_stores));
     let contract = ctx.confirmed.get().map_or(&ctx.contract, |confirmed| &confirmed.contract);
-    let subjects = planned.scenario.plan(OverlayContract { contract, ..ctx.overlay_contract() }).map_or(1, |plans| plans.len());
+    let subjects =
+        planned.scenario.plan(OverlayContract { contract, ..ctx.overlay_contract() }).map_or(1, |plans| plans.len());
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
     let overdue = tokio::time::sleep(deadline.0);

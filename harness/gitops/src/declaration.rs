@@ -30,7 +30,9 @@ pub fn resolve(declaration: &Manifest, context: &Context<'_>) -> (Resolution, Re
         "kustomize.toolkit.fluxcd.io" => {
             flux::kustomization::source(declaration, context, &mut resolution).map(|source| vec![source])
         }
-        "helm.toolkit.fluxcd.io" => flux::release::source(declaration, context, &mut resolution).map(|source| vec![source]),
+        "helm.toolkit.fluxcd.io" => {
+            flux::release::source(declaration, context, &mut resolution).map(|source| vec![source])
+        }
         "argoproj.io" => argo::application::sources(declaration, context, &mut resolution),
         group => Err(NotRead::unavailable(format!("the kind {} of {group} is not understood", declaration.kind()))),
     };

@@ -40,8 +40,12 @@ fn by_convention<'a>(path: &[&'a str]) -> Option<&'a str> {
 
 /// What two variants share: a workload or a declaration, or the file of one.
 fn marks(manifests: &[Manifest]) -> BTreeSet<[&str; 3]> {
-    let main = manifests.iter().filter(|manifest| Tool::of(manifest).is_some() || Workload::from_manifest(manifest).is_some());
-    main.flat_map(|manifest| [[manifest.kind(), manifest.namespace(), manifest.name()], ["", "", manifest.file.as_str()]]).collect()
+    let main =
+        manifests.iter().filter(|manifest| Tool::of(manifest).is_some() || Workload::from_manifest(manifest).is_some());
+    main.flat_map(|manifest| {
+        [[manifest.kind(), manifest.namespace(), manifest.name()], ["", "", manifest.file.as_str()]]
+    })
+    .collect()
 }
 
 #[cfg(test)]

@@ -49,10 +49,12 @@ impl Identity {
             return;
         }
         let may_be_own = |address: &str| {
-            self.certain.is_empty() || self.certain.iter().any(|known| known.rsplit('/').next() == address.rsplit('/').next())
+            self.certain.is_empty()
+                || self.certain.iter().any(|known| known.rsplit('/').next() == address.rsplit('/').next())
         };
         let mut paths: BTreeMap<String, BTreeSet<&Path>> = BTreeMap::new();
-        for (address, mention) in addressed().filter(|(address, mention)| may_be_own(address) && mention.fits(checkout)) {
+        for (address, mention) in addressed().filter(|(address, mention)| may_be_own(address) && mention.fits(checkout))
+        {
             paths.entry(address).or_default().insert(&mention.path);
         }
         let most = paths.values().map(BTreeSet::len).max();

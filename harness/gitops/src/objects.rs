@@ -86,8 +86,12 @@ impl Objects {
     /// For an ExternalArtifact, this is its generator.
     pub(crate) fn source(&self, reference: &Reference) -> Option<&Manifest> {
         self.sources.get(reference).or_else(|| {
-            let named = self.elsewhere.iter().filter(|manifest| manifest.kind() == reference.kind && manifest.name() == reference.name);
-            let mut found = named.filter(|manifest| manifest.stated_namespace().is_none_or(|own| own == reference.namespace));
+            let named = self
+                .elsewhere
+                .iter()
+                .filter(|manifest| manifest.kind() == reference.kind && manifest.name() == reference.name);
+            let mut found =
+                named.filter(|manifest| manifest.stated_namespace().is_none_or(|own| own == reference.namespace));
             let first = found.next()?;
             found.all(|other| other.object["spec"] == first.object["spec"]).then_some(first)
         })

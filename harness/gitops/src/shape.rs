@@ -65,7 +65,9 @@ pub(crate) fn map_texts<E>(value: &Value, change: &mut dyn FnMut(&str) -> Result
     match value {
         Value::String(own) => change(own),
         Value::Array(items) => items.iter().map(|item| map_texts(item, change)).collect(),
-        Value::Object(all) => all.iter().map(|(key, child)| Ok((text(&change(key)?), map_texts(child, change)?))).collect(),
+        Value::Object(all) => {
+            all.iter().map(|(key, child)| Ok((text(&change(key)?), map_texts(child, change)?))).collect()
+        }
         other => Ok(other.clone()),
     }
 }

@@ -65,7 +65,8 @@ impl Unknown {
     pub(crate) fn narrow(&mut self, all: &[Manifest]) {
         let Some(placeholder) = &self.placeholder else { return };
         let encoded = BASE64_STANDARD.encode(placeholder);
-        let shows = |manifest: &&Manifest| has_text(&manifest.object, &|text| text.contains(placeholder) || text == encoded);
+        let shows =
+            |manifest: &&Manifest| has_text(&manifest.object, &|text| text.contains(placeholder) || text == encoded);
         let showing: Vec<&Manifest> = all.iter().filter(shows).collect();
         if !showing.is_empty() {
             self.limit(&showing, all);
@@ -75,14 +76,18 @@ impl Unknown {
     /// Limits it to the objects that have the value, and to the readers of ConfigMaps among them.
     pub(crate) fn limit(&mut self, having: &[&Manifest], all: &[Manifest]) {
         let Some(placeholder) = &self.placeholder else { return };
-        if having.iter().any(|manifest| manifest.name().contains(placeholder) || is_in_link(&manifest.object, placeholder)) {
+        if having
+            .iter()
+            .any(|manifest| manifest.name().contains(placeholder) || is_in_link(&manifest.object, placeholder))
+        {
             return;
         }
         self.is_only_text = having.iter().all(|manifest| {
             has_text(&manifest.object, &|text| text.contains(placeholder))
                 && (manifest.kind() == "ConfigMap" || !is_outside_of_texts(&manifest.object, placeholder))
         });
-        let is_map = |name: &str| having.iter().any(|manifest| manifest.kind() == "ConfigMap" && manifest.name() == name);
+        let is_map =
+            |name: &str| having.iter().any(|manifest| manifest.kind() == "ConfigMap" && manifest.name() == name);
         let readers = all.iter().filter(|manifest| has_text(&manifest.object["spec"], &is_map));
         let affected = having.iter().copied().chain(readers);
         self.objects = Some(affected.map(|manifest| [manifest.kind(), manifest.name()].map(str::to_owned)).collect());
@@ -107,7 +112,9 @@ fn is_outside_of_texts(value: &Value, placeholder: &str) -> bool {
     match value {
         Value::String(text) => text.contains(placeholder),
         Value::Array(items) => items.iter().any(|item| is_outside_of_texts(item, placeholder)),
-        _ => entries(value).any(|(key, child)| !TEXTS.contains(&key.as_str()) && is_outside_of_texts(child, placeholder)),
+        _ => {
+            entries(value).any(|(key, child)| !TEXTS.contains(&key.as_str()) && is_outside_of_texts(child, placeholder))
+        }
     }
 }
 
@@ -116,7 +123,8 @@ fn is_in_link(value: &Value, placeholder: &str) -> bool {
         true => has_text(value, &|text| text.contains(placeholder)),
         false => is_in_link(value, placeholder),
     };
-    entries(value).any(is_below) || value.as_array().into_iter().flatten().any(|element| is_in_link(element, placeholder))
+    entries(value).any(is_below)
+        || value.as_array().into_iter().flatten().any(|element| is_in_link(element, placeholder))
 }
 
 #[cfg(test)]

@@ -61,14 +61,18 @@ impl Variables {
         let is_active = !self.values.is_empty() || self.open.is_some();
         let mut gaps = Gaps::default();
         let mut users: BTreeMap<(String, String), Vec<usize>> = BTreeMap::new();
-        for (index, manifest) in manifests.iter_mut().enumerate().filter(|(_, manifest)| is_active && !is_exempt(manifest)) {
+        for (index, manifest) in
+            manifests.iter_mut().enumerate().filter(|(_, manifest)| is_active && !is_exempt(manifest))
+        {
             let changed = map_texts(&manifest.object, &mut |text| self.scalar(text, &mut gaps));
             manifest.object = changed.map_err(|error| {
                 error
                     .doing(format!("cannot substitute variables in {}", manifest.origin()))
                     .hint(format!("write `$${{` for a literal `${{`, or annotate the object with `{SWITCH}: disabled`"))
             })?;
-            std::mem::take(&mut gaps.unknown).into_iter().for_each(|variable| users.entry(variable).or_default().push(index));
+            std::mem::take(&mut gaps.unknown)
+                .into_iter()
+                .for_each(|variable| users.entry(variable).or_default().push(index));
         }
         let unknown = |((name, setting), users): ((String, String), Vec<usize>)| {
             let mut unknown = Unknown::of_value(setting, &name);

@@ -89,7 +89,8 @@ fn is_absent(lint: &Lint<'_, '_>, own: &str, peer: &Value) -> bool {
         return lint.pods.iter().any(|pods| is_misspelt(namespace, pods.namespace));
     }
     // A label such as `db-client: "true"` is for clients that come later.
-    let is_offer = selector["matchLabels"].as_object().is_some_and(|labels| labels.values().any(|value| value == "true"));
+    let is_offer =
+        selector["matchLabels"].as_object().is_some_and(|labels| labels.values().any(|value| value == "true"));
     let may_come = || {
         is_offer
             || lint.is_of_operators(selector)

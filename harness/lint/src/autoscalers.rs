@@ -41,7 +41,8 @@ impl<'a> Lint<'a, '_> {
             return vec![(REFERS, Problem::new(kind, finding))];
         }
         let mut workloads = self.manifests.workloads.iter();
-        let workload = workloads.find(|workload| (workload.kind, workload.namespace, workload.name) == (kind, namespace, name));
+        let workload =
+            workloads.find(|workload| (workload.kind, workload.namespace, workload.name) == (kind, namespace, name));
         let Some(workload) = workload else {
             let is_missing = !self.manifests.has(kind, namespace, name);
             let missing =
@@ -75,7 +76,8 @@ impl<'a> Lint<'a, '_> {
         };
         let scalable = self.running().filter(|workload| ["Deployment", "StatefulSet"].contains(&workload.kind));
         let mut unscaled = scalable.filter(|workload| workload.scaled_from.is_none());
-        unscaled.any(|workload| workload.name == target || (workload.namespace == scaler.namespace() && is_meant(workload)))
+        unscaled
+            .any(|workload| workload.name == target || (workload.namespace == scaler.namespace() && is_meant(workload)))
     }
 
     /// An earlier autoscaler of the same workload. Given a ScaledObject and another autoscaler, KEDA rejects the later
@@ -173,7 +175,8 @@ pub fn unreachable(workload: &Workload<'_>, spec: &Value) -> Option<LimitedUse> 
     /// An autoscaler ignores deviations of up to 10%.
     const TOLERANCE: f64 = 1.1;
     let mut metrics = list(spec, "metrics").map(|metric| &metric["resource"]);
-    let target_utilization = metrics.find(|metric| metric["name"] == "cpu")?["target"]["averageUtilization"].as_f64()?;
+    let target_utilization =
+        metrics.find(|metric| metric["name"] == "cpu")?["target"]["averageUtilization"].as_f64()?;
     let of_container = |container: &Value| {
         let limit = amount(&container["resources"]["limits"]["cpu"])?;
         Some((limit, amount(&container["resources"]["requests"]["cpu"]).unwrap_or(limit)))
@@ -182,7 +185,8 @@ pub fn unreachable(workload: &Workload<'_>, spec: &Value) -> Option<LimitedUse> 
     let (limits, requests) = amounts.iter().fold((0.0, 0.0), |sum, one| (sum.0 + one.0, sum.1 + one.1));
     let most = limits / requests * 100.0;
     let whole = |percent: f64| percent.round() as u64;
-    (most <= target_utilization * TOLERANCE).then(|| LimitedUse { percent: whole(most), awaited_percent: whole(target_utilization * TOLERANCE) })
+    (most <= target_utilization * TOLERANCE)
+        .then(|| LimitedUse { percent: whole(most), awaited_percent: whole(target_utilization * TOLERANCE) })
 }
 
 /// CPU limits keep pods below their autoscaler's utilization target. Both values are percentages of the requests.

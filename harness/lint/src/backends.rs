@@ -59,7 +59,8 @@ impl<'a> Lint<'a, '_> {
         let is_for_clients = |name: &str| !["health", "metric", "probe", "prom"].iter().any(|word| name.contains(word));
         let is_meant =
             |name: &str, number: u16| own["name"] == name || own["port"] == number || (is_only && is_for_clients(name));
-        let (_, declared) = listed.into_iter().find(|(name, number)| is_meant(name, *number) && !sent.contains(number))?;
+        let (_, declared) =
+            listed.into_iter().find(|(name, number)| is_meant(name, *number) && !sent.contains(number))?;
         Some(Problem::warning(port.to_string(), SendsToOtherPort { port, declared }))
     }
 }
@@ -77,14 +78,16 @@ fn mentions(value: &Value, port: u16) -> bool {
 fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Problem> {
     RELEASE_LABELS.into_iter().find_map(|label| {
         let labelled = |manifest: &Manifest| manifest.object["metadata"]["labels"][label].as_str().map(str::to_owned);
-        let release_of =
-            |workload: &Workload<'_>| labelled(workload.manifest).or_else(|| workload.labels().get(label).map(|value| (*value).to_owned()));
+        let release_of = |workload: &Workload<'_>| {
+            labelled(workload.manifest).or_else(|| workload.labels().get(label).map(|value| (*value).to_owned()))
+        };
         // On pods alone, `release` often tells a canary from the stable version.
         let same_name = selected.iter().find(|workload| workload.name == service.name() && label == RELEASE_LABELS[0]);
         let own = labelled(service).or_else(|| release_of(same_name?))?;
         let releases = || selected.iter().filter_map(|workload| Some((named(workload), release_of(workload)?)));
-        let (workload, release) =
-            releases().find(|(_, release)| *release != own).filter(|_| releases().any(|(_, release)| release == own))?;
+        let (workload, release) = releases()
+            .find(|(_, release)| *release != own)
+            .filter(|_| releases().any(|(_, release)| release == own))?;
         Some(Problem::warning(label, SelectsOtherRelease { workload, release, label: label.to_owned() }))
     })
 }
@@ -100,8 +103,9 @@ fn unrelated_workload(selected: &[&Workload<'_>], ports: &[u16]) -> Option<Probl
             .any(|port| ports.contains(&port))
     };
     let server = selected.iter().find(|workload| workload.is_serving() && declares(workload))?;
-    let is_other =
-        |workload: &Workload<'_>| !workload.is_serving() || !workload.listed_ports().is_empty() || workload.commands() != server.commands();
+    let is_other = |workload: &Workload<'_>| {
+        !workload.is_serving() || !workload.listed_ports().is_empty() || workload.commands() != server.commands()
+    };
     let workload = named(selected.iter().find(|workload| !declares(workload) && is_other(workload))?);
     Some(Problem::warning(workload.clone(), SelectsUnrelatedWorkload { workload }))
 }

@@ -5,11 +5,11 @@ use super::causes::Cause;
 use super::creators::Wanted;
 use super::startup::LOOKUP;
 use super::{Creator, Lint, LintFinding, Problem, SET_BY_CONTROLLERS};
+use gauntlet_core::built_in_check::{ANSWERS, REFERS};
 use gauntlet_core::connections::declared::{self, CallBlocked, NoPodName, NoService, NoServicePort};
 use gauntlet_core::connections::policies::{End, Policies};
 use gauntlet_core::connections::{Edge, Peer};
 use gauntlet_core::contract::network::Protocol;
-use gauntlet_core::built_in_check::{ANSWERS, REFERS};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::stores::{is_store, program};
 use gauntlet_core::manifests::workload::Workload;
@@ -25,9 +25,11 @@ impl<'a> Lint<'a, '_> {
             let peer = Peer::from_manifest(caller.manifest);
             let edges: Vec<&Edge> = graph.edges().iter().filter(|edge| edge.from == peer).collect();
             let needed = self.failing_at_start(caller);
-            let is_further = |edge: &&&Edge| !needed.iter().any(|other| (&other.to, other.port) == (&edge.to, edge.port));
+            let is_further =
+                |edge: &&&Edge| !needed.iter().any(|other| (&other.to, other.port) == (&edge.to, edge.port));
             for edge in &needed {
-                let findings = edge.obstacles.iter().filter_map(|obstacle| self.failed_call(caller, edge, obstacle, true));
+                let findings =
+                    edge.obstacles.iter().filter_map(|obstacle| self.failed_call(caller, edge, obstacle, true));
                 found.extend(findings.map(|mut finding| {
                     finding.problem.kind.message += "; its pods need that to start";
                     finding
@@ -88,7 +90,10 @@ impl<'a> Lint<'a, '_> {
             let is_certain = is_needed && self.is_denial_certain(caller, &edge.to);
             problem = problem.error_if(is_certain).caused_by(self.denied(caller, &edge.to, edge.port, by));
         } else if obstacle.is::<NoPodName>() {
-            let set = self.workloads.iter().find(|workload| obstacle.values.get("set").is_some_and(|set| set == workload.name))?;
+            let set = self
+                .workloads
+                .iter()
+                .find(|workload| obstacle.values.get("set").is_some_and(|set| set == workload.name))?;
             let service = set.manifest.object["spec"]["serviceName"].as_str().unwrap_or(set.name);
             problem = problem.caused_by(Cause::Missing(format!("Service {service}")));
         } else if let Some(port) = edge.port {
@@ -139,7 +144,9 @@ impl<'a> Lint<'a, '_> {
     /// Whether an egress rule names the pods of another workload, which it finds by the name of their Service.
     fn is_meant_as_client(&self, caller: &Workload<'a>) -> bool {
         let peers = self.egress_rules(caller).into_iter().flat_map(|rule| list(rule, "to"));
-        let selectors = peers.map(|peer| &peer["podSelector"]).filter(|selector| selector.is_object() && !caller.is_selected(selector));
+        let selectors = peers
+            .map(|peer| &peer["podSelector"])
+            .filter(|selector| selector.is_object() && !caller.is_selected(selector));
         let mut callees = selectors.flat_map(|selector| self.manifests.selected(caller.namespace, selector));
         callees.any(|callee| self.manifests.services(callee).next().is_some())
     }
@@ -147,7 +154,8 @@ impl<'a> Lint<'a, '_> {
     /// Whether a denial holds on every cluster, in every namespace and for every pod of the workload.
     pub(super) fn is_denial_certain(&self, caller: &Workload<'a>, to: &Peer) -> bool {
         let namespaces = [caller.namespace, to.namespace.as_str()];
-        let policies = || self.manifests.by_kind("NetworkPolicy").filter(|policy| namespaces.contains(&policy.namespace()));
+        let policies =
+            || self.manifests.by_kind("NetworkPolicy").filter(|policy| namespaces.contains(&policy.namespace()));
         let creator = self.creator(Wanted::named("NetworkPolicy", caller.namespace, caller.name));
         // A mere right to create policies, as every deployment tool has it, says nothing of this one.
         if policies().any(tells_pods_apart) || !matches!(creator, None | Some(Creator::Role { .. })) {
@@ -158,13 +166,17 @@ impl<'a> Lint<'a, '_> {
         }
         let specs = policies().map(|policy| &policy.object["spec"]);
         let rules = specs.flat_map(|spec| list(spec, "ingress").chain(list(spec, "egress")));
-        let mut peers = rules.filter(|rule| !may_be_for_dns(rule)).flat_map(|rule| list(rule, "from").chain(list(rule, "to")));
+        let mut peers =
+            rules.filter(|rule| !may_be_for_dns(rule)).flat_map(|rule| list(rule, "from").chain(list(rule, "to")));
         caller.manifest.stated_namespace().is_some() || peers.all(|peer| peer["namespaceSelector"].is_null())
     }
 
     /// Whether there are policies of a network plugin, which may allow more.
     pub(super) fn has_other_policies(&self) -> bool {
-        self.manifests.all.iter().any(|manifest| manifest.kind().ends_with("NetworkPolicy") && manifest.group() != "networking.k8s.io")
+        self.manifests
+            .all
+            .iter()
+            .any(|manifest| manifest.kind().ends_with("NetworkPolicy") && manifest.group() != "networking.k8s.io")
     }
 }
 
@@ -215,7 +227,9 @@ mod tests {
         let text = [workload("web", web), workload("db", ""), db, peers].concat() + more;
         let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
         let found = check(&manifests, &[], |_| None).findings.into_iter();
-        let own = found.filter(|finding| matches!((finding.manifest.kind(), finding.manifest.name()), (_, "web") | ("Service", "db")));
+        let own = found.filter(|finding| {
+            matches!((finding.manifest.kind(), finding.manifest.name()), (_, "web") | ("Service", "db"))
+        });
         own.map(|finding| finding.problem.kind.code).collect::<Vec<String>>().join(" ")
     }
 

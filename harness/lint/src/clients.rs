@@ -18,7 +18,10 @@ impl<'a> Lint<'a, '_> {
                 is_name_of(service, &mention.host, workload.namespace)
                     && port.is_none_or(|port| mention.port.is_some_and(|called| port["port"] == called))
             };
-            self.calls_at_start(workload).iter().chain(&mentions::in_workload(self.manifests, workload)).any(is_call_to_service)
+            self.calls_at_start(workload)
+                .iter()
+                .chain(&mentions::in_workload(self.manifests, workload))
+                .any(is_call_to_service)
         };
         let caller = || self.running().find(calls).map(|workload| format!("{} {}", workload.kind, workload.name));
         self.forwarder(service, port).or_else(caller)
@@ -26,9 +29,12 @@ impl<'a> Lint<'a, '_> {
 
     /// A route or a webhook that leads to the Service, or to this one of its ports.
     pub(super) fn forwarder(&self, service: &Manifest, port: Option<&Value>) -> Option<String> {
-        let mut all = self.manifests.all.iter().filter(|manifest| FORWARDERS.iter().any(|kind| manifest.kind().contains(kind)));
+        let mut all =
+            self.manifests.all.iter().filter(|manifest| FORWARDERS.iter().any(|kind| manifest.kind().contains(kind)));
         let keys = ["spec", "webhooks"];
-        let found = all.find(|manifest| keys.iter().any(|key| refers(&manifest.object[*key], manifest.namespace(), service, port)))?;
+        let found = all.find(|manifest| {
+            keys.iter().any(|key| refers(&manifest.object[*key], manifest.namespace(), service, port))
+        })?;
         Some(format!("{} {}", found.kind(), found.name()))
     }
 }
@@ -46,7 +52,8 @@ fn refers(value: &Value, namespace: &str, service: &Manifest, port: Option<&Valu
         _ => return false,
     };
     let host = value["name"].as_str().or(value["host"].as_str());
-    let names_service = host.is_some_and(|host| is_name_of(service, host, value["namespace"].as_str().unwrap_or(namespace)));
+    let names_service =
+        host.is_some_and(|host| is_name_of(service, host, value["namespace"].as_str().unwrap_or(namespace)));
     let has_port = |port: &Value| match &value["port"] {
         Value::Null => port["port"] == 443,
         stated => [stated, &stated["number"], &stated["name"]]

@@ -97,7 +97,8 @@ impl<'a> Lint<'a, '_> {
 /// Unqualified host names that a container waits for indefinitely.
 fn awaited(container: &Value) -> Vec<Awaited> {
     let Some(script) = script(&arguments(container).collect::<Vec<&str>>()) else { return vec![] };
-    let literal = |variable: &Value| Some((variable["name"].as_str()?.to_owned(), variable["value"].as_str()?.to_owned()));
+    let literal =
+        |variable: &Value| Some((variable["name"].as_str()?.to_owned(), variable["value"].as_str()?.to_owned()));
     let variables = list(container, "env").filter_map(literal).collect();
     let script = with_variables(&script.replace(OWN_NAMESPACE, ""), &variables);
     // Options of this name limit a single attempt.
@@ -224,7 +225,8 @@ mod tests {
         ] {
             let container = json!({"command": ["sh", "-c"], "args": [script], "env": env});
             let awaited = awaited(&container);
-            let awaited: Vec<(&str, Option<u64>)> = awaited.iter().map(|target| (target.name.as_str(), target.port)).collect();
+            let awaited: Vec<(&str, Option<u64>)> =
+                awaited.iter().map(|target| (target.name.as_str(), target.port)).collect();
             assert_eq!(awaited, expected, "{script}");
         }
     }

@@ -119,7 +119,8 @@ impl<'a> Lint<'a, '_> {
         if let Some(application) = self.unread_supplier(wanted.namespace, &wanted.names) {
             return Some(Creator::Unread { application: application.to_owned() });
         }
-        let is_operated = |manifest: &&Manifest| !is_of_kubernetes(manifest.group()) && !siblings::is_followed(manifest);
+        let is_operated =
+            |manifest: &&Manifest| !is_of_kubernetes(manifest.group()) && !siblings::is_followed(manifest);
         let operated = match self.unread {
             Some(_) => self.manifests.all.iter().copied().filter(is_operated).collect(),
             None => self.without_operator.clone(),

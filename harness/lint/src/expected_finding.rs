@@ -41,8 +41,10 @@ impl ExpectedFinding {
     pub fn parse(text: &str) -> Result<Self, Error> {
         let (id, reason) = text.split_once('=').unwrap_or((text, ""));
         let parts: Vec<&str> = id.split(':').collect();
-        let Some(built_in_check) = ALL.into_iter().find(|check| check.id == parts[0] && [1, 3].contains(&parts.len())) else {
-            let error = Error::input(format!("--expect-failure: `{id}` is not the id of a finding or of a built-in check"));
+        let Some(built_in_check) = ALL.into_iter().find(|check| check.id == parts[0] && [1, 3].contains(&parts.len()))
+        else {
+            let error =
+                Error::input(format!("--expect-failure: `{id}` is not the id of a finding or of a built-in check"));
             let meant = suggest::closest(id, ALL.map(|check| check.id)).map(|meant| format!("did you mean `{meant}`?"));
             return Err(error.hint(meant.unwrap_or_else(|| "copy it from the hint below the finding".to_owned())));
         };

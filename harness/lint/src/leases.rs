@@ -54,7 +54,10 @@ pub(super) fn without_rights<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -
 
 fn problem(lint: &Lint<'_, '_>, container: &Container<'_>, account: &str) -> Option<Problem> {
     let settings = settings(container);
-    let switch = settings.iter().rfind(|setting| setting.is_switch()).filter(|setting| ["true", "1"].contains(&setting.value.as_str()))?;
+    let switch = settings
+        .iter()
+        .rfind(|setting| setting.is_switch())
+        .filter(|setting| ["true", "1"].contains(&setting.value.as_str()))?;
     let value = |endings: &[&str]| {
         let setting = settings.iter().rfind(|setting| endings.iter().any(|ending| setting.key.ends_with(ending)))?;
         Some(setting.value.as_str()).filter(|value| !value.is_empty())
@@ -66,17 +69,21 @@ fn problem(lint: &Lint<'_, '_>, container: &Container<'_>, account: &str) -> Opt
     }
     let place = value(&["electionnamespace", "electnamespace", "electresourcenamespace", "leasenamespace"]);
     let all = bindings(lint, container.workload, account);
-    let reaching: Vec<&Manifest> = all.iter().copied().filter(|binding| reaches(binding, container.workload, place)).collect();
-    let may =
-        |verb: &str, group: &str, resource: &str| reaching.iter().any(|binding| grants(lint, binding, verb, group, resource));
+    let reaching: Vec<&Manifest> =
+        all.iter().copied().filter(|binding| reaches(binding, container.workload, place)).collect();
+    let may = |verb: &str, group: &str, resource: &str| {
+        reaching.iter().any(|binding| grants(lint, binding, verb, group, resource))
+    };
     let exists = lint.manifests.by_kind("Lease").next().is_some();
     let needed = ["get", "create", "update"].into_iter().filter(|verb| *verb != "create" || !exists);
-    let verbs: Vec<String> = needed.filter(|verb| !may(verb, "coordination.k8s.io", "leases")).map(Into::into).collect();
+    let verbs: Vec<String> =
+        needed.filter(|verb| !may(verb, "coordination.k8s.io", "leases")).map(Into::into).collect();
     if verbs.is_empty() {
         return None;
     }
     // Older programs lock other objects, and an account without any role may get them elsewhere.
-    let has_other_lock = lock.is_none() && ["configmaps", "endpoints"].iter().any(|resource| may("update", "", resource));
+    let has_other_lock =
+        lock.is_none() && ["configmaps", "endpoints"].iter().any(|resource| may("update", "", resource));
     let setting = switch.name.clone();
     let finding = NoRightOnLeases { container: container.name().into(), setting, account: account.into(), verbs };
     Some(Problem::new(container.name(), finding).error_if(!all.is_empty() && !has_other_lock))
@@ -91,7 +98,8 @@ fn settings(container: &Container<'_>) -> Vec<Setting> {
     }
     found.extend(container.variables().iter().map(|(name, value)| Setting::new(name, value)));
     let lines = container.arguments().flat_map(str::lines).filter(|line| !line.trim_start().starts_with('#'));
-    let words: Vec<&str> = lines.flat_map(str::split_whitespace).map(|word| word.trim_matches(['"', '\'', ';'])).collect();
+    let words: Vec<&str> =
+        lines.flat_map(str::split_whitespace).map(|word| word.trim_matches(['"', '\'', ';'])).collect();
     for (at, word) in words.iter().enumerate().filter(|(_, word)| word.starts_with('-')) {
         let alone = Setting::new(word, "true");
         found.push(match (word.split_once('='), words.get(at + 1)) {
@@ -107,7 +115,8 @@ fn settings(container: &Container<'_>) -> Vec<Setting> {
 fn bindings<'a>(lint: &Lint<'a, '_>, workload: &Workload<'_>, account: &str) -> Vec<&'a Manifest> {
     let mut found = rights::bindings(lint.manifests, workload.namespace, account);
     if workload.manifest.stated_namespace().is_none() {
-        let names_account = |binding: &&Manifest| list(&binding.object, "subjects").any(|subject| subject["name"] == account);
+        let names_account =
+            |binding: &&Manifest| list(&binding.object, "subjects").any(|subject| subject["name"] == account);
         found.extend(lint.manifests.all.iter().copied().filter(names_account));
     }
     found
@@ -120,7 +129,8 @@ fn reaches(binding: &Manifest, workload: &Workload<'_>, place: Option<&str>) -> 
     }
     match place {
         Some(place) => {
-            place.contains('$') || binding.stated_namespace().map_or(place != "kube-system", |namespace| namespace == place)
+            place.contains('$')
+                || binding.stated_namespace().map_or(place != "kube-system", |namespace| namespace == place)
         }
         None => [workload.namespace, "kube-system"].contains(&binding.namespace()),
     }

@@ -1,15 +1,14 @@
-//! Lint findings: problems in manifests that show without a cluster. Each breaks a [built-in check](gauntlet_core::built_in_check)
-//! of every deployment: there are no style rules. The caller supplies the validation of the API.
+//! Lint findings: problems in manifests that show without a cluster. Each breaks a [built-in
+//! check](gauntlet_core::built_in_check) of every deployment: there are no style rules. The caller supplies the
+//! validation of the API.
 //!
 //! A rule is a file with its findings, and a line in `rules`: see `docs/contributing/adding-a-lint-rule.md`.
 
 mod absent_peers;
-pub mod expected_finding;
 mod accounts;
 mod addresses;
 mod autoscalers;
 mod backends;
-mod pdbs;
 mod calls;
 mod causes;
 mod chart_secrets;
@@ -17,11 +16,13 @@ mod clients;
 mod commands;
 mod creators;
 mod encrypted;
+pub mod expected_finding;
 mod image;
 mod leases;
 mod next_release;
 mod nginx;
 mod ownership;
+mod pdbs;
 mod policies;
 mod ports;
 mod quotas;
@@ -55,8 +56,8 @@ pub use siblings::Unread;
 use causes::Cause;
 use creators::{Wanted, supplies};
 use gauntlet_core::admission::{Answers, WITHOUT_NAME};
-use gauntlet_core::connections::declared;
 use gauntlet_core::built_in_check::{ACCEPTED, BuiltInCheck};
+use gauntlet_core::connections::declared;
 use gauntlet_core::finding::Finding;
 use gauntlet_core::manifests::pod_template::Place;
 use gauntlet_core::manifests::secret_source::{self, SecretSource};

@@ -24,8 +24,7 @@ const VERSION_LABELS: [&str; 3] = ["helm.sh/chart", "chart", "app.kubernetes.io/
 /// and never updated.
 pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
     let spec = &workload.manifest.object["spec"];
-    let pvcs =
-        list(spec, "volumeClaimTemplates").map(|pvc| ("spec.volumeClaimTemplates", &pvc["metadata"]["labels"]));
+    let pvcs = list(spec, "volumeClaimTemplates").map(|pvc| ("spec.volumeClaimTemplates", &pvc["metadata"]["labels"]));
     let changes = |value: &str| {
         let version = value.trim_start_matches(|letter: char| !letter.is_ascii_digit());
         version.contains('.') && !workload.name.replace('.', "-").contains(&version.replace('.', "-"))

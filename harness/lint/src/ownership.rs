@@ -31,7 +31,8 @@ pub(super) fn unwritable<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Ve
         let is_written = |mount: &Value| mount["name"] == volume && mount["readOnly"] != true;
         let writers = workload.all_containers().filter(|container| list(container, "volumeMounts").any(is_written));
         // One that may be root can hand the volume over.
-        let users: Vec<(&Value, u64)> = writers.map(|writer| Some((writer, user_of(writer)?))).collect::<Option<_>>()?;
+        let users: Vec<(&Value, u64)> =
+            writers.map(|writer| Some((writer, user_of(writer)?))).collect::<Option<_>>()?;
         let (container, user) = *users.first()?;
         let container = container["name"].as_str()?.to_owned();
         Some((STARTS, Problem::warning(volume, VolumeOfRoot { container, user, volume: volume.to_owned() })))
@@ -53,7 +54,8 @@ fn new_disks<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<&'a str> {
 
 fn is_new_disk(pvc: &Value) -> bool {
     let class = pvc["storageClassName"].as_str();
-    let is_directory = class.is_some_and(|class| class.is_empty() || DIRECTORIES.iter().any(|word| class.contains(word)));
+    let is_directory =
+        class.is_some_and(|class| class.is_empty() || DIRECTORIES.iter().any(|word| class.contains(word)));
     let exists = ["volumeName", "selector", "dataSource", "dataSourceRef"].iter().any(|key| !pvc[*key].is_null());
     !is_directory && !exists && list(pvc, "accessModes").all(|mode| mode != "ReadWriteMany")
 }

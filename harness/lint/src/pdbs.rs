@@ -1,7 +1,7 @@
 //! PodDisruptionBudgets that block drains, or that let a store lose its quorum.
 
 use super::{Lint, Problem, Siblings};
-use gauntlet_core::built_in_check::{DRAINS, BuiltInCheck, SERVES};
+use gauntlet_core::built_in_check::{BuiltInCheck, DRAINS, SERVES};
 use gauntlet_core::finding::Finding;
 use gauntlet_core::findings;
 use gauntlet_core::manifests::stores::{Known, program, quorum, recognise};
@@ -56,7 +56,8 @@ impl<'a> Lint<'a, '_> {
         let others = others.filter(|other| other.namespace() == namespace);
         for other in others {
             let shares = |workload: &&Workload<'a>| workload.is_selected(&other.object["spec"]["selector"]);
-            if let Some(shared) = workloads.iter().copied().filter(shares).min_by_key(|workload| !is_evicted(workload)) {
+            if let Some(shared) = workloads.iter().copied().filter(shares).min_by_key(|workload| !is_evicted(workload))
+            {
                 let workload = shared.name.to_owned();
                 let other = other.name().to_owned();
                 let problem = Problem::new(other.clone(), TwoPdbs { workload, other });
@@ -84,10 +85,12 @@ fn uncounted(spec: &Value, workloads: &[&Workload<'_>]) -> Option<Problem> {
     };
     let other = workloads.iter().find(has_none)?;
     let is_share = spec["minAvailable"].as_str().is_some_and(|least| least.ends_with('%'));
-    ((is_share || !spec["maxUnavailable"].is_null()) && workloads.iter().any(|workload| is_evicted(workload))).then(|| {
-        let workload = format!("{} {}", other.kind, other.name);
-        Problem::new(workload.clone(), UncountedPods { workload })
-    })
+    ((is_share || !spec["maxUnavailable"].is_null()) && workloads.iter().any(|workload| is_evicted(workload))).then(
+        || {
+            let workload = format!("{} {}", other.kind, other.name);
+            Problem::new(workload.clone(), UncountedPods { workload })
+        },
+    )
 }
 
 /// Whether a PDB allows no eviction at this replica count.
@@ -101,7 +104,8 @@ fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
 /// large enough to be a cluster.
 fn without_quorum<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>, selected: &[&Workload<'a>]) -> Option<Finding> {
     let manifests = lint.manifests;
-    let voter = lint.servers.iter().find(|server| server.runs_in(workload) && server.needs.siblings == Siblings::Voting);
+    let voter =
+        lint.servers.iter().find(|server| server.runs_in(workload) && server.needs.siblings == Siblings::Voting);
     let (known, name) = match recognise(manifests, workload) {
         Some(found) if matches!(found.known, Known::Unclear(_)) => return None,
         Some(found) if found.known != Known::Redis || voter.is_none() => (found.known, program(found.container)),
@@ -110,9 +114,9 @@ fn without_quorum<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>, selected: &[
     let is_alike = |other: &Workload<'a>| {
         recognise(manifests, other).is_some_and(|server| server.known == known && program(server.container) == name)
     };
-    let further = selected
-        .iter()
-        .filter(|other| other.name != workload.name && is_alike(other) && other.replicas().min(workload.replicas()) < 3);
+    let further = selected.iter().filter(|other| {
+        other.name != workload.name && is_alike(other) && other.replicas().min(workload.replicas()) < 3
+    });
     let further = further.map(|other| other.replicas()).fold(0, u64::saturating_add);
     let replicas = workload.replicas();
     let members = replicas.saturating_add(further);

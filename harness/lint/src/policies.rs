@@ -64,7 +64,8 @@ impl<'a> Lint<'a, '_> {
     /// The ports of the Services in front of these pods.
     pub(super) fn service_ports(&self, pods: &Pods<'a>) -> Vec<&'a Value> {
         let here = self.manifests.by_kind("Service").filter(|service| service.namespace() == pods.namespace);
-        let own = here.map(|service| &service.object["spec"]).filter(|spec| service_selects(&spec["selector"], &pods.labels));
+        let own =
+            here.map(|service| &service.object["spec"]).filter(|spec| service_selects(&spec["selector"], &pods.labels));
         own.flat_map(|spec| list(spec, "ports")).collect()
     }
 
@@ -74,7 +75,9 @@ impl<'a> Lint<'a, '_> {
         let admitted: Vec<u64> = rules.filter_map(|port| port["port"].as_u64()).collect();
         let listed = |port: u64| {
             let containers = pods.iter().flat_map(|pods| list(pods.spec, "containers"));
-            containers.flat_map(|container| list(container, "ports")).any(|container_port| container_port["containerPort"] == port)
+            containers
+                .flat_map(|container| list(container, "ports"))
+                .any(|container_port| container_port["containerPort"] == port)
         };
         let services = self.manifests.by_kind("Service").filter(|service| service.namespace() == policy.namespace());
         let services = services.filter(|service| {
@@ -160,7 +163,8 @@ impl<'a> Lint<'a, '_> {
         };
         let is_blocked = |port: &&Value| pods.iter().all(|workload| self.blocks_port(workload, port));
         let blocked: Vec<&Value> = list(&service.object["spec"], "ports").filter(is_blocked).collect();
-        let policies = self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == service.namespace());
+        let policies =
+            self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == service.namespace());
         let mut own = policies.filter(|policy| selects(&policy.object["spec"]["podSelector"], &first.labels));
         if blocked.is_empty() || own.any(|policy| self.policy(policy).iter().any(|(_, problem)| problem.is_certain())) {
             return vec![];
@@ -244,15 +248,17 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn ingress_rules(&self, pods: &Pods<'a>) -> Option<Vec<&Value>> {
         // The replacement of an outside host is exempt.
         let mut replacements = replacement::services(self.manifests).into_iter();
-        if replacements
-            .any(|replacement| replacement.namespace() == pods.namespace && service_selects(&replacement.object["spec"]["selector"], &pods.labels))
-        {
+        if replacements.any(|replacement| {
+            replacement.namespace() == pods.namespace
+                && service_selects(&replacement.object["spec"]["selector"], &pods.labels)
+        }) {
             return None;
         }
         let is_about = |policy: &&Manifest| {
             let spec = &policy.object["spec"];
-            let is_of_ingress =
-                spec["policyTypes"].as_array().is_none_or(|types| types.iter().any(|policy_type| policy_type == "Ingress"));
+            let is_of_ingress = spec["policyTypes"]
+                .as_array()
+                .is_none_or(|types| types.iter().any(|policy_type| policy_type == "Ingress"));
             let selected = || self.selected(policy.namespace(), &spec["podSelector"]);
             is_of_ingress && selected().iter().any(|workload| std::ptr::eq(*workload, pods))
         };
@@ -288,7 +294,8 @@ impl<'a> Lint<'a, '_> {
         let is_account = |subject: &Value| subject["kind"] == "ServiceAccount" && subject["name"] == account;
         let bound = bindings.filter(|binding| list(&binding.object, "subjects").any(is_account));
         bound.map(|binding| &binding.object["roleRef"]).any(|bound| {
-            let roles = self.manifests.all.iter().filter(|role| bound["kind"] == role.kind() && bound["name"] == role.name());
+            let roles =
+                self.manifests.all.iter().filter(|role| bound["kind"] == role.kind() && bound["name"] == role.name());
             let mut rules = roles.flat_map(|role| super::rules_for(role, &["*", "patch", "update"], &["*", "pods"]));
             let is_built_in = ["edit", "admin", "cluster-admin"].iter().any(|name| bound["name"] == *name);
             is_built_in || rules.any(|rule| super::has_any(rule, "apiGroups", &["*", ""]))
@@ -333,8 +340,9 @@ pub(super) fn is_specific(selector: &Value) -> bool {
 /// Names of ports in a rule that none of these pods has.
 fn unknown_names<'r>(rule: &'r Value, pods: &[&Pods<'_>]) -> Vec<&'r str> {
     let is_added = |name: &str| INJECTED_PORT_PREFIXES.iter().any(|added| name.starts_with(added));
-    let unknown =
-        list(rule, "ports").map(|port| &port["port"]).filter(|port| pods.iter().all(|workload| workload.port(port).is_none()));
+    let unknown = list(rule, "ports")
+        .map(|port| &port["port"])
+        .filter(|port| pods.iter().all(|workload| workload.port(port).is_none()));
     unknown.filter_map(Value::as_str).filter(|name| !is_added(name)).collect()
 }
 

@@ -78,7 +78,8 @@ impl<'a> Lint<'a, '_> {
     /// The largest Deployment whose rolling update needs a surge pod for which the quota has no room. Room for one pod
     /// is enough, since concurrent updates then take turns.
     fn blocked_rollout(&self, namespace: &str, counted: &str, most: &Value) -> Option<(BuiltInCheck, Problem)> {
-        let surging = self.manifests.workloads.iter().filter(|workload| workload.namespace == namespace && needs_surge(workload));
+        let surging =
+            self.manifests.workloads.iter().filter(|workload| workload.namespace == namespace && needs_surge(workload));
         let amounts = surging.filter_map(|workload| Some((workload.name, self.wanted_by_pod(workload, counted)?)));
         let (deployment, surge) = amounts.max_by(|one, other| one.1.total_cmp(&other.1))?;
         let wanted = self.wanted(namespace, counted)? + surge;
@@ -98,7 +99,8 @@ impl<'a> Lint<'a, '_> {
 
     /// As [`Self::wanted`], with so many `replicas` of each workload.
     fn wanted_with(&self, namespace: &str, counted: &str, replicas: impl Fn(&Workload<'a>) -> u64) -> Option<f64> {
-        let workloads = self.manifests.workloads.iter().filter(|workload| workload.namespace == namespace && workload.is_serving());
+        let workloads =
+            self.manifests.workloads.iter().filter(|workload| workload.namespace == namespace && workload.is_serving());
         // A DaemonSet's pod count depends on the number of nodes.
         let workloads = workloads.filter(|workload| workload.kind != "DaemonSet");
         workloads.map(|workload| Some(self.wanted_by_pod(workload, counted)? * replicas(workload) as f64)).sum()
@@ -108,7 +110,9 @@ impl<'a> Lint<'a, '_> {
     /// since pods that a quota rejects are created once others have finished.
     fn largest_job(&self, namespace: &str, counted: &str) -> Option<(&'a str, f64)> {
         let workloads = self.manifests.all.iter().copied().filter_map(Workload::from_manifest);
-        let jobs = workloads.filter(|workload| workload.namespace == namespace && !workload.is_serving() && runs_beside_services(workload));
+        let jobs = workloads.filter(|workload| {
+            workload.namespace == namespace && !workload.is_serving() && runs_beside_services(workload)
+        });
         let amounts = jobs.filter_map(|job| Some((job.name, self.wanted_by_pod(&job, counted)?)));
         amounts.max_by(|one, other| one.1.total_cmp(&other.1))
     }
@@ -178,7 +182,8 @@ pub fn room_at_maximum<'a>(manifests: &Manifests<'_>, quota: &'a Manifest) -> Ve
         let most = scaler.and_then(|scaler| scaling(scaler)?["maxReplicas"].as_u64());
         most.unwrap_or_else(|| workload.initial_replicas())
     };
-    let has_daemon_set = manifests.workloads.iter().any(|workload| workload.namespace == namespace && workload.kind == "DaemonSet");
+    let has_daemon_set =
+        manifests.workloads.iter().any(|workload| workload.namespace == namespace && workload.kind == "DaemonSet");
     let room = |counted: &str, allowed: &Value| {
         let wanted = lint.wanted_with(namespace, counted, replicas).filter(|_| !has_scopes(spec))?;
         let fits = wanted <= amount(allowed)? * ROUNDING;

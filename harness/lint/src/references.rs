@@ -42,7 +42,9 @@ impl<'a> Lint<'a, '_> {
         };
         let used = workload.needs().into_iter().chain(sub_path_keys(workload));
         let of_sources = used.filter_map(|needed| source(&needed).zip(needed.key));
-        problems.extend(of_sources.filter(|(source, key)| source.lacks(key)).map(|(source, key)| not_in_source(source, key)));
+        problems.extend(
+            of_sources.filter(|(source, key)| source.lacks(key)).map(|(source, key)| not_in_source(source, key)),
+        );
         for needed in workload.needs().into_iter().filter(|needed| !is_made(needed.name) && source(needed).is_none()) {
             match (self.manifests.find(needed.kind, workload.namespace, needed.name), needed.key) {
                 (Some(found), Some(key)) if !has_key(&found.object, key) => {
@@ -75,7 +77,8 @@ impl<'a> Lint<'a, '_> {
     /// The warning for a missing Secret whose name is that of a source, or in the template of one, that writes another.
     fn misnamed(&self, namespace: &str, needed: &str) -> Option<Problem> {
         let mut here = self.secret_sources.iter().filter(|source| source.namespace == namespace);
-        let meant = here.find(|source| source.manifest.name() == needed || source.template["metadata"]["name"] == needed)?;
+        let meant =
+            here.find(|source| source.manifest.name() == needed || source.template["metadata"]["name"] == needed)?;
         let source = format!("{} {}", meant.manifest.kind(), meant.manifest.name());
         let finding = OtherSecretName { needed: needed.to_owned(), source, written: meant.name.to_owned() };
         Some(Problem::warning(format!("Secret {needed}"), finding))
@@ -84,8 +87,11 @@ impl<'a> Lint<'a, '_> {
     /// Whether a StatefulSet creates this PVC for one of its pods.
     fn is_claimed(&self, namespace: &str, pvc: &str) -> bool {
         let is_ordinal = |rest: &str| !rest.is_empty() && rest.bytes().all(|byte| byte.is_ascii_digit());
-        let mut sets =
-            self.manifests.workloads.iter().filter(|workload| (workload.kind, workload.namespace) == ("StatefulSet", namespace));
+        let mut sets = self
+            .manifests
+            .workloads
+            .iter()
+            .filter(|workload| (workload.kind, workload.namespace) == ("StatefulSet", namespace));
         sets.any(|set| {
             list(&set.manifest.object["spec"], "volumeClaimTemplates").any(|template| {
                 let template = template["metadata"]["name"].as_str().unwrap_or_default();
@@ -104,8 +110,9 @@ impl<'a> Lint<'a, '_> {
                 && !self.manifests.has("ServiceAccount", secret.namespace(), name)
         });
         let problem = account.map(|name| self.missing(secret, Reference::Token, "ServiceAccount", name));
-        let needs_secret =
-            |workload: &Workload<'a>| workload.namespace == secret.namespace() && workload.secrets().any(|need| need.name == secret.name());
+        let needs_secret = |workload: &Workload<'a>| {
+            workload.namespace == secret.namespace() && workload.secrets().any(|need| need.name == secret.name())
+        };
         Vec::from_iter(problem.map(|problem| (REFERS, problem.error_if(self.running().any(needs_secret)))))
     }
 
@@ -116,11 +123,13 @@ impl<'a> Lint<'a, '_> {
         let missing = name.filter(|name| !self.manifests.has("Role", binding.namespace(), name));
         let Some(name) = missing else { return vec![] };
         // Rights are lost if they are defined, under another name or in another place, and nothing grants them.
-        let roles =
-            self.manifests.by_kind("Role").filter(|role| role.namespace() == binding.namespace() || role.name() == name);
+        let roles = self
+            .manifests
+            .by_kind("Role")
+            .filter(|role| role.namespace() == binding.namespace() || role.name() == name);
         let mut meant = roles.chain(self.manifests.by_kind("ClusterRole").filter(|role| role.name() == name));
-        let has_effect =
-            meant.any(|role| !self.is_bound(role)) && list(&binding.object, "subjects").any(|subject| !self.is_unused(subject));
+        let has_effect = meant.any(|role| !self.is_bound(role))
+            && list(&binding.object, "subjects").any(|subject| !self.is_unused(subject));
         vec![(REFERS, self.missing(binding, Reference::Binding, "Role", name).error_if(has_effect))]
     }
 
@@ -160,8 +169,11 @@ fn not_in_source(source: &SecretSource<'_>, key: &str) -> Problem {
 /// The warning for a missing ConfigMap that only volumes without a mount name. A kubelet does not set those up.
 fn spare_volume(workload: &Workload<'_>, needed: &RequiredObject<'_>) -> Option<Problem> {
     let mounts = || workload.all_containers().flat_map(|container| list(container, "volumeMounts"));
-    let mounted = list(workload.spec(), "volumes").filter(|volume| mounts().any(|mount| mount["name"] == volume["name"]));
-    let files = mounted.flat_map(|volume| list(&volume["projected"], "sources").chain([volume])).map(|source| &source["configMap"]);
+    let mounted =
+        list(workload.spec(), "volumes").filter(|volume| mounts().any(|mount| mount["name"] == volume["name"]));
+    let files = mounted
+        .flat_map(|volume| list(&volume["projected"], "sources").chain([volume]))
+        .map(|source| &source["configMap"]);
     let variables = workload.all_containers().flat_map(|container| {
         let single = list(container, "env").map(|variable| &variable["valueFrom"]["configMapKeyRef"]);
         single.chain(list(container, "envFrom").map(|source| &source["configMapRef"]))

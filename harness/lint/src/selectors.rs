@@ -66,7 +66,8 @@ impl<'a> Lint<'a, '_> {
         let lacks = |workload: &&Workload<'a>| {
             let has_port = list(spec, "ports").any(|port| declares(workload, target_port(port)));
             workload.is_serving()
-                && (is_meant(service, selector, workload) || (has_port && self.manifests.services(workload).next().is_none()))
+                && (is_meant(service, selector, workload)
+                    || (has_port && self.manifests.services(workload).next().is_none()))
         };
         if let Some(workload) = self.beside(service, selector).into_iter().find(lacks) {
             return Some(format!("{} {} goes without it", workload.kind, workload.name));

@@ -28,8 +28,9 @@ impl<'a> Lint<'a, '_> {
             return self.selects_none(service, &selector).into_iter().collect();
         }
         let problem = |port: &Value| {
-            let name =
-                port["targetPort"].as_str().filter(|_| pods.iter().all(|workload| workload.port(target_port(port)).is_none()))?;
+            let name = port["targetPort"]
+                .as_str()
+                .filter(|_| pods.iter().all(|workload| workload.port(target_port(port)).is_none()))?;
             let problem = Problem::new(name, MissingTargetPort { port: name.to_owned() })
                 .error_if(self.is_missed(service, port, pods[0]))
                 .caused_by(Cause::Missing(format!("port {name} of {}", pods[0].manifest.name())));
@@ -41,10 +42,12 @@ impl<'a> Lint<'a, '_> {
     /// Whether a port that leads nowhere has a client, or is meant for a port of the pods that goes without it.
     fn is_missed(&self, service: &Manifest, port: &Value, pods: &Pods<'a>) -> bool {
         let spec = &service.object["spec"];
-        let sent: Vec<u64> = self.service_ports(pods).iter().filter_map(|service_port| pods.port(target_port(service_port))).collect();
+        let sent: Vec<u64> =
+            self.service_ports(pods).iter().filter_map(|service_port| pods.port(target_port(service_port))).collect();
         // Other clients of a headless Service call the pods' own ports.
         if spec["clusterIP"] == "None" {
-            let is_declared = pods.declared_ports().any(|container_port| container_port["containerPort"] == port["port"]);
+            let is_declared =
+                pods.declared_ports().any(|container_port| container_port["containerPort"] == port["port"]);
             let client =
                 if is_declared { self.forwarder(service, Some(port)) } else { self.client(service, Some(port)) };
             return client.is_some();

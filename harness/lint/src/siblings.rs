@@ -29,7 +29,8 @@ impl Unread {
     /// An application of which only these documents are known: its declaration, and the files that could be read.
     pub fn from_documents(application: &str, namespace: Option<&str>, documents: &[Value]) -> Self {
         let addresses = documents.iter().flat_map(|document| list(document, "resources")).filter_map(Value::as_str);
-        let of_bases = addresses.filter(|address| address.contains([':', '?'])).flat_map(|address| address.split(['/', '?', '.']));
+        let of_bases =
+            addresses.filter(|address| address.contains([':', '?'])).flat_map(|address| address.split(['/', '?', '.']));
         let declared = documents.first().and_then(|document| document["metadata"]["name"].as_str());
         let stems = application.rsplit('/').take(1).chain(declared).chain(of_bases);
         let mut unread = Self {
@@ -57,7 +58,8 @@ impl Unread {
         let namespace = Some(manifest.namespace()).filter(|namespace| !namespace.contains('$'));
         let known = Self::from_documents(manifest.name(), namespace, &[]);
         let labels = manifest.object["spec"]["template"]["metadata"]["labels"].as_object();
-        let mentioned = labels.into_iter().flatten().filter_map(|(_, value)| value.as_str()).map(str::to_owned).collect();
+        let mentioned =
+            labels.into_iter().flatten().filter_map(|(_, value)| value.as_str()).map(str::to_owned).collect();
         Self { application: application.to_owned(), mentioned, has_any_name: manifest.name().contains('$'), ..known }
     }
 
@@ -93,8 +95,10 @@ impl Lint<'_, '_> {
     pub(super) fn unread_supplier(&self, namespace: &str, names: &[&str]) -> Option<&str> {
         // Without known pods, whatever routes and PDBs there are for is among the unread.
         let required = if self.pods.iter().any(|pods| pods.namespace == namespace) { names } else { &[] };
-        let possible =
-            self.unread?.iter().filter(|unread| unread.may_have(namespace, names) || unread.may_have(namespace, required));
+        let possible = self
+            .unread?
+            .iter()
+            .filter(|unread| unread.may_have(namespace, names) || unread.may_have(namespace, required));
         Some(&possible.min_by_key(|unread| !names.iter().any(|name| unread.has_stem(name)))?.application)
     }
 }
@@ -110,7 +114,8 @@ pub(super) fn with_duplicate_names<'a>(manifests: &Manifests<'a>) -> Manifests<'
     let mut workloads = manifests.workloads.clone();
     let mut unusable = Vec::new();
     for (workload, why) in manifests.unusable.iter().cloned() {
-        let taken: Vec<&str> = workloads.iter().filter(|other| other.name == workload.name).map(|other| other.namespace).collect();
+        let taken: Vec<&str> =
+            workloads.iter().filter(|other| other.name == workload.name).map(|other| other.namespace).collect();
         match taken.is_empty() || taken.contains(&workload.namespace) || workload.labels().is_empty() {
             true => unusable.push((workload, why)),
             false => workloads.push(workload),

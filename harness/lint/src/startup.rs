@@ -47,12 +47,14 @@ impl<'a> Lint<'a, '_> {
             let probes = PROBES.map(|probe| (probe, &container[probe]["exec"], true));
             for (place, source, must_succeed) in own.into_iter().chain(probes) {
                 let commands = required(source, &variables, must_succeed);
-                found.extend(commands.iter().filter_map(|command| target(command, &variables)).map(|(host, port)| Mention {
-                    host,
-                    port,
-                    setting: format!("{place} of {name}"),
-                    is_certain: true,
-                    may_be_shared: false,
+                found.extend(commands.iter().filter_map(|command| target(command, &variables)).map(|(host, port)| {
+                    Mention {
+                        host,
+                        port,
+                        setting: format!("{place} of {name}"),
+                        is_certain: true,
+                        may_be_shared: false,
+                    }
                 }));
             }
         }
@@ -75,7 +77,9 @@ fn required(source: &Value, variables: &BTreeMap<String, String>, must_succeed: 
     // A pipe or an alternative hides a failure.
     if !script.contains('|') && !script.contains("set +e") {
         let statements = decisive(&tokens, must_succeed, is_strict);
-        found.extend(statements.into_iter().flat_map(|statement| statement.split(|token| *token == Token::Joint)).map(words_of));
+        found.extend(
+            statements.into_iter().flat_map(|statement| statement.split(|token| *token == Token::Joint)).map(words_of),
+        );
     }
     found.into_iter().map(|command| command.into_iter().map(str::to_owned).collect()).collect()
 }
@@ -83,11 +87,14 @@ fn required(source: &Value, variables: &BTreeMap<String, String>, must_succeed: 
 /// The statements whose failure makes the script fail. With `is_strict` the shell ends at the first failure.
 fn decisive(tokens: &[Token], must_succeed: bool, is_strict: bool) -> Vec<&[Token]> {
     const COMPOUND: [&str; 7] = ["if", "for", "while", "until", "case", "{", "function"];
-    let all: Vec<&[Token]> = tokens.split(|token| *token == Token::End).filter(|statement| !statement.is_empty()).collect();
+    let all: Vec<&[Token]> =
+        tokens.split(|token| *token == Token::End).filter(|statement| !statement.is_empty()).collect();
     let fails = |statement: &[Token]| words_of(statement).ends_with(&["exit", "1"]);
     let begins = |statement: &[Token], any: &[&str]| words_of(statement).first().is_some_and(|word| any.contains(word));
     // A loop of attempts, after the last of which the script fails.
-    if all.first().is_some_and(|statement| begins(statement, &["for"])) && all.last().is_some_and(|statement| fails(statement)) {
+    if all.first().is_some_and(|statement| begins(statement, &["for"]))
+        && all.last().is_some_and(|statement| fails(statement))
+    {
         return all;
     }
     let is_plain = |statement: &&&[Token]| {
@@ -107,14 +114,16 @@ fn words_of(tokens: &[Token]) -> Vec<&str> {
 /// The host and the port that a client program calls.
 fn target(command: &[String], variables: &BTreeMap<String, String>) -> Option<(String, Option<u16>)> {
     let is_number = |word: &str| word.trim_end_matches('s').parse::<u16>().is_ok();
-    let is_prefix = |word: &&str| ["do", "if", "exec", "timeout"].contains(word) || is_number(word) || word.contains('=');
+    let is_prefix =
+        |word: &&str| ["do", "if", "exec", "timeout"].contains(word) || is_number(word) || word.contains('=');
     let words = command.iter().map(String::as_str).skip_while(is_prefix).take_while(|word| !word.contains(['<', '>']));
     let words: Vec<&str> = words.flat_map(|word| word.splitn(if word.starts_with('-') { 2 } else { 1 }, '=')).collect();
     let (program, arguments) = words.split_first()?;
     let program = program.rsplit('/').next().filter(|name| CLIENTS.iter().any(|client| name.starts_with(client)))?;
     let after = |options: &[&str]| arguments.windows(2).find(|pair| options.contains(&pair[0])).map(|pair| pair[1]);
     let addresses = || arguments.iter().filter_map(|argument| Address::parse(argument));
-    let written = addresses().find(Address::has_known_scheme).or_else(|| addresses().rfind(|address| address.port.is_some()));
+    let written =
+        addresses().find(Address::has_known_scheme).or_else(|| addresses().rfind(|address| address.port.is_some()));
     let of_libpq =
         variables.get("PGHOST").map(String::as_str).filter(|_| program.starts_with("pg_") || program == "psql");
     let (host, port) = if let Some(address) = written {

@@ -3,8 +3,8 @@
 use super::{Lint, Problem};
 use gauntlet_core::built_in_check::{BuiltInCheck, RESTARTS};
 use gauntlet_core::findings;
-use gauntlet_core::manifests::node_count::{HOSTNAME, MIN_NODES, ZONE, exclusions};
 use gauntlet_core::manifests::list;
+use gauntlet_core::manifests::node_count::{HOSTNAME, MIN_NODES, ZONE, exclusions};
 use gauntlet_core::manifests::workload::Workload;
 use serde_json::Value;
 
@@ -21,7 +21,8 @@ pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) ->
     if pods == 0 || workload.rollout_limits(pods).is_none_or(|limits| limits.unavailable > 0) {
         return vec![];
     }
-    let mut rules = exclusions(lint.manifests, workload).into_iter().filter(|exclusion| exclusion.excludes_next_revision);
+    let mut rules =
+        exclusions(lint.manifests, workload).into_iter().filter(|exclusion| exclusion.excludes_next_revision);
     Vec::from_iter(rules.find_map(|rule| {
         let (key, place) = if rule.is_by_zone { (ZONE, "zone") } else { (HOSTNAME, "node") };
         let named = named_places(workload.spec(), key);
@@ -38,7 +39,8 @@ fn named_places(spec: &Value, key: &str) -> Option<u64> {
     }
     let required = &spec["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
     let named = |term: &Value| {
-        let choice = list(term, "matchExpressions").find(|expression| expression["key"] == key && expression["operator"] == "In")?;
+        let choice = list(term, "matchExpressions")
+            .find(|expression| expression["key"] == key && expression["operator"] == "In")?;
         Some(list(choice, "values").count() as u64)
     };
     required["nodeSelectorTerms"].as_array()?.iter().map(named).sum()

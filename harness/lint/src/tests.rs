@@ -56,7 +56,10 @@ pub(super) fn found(text: &str) -> Vec<String> {
     let manifest = |object| Manifest { object, file: "shop.yaml".to_owned() };
     let manifests: Vec<Manifest> = yaml::parse_all("shop.yaml", text).unwrap().into_iter().map(manifest).collect();
     let known = Manifests::new(&manifests);
-    errors(&known).iter().map(|finding| format!("{} {}: {}", finding.breaks.id, finding.manifest.kind(), finding.problem.kind)).collect()
+    errors(&known)
+        .iter()
+        .map(|finding| format!("{} {}: {}", finding.breaks.id, finding.manifest.kind(), finding.problem.kind))
+        .collect()
 }
 
 /// The messages of the warnings about these YAML documents.

@@ -23,7 +23,8 @@ const NOT_EXCLUSIVE: [&str; 3] = ["helm.sh/hook", "argocd.argoproj.io/hook", "ku
 /// What the definitions of one object have in common. `None` for one that replaces no other.
 pub fn identity(manifest: &Manifest) -> Option<[&str; 4]> {
     let annotation = |name: &str| manifest.object["metadata"]["annotations"][name].as_str();
-    let is_exclusive = NOT_EXCLUSIVE.into_iter().filter_map(annotation).all(|value| value.eq_ignore_ascii_case("override"));
+    let is_exclusive =
+        NOT_EXCLUSIVE.into_iter().filter_map(annotation).all(|value| value.eq_ignore_ascii_case("override"));
     let is_of_cluster = is_of_kubernetes(manifest.group()) && CLUSTER_SCOPED.contains(&manifest.kind());
     let id =
         [manifest.group(), manifest.kind(), if is_of_cluster { "" } else { manifest.namespace() }, manifest.name()];
@@ -45,7 +46,11 @@ pub fn findings(manifests: &[Manifest]) -> Vec<LintFinding<'_>> {
 
 /// Those of the objects that [`findings()`] needs for the same result.
 pub fn definitions(manifests: &[Manifest]) -> Vec<Value> {
-    by_object(manifests).filter(|all| finding(all).is_some()).flatten().map(|manifest| manifest.object.clone()).collect()
+    by_object(manifests)
+        .filter(|all| finding(all).is_some())
+        .flatten()
+        .map(|manifest| manifest.object.clone())
+        .collect()
 }
 
 fn by_object(manifests: &[Manifest]) -> impl Iterator<Item = Vec<&Manifest>> {
@@ -58,11 +63,14 @@ fn by_object(manifests: &[Manifest]) -> impl Iterator<Item = Vec<&Manifest>> {
 
 fn finding<'a>(definitions: &[&'a Manifest]) -> Option<LintFinding<'a>> {
     // Each application of a namespace may make sure that it exists.
-    let is_bare = |manifest: &Manifest| ["labels", "annotations"].iter().all(|key| manifest.object["metadata"][key].is_null());
-    let mut definitions = definitions.iter().copied().filter(|definition| definition.kind() != "Namespace" || !is_bare(definition));
+    let is_bare =
+        |manifest: &Manifest| ["labels", "annotations"].iter().all(|key| manifest.object["metadata"][key].is_null());
+    let mut definitions =
+        definitions.iter().copied().filter(|definition| definition.kind() != "Namespace" || !is_bare(definition));
     let manifest = definitions.next_back()?;
-    let fields =
-        |other: &'a Manifest| differences("", &stored(other), &stored(manifest)).into_iter().map(move |difference| (difference, other));
+    let fields = |other: &'a Manifest| {
+        differences("", &stored(other), &stored(manifest)).into_iter().map(move |difference| (difference, other))
+    };
     let (field, other) = definitions.flat_map(fields).min_by_key(|(field, _)| field.starts_with("metadata."))?;
     // Helm leaves a definition in `crds/` alone if the cluster has one.
     let is_warning = field.starts_with("metadata.") || manifest.kind() == "CustomResourceDefinition";
@@ -128,7 +136,11 @@ mod tests {
             let text = [object("", "same"), object(metadata, value)].join("\n---\n");
             let manifests = Manifest::rendered(&yaml::parse_all("all.yaml", &text).unwrap());
             let found = findings(&manifests);
-            assert_eq!(found.first().map(|finding| (finding.problem.about.as_str(), finding.problem.is_warning)), expected, "{text}");
+            assert_eq!(
+                found.first().map(|finding| (finding.problem.about.as_str(), finding.problem.is_warning)),
+                expected,
+                "{text}"
+            );
             assert_eq!(definitions(&manifests).len(), 2 * found.len());
         }
     }

@@ -21,18 +21,20 @@ pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(BuiltInChe
     if !workload.is_serving() {
         return vec![];
     }
-    let mounts = workload.all_containers().flat_map(|container| list(container, "volumeMounts").chain(list(container, "volumeDevices")));
+    let mounts = workload
+        .all_containers()
+        .flat_map(|container| list(container, "volumeMounts").chain(list(container, "volumeDevices")));
     let used: Vec<&str> = mounts.filter_map(|mount| mount["name"].as_str()).collect();
-    let templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates").map(|template| &template["metadata"]);
+    let templates =
+        list(&workload.manifest.object["spec"], "volumeClaimTemplates").map(|template| &template["metadata"]);
     let named = list(workload.spec(), "volumes").filter(|volume| volume["persistentVolumeClaim"].is_object());
     let pvcs = templates.chain(named).filter_map(|volume| volume["name"].as_str());
     let pvcs: Vec<&str> = pvcs.collect();
-    let has_other_disk =
-        list(workload.spec(), "volumes").any(|volume| ["hostPath", "nfs", "csi"].iter().any(|kind| volume[*kind].is_object()));
+    let has_other_disk = list(workload.spec(), "volumes")
+        .any(|volume| ["hostPath", "nfs", "csi"].iter().any(|kind| volume[*kind].is_object()));
     let loses_data =
         workload.containers().any(is_store) && !has_other_disk && !pvcs.iter().any(|pvc| used.contains(pvc));
-    let problem =
-        |pvc: &str| (KEEPS_DATA, Problem::new(pvc, Unmounted { pvc: pvc.to_owned() }).error_if(loses_data));
+    let problem = |pvc: &str| (KEEPS_DATA, Problem::new(pvc, Unmounted { pvc: pvc.to_owned() }).error_if(loses_data));
     pvcs.into_iter().filter(|pvc| !used.contains(pvc)).map(problem).collect()
 }
 

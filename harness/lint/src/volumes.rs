@@ -54,9 +54,8 @@ impl<'a> Lint<'a, '_> {
         if workload.stated_replicas() == 0 || self.shared_pvc(workload).is_some() {
             return None;
         }
-        let is_exclusive = |pvc: &Value| {
-            pvc["accessModes"][0] == ONE_POD || (is_for_one_node(pvc) && !stays_on_a_node(workload))
-        };
+        let is_exclusive =
+            |pvc: &Value| pvc["accessModes"][0] == ONE_POD || (is_for_one_node(pvc) && !stays_on_a_node(workload));
         let (name, spec) = self.pvcs_of(workload).into_iter().find(|(_, pvc)| is_exclusive(pvc))?;
         let pvc = name.to_owned();
         let mode = spec["accessModes"][0].as_str()?.to_owned();
@@ -71,8 +70,9 @@ impl<'a> Lint<'a, '_> {
 
     /// The name and the spec of each PVC of the manifests that all pods of a workload use.
     fn pvcs_of(&self, workload: &Workload<'a>) -> Vec<(&'a str, &'a Value)> {
-        let is_used =
-            |name: &str| list(workload.spec(), "volumes").any(|volume| volume["persistentVolumeClaim"]["claimName"] == name);
+        let is_used = |name: &str| {
+            list(workload.spec(), "volumes").any(|volume| volume["persistentVolumeClaim"]["claimName"] == name)
+        };
         let pvcs = self.manifests.by_kind("PersistentVolumeClaim");
         let used = pvcs.filter(|pvc| pvc.namespace() == workload.namespace && is_used(pvc.name()));
         used.map(|pvc| (pvc.name(), &pvc.object["spec"])).collect()
@@ -110,7 +110,9 @@ pub(super) fn stays_on_a_node(workload: &Workload<'_>) -> bool {
         list(required("nodeAffinity"), "nodeSelectorTerms").flat_map(|term| list(term, "matchExpressions"));
     spec["nodeName"].is_string()
         || spec["nodeSelector"][HOST].is_string()
-        || of_nodes.any(|expression| expression["key"] == HOST && expression["operator"] == "In" && list(expression, "values").count() == 1)
+        || of_nodes.any(|expression| {
+            expression["key"] == HOST && expression["operator"] == "In" && list(expression, "values").count() == 1
+        })
         || required("podAffinity").as_array().into_iter().flatten().any(|term| term["topologyKey"] == HOST)
 }
 
@@ -134,8 +136,7 @@ pub(super) fn must_spread(workload: &Workload<'_>) -> bool {
 /// Whether a PVC can be mounted on one node only. Pre-provisioned volumes may be network file systems, which all
 /// nodes can mount.
 fn is_for_one_node(pvc: &Value) -> bool {
-    let is_provisioned =
-        pvc["volumeName"].is_null() && pvc["selector"].is_null() && pvc["storageClassName"] != "";
+    let is_provisioned = pvc["volumeName"].is_null() && pvc["selector"].is_null() && pvc["storageClassName"] != "";
     let has_modes = list(pvc, "accessModes").next().is_some();
     is_provisioned && has_modes && list(pvc, "accessModes").all(|mode| mode == "ReadWriteOnce")
 }

@@ -120,10 +120,18 @@ impl Finder {
     /// The directories that may have a release.
     fn directories(&self, release: &Release) -> Vec<SearchDirectory> {
         let named = self.named.iter().flat_map(|named| [named.join(release.directory()), named.clone()]);
-        let caches =
-            std::iter::once(&self.cache).chain(&self.shared).map(|cache| SearchDirectory { directory: cache.join(release.directory()), is_checked: true });
-        let of_machine = self.search_path.iter().map(|directory| SearchDirectory { directory: directory.clone(), is_checked: false });
-        named.map(|directory| SearchDirectory { directory, is_checked: false }).chain(caches).chain(of_machine).collect()
+        let caches = std::iter::once(&self.cache)
+            .chain(&self.shared)
+            .map(|cache| SearchDirectory { directory: cache.join(release.directory()), is_checked: true });
+        let of_machine = self
+            .search_path
+            .iter()
+            .map(|directory| SearchDirectory { directory: directory.clone(), is_checked: false });
+        named
+            .map(|directory| SearchDirectory { directory, is_checked: false })
+            .chain(caches)
+            .chain(of_machine)
+            .collect()
     }
 
     async fn lock(&self, release: &Release) -> Result<fs::File, Error> {

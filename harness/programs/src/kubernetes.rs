@@ -68,7 +68,11 @@ mod tests {
             ("1.32.", None),
             ("latest", None),
         ] {
-            assert_eq!(text.parse::<Kubernetes>().ok().map(|version| version.to_string()).as_deref(), expected, "{text}");
+            assert_eq!(
+                text.parse::<Kubernetes>().ok().map(|version| version.to_string()).as_deref(),
+                expected,
+                "{text}"
+            );
         }
     }
 }

@@ -45,15 +45,18 @@ pub fn setting(name: &str) -> String {
 /// The form of the value for a key of a Secret. The variables that hold it say more about that than the key does.
 pub fn form(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &str) -> SecretValue {
     let workloads = declared::workloads(manifests).into_iter().filter(|workload| workload.namespace == namespace);
-    let variables = workloads.flat_map(|workload| workload.all_containers()).flat_map(|container| list(container, "env"));
+    let variables =
+        workloads.flat_map(|workload| workload.all_containers()).flat_map(|container| list(container, "env"));
     let holds_key = |variable: &&Value| {
         let source = &variable["valueFrom"]["secretKeyRef"];
         source["name"] == secret && source["key"] == key
     };
-    let names: Vec<&str> = variables.filter(holds_key).filter_map(|variable| variable["name"].as_str()).chain([key]).collect();
+    let names: Vec<&str> =
+        variables.filter(holds_key).filter_map(|variable| variable["name"].as_str()).chain([key]).collect();
     let host = |port: u16| {
         let mut services = manifests.by_kind("Service").filter(|service| service.namespace() == namespace);
-        let found = services.find(|service| list(&service.object["spec"], "ports").any(|service_port| service_port["port"] == port));
+        let found = services
+            .find(|service| list(&service.object["spec"], "ports").any(|service_port| service_port["port"] == port));
         found.map_or("localhost", |service| service.name()).to_owned()
     };
     let is_password = names.iter().any(|name| name.to_lowercase().contains("pass"));
@@ -111,9 +114,12 @@ fn words(name: &str) -> Vec<String> {
 /// The names of a namespace's Services and pods, and of the pod itself.
 pub fn dns_names(manifests: &Manifests<'_>, namespace: &str) -> BTreeSet<String> {
     let services = manifests.by_kind("Service").filter(|service| service.namespace() == namespace);
-    let mut hosts: Vec<String> = services.flat_map(|service| [service.name().to_owned(), format!("*.{}", service.name())]).collect();
+    let mut hosts: Vec<String> =
+        services.flat_map(|service| [service.name().to_owned(), format!("*.{}", service.name())]).collect();
     let mut names = BTreeSet::from(["localhost".to_owned(), "127.0.0.1".to_owned()]);
-    for set in manifests.workloads.iter().filter(|workload| workload.kind == "StatefulSet" && workload.namespace == namespace) {
+    for set in
+        manifests.workloads.iter().filter(|workload| workload.kind == "StatefulSet" && workload.namespace == namespace)
+    {
         let service = set.manifest.object["spec"]["serviceName"].as_str().filter(|name| !name.is_empty());
         hosts.extend(service.map(|service| format!("*.{service}")));
         // OpenSSL and rustls accept no wildcard before a single label.

@@ -2,7 +2,7 @@
 
 use crate::{Model, Source, propose};
 use gauntlet_core::contract::model::LoadRestrictor;
-use gauntlet_core::manifests::{Manifest, node_count, endpoint};
+use gauntlet_core::manifests::{Manifest, endpoint, node_count};
 use gauntlet_core::{Contract, Redactor, yaml};
 use serde_json::{Value, json};
 

@@ -1,7 +1,7 @@
-//! A contract proposed from manifests, for a person to confirm. It omits the [built-in checks](gauntlet_core::built_in_check)
-//! of every deployment, which runs judge anyway. Everything that it adds is marked `unconfirmed: true`:
-//! promises, example limits, and the network with its peers and rows. Such entries are checked and reported,
-//! but do not affect the verdict.
+//! A contract proposed from manifests, for a person to confirm. It omits the [built-in
+//! checks](gauntlet_core::built_in_check) of every deployment, which runs judge anyway. Everything that it adds is
+//! marked `unconfirmed: true`: promises, example limits, and the network with its peers and rows. Such entries are
+//! checked and reported, but do not affect the verdict.
 //!
 //! - [`inventory`], [`pdbs`]: workloads; the quorums that PDBs imply
 //! - [`stores`]: data stores that their kinds recognise, and their quorums
@@ -12,7 +12,6 @@
 //! - [`row`]: how an entry is written
 //! - [`model`]: what a run tests: the same entries, unwritten, with the contract laid over them
 
-mod pdbs;
 mod definitions;
 mod generated;
 #[cfg(test)]
@@ -22,6 +21,7 @@ mod inventory;
 mod model;
 mod needs;
 mod network;
+mod pdbs;
 mod row;
 mod startup_timeout;
 mod stores;

@@ -143,7 +143,10 @@ fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> Uses<'a> {
 /// The objects of a kind that pods need, also the pods of workloads that a contract cannot name.
 fn used<'a>(manifests: &Manifests<'a>, kind: &str) -> Uses<'a> {
     let mut used = Uses::new();
-    let all = manifests.all.iter().filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::started_by(manifest)));
+    let all = manifests
+        .all
+        .iter()
+        .filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::started_by(manifest)));
     for workload in all.filter(|workload| gauntlet_core::dns::is_label(workload.namespace)) {
         for needed in workload.needs().into_iter().chain(sub_path_keys(&workload)).filter(|needed| needed.kind == kind)
         {

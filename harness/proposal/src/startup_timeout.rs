@@ -28,7 +28,9 @@ fn until_available(workload: &Workload<'_>) -> u64 {
         let waits = number("initialDelaySeconds", 0) + number("periodSeconds", 10) * number("successThreshold", 1);
         if probe.is_null() { 0 } else { waits }
     };
-    let probed = workload.containers().map(|container| of_probe(&container["startupProbe"]) + of_probe(&container["readinessProbe"]));
+    let probed = workload
+        .containers()
+        .map(|container| of_probe(&container["startupProbe"]) + of_probe(&container["readinessProbe"]));
     let settled = workload.manifest.object["spec"]["minReadySeconds"].as_u64().unwrap_or(0);
     probed.max().unwrap_or(0).saturating_add(settled)
 }

@@ -12,7 +12,7 @@ use gauntlet_core::manifests::secret_source;
 use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::manifests::stores::{self, Found, Known, main_container, program, quorum, recognise};
 use gauntlet_core::manifests::workload::Workload;
-use gauntlet_core::manifests::{Manifest, Manifests, pdb, list, target_port};
+use gauntlet_core::manifests::{Manifest, Manifests, list, pdb, target_port};
 use gauntlet_core::problem::{Problem, Problems};
 use gauntlet_core::{Contract, built_in_check, pattern, yaml};
 use serde_json::{Value, json};
@@ -53,8 +53,9 @@ fn servers(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &[Secti
     let containers = Container::all(manifests, workload).filter(|_| has_members).enumerate();
     let candidates = containers.flat_map(|(place, container)| {
         let found = sections.iter().flat_map(move |section| (section.recognise)(&container));
-        found
-            .filter(move |store| place == 0 || store.inferred.is_manager || !store.inferred.is_cache || !store.endpoints.is_empty())
+        found.filter(move |store| {
+            place == 0 || store.inferred.is_manager || !store.inferred.is_cache || !store.endpoints.is_empty()
+        })
     });
     candidates.collect()
 }
@@ -65,8 +66,8 @@ pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &
     with_data.min_by_key(|store| (!store.inferred.is_named, store.inferred.is_cache))
 }
 
-/// Replaces the stores of a contract by the candidates and the managers, with the usual objectives for the built-in check
-/// that they keep serving. They are not validated: a run confirms them on its cluster.
+/// Replaces the stores of a contract by the candidates and the managers, with the usual objectives for the built-in
+/// check that they keep serving. They are not validated: a run confirms them on its cluster.
 ///
 /// # Errors
 /// A kind of store does not accept its own candidate.
@@ -127,8 +128,11 @@ pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
             let Some((scheme, port)) = stores::protocol(container).filter(|_| !uses_tls) else { continue };
             let service_endpoints = |service: &Manifest| {
                 let mut ports = list(&service.object["spec"], "ports");
-                let outside = ports.find(|service_port| workload.port(target_port(service_port)) == Some(port))?["port"].as_u64()?;
-                let is_unique = manifests.by_kind("Service").filter(|other| other.name() == service.name()).count() == 1;
+                let outside =
+                    ports.find(|service_port| workload.port(target_port(service_port)) == Some(port))?["port"]
+                        .as_u64()?;
+                let is_unique =
+                    manifests.by_kind("Service").filter(|other| other.name() == service.name()).count() == 1;
                 let url = format!("{scheme}://{}.{}.svc:{outside}", service.name(), service.namespace());
                 is_unique.then(|| json!({"url": url}))
             };
@@ -161,9 +165,16 @@ pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>) {
     };
     for workload in &manifests.workloads {
         let store = recognise(manifests, workload).map(|found| found.container);
-        if workload.containers().filter(|container| stores::protocol(container).is_some()).chain(store).any(&is_replaced) {
+        if workload
+            .containers()
+            .filter(|container| stores::protocol(container).is_some())
+            .chain(store)
+            .any(&is_replaced)
+        {
             let is_own_service = |name: &str| manifests.services(workload).any(|service| service.name() == name);
-            contract.endpoints.retain(|endpoint| !(endpoint.is_inferred && endpoint.service().is_some_and(is_own_service)));
+            contract
+                .endpoints
+                .retain(|endpoint| !(endpoint.is_inferred && endpoint.service().is_some_and(is_own_service)));
         }
     }
 }
@@ -246,13 +257,11 @@ fn entry(workload: &Workload<'_>, candidate: &Candidate) -> Row {
 /// Why the candidate is proposed only as a comment.
 fn omission(candidate: &Candidate) -> Option<String> {
     let Candidate { inferred, port, .. } = candidate;
-    let is_on_port = candidate.is_indirect || candidate.endpoints.iter().all(|endpoint| endpoint.ends_with(&format!(":{port}")));
+    let is_on_port =
+        candidate.is_indirect || candidate.endpoints.iter().all(|endpoint| endpoint.ends_with(&format!(":{port}")));
     let reasons = [
         (inferred.is_cache && !inferred.is_named, "only its port suggests a store, so it may be a proxy"),
-        (
-            inferred.is_cache && candidate.redundancy.is_none(),
-            "it has no PVC, so its data is lost with its pod",
-        ),
+        (inferred.is_cache && candidate.redundancy.is_none(), "it has no PVC, so its data is lost with its pod"),
         (!is_on_port, "its Service has another port than its pods"),
     ];
     let own = reasons.into_iter().find_map(|(applies, why)| applies.then(|| why.to_owned()));

@@ -338,8 +338,12 @@ fn model(manifests: &[Manifest], is_simulated: bool) -> Model {
 fn with_stubs(text: &str) -> (Contract, Option<Finding>) {
     let manifests = manifests(text);
     let known = gauntlet_core::manifests::Manifests::new(&manifests);
-    let names =
-        known.workloads.iter().flat_map(|workload| workload.all_containers()).filter_map(|container| container["image"].as_str()).collect();
+    let names = known
+        .workloads
+        .iter()
+        .flat_map(|workload| workload.all_containers())
+        .filter_map(|container| container["image"].as_str())
+        .collect();
     let mut run = model(&manifests, true);
     let remark = add_stubs(&mut run.contract, &run.objects, &names);
     (run.contract, remark)
@@ -522,8 +526,7 @@ fn hooks_dropped_by_stubs_are_reported() {
              spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
         );
         let remarks = with_stubs(&text).1;
-        let is_about_hooks =
-            |finding: &Finding| matches!(finding.read(), Some(HiddenByStubs { with_hooks, .. }) if *with_hooks == ["web"]);
+        let is_about_hooks = |finding: &Finding| matches!(finding.read(), Some(HiddenByStubs { with_hooks, .. }) if *with_hooks == ["web"]);
         assert_eq!(remarks.iter().any(is_about_hooks), is_reported, "{hooks}: {remarks:?}");
     }
 }
@@ -545,8 +548,7 @@ fn server_sidecar_in_a_job_is_reported() {
     ] {
         let output = remarks(beside);
         let proxy = JobSidecar { job: "report".into(), container: "proxy".into() };
-        let is_about_sidecar =
-            |finding: &Finding| matches!(finding.read(), Some(HiddenByStubs { sidecars, .. }) if sidecars.contains(&proxy));
+        let is_about_sidecar = |finding: &Finding| matches!(finding.read(), Some(HiddenByStubs { sidecars, .. }) if sidecars.contains(&proxy));
         assert_eq!(output.iter().any(is_about_sidecar), is_reported, "{beside}: {output:?}");
     }
 }

@@ -44,11 +44,21 @@ const SERVERS: [&str; 12] = [
 pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
     let is_replaced = |container: &Value| {
         let name = image::without_tag(container["image"].as_str().unwrap_or_default());
-        images.iter().find(|image| pattern::matches(&image.name.value, name)).is_some_and(|image| image.stub().is_some())
+        images
+            .iter()
+            .find(|image| pattern::matches(&image.name.value, name))
+            .is_some_and(|image| image.stub().is_some())
     };
     let workloads_where = |is_wanted: &dyn Fn(&Workload<'_>, &Value) -> bool| {
-        let has_matching_stub = |workload: &&Workload<'_>| workload.containers().any(|container| is_replaced(container) && is_wanted(workload, container));
-        known.workloads.iter().filter(has_matching_stub).map(|workload| workload.name.to_owned()).collect::<Vec<String>>()
+        let has_matching_stub = |workload: &&Workload<'_>| {
+            workload.containers().any(|container| is_replaced(container) && is_wanted(workload, container))
+        };
+        known
+            .workloads
+            .iter()
+            .filter(has_matching_stub)
+            .map(|workload| workload.name.to_owned())
+            .collect::<Vec<String>>()
     };
     let by_command =
         |_: &Workload<'_>, container: &Value| PROBES.iter().any(|probe| !container[probe]["exec"].is_null());
@@ -109,6 +119,10 @@ fn hidden([jobs, with_exec_probes, with_hooks, without_pre_stop]: [&[String]; 4]
         ("lifecycle hooks", with_hooks),
         ("that programs without a preStop hook keep serving after SIGTERM until traffic stops", without_pre_stop),
     ]);
-    parts.extend(sidecars.iter().map(|sidecar| format!("Job {} ends only if its container {} does", sidecar.job, sidecar.container)));
+    parts.extend(
+        sidecars
+            .iter()
+            .map(|sidecar| format!("Job {} ends only if its container {} does", sidecar.job, sidecar.container)),
+    );
     format!("not judged, since stubs run: {}", parts.join("; "))
 }

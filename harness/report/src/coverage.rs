@@ -35,7 +35,9 @@ pub fn gaps(run: &RunModel) -> Vec<String> {
 /// A failure outweighs the subjects that its scenario could not test, which would otherwise not be shown.
 fn open_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
     let has_failed = checks.iter().any(CheckResult::is_failed);
-    checks.iter().filter(move |check| check.outcome == Outcome::Skipped || (has_failed && coverage::is_untested(&check.check)))
+    checks
+        .iter()
+        .filter(move |check| check.outcome == Outcome::Skipped || (has_failed && coverage::is_untested(&check.check)))
 }
 
 /// By name, which has the namespace where two are equal.

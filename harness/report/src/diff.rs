@@ -207,7 +207,8 @@ mod tests {
         };
         let passed = Outcome::Passed;
         let failed = Outcome::Failed;
-        let text = render(&run_with(&[("r-0", passed), ("r-1", passed)]), &run_with(&[("r-2", passed), ("r-0", passed)]));
+        let text =
+            render(&run_with(&[("r-0", passed), ("r-1", passed)]), &run_with(&[("r-2", passed), ("r-0", passed)]));
         assert!(text.contains("  2 results are the same\n") && !text.contains("not checked"), "{text}");
         let text = render(&run_with(&[("r-0", passed), ("r-1", passed)]), &run_with(&[("r-0", failed)]));
         assert!(text.contains(": passed → failed: ") && text.contains(": passed → not checked\n"), "{text}");

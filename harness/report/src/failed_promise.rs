@@ -35,8 +35,9 @@ pub fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> V
     let promise_entry = |id: &str| {
         let mut of = results.iter().copied().filter(|result| result.check.promise == id);
         let says = run.promise(id).map(|promised| promised.says.as_str()).filter(|says| !says.is_empty());
-        let explained =
-            |result: &CheckResult| outcome.observations.explanations.iter().find(|explanation| explanation.check == result.check);
+        let explained = |result: &CheckResult| {
+            outcome.observations.explanations.iter().find(|explanation| explanation.check == result.check)
+        };
         let explanations = of.clone().filter_map(explained).collect();
         Some(FailedPromise { says, reference: run.reference(id), lead: of.next()?, others: of.collect(), explanations })
     };
@@ -63,8 +64,11 @@ impl<'a> FailedPromise<'a> {
     fn explained(&self) -> Vec<String> {
         let causes = self.causes();
         let logs = self.logs();
-        let findings: Vec<String> =
-            causes.iter().filter_map(|cause| cause.finding.as_ref()).map(|finding| finding.message.replace('\n', "; ")).collect();
+        let findings: Vec<String> = causes
+            .iter()
+            .filter_map(|cause| cause.finding.as_ref())
+            .map(|finding| finding.message.replace('\n', "; "))
+            .collect();
         let mut places: Vec<String> = causes.iter().filter_map(|cause| place(cause)).collect();
         if places.is_empty() {
             places.extend(logs.first().map(|log| format!("log: {log}")));
@@ -195,7 +199,10 @@ mod tests {
         let events = [header(&["a"]), finished("a", seen.judge(), seen)];
         let run = model(events);
         let reasons = run.outcomes[0].reasons(&run);
-        assert_eq!(reasons[2..], ["not completed: cannot start the node", "inconclusive, may have failed: steady: no pod"]);
+        assert_eq!(
+            reasons[2..],
+            ["not completed: cannot start the node", "inconclusive, may have failed: steady: no pod"]
+        );
     }
 
     #[test]

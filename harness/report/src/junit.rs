@@ -150,7 +150,10 @@ fn run_properties(run: &RunModel) -> Vec<Property> {
     properties.extend(header.unconfirmed().into_iter().map(|id| Property::new("unconfirmed promise", id)));
     properties.extend(header.stubs.iter().map(|(image, runs)| Property::new(format!("stub.{image}"), runs.as_str())));
     let resolved_images = run.resolved_images.iter();
-    properties.extend(resolved_images.map(|(image, supply)| Property::new(format!("image.{image}"), text::resolved_image::describe(supply))));
+    properties.extend(
+        resolved_images
+            .map(|(image, supply)| Property::new(format!("image.{image}"), text::resolved_image::describe(supply))),
+    );
     if let Some((digest, differs)) = &run.deployed {
         properties.push(Property::new("digest.system", digest.system.as_str()));
         properties.push(Property::new("digest.overlay", digest.overlay.as_str()));

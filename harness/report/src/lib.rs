@@ -23,19 +23,19 @@
 //! - [`promise_result`]: the results that a promise can have
 
 pub mod audit;
-pub mod failed_promise;
 pub mod conclusion;
 pub mod coverage;
 pub mod diff;
 mod exposure;
+pub mod failed_promise;
 pub mod history;
+pub mod html;
 pub mod junit;
 pub mod lint;
 pub mod markdown;
 pub mod matrix;
 pub mod merge;
 pub mod model;
-pub mod html;
 pub mod promise_result;
 pub mod promises;
 pub mod recheck;

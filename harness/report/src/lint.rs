@@ -45,7 +45,8 @@ pub struct Located {
     /// `Kind namespace/name`
     pub object: String,
     pub problem: Problem,
-    /// What `--expect-failure` takes: an id for each name under which the object is deployed. None if it cannot be marked as expected.
+    /// What `--expect-failure` takes: an id for each name under which the object is deployed. None if it cannot be
+    /// marked as expected.
     pub ids: Vec<String>,
     /// The names of those that have it.
     pub applications: Vec<String>,

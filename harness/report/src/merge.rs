@@ -3,9 +3,9 @@
 use crate::model::RunModel;
 use gauntlet_core::digest::abbreviated;
 use gauntlet_core::event::{Event, Record, RunHeader};
+use gauntlet_core::resolved_image::ResolvedImage;
 use gauntlet_core::run::judged_nothing;
 use gauntlet_core::shard::{self, Inputs, Whole};
-use gauntlet_core::resolved_image::ResolvedImage;
 use gauntlet_core::{ExitCode, Finding, RunId, Verdict, digest, findings};
 use std::collections::BTreeSet;
 
@@ -53,9 +53,10 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
         Event::DiagnosticsCollected { file, .. } => files.insert(file.path.clone()),
         // A shard without a cluster has fetched no images.
         Event::DeploymentDigest { digest, .. } => digest.images.is_some() == has_images,
-        Event::Contents(contents) => {
-            models.iter().flat_map(|model| &model.contents).all(|other| other.real_containers <= contents.real_containers)
-        }
+        Event::Contents(contents) => models
+            .iter()
+            .flat_map(|model| &model.contents)
+            .all(|other| other.real_containers <= contents.real_containers),
         _ => true,
     });
     let took_ms = models.iter().map(|model| model.last_ms - model.started_ms).max().unwrap_or(0);
@@ -93,7 +94,10 @@ fn inputs(run: &RunModel, header: &RunHeader, whole: &Whole) -> Inputs {
             run.kubernetes.clone().filter(|_| whole.scenarios.iter().all(|name| !name.contains('@'))),
         ),
         ("the system's directory", digest.map(|digest| abbreviated(&digest.system).to_owned())),
-        ("the rendered overlay", digest.filter(|_| !whole.has_chart).map(|digest| abbreviated(&digest.overlay).to_owned())),
+        (
+            "the rendered overlay",
+            digest.filter(|_| !whole.has_chart).map(|digest| abbreviated(&digest.overlay).to_owned()),
+        ),
         ("their objects", objects.map(|all| short(&format!("{all:?}")))),
     ];
     let of_images = run.resolved_images.iter().filter_map(|(name, resolved)| match resolved {
@@ -139,8 +143,10 @@ fn separate_start_failures(parts: &mut [Part], models: &[RunModel]) {
     let is_planned = |run: &RunModel, name: &String| run.header.iter().any(|header| header.scenarios.contains(name));
     let outcomes = || models.iter().flat_map(|run| run.outcomes.iter().map(move |outcome| (run, outcome)));
     let planned = || outcomes().filter(|(run, outcome)| is_planned(run, &outcome.scenario)).map(|(_, outcome)| outcome);
-    let mut failed: BTreeSet<String> =
-        planned().filter(|outcome| outcome.verdict == Verdict::Failed).map(|outcome| outcome.scenario.clone()).collect();
+    let mut failed: BTreeSet<String> = planned()
+        .filter(|outcome| outcome.verdict == Verdict::Failed)
+        .map(|outcome| outcome.scenario.clone())
+        .collect();
     let mut taken: BTreeSet<String> = planned().map(|outcome| outcome.scenario.clone()).collect();
     for (part, run) in parts.iter_mut().zip(models) {
         for outcome in run.outcomes.iter().filter(|outcome| !is_planned(run, &outcome.scenario)) {

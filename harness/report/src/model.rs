@@ -3,15 +3,15 @@
 use crate::text;
 use crate::timeline::{At, ScenarioTimeline};
 use crate::times::Times;
-use gauntlet_core::expected_failure::ExpectedFailure;
-use gauntlet_core::words::plural;
 use gauntlet_core::connections::{Graph, failed};
 use gauntlet_core::contents::Contents;
 use gauntlet_core::digest::Digest;
 use gauntlet_core::event::{Event, Promised, Record, RunHeader, Stage};
+use gauntlet_core::expected_failure::ExpectedFailure;
+use gauntlet_core::resolved_image::{ResolvedImage, ResolvedImages};
 use gauntlet_core::search::Searched;
-use gauntlet_core::resolved_image::{ResolvedImages, ResolvedImage};
 use gauntlet_core::timeline::DiagnosticsFile;
+use gauntlet_core::words::plural;
 use gauntlet_core::{CheckResult, ExitCode, Finding, Metric, Observations, Outcome, Verdict};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -247,8 +247,10 @@ impl RunModel {
     /// Each image without a stub, with its digest and source or what became of it.
     pub fn images(&self) -> impl Iterator<Item = (&str, String)> {
         // Packaged programs that a contract has asked for need no explanation.
-        let listed =
-            self.resolved_images.iter().filter(|(_, resolved)| !matches!(resolved, ResolvedImage::Packaged { because: None, .. }));
+        let listed = self
+            .resolved_images
+            .iter()
+            .filter(|(_, resolved)| !matches!(resolved, ResolvedImage::Packaged { because: None, .. }));
         listed.map(|(name, resolved)| (name.as_str(), text::resolved_image::describe(resolved)))
     }
 
@@ -267,7 +269,8 @@ impl RunModel {
             let list: Vec<String> = header.stubs.iter().map(|(image, runs)| format!("{image}: {runs}")).collect();
             caveats.push(format!("the real programs of these images were not run: {}", list.join("; ")));
         }
-        let packaged = self.resolved_images.iter().filter(|(_, resolved)| matches!(resolved, ResolvedImage::Packaged { .. }));
+        let packaged =
+            self.resolved_images.iter().filter(|(_, resolved)| matches!(resolved, ResolvedImage::Packaged { .. }));
         let version = |(image, resolved): (&String, &ResolvedImage)| match resolved {
             ResolvedImage::Packaged { version: Some(version), .. } => format!("{version} for {image}"),
             _ => image.clone(),
@@ -335,7 +338,8 @@ impl RunModel {
     /// The number of outcomes with this verdict. A search that has the verdict of its findings is not one more.
     pub fn count(&self, word: &str) -> usize {
         let all = || self.outcomes.iter().filter(|outcome| outcome.verdict.word() == word);
-        let has_findings = |outcome: &ScenarioOutcome| outcome.observations.searched.iter().any(|search| !search.findings.is_empty());
+        let has_findings =
+            |outcome: &ScenarioOutcome| outcome.observations.searched.iter().any(|search| !search.findings.is_empty());
         match all().filter(|outcome| !has_findings(outcome)).count() {
             0 => all().count(),
             count => count,

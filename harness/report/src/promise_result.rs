@@ -1,7 +1,7 @@
 //! The results that a promise can have in a run.
 
-use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::event::Promised;
+use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::verdict::SkipReason;
 use gauntlet_core::{Capability, CheckResult};
 use std::collections::BTreeSet;

@@ -83,7 +83,8 @@ fn missing_judges<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str> {
         // It may have ended before it reached this promise.
         _ => is_proven(outcome) && outcome.observations.checks.iter().any(|result| result.check.promise == id),
     };
-    let done: BTreeSet<&str> = run.outcomes.iter().filter(has_judged).map(|outcome| unnumbered(&outcome.scenario)).collect();
+    let done: BTreeSet<&str> =
+        run.outcomes.iter().filter(has_judged).map(|outcome| unnumbered(&outcome.scenario)).collect();
     let judges = run.promise(id).into_iter().flat_map(|promised| &promised.judged_by);
     judges.map(String::as_str).filter(|name| !done.contains(name)).collect()
 }

@@ -42,14 +42,8 @@ fn a_promise_is_passed_failed_or_skipped_with_a_reason() {
         (run(&["a"], same, with(Outcome::Passed)), ("passed", "")),
         (run(&["a"], same, with(Outcome::Failed)), ("failed", "in a")),
         (run(&["a"], same, with(Outcome::Inconclusive)), ("inconclusive", "in a")),
-        (
-            run(&["a"], same, vec![finished("a", Verdict::error("lost"), nothing())]),
-            ("inconclusive", "in a"),
-        ),
-        (
-            run(&["a"], same, vec![finished("a", skipped(), nothing())]),
-            ("skipped", "a was skipped: nothing to test"),
-        ),
+        (run(&["a"], same, vec![finished("a", Verdict::error("lost"), nothing())]), ("inconclusive", "in a")),
+        (run(&["a"], same, vec![finished("a", skipped(), nothing())]), ("skipped", "a was skipped: nothing to test")),
         (
             run(&["a"], same, vec![finished("a", lacking(Capability::StopNode), nothing())]),
             ("skipped", "a needs stop-node, which this cluster does not support"),

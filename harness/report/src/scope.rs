@@ -42,7 +42,10 @@ pub fn applicable_count(run: &RunModel) -> usize {
 }
 
 fn skipped(run: &RunModel, is_meant: impl Fn(&SkipReason) -> bool) -> usize {
-    run.outcomes.iter().filter(|outcome| matches!(&outcome.verdict, Verdict::Skipped { reason } if is_meant(reason))).count()
+    run.outcomes
+        .iter()
+        .filter(|outcome| matches!(&outcome.verdict, Verdict::Skipped { reason } if is_meant(reason)))
+        .count()
 }
 
 /// The limit that takes most from the verdict: first what was not run, then what ran in place of the deployment's
@@ -62,7 +65,10 @@ fn not_run(run: &RunModel) -> Option<String> {
         .or_else(|| of_all(run.unjudged().len(), "the run ended early"))
         .or_else(|| of_all(skipped(run, |reason| *reason == SkipReason::NotStarted), "the deployment does not come up"))
         .or_else(|| {
-            of_all(skipped(run, |reason| *reason == SkipReason::Stopped), "the run stopped at the first that did not pass")
+            of_all(
+                skipped(run, |reason| *reason == SkipReason::Stopped),
+                "the run stopped at the first that did not pass",
+            )
         })
         .or_else(|| {
             shard
@@ -90,14 +96,17 @@ fn substituted(run: &RunModel) -> Option<String> {
 
 fn not_judged(run: &RunModel) -> Option<String> {
     let checks = run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
-    let expected_failures: BTreeSet<&str> =
-        checks.filter(|check| check.outcome == Outcome::ExpectedFailure).map(|check| check.check.promise.as_str()).collect();
+    let expected_failures: BTreeSet<&str> = checks
+        .filter(|check| check.outcome == Outcome::ExpectedFailure)
+        .map(|check| check.check.promise.as_str())
+        .collect();
     let promises = promises::judge_all(run);
     let open = promises.iter().filter(|promise| promise.is_of_overlay() && !promise.is_judged()).count();
     let some = |count: usize, noun: &str, what: &str| (count > 0).then(|| format!("{} {what}", plural(count, noun)));
     some(run.count("inconclusive"), "scenario", "could not be judged")
         .or_else(|| {
-            (!expected_failures.is_empty()).then(|| format!("failures are expected for {}", Vec::from_iter(expected_failures).join(", ")))
+            (!expected_failures.is_empty())
+                .then(|| format!("failures are expected for {}", Vec::from_iter(expected_failures).join(", ")))
         })
         .or_else(|| coverage::gaps(run).into_iter().next())
         .or_else(|| some(open, "promise", "of the contract remained unjudged"))

@@ -153,7 +153,8 @@ fn line(text: &mut String, run: &RunModel, outcome: &ScenarioOutcome, width: usi
     let metrics = metrics(outcome, WIDTH.saturating_sub(start(&word).chars().count()));
     let word = if colour { format!("\x1b[{}m{word}\x1b[0m", paint(&outcome.verdict)) } else { word };
     let _ = writeln!(text, "{}", (start(&word) + &printable(&metrics)).trim_end());
-    let reasons = outcome.reasons(run).into_iter().chain(outcome.expected_failure_reasons(run)).chain(outcome.unconfirmed());
+    let reasons =
+        outcome.reasons(run).into_iter().chain(outcome.expected_failure_reasons(run)).chain(outcome.unconfirmed());
     let mut reasons: Vec<String> = reasons.collect();
     if reasons.len() > REASONS {
         let more = reasons.split_off(REASONS).len();
@@ -332,7 +333,10 @@ mod tests {
     fn an_unconfirmed_promise_that_seems_to_fail_is_neither_passed_nor_failed() {
         let text = render(&an_unconfirmed_promise_seems_to_fail(), Path::new("r"), false);
         assert!(text.contains("  a  inconclusive"), "{text}");
-        assert!(text.contains("      warning (promise not confirmed): a replica takes over from the lost primary"), "{text}");
+        assert!(
+            text.contains("      warning (promise not confirmed): a replica takes over from the lost primary"),
+            "{text}"
+        );
         assert!(!text.contains("passed") && !text.contains("failed"), "{text}");
         assert!(text.contains("1 of 1 promises are unconfirmed and affect no verdict"), "{text}");
     }
@@ -434,7 +438,9 @@ mod tests {
     }
     #[test]
     fn long_reasons_keep_their_beginning_or_the_end_of_their_log() {
-        for (first, last) in [("failed", "and 3 more lines in the HTML report"), ("etcd died; its last log lines:", "14")] {
+        for (first, last) in
+            [("failed", "and 3 more lines in the HTML report"), ("etcd died; its last log lines:", "14")]
+        {
             let lines = first_lines([first.to_owned()].into_iter().chain((1..=14).map(|n| n.to_string())).collect());
             assert_eq!((lines.len(), &*lines[0], lines[LINES_OF_REASON].trim()), (LINES_OF_REASON + 1, first, last));
         }

@@ -79,7 +79,8 @@ impl ScenarioTimeline {
                 // A trial is reported long after it has ended.
                 self.to_ms.get_or_insert(at);
                 for window in &mut self.faults {
-                    let record = observations.faults.iter().find(|fault| fault.id == window.id && fault.healed.is_shown());
+                    let record =
+                        observations.faults.iter().find(|fault| fault.id == window.id && fault.healed.is_shown());
                     window.to_ms = record.and_then(|record| record.healing_ms);
                 }
             }

@@ -90,9 +90,10 @@ fn declared_checks(path: &Path) -> Vec<String> {
     match std::fs::read_dir(path) {
         Ok(entries) => entries.flat_map(|entry| declared_checks(&entry.unwrap().path())).collect(),
         Err(_) if path.extension().is_none_or(|extension| extension != "rs") => vec![],
-        Err(_) => {
-            DECLARATION.captures_iter(&std::fs::read_to_string(path).unwrap()).map(|captures| captures[1].to_owned()).collect()
-        }
+        Err(_) => DECLARATION
+            .captures_iter(&std::fs::read_to_string(path).unwrap())
+            .map(|captures| captures[1].to_owned())
+            .collect(),
     }
 }
 
@@ -173,8 +174,9 @@ fn recorded_runs_break_the_checks_that_they_list_and_no_others() {
         let judged = inputs.iter().map(|saved| saved.judge(&crate::registry::readers(), &histories).unwrap());
         let results: Vec<_> = judged.flat_map(|checked| checked.results).collect();
         let others = results.iter().filter(|result| result.outcome != gauntlet_core::Outcome::Passed);
-        let found: BTreeSet<String> =
-            others.map(|result| format!("{:?} {} {}", result.outcome, result.check.id, result.check.subject_name())).collect();
+        let found: BTreeSet<String> = others
+            .map(|result| format!("{:?} {} {}", result.outcome, result.check.id, result.check.subject_name()))
+            .collect();
         let file = directory.join("not-passed.txt");
         if std::env::var_os("GAUNTLET_BLESS").is_some() {
             std::fs::write(&file, found.iter().map(|line| format!("{line}\n")).collect::<String>()).unwrap();

@@ -11,8 +11,8 @@ use gauntlet_engine::Scenario;
 use gauntlet_experiments::built_in::{self, BuiltIn};
 use gauntlet_experiments::custom;
 use gauntlet_inspections::{deployment, ingress, monitoring, security};
-use gauntlet_stores::inventory::section::DataDeclaration;
 use gauntlet_stores::credentials::section::StoreCredentials;
+use gauntlet_stores::inventory::section::DataDeclaration;
 use gauntlet_stores::stores;
 use gauntlet_stores::volumes::section::VolumePromise;
 use std::path::Path;
@@ -102,7 +102,7 @@ mod tests {
     #[test]
     fn a_run_needs_the_capabilities_of_its_applicable_scenarios() {
         use Capability::{
-            DrainNodes, EnterPods, CrashContainer, LoadPods, RestoreData, ShapeNetwork, StopApi, StopNode,
+            CrashContainer, DrainNodes, EnterPods, LoadPods, RestoreData, ShapeNetwork, StopApi, StopNode,
         };
         for (system, filter, needs) in [
             ("cordum", "backup", &[RestoreData][..]),
@@ -216,7 +216,8 @@ stores:
         let deployment = contract.for_overlay(Some("staging")).unwrap();
         assert_eq!(deployment.overlay.nodes.map(std::num::NonZeroU8::get), Some(1));
         let skipped = |workers: usize| -> BTreeSet<&str> {
-            let skipped = all().into_iter().filter(|scenario| plan::too_few_nodes(*scenario, deployment, workers).is_some());
+            let skipped =
+                all().into_iter().filter(|scenario| plan::too_few_nodes(*scenario, deployment, workers).is_some());
             skipped.map(|scenario| scenario.info().name).collect()
         };
         let on_one = skipped(1);

@@ -79,7 +79,8 @@ impl ImageArgs {
     }
 }
 
-/// Adds the mirrors that Docker's daemon has for its default registry. Those with credentials in their URL are left out.
+/// Adds the mirrors that Docker's daemon has for its default registry. Those with credentials in their URL are left
+/// out.
 fn add_mirrors_of_docker(settings: &mut Settings, daemon: &str) {
     let Ok(daemon) = serde_json::from_str(daemon) else { return };
     for (scheme, place) in list(&daemon, "registry-mirrors").filter_map(|url| url.as_str()?.split_once("://")) {

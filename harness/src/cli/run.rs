@@ -139,7 +139,8 @@ pub struct RunArgs {
     pub seed: Option<u64>,
 
     /// Expect a promise to fail: its failures are reported, but do not fail the run (can be repeated).
-    /// Reports show the ids, also those of built-in checks such as kubernetes.drains and of single findings in manifests
+    /// Reports show the ids, also those of built-in checks such as kubernetes.drains and of single findings in
+    /// manifests
     #[arg(long, value_name = "PROMISE=REASON", hide_short_help = true)]
     pub expect_failure: Vec<String>,
 

@@ -30,7 +30,10 @@ pub fn history(arguments: &HistoryArgs) -> Result<ExitCode, Error> {
     write(&into.join("history.json"), serde_json::to_string_pretty(&histories).map_err(|error| error.to_string()))?;
     write(&into.join("history.html"), history::html::render(&histories))?;
     histories.iter().map(history::markdown::plain).for_each(print_line);
-    print_line(format!("HTML report: {}; history.md and history.json are beside it", into.join("history.html").display()));
+    print_line(format!(
+        "HTML report: {}; history.md and history.json are beside it",
+        into.join("history.html").display()
+    ));
     Ok(ExitCode::Passed)
 }
 

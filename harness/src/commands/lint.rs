@@ -36,7 +36,8 @@ use std::path::Path;
 /// An option is invalid, the only input cannot be read, or a file cannot be written.
 pub async fn lint(mut arguments: LintArgs) -> Result<ExitCode, Error> {
     arguments.chart.kube_version = Some(arguments.kubernetes.to_string());
-    let expected_findings = arguments.expect_failure.iter().map(|text| ExpectedFinding::parse(text)).collect::<Result<Vec<_>, Error>>()?;
+    let expected_findings =
+        arguments.expect_failure.iter().map(|text| ExpectedFinding::parse(text)).collect::<Result<Vec<_>, Error>>()?;
     let mut lines = Lines::new(std::env::current_dir().with_context(|| "cannot find the current directory")?);
     let entries = inputs::read(&arguments, &mut lines).await?;
     let mut report = check(&arguments, &entries, &mut lines).await;
@@ -98,9 +99,10 @@ fn mark_expected(expected_findings: &[ExpectedFinding], report: &mut Report) {
         let mut matching =
             report.found.iter_mut().filter(|located| located.ids.iter().any(|id| expected.matches(id))).peekable();
         if matching.peek().is_none() {
-            report
-                .remarks
-                .push(format!("note: {} is expected to fail, but matches no finding that can be expected", expected.id));
+            report.remarks.push(format!(
+                "note: {} is expected to fail, but matches no finding that can be expected",
+                expected.id
+            ));
         }
         matching.for_each(|finding| finding.expected_because = Some(expected.reason.clone()));
     }

@@ -93,7 +93,11 @@ impl RunPlan {
 /// The input is invalid.
 pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
     let plan = RunPlan::new(arguments, None, false).await?;
-    plan.system.remarks.iter().filter(|remark| remark.is::<ApplicationsDeployed>()).for_each(|remark| notice(remark.message.clone()));
+    plan.system
+        .remarks
+        .iter()
+        .filter(|remark| remark.is::<ApplicationsDeployed>())
+        .for_each(|remark| notice(remark.message.clone()));
     Ok(plan.applying().map(Planned::name).collect())
 }
 
@@ -141,9 +145,11 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
 /// Without `--only`, leaves out the scenarios that must be asked for, and notes that in the reports:
 /// long ones that the contract does not ask for, and on an existing cluster those that may reach outside of the run.
 fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
-    let plans = |planned: &Planned| system.overlay_contract().and_then(|deployment| planned.scenario.plan(deployment).ok());
+    let plans =
+        |planned: &Planned| system.overlay_contract().and_then(|deployment| planned.scenario.plan(deployment).ok());
     let mut leave_out = |is_meant: &dyn Fn(&Planned, Info) -> bool| {
-        let left_out = planned.extract_if(.., |planned| arguments.only.is_empty() && is_meant(planned, planned.scenario.info()));
+        let left_out =
+            planned.extract_if(.., |planned| arguments.only.is_empty() && is_meant(planned, planned.scenario.info()));
         let names: BTreeSet<&str> =
             left_out.filter(|planned| plans(planned).is_some()).map(|planned| planned.scenario.info().name).collect();
         (!names.is_empty()).then(|| names.into_iter().map(str::to_owned).collect::<Vec<String>>())

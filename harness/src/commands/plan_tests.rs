@@ -26,7 +26,9 @@ fn children(directory: &Path) -> BTreeSet<PathBuf> {
 }
 
 fn directories(collection: &str) -> impl Iterator<Item = PathBuf> {
-    children(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(collection)).into_iter().filter(|directory| directory.is_dir())
+    children(&Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(collection))
+        .into_iter()
+        .filter(|directory| directory.is_dir())
 }
 
 /// The files of manifests, the charts and the kustomizations.
@@ -127,7 +129,9 @@ impl Sample {
         let mut without_objectives = proposed.clone();
         without_objectives["objectives"] = json!({});
         let mut all = vec![proposed, without_objectives, json!({"promises": [{"id": "up", "says": "It is up"}]})];
-        if let Some(workload) = Manifests::new(&manifests).workloads.iter().find(|workload| workload.initial_replicas() > 0) {
+        if let Some(workload) =
+            Manifests::new(&manifests).workloads.iter().find(|workload| workload.initial_replicas() > 0)
+        {
             let entry = json!({"name": workload.name, "kind": workload.kind, "namespace": workload.namespace, "labels": workload.labels()});
             all.push(json!({"workloads": [entry]}));
         }
@@ -171,7 +175,9 @@ impl Sample {
             for shard in ["1/2", "2/2"] {
                 let RunPlan { system, scenarios, .. } =
                     plan(&format!("{command} --cluster kind --shard {shard}")).await;
-                runs.extend(scenarios.iter().filter(|scenario| scenario.expected(&system).is_some()).map(Planned::name));
+                runs.extend(
+                    scenarios.iter().filter(|scenario| scenario.expected(&system).is_some()).map(Planned::name),
+                );
             }
             let listed = Box::pin(super::plan::list(&arguments(&command))).await.unwrap();
             assert_eq!(BTreeSet::from_iter(listed), runs, "{}: {command}", self.origin.display());

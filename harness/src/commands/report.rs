@@ -5,7 +5,7 @@ use crate::cli::ReportArgs;
 use crate::console::{self, print_line};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::bus;
-use gauntlet_report::{RunModel, junit, html, table};
+use gauntlet_report::{RunModel, html, junit, table};
 use std::path::Path;
 
 /// With `verbose`, every promise is listed with its result.

@@ -18,7 +18,7 @@ use gauntlet_experiments::search::Settings;
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::stream::Stream;
 use gauntlet_report::terminal::{Style, Terminal};
-use gauntlet_report::{Reporter, Reporters, junit, markdown, html};
+use gauntlet_report::{Reporter, Reporters, html, junit, markdown};
 use gauntlet_scenarios::registry;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -4,7 +4,7 @@ use gauntlet_cluster::images::names;
 use gauntlet_core::contract::workload::{Image, ImageSource};
 use gauntlet_core::manifests::image::short_name;
 use gauntlet_core::manifests::image::without_tag;
-use gauntlet_core::resolved_image::{ResolvedImages, ResolvedImage};
+use gauntlet_core::resolved_image::{ResolvedImage, ResolvedImages};
 use gauntlet_core::{Error, suggest};
 use gauntlet_engine::system::System;
 use gauntlet_proposal::add_stubs;
@@ -38,7 +38,9 @@ pub async fn replaced(mut system: System, replacements: &[(String, String)]) -> 
 
 /// The system and its previous release with a listener for each image that cannot be had.
 pub async fn with_stubs(mut system: System, resolved_images: &ResolvedImages) -> System {
-    let lacking = resolved_images.iter().filter(|(_, supply)| matches!(supply, ResolvedImage::Unavailable { .. } | ResolvedImage::Missing { .. }));
+    let lacking = resolved_images
+        .iter()
+        .filter(|(_, supply)| matches!(supply, ResolvedImage::Unavailable { .. } | ResolvedImage::Missing { .. }));
     let lacking: BTreeSet<&str> = lacking.map(|(name, _)| name.as_str()).collect();
     if let Some(previous) = &mut system.previous {
         add(Arc::make_mut(previous), &lacking).await;

@@ -82,7 +82,8 @@ impl Found {
 
     /// Whether it is built upon another input, and their pods would answer for each other.
     fn replaces_base(&self, base: &Self) -> bool {
-        let [own, other] = [self, base].map(|input| Some((input.read.as_ref()?, Path::new(&input.path).canonicalize().ok()?)));
+        let [own, other] =
+            [self, base].map(|input| Some((input.read.as_ref()?, Path::new(&input.path).canonicalize().ok()?)));
         own.zip(other).is_some_and(|((own, directory), (other, base))| {
             directory != base
                 && shared_service(&own.manifests, &other.manifests).is_some()
@@ -105,9 +106,13 @@ impl Found {
     /// The files and directories that it is rendered from.
     fn sources(&self, deployed: &[Manifest]) -> Vec<PathBuf> {
         let is_deployed = |own: &Manifest| deployed.iter().any(|manifest| manifest.object == own.object);
-        let used =
-            self.applications.iter().filter(|application| application.content.iter().flat_map(|content| &content.manifests).any(is_deployed));
-        used.filter_map(|application| application.path.clone()).chain(self.read.iter().map(|_| PathBuf::from(&self.path))).collect()
+        let used = self
+            .applications
+            .iter()
+            .filter(|application| application.content.iter().flat_map(|content| &content.manifests).any(is_deployed));
+        used.filter_map(|application| application.path.clone())
+            .chain(self.read.iter().map(|_| PathBuf::from(&self.path)))
+            .collect()
     }
 }
 
@@ -123,14 +128,19 @@ pub async fn load(paths: &[String], settings: &Settings, arguments: &RunArgs) ->
     ordered.sort_by_cached_key(|input| !input.replaces_outside_host());
     for input in ordered {
         match inputs.iter().find(|overlay| overlay.replaces_base(input)) {
-            Some(overlay) => all.remarks.push(BaseReplaced { base: input.path.clone(), overlay: overlay.path.clone() }.into()),
+            Some(overlay) => {
+                all.remarks.push(BaseReplaced { base: input.path.clone(), overlay: overlay.path.clone() }.into())
+            }
             None => append(&mut all, input.selection()?, &input.path),
         }
     }
     if inputs.iter().any(|input| !input.applications.is_empty()) {
         all.leave_to_controllers();
     }
-    all.remarks.extend(unread::remarks(all.unread.into_iter().map(|unread| unread.error).collect(), &arguments.expect_failure)?);
+    all.remarks.extend(unread::remarks(
+        all.unread.into_iter().map(|unread| unread.error).collect(),
+        &arguments.expect_failure,
+    )?);
     let mut system = system(&inputs, all.units)?;
     system.remarks.extend(all.remarks);
     Ok(system)
@@ -158,7 +168,8 @@ fn choose(inputs: &mut [Found], names: &[String]) -> Result<(), Error> {
 
 /// Adds an input, which waits for all earlier ones.
 fn append(all: &mut Selection, next: Selection, input: &str) {
-    let earlier = all.units.iter().flat_map(|unit| &unit.manifests).map(|manifest| (name_of(&manifest.object), &manifest.object));
+    let earlier =
+        all.units.iter().flat_map(|unit| &unit.manifests).map(|manifest| (name_of(&manifest.object), &manifest.object));
     let earlier = BTreeMap::from_iter(earlier);
     let own = next.units.iter().flat_map(|unit| &unit.manifests).map(|manifest| &manifest.object);
     let replacing =
@@ -175,14 +186,21 @@ fn append(all: &mut Selection, next: Selection, input: &str) {
 
 /// The last definition of each object. A namespace without labels never replaces one that has some.
 fn merged(units: &[Unit]) -> Vec<Manifest> {
-    let numbered = || units.iter().enumerate().flat_map(|(at, unit)| unit.manifests.iter().map(move |manifest| (at, manifest)));
+    let numbered =
+        || units.iter().enumerate().flat_map(|(at, unit)| unit.manifests.iter().map(move |manifest| (at, manifest)));
     let last = BTreeMap::from_iter(numbered().map(|(at, manifest)| (name_of(&manifest.object), at)));
     // Only within a unit may hooks share a name.
-    let stays = |(at, manifest): &(usize, &Manifest)| !sync::is_hook(&manifest.object) || last[&name_of(&manifest.object)] == *at;
+    let stays = |(at, manifest): &(usize, &Manifest)| {
+        !sync::is_hook(&manifest.object) || last[&name_of(&manifest.object)] == *at
+    };
     let all = || numbered().filter(stays).map(|(_, manifest)| manifest);
     let has_labels = |manifest: &Manifest| manifest.object["metadata"]["labels"].is_object();
-    let labelled = Vec::from_iter(all().filter(|manifest| manifest.kind() == "Namespace" && has_labels(manifest)).map(Manifest::name));
-    let kept = all().filter(|manifest| manifest.kind() != "Namespace" || has_labels(manifest) || !labelled.contains(&manifest.name()));
+    let labelled = Vec::from_iter(
+        all().filter(|manifest| manifest.kind() == "Namespace" && has_labels(manifest)).map(Manifest::name),
+    );
+    let kept = all().filter(|manifest| {
+        manifest.kind() != "Namespace" || has_labels(manifest) || !labelled.contains(&manifest.name())
+    });
     manifests::last_of_each(kept.cloned().collect())
 }
 
@@ -203,8 +221,10 @@ fn system(inputs: &[Found], mut units: Vec<Unit>) -> Result<System, Error> {
     let errors = gauntlet_lint::errors(&Manifests::new(&manifests));
     let suggested = namespace::suggested(errors.iter().map(|error| &error.problem));
     system.remarks.extend(suggested.map(|namespace| OtherNamespace { namespace: namespace.to_owned() }.into()));
-    let input =
-        |unit: Unit| Input::new(&unit.manifests, unit.rules, unit.after).declared_by(unit.declaration.map(|declaration| declaration.object));
+    let input = |unit: Unit| {
+        Input::new(&unit.manifests, unit.rules, unit.after)
+            .declared_by(unit.declaration.map(|declaration| declaration.object))
+    };
     system.inputs = units.into_iter().map(input).collect();
     let by = renderers.pop().unwrap_or_else(|| Renderer::File(PathBuf::from(&last.path)));
     system.earlier_charts = renderers.iter().filter_map(Renderer::chart).cloned().collect();

@@ -190,7 +190,8 @@ fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
 
 /// Whether a file is a contract. A manifest may have the same name.
 pub fn is_contract(file: &Path) -> bool {
-    let has_overlays = |text: String| yaml::parse::<Value>("", &text).is_ok_and(|document| document.get("overlays").is_some());
+    let has_overlays =
+        |text: String| yaml::parse::<Value>("", &text).is_ok_and(|document| document.get("overlays").is_some());
     file.ends_with(gauntlet_systems::CONTRACT) && gauntlet_confinement::text_of(file).is_ok_and(has_overlays)
 }
 

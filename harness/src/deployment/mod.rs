@@ -33,8 +33,8 @@ use gauntlet_cluster::chart::{is_chart, is_remote};
 use gauntlet_cluster::host;
 use gauntlet_cluster::render::is_kustomization;
 use gauntlet_cluster::render::references::References;
-use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::contract::OverlayContract;
+use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::manifests::node_count;
 use gauntlet_core::{Contract, Error, built_in_check, findings, suggest};
 use gauntlet_engine::system::System;
@@ -61,7 +61,8 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     check_names(&system).await?;
     system.remarks.extend(unread::remarks(unread::of_overlay(&system.left_out), &arguments.expect_failure)?);
     let nodes = node_count::nodes_needed(&system.render().await?.objects);
-    let has_size = arguments.nodes.is_some() || system.overlay_contract().is_some_and(|deployment| deployment.overlay.nodes.is_some());
+    let has_size = arguments.nodes.is_some()
+        || system.overlay_contract().is_some_and(|deployment| deployment.overlay.nodes.is_some());
     if !has_size && u64::from(nodes) > node_count::MIN_NODES {
         system.remarks.push(NodesNeeded { nodes }.into());
     }
@@ -74,10 +75,14 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     requests::check(&system, &arguments.get).await?;
     let system = requests::with_urls(system, &arguments.get)?;
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
-    let overlays = overlays.filter_map(|overlay| Some(overlay.directory.join(&overlay.overlay_contract()?.overlay.path.value)));
+    let overlays =
+        overlays.filter_map(|overlay| Some(overlay.directory.join(&overlay.overlay_contract()?.overlay.path.value)));
     // The overlays of a repository are among its sources.
     let overlays = overlays.chain(
-        system.sources.iter().filter_map(|source| Some(Path::new(&source.file).parent()?.into()).filter(|_| source.has_patches)),
+        system
+            .sources
+            .iter()
+            .filter_map(|source| Some(Path::new(&source.file).parent()?.into()).filter(|_| source.has_patches)),
     );
     arguments.render.check(overlays.chain(system.mutant.clone()).chain(arguments.from.iter().map(Into::into)))?;
     Ok(system)
@@ -163,9 +168,8 @@ pub fn expected_failures(contract: &Contract, given: &[String]) -> Result<Vec<Ex
             return Err(suggest::sentence(id, known.iter().copied()).into_iter().fold(error, Error::hint));
         }
         if reason.trim().is_empty() {
-            return Err(
-                Error::input(format!("--expect-failure {id}: a reason is required")).hint(format!("--expect-failure '{id}=REASON'"))
-            );
+            return Err(Error::input(format!("--expect-failure {id}: a reason is required"))
+                .hint(format!("--expect-failure '{id}=REASON'")));
         }
         let promise = contract.promise_of(id);
         if promise != id {

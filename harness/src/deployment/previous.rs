@@ -80,7 +80,8 @@ fn contract_before(contract: &Contract, old: &[Value], new: &[Value]) -> Contrac
     let mut before = contract.clone();
     before.workloads.retain(|workload| {
         let place = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
-        let is_same_workload = |found: &WorkloadRef| (found.kind.as_str(), found.namespace.as_str(), found.name.as_str()) == place;
+        let is_same_workload =
+            |found: &WorkloadRef| (found.kind.as_str(), found.namespace.as_str(), found.name.as_str()) == place;
         old.iter().any(is_same_workload) || !new.iter().any(is_same_workload)
     });
     before

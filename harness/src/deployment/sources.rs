@@ -17,8 +17,11 @@ pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
     inputs.iter().for_each(|input| collect(input, &mut files, &mut seen));
     let source = |SourceFile { path, has_patches }: SourceFile| {
         let file = relative(&path, &here);
-        let objects =
-            known.iter().filter(|manifest| manifest.file == file).map(|manifest| [manifest.kind(), manifest.name()].map(str::to_owned)).collect();
+        let objects = known
+            .iter()
+            .filter(|manifest| manifest.file == file)
+            .map(|manifest| [manifest.kind(), manifest.name()].map(str::to_owned))
+            .collect();
         // A path that climbs far is longer than the absolute one.
         let file = if file.len() <= path.as_os_str().len() { file } else { path.display().to_string() };
         Some(Source { file, text: gauntlet_confinement::text_of(&path).ok()?, objects, has_patches })
@@ -39,13 +42,24 @@ fn collect(input: &Path, files: &mut Vec<SourceFile>, seen: &mut BTreeSet<PathBu
         files.push(SourceFile { path, has_patches: false });
     } else if let Some(own) = Kustomization::read(&path) {
         files.extend(
-            own.patches.into_iter().rev().chain([own.file]).filter_map(|file| Some(SourceFile { path: file.canonicalize().ok()?, has_patches: true })),
+            own.patches
+                .into_iter()
+                .rev()
+                .chain([own.file])
+                .filter_map(|file| Some(SourceFile { path: file.canonicalize().ok()?, has_patches: true })),
         );
         own.components.iter().rev().chain(&own.resources).for_each(|part| collect(part, files, seen));
     } else {
         let is_manifest = |file: &PathBuf| {
-            file.extension().is_some_and(|extension| ["yaml", "yml", "json", "tpl"].iter().any(|known| extension == *known))
+            file.extension()
+                .is_some_and(|extension| ["yaml", "yml", "json", "tpl"].iter().any(|known| extension == *known))
         };
-        files.extend(files_in(&path).into_iter().flatten().filter(is_manifest).map(|path| SourceFile { path, has_patches: false }));
+        files.extend(
+            files_in(&path)
+                .into_iter()
+                .flatten()
+                .filter(is_manifest)
+                .map(|path| SourceFile { path, has_patches: false }),
+        );
     }
 }

@@ -18,16 +18,16 @@ findings! {
 /// The input is invalid, or the gap is not expected. The error names all that is unread.
 pub fn remarks(unread: Vec<Error>, expected_failures: &[String]) -> Result<Vec<Finding>, Error> {
     let lines: Vec<String> = unread.iter().map(|error| error.message.clone()).collect();
-    let reason = expected_failures.iter().find_map(|acceptance| acceptance.strip_prefix(COMPLETE.id)?.strip_prefix('='));
+    let reason =
+        expected_failures.iter().find_map(|acceptance| acceptance.strip_prefix(COMPLETE.id)?.strip_prefix('='));
     let Some(worst) = unread.into_iter().min_by_key(|error| error.exit_code() != ExitCode::BadInput) else {
         return Ok(vec![]);
     };
     let error = Error { message: lines.join("\n  "), ..worst };
     match reason {
         _ if error.exit_code() == ExitCode::BadInput => Err(error),
-        None => {
-            Err(error.hint(format!("nothing was deployed; to test what was read: --expect-failure '{}=REASON'", COMPLETE.id)))
-        }
+        None => Err(error
+            .hint(format!("nothing was deployed; to test what was read: --expect-failure '{}=REASON'", COMPLETE.id))),
         Some(reason) => {
             Ok(lines.into_iter().map(|what| UnreadExpected { what, reason: reason.into() }.into()).collect())
         }
@@ -56,7 +56,10 @@ mod tests {
             (vec![gap()], "coverage.complete=why", Ok(1)),
             (vec![gap(), Error::input("no such path")], "coverage.complete=why", Err(ExitCode::BadInput)),
         ] {
-            assert_eq!(remarks(unread, &[given.into()]).map(|remarks| remarks.len()).map_err(|error| error.exit_code()), expected);
+            assert_eq!(
+                remarks(unread, &[given.into()]).map(|remarks| remarks.len()).map_err(|error| error.exit_code()),
+                expected
+            );
         }
     }
 }

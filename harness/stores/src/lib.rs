@@ -7,9 +7,9 @@
 //! - [`volumes`]: the promises about volumes, and PVCs to test them with
 
 pub mod clients;
+pub mod credentials;
 pub mod driver;
 pub mod inventory;
-pub mod credentials;
 pub mod stores;
 pub mod volumes;
 

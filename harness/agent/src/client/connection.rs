@@ -64,13 +64,16 @@ pub fn innermost(error: &dyn StdError) -> String {
 
 /// Whether the connection was refused.
 pub fn is_refusal<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
-    causes.any(|cause| cause.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == ErrorKind::ConnectionRefused))
+    causes.any(|cause| {
+        cause.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == ErrorKind::ConnectionRefused)
+    })
 }
 
 /// Whether an HTTP/2 request definitely was not processed: the server sent GOAWAY with `NO_ERROR` and a last stream id
 /// below the request's (RFC 9113, 8.7), or the connection closed before the request was sent.
 pub fn was_not_processed<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
-    let went_away = |error: &h2::Error| error.is_go_away() && error.is_remote() && error.reason() == Some(h2::Reason::NO_ERROR);
+    let went_away =
+        |error: &h2::Error| error.is_go_away() && error.is_remote() && error.reason() == Some(h2::Reason::NO_ERROR);
     causes.any(|cause| {
         cause.downcast_ref().is_some_and(went_away) || cause.downcast_ref().is_some_and(hyper::Error::is_canceled)
     })
@@ -189,7 +192,9 @@ impl Verifier {
         now: UnixTime,
     ) -> Result<(), Error> {
         if let ServerCertificate::OneOf(known) = expected {
-            let is_shown = |pem: &String| CertificateDer::from_pem_slice(pem.as_bytes()).is_ok_and(|certificate| certificate == *shown);
+            let is_shown = |pem: &String| {
+                CertificateDer::from_pem_slice(pem.as_bytes()).is_ok_and(|certificate| certificate == *shown)
+            };
             if !known.iter().any(is_shown) {
                 return Err(refusal(
                     "the certificate is not that of the Secret which the deployment names for this host",

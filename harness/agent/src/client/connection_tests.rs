@@ -27,7 +27,9 @@ fn a_certificate_is_right_for_its_host_while_it_is_valid() {
     let other = made();
     let algorithms = ClientConfig::builder().crypto_provider().signature_verification_algorithms;
     let verifier = Verifier { by_host: HashMap::new(), algorithms };
-    let one_of = |known: &[&rcgen::Certificate]| ServerCertificate::OneOf(known.iter().map(|certificate| certificate.pem()).collect());
+    let one_of = |known: &[&rcgen::Certificate]| {
+        ServerCertificate::OneOf(known.iter().map(|certificate| certificate.pem()).collect())
+    };
     // Certificates of tests are valid from 1975 to 4096.
     let early = 0;
     let now = 1_800_000_000;

@@ -37,7 +37,9 @@ fn flipped(root: &Path, named: &str, seed: Seed) -> Result<Vec<BitFlip>> {
     let options = MatchOptions { require_literal_separator: true, ..MatchOptions::new() };
     let mut paths: Vec<String> = files::entries(root)?.into_iter().map(|entry| entry.path).collect();
     paths.retain(|path| pattern.matches_with(path, options));
-    paths.sort_by_cached_key(|path| Reverse(fs::metadata(root.join(path)).and_then(|metadata| metadata.modified()).ok()));
+    paths.sort_by_cached_key(|path| {
+        Reverse(fs::metadata(root.join(path)).and_then(|metadata| metadata.modified()).ok())
+    });
     let mut flips = Vec::new();
     for path in paths {
         if flips.len() < MOST_FILES {

@@ -7,10 +7,10 @@
 
 mod bit_flips;
 pub(crate) mod bytes;
-mod truncate;
 mod files;
 mod notes;
 mod transfer;
+mod truncate;
 
 use anyhow::{Context, Result};
 use clap::Subcommand;

@@ -38,7 +38,9 @@ fn unpack_line(line: &str, directory: &Path) -> Result<()> {
 fn packed(directory: &Path, since: SystemTime) -> Result<String> {
     let mut files = files_below(directory)?;
     // The time of the last change of status says nothing: `fsGroup` renews it at each mount.
-    files.retain(|(_, metadata)| [metadata.modified(), metadata.created()].into_iter().flatten().any(|time| time >= since));
+    files.retain(|(_, metadata)| {
+        [metadata.modified(), metadata.created()].into_iter().flatten().any(|time| time >= since)
+    });
     let size: u64 = files.iter().map(|(_, metadata)| metadata.len()).sum();
     ensure!(size <= MAX_BYTES, "the new files have more than {} MiB", MAX_BYTES >> 20);
     let mut archive = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));

@@ -82,7 +82,8 @@ impl Connection {
         }
         let tls = self.ca.as_ref().map(|ca| TlsFiles { ca: ca.into(), identity });
         let servers = self.url.as_deref().unwrap_or("nats://127.0.0.1:4222").split(',');
-        let settings = NatsSettings { servers: servers.map(|server| server.trim().to_owned()).collect(), tls, replicas: 1 };
+        let settings =
+            NatsSettings { servers: servers.map(|server| server.trim().to_owned()).collect(), tls, replicas: 1 };
         settings.connect_with("nats", self.credentials()?).await
     }
 
@@ -108,7 +109,8 @@ fn credentials_in(url: &str) -> Connection {
     let Some((credentials, _)) = first.split_once("://").map_or(first, |(_, rest)| rest).rsplit_once('@') else {
         return Connection::default();
     };
-    let (user, password) = credentials.split_once(':').map_or((credentials, None), |(user, password)| (user, Some(password.to_owned())));
+    let (user, password) =
+        credentials.split_once(':').map_or((credentials, None), |(user, password)| (user, Some(password.to_owned())));
     Connection { user: Some(user.to_owned()), password, ..Connection::default() }
 }
 

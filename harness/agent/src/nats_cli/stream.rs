@@ -129,7 +129,10 @@ pub(super) struct Settings {
 impl Settings {
     /// Applies these settings on top of `base`.
     fn over(&self, base: Value) -> Result<Value> {
-        let retention = self.retention.as_deref().map(|retention| if retention.starts_with("work") { "workqueue" } else { retention });
+        let retention = self
+            .retention
+            .as_deref()
+            .map(|retention| if retention.starts_with("work") { "workqueue" } else { retention });
         let options = json!({
             "name": self.name, "subjects": self.subjects, "description": self.description, "storage": self.storage,
             "num_replicas": self.replicas, "retention": retention, "discard": self.discard, "max_msgs": self.max_msgs,

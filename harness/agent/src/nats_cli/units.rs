@@ -40,8 +40,10 @@ pub(super) fn nanoseconds(text: &str) -> Result<u64, String> {
 pub(super) fn bytes(text: &str) -> Result<i64, String> {
     let (number, unit) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
     let unit = unit.to_lowercase();
-    let power = ["", "k", "m", "g", "t"].iter().zip(0..).find(|(prefix, _)| **prefix == unit.trim_end_matches(['b', 'i']));
-    let size = number.parse::<i64>().ok().zip(power).and_then(|(number, (_, power))| number.checked_mul(1024_i64.pow(power)));
+    let power =
+        ["", "k", "m", "g", "t"].iter().zip(0..).find(|(prefix, _)| **prefix == unit.trim_end_matches(['b', 'i']));
+    let size =
+        number.parse::<i64>().ok().zip(power).and_then(|(number, (_, power))| number.checked_mul(1024_i64.pow(power)));
     size.ok_or_else(|| format!("{text:?} is not a size such as 512, 10MB or 1GiB"))
 }
 

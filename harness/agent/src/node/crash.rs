@@ -1,6 +1,6 @@
-//! Crashes containers and keeps them down: their processes are killed, and the restarted ones are stopped with SIGSTOP until release.
-//! Killing them repeatedly would outlast the fault, since the kubelet's CrashLoopBackOff delays restarts by up to five
-//! minutes.
+//! Crashes containers and keeps them down: their processes are killed, and the restarted ones are stopped with SIGSTOP
+//! until release. Killing them repeatedly would outlast the fault, since the kubelet's CrashLoopBackOff delays restarts
+//! by up to five minutes.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -15,8 +15,8 @@ use nix::unistd::Pid;
 use super::processes::{self, Newcomers, Process};
 
 pub struct Crashes {
-    /// For each crashed container, the longest time its replacement may have run before it was stopped. `None` until it is
-    /// restarted.
+    /// For each crashed container, the longest time its replacement may have run before it was stopped. `None` until it
+    /// is restarted.
     kept_down: BTreeMap<Container, Option<Duration>>,
     newcomers: Newcomers,
     /// Time of the last scan for new processes.
@@ -95,8 +95,8 @@ impl Crashes {
         }
     }
 
-    /// Releases a container. Returns how long its replacement may have run while it was kept down, or `None` if it was not
-    /// kept down.
+    /// Releases a container. Returns how long its replacement may have run while it was kept down, or `None` if it was
+    /// not kept down.
     ///
     /// # Errors
     /// SIGCONT cannot be sent to a process. The container stays down.

@@ -1,7 +1,8 @@
 //! `agent node`: the node agent. Performs operations on one node's pods that the Kubernetes API does not offer, under a
 //! lease.
 //!
-//! - [`processes`]: maps processes to containers; [`crash`]: crashes containers and keeps them down; [`pause`]: pauses and clock skews
+//! - [`processes`]: maps processes to containers; [`crash`]: crashes containers and keeps them down; [`pause`]: pauses
+//!   and clock skews
 //! - [`traffic`]: network faults in pods; [`netns`]: enters their network namespaces
 //!
 //! It runs privileged, since it must see and signal the node's processes. All faults are healed when no request arrives

@@ -71,7 +71,8 @@ struct Gateway {
 /// Serves until SIGTERM. `/_authority` has the certificate to trust, and `/_refusal` the error code of the last
 /// request that was refused since the previous question.
 pub async fn run(args: GatewayArgs) -> Result<()> {
-    let authority = Authority::new(args.hosts.iter().filter(|host| host.parse::<Ipv4Addr>().is_ok()).cloned().collect())?;
+    let authority =
+        Authority::new(args.hosts.iter().filter(|host| host.parse::<Ipv4Addr>().is_ok()).cloned().collect())?;
     let pem = authority.pem();
     let tls = ServerConfig::builder().with_no_client_auth().with_cert_resolver(Arc::new(authority));
     let listener = http_server::bind((Ipv4Addr::UNSPECIFIED, args.port).into()).await?;

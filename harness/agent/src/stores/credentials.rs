@@ -1,7 +1,8 @@
-//! The credentials that the harness has found for this client. They take precedence over the variables of each protocol.
+//! The credentials that the harness has found for this client. They take precedence over the variables of each
+//! protocol.
 
 use anyhow::{Context, Result};
-use gauntlet_core::credentials::{Credentials, ClientCredentials, VARIABLE};
+use gauntlet_core::credentials::{ClientCredentials, Credentials, VARIABLE};
 use rustls::ClientConfig;
 
 use crate::settings::env;

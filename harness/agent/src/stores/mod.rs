@@ -7,8 +7,8 @@
 //! `seed` and `contents` are `fill` and `dump` for a backup of which nothing says what it holds.
 
 mod closed;
-pub mod etcd;
 pub mod credentials;
+pub mod etcd;
 pub mod mysql;
 pub mod nats;
 pub mod postgres;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow, bail};
 use async_trait::async_trait;
-use gauntlet_core::credentials::{Candidates, Granted, Credentials, Tls};
+use gauntlet_core::credentials::{Candidates, Credentials, Granted, Tls};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 
@@ -24,7 +24,12 @@ const BEGUN_WITHIN: Duration = Duration::from_secs(40);
 #[async_trait]
 pub trait Trial: Sync {
     /// Leaves the server's data as it is. `prefixes` begins with the empty one.
-    async fn attempt(&self, server: SocketAddr, credentials: Credentials, prefixes: &[String]) -> Result<Rights, Refusal>;
+    async fn attempt(
+        &self,
+        server: SocketAddr,
+        credentials: Credentials,
+        prefixes: &[String],
+    ) -> Result<Rights, Refusal>;
 
     /// Whether servers greet a client before the handshake of TLS, unless they are told otherwise.
     fn may_shake_hands_first(&self) -> bool {
@@ -100,7 +105,8 @@ async fn search(trial: &dyn Trial, server: SocketAddr, candidates: &Candidates) 
             break;
         }
     }
-    best(&accepted).unwrap_or_else(|| bail!(reasons(if of_credentials.is_empty() { &of_connections } else { &of_credentials })))
+    best(&accepted)
+        .unwrap_or_else(|| bail!(reasons(if of_credentials.is_empty() { &of_connections } else { &of_credentials })))
 }
 
 /// Without TLS, with it, and with each certificate.
@@ -122,12 +128,18 @@ fn best(accepted: &[Rights]) -> Option<Result<Granted>> {
         return Some(Err(anyhow!("{why:#}")));
     }
     let refusal = client.writes.as_ref().err().map(|why| format!("{why:#}"));
-    Some(Ok(Granted { client: client.credentials.clone(), observer: observer.credentials.clone(), refusal, cli_input: None }))
+    Some(Ok(Granted {
+        client: client.credentials.clone(),
+        observer: observer.credentials.clone(),
+        refusal,
+        cli_input: None,
+    }))
 }
 
 /// The first and the last.
 fn reasons(errors: &[anyhow::Error]) -> String {
-    let mut texts: Vec<String> = errors.first().into_iter().chain(errors.last()).map(|error| format!("{error:#}")).collect();
+    let mut texts: Vec<String> =
+        errors.first().into_iter().chain(errors.last()).map(|error| format!("{error:#}")).collect();
     texts.dedup();
     texts.join("; ")
 }
@@ -162,7 +174,8 @@ mod tests {
             ("app", "may not ask"),
             ("old older", "wrong password"),
         ] {
-            let credential_sets = origins.split(' ').map(|origin| Credentials { origin: origin.to_owned(), ..Credentials::default() });
+            let credential_sets =
+                origins.split(' ').map(|origin| Credentials { origin: origin.to_owned(), ..Credentials::default() });
             let candidates = Candidates { credential_sets: credential_sets.collect(), ..Candidates::default() };
             let found = match search(&Server, ([127, 0, 0, 1], 1).into(), &candidates).await {
                 Ok(chosen) => format!("{} {} {:?}", chosen.client.origin, chosen.observer.origin, chosen.refusal),

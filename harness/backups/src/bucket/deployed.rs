@@ -28,7 +28,8 @@ pub async fn find(
     if !ctx.cluster().capabilities().contains(&Capability::DivertHosts) && !is_minio(&spec) {
         return Err(lacks("MinIO, and another server may pass requests on to a real bucket"));
     }
-    let port = list(&service.object["spec"], "ports").find(|service_port| port.is_none_or(|port| service_port["port"] == port));
+    let port = list(&service.object["spec"], "ports")
+        .find(|service_port| port.is_none_or(|port| service_port["port"] == port));
     let port = port.and_then(|port| u16::try_from(ready::port_of(pod, target_port(port))?).ok());
     let port = port.ok_or_else(|| lacks("port that the job calls"))?;
     let own = Settings::read(ctx, service.namespace(), &spec).await?;
@@ -51,15 +52,21 @@ fn serves(pod: &Pod, service: &Manifest) -> bool {
 }
 
 fn is_minio(spec: &Value) -> bool {
-    let has = |field: &str, word: &str| containers(spec).iter().any(|container| container[field].to_string().contains(word));
+    let has =
+        |field: &str, word: &str| containers(spec).iter().any(|container| container[field].to_string().contains(word));
     has("image", "minio") && !has("command", "gateway") && !has("args", "gateway")
 }
 
 fn credential_sets(Settings { variables, .. }: &Settings) -> Vec<Credentials> {
-    let region = variables.iter().find(|(name, _)| name.contains("_REGION")).map_or("us-east-1", |(_, region)| region.as_str());
+    let region =
+        variables.iter().find(|(name, _)| name.contains("_REGION")).map_or("us-east-1", |(_, region)| region.as_str());
     let credentials = |(name, key): (&String, &String)| {
         let secret = |(own, other): &(&str, &str)| variables.get(&format!("{}{other}", name.strip_suffix(*own)?));
-        Some(Credentials { key: key.clone(), secret: PAIRS.iter().find_map(secret)?.clone(), region: region.to_owned() })
+        Some(Credentials {
+            key: key.clone(),
+            secret: PAIRS.iter().find_map(secret)?.clone(),
+            region: region.to_owned(),
+        })
     };
     variables.iter().filter_map(credentials).collect()
 }

@@ -39,7 +39,8 @@ impl Endpoint {
         let authority = rest.rsplit('@').next()?.split(['/', '?']).next()?;
         let (host, port) = authority.split_once(':').unwrap_or((authority, ""));
         let host = host.trim_start_matches("%(bucket)s.").trim_end_matches('.').to_lowercase();
-        let implied = [("http", 80), ("https", 443)].into_iter().find(|(name, _)| *name == scheme).map(|default| default.1);
+        let implied =
+            [("http", 80), ("https", 443)].into_iter().find(|(name, _)| *name == scheme).map(|default| default.1);
         let is_known = host.rsplit('.').take(2).all(|label| !label.contains('*'));
         let port = port.parse().ok().or(implied);
         (is_known && dns::is_subdomain(&host.replace('*', "x"))).then_some(Self { host, port })
@@ -48,8 +49,9 @@ impl Endpoint {
     /// For a pod in `namespace`.
     pub fn place<'a>(&self, manifests: &Manifests<'a>, namespace: &str) -> Place<'a> {
         let names = service_names(&self.host, namespace);
-        let is_named =
-            |manifest: &&Manifest| names.iter().any(|of| (of.service, of.namespace) == (manifest.name(), manifest.namespace()));
+        let is_named = |manifest: &&Manifest| {
+            names.iter().any(|of| (of.service, of.namespace) == (manifest.name(), manifest.namespace()))
+        };
         if let Some(service) = manifests.by_kind("Service").find(is_named) {
             return match service.object["spec"]["externalName"].as_str() {
                 Some(host) => Self { host: host.trim_end_matches('.').to_owned(), port: self.port }.outside(manifests),
@@ -69,7 +71,10 @@ impl Endpoint {
 }
 
 pub fn words(statement: &str) -> Vec<&str> {
-    statement.split(|character: char| character.is_whitespace() || "=,\"'`".contains(character)).filter(|word| !word.is_empty()).collect()
+    statement
+        .split(|character: char| character.is_whitespace() || "=,\"'`".contains(character))
+        .filter(|word| !word.is_empty())
+        .collect()
 }
 
 pub fn named(statements: &[String]) -> BTreeSet<Endpoint> {
@@ -84,7 +89,8 @@ fn in_statement(statement: &str) -> Vec<Endpoint> {
         if words.contains(&"curl") || words.contains(&"wget") { is_signed } else { s3::is_mentioned(statement) };
     let endpoint = |(before, word): (&str, &str)| {
         // As restic names a repository.
-        let repository = word.strip_prefix("s3:").filter(|repository| repository.contains("://") || has_domain(repository));
+        let repository =
+            word.strip_prefix("s3:").filter(|repository| repository.contains("://") || has_domain(repository));
         let is_url = word.starts_with("http://") || word.starts_with("https://");
         let is_named = is_key(before) || (before == "--host" && is_for_s3);
         let is_endpoint = if is_url { is_named || is_for_s3 } else { is_named && !word.contains("://") };

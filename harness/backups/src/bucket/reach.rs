@@ -25,10 +25,14 @@ const LOCAL_VOLUMES: [&str; 7] =
 /// Why a pod may write outside of the cluster, as the end of a sentence about it.
 pub fn way_out(manifests: &Manifests<'_>, namespace: &str, spec: &Value, statements: &[String]) -> Option<String> {
     let mut images = containers(spec).into_iter().filter_map(|container| container["image"].as_str());
-    if let Some(image) = images.find(|image| !is_official(image) || s3::is_mentioned(image) || image.contains("aws-cli")) {
+    if let Some(image) =
+        images.find(|image| !is_official(image) || s3::is_mentioned(image) || image.contains("aws-cli"))
+    {
         return Some(format!("runs the image {image}"));
     }
-    let mut words = statements.iter().flat_map(|statement| statement.split(|character: char| !character.is_alphanumeric() && character != '-'));
+    let mut words = statements
+        .iter()
+        .flat_map(|statement| statement.split(|character: char| !character.is_alphanumeric() && character != '-'));
     if let Some(word) = words.find(|word| SENDERS.split(' ').any(|sender| sender == *word) || s3::is_mentioned(word)) {
         return Some(format!("names {word}"));
     }
@@ -39,7 +43,8 @@ pub fn way_out(manifests: &Manifests<'_>, namespace: &str, spec: &Value, stateme
     let is_remote = |spec: &Value| spec["hostPath"].is_null() && spec["local"].is_null();
     let has_remote = manifests.by_kind("PersistentVolume").any(|volume| is_remote(&volume.object["spec"]));
     let may_be_remote = |volume: &&Value| {
-        LOCAL_VOLUMES.iter().all(|kind| volume[*kind].is_null()) || (has_remote && volume["persistentVolumeClaim"].is_object())
+        LOCAL_VOLUMES.iter().all(|kind| volume[*kind].is_null())
+            || (has_remote && volume["persistentVolumeClaim"].is_object())
     };
     list(spec, "volumes").find(may_be_remote).map(|volume| format!("mounts the volume {}", volume["name"]))
 }
@@ -47,7 +52,8 @@ pub fn way_out(manifests: &Manifests<'_>, namespace: &str, spec: &Value, stateme
 /// The hosts of URLs, and the values of settings for a host.
 fn hosts(statement: &str) -> Vec<Endpoint> {
     let words = endpoint::words(statement);
-    let names_host = |word: &str| word == "-h" || HOST_SETTINGS.iter().any(|setting| word.to_lowercase().ends_with(setting));
+    let names_host =
+        |word: &str| word == "-h" || HOST_SETTINGS.iter().any(|setting| word.to_lowercase().ends_with(setting));
     let values = words.windows(2).filter(|pair| names_host(pair[0])).map(|pair| pair[1]);
     let urls = words.iter().copied().filter(|word| word.contains("://"));
     let attached = words.iter().filter_map(|word| word.strip_prefix("-h")).filter(|host| host.contains('.'));

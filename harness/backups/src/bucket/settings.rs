@@ -48,7 +48,8 @@ impl Settings {
     /// values, and unknown ones by `*`.
     pub fn statements(&self) -> Vec<String> {
         let mut known = self.variables.clone();
-        let mut all: Vec<String> = known.iter().map(|(name, value)| format!("{name}={}", expanded(value, &known))).collect();
+        let mut all: Vec<String> =
+            known.iter().map(|(name, value)| format!("{name}={}", expanded(value, &known))).collect();
         let text = self.texts.join("\n").replace("\\\n", " ");
         let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
         for statement in lines.flat_map(|line| line.split([';', '|', '&'])) {

@@ -56,7 +56,8 @@ impl Stub {
         let name = format!("gauntlet-bucket-{}", STARTED.fetch_add(1, Ordering::Relaxed));
         let credentials = Credentials { key: name.clone(), secret: name.clone(), region: "any".to_owned() };
         keys.insert(name.clone());
-        let server = Server { namespace: ownership::name(&ctx.run, "buckets"), pod: name, port: GATEWAY_PORT, credentials };
+        let server =
+            Server { namespace: ownership::name(&ctx.run, "buckets"), pod: name, port: GATEWAY_PORT, credentials };
         let hosts = endpoints.iter().map(|endpoint| endpoint.host.clone()).chain(OF_AWS.map(str::to_owned)).collect();
         let ports = endpoints.iter().filter_map(|endpoint| endpoint.port).chain([80, 443]).collect();
         let keys = json!({"apiVersion": "v1", "kind": "Secret",
@@ -78,8 +79,10 @@ impl Stub {
     ) -> Result<(), Error> {
         let objects = vec![namespaces::object(&self.server.namespace), self.keys.clone(), self.pod.clone()];
         own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, READY_WITHIN, ctx.progress()).await?;
-        let address =
-            ctx.view().until("the S3 server to run", READY_WITHIN, ctx.progress(), |snapshot| self.address(snapshot)).await??;
+        let address = ctx
+            .view()
+            .until("the S3 server to run", READY_WITHIN, ctx.progress(), |snapshot| self.address(snapshot))
+            .await??;
         self.authority = self.ask(ctx, "/_authority").await?;
         self.diversion = Some(Diversion { hosts, ports, to: SocketAddr::new(address, GATEWAY_PORT) });
         Ok(())
@@ -145,7 +148,8 @@ impl Stub {
 
 /// Adds an entry to a list, in place of one with the same name.
 fn put(object: &mut Value, field: &str, entry: Value) {
-    let mut entries: Vec<Value> = list(object, field).filter(|existing| existing["name"] != entry["name"]).cloned().collect();
+    let mut entries: Vec<Value> =
+        list(object, field).filter(|existing| existing["name"] != entry["name"]).cloned().collect();
     entries.push(entry);
     object[field] = entries.into();
 }

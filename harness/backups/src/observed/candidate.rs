@@ -85,8 +85,12 @@ impl<'a> Candidate<'a> {
     /// PVC it mounts. If there are none, they are those whose image it runs or after which it is named.
     pub fn stores(&self) -> Vec<&'a Store> {
         let unusable = self.ctx.unusable_stores().iter().map(|(store, _)| store);
-        let all =
-            self.ctx.overlay_contract().stores().chain(unusable).filter(|store| gauntlet_stores::driver::has_data(store));
+        let all = self
+            .ctx
+            .overlay_contract()
+            .stores()
+            .chain(unusable)
+            .filter(|store| gauntlet_stores::driver::has_data(store));
         let (reached, others): (Vec<_>, Vec<_>) = all.partition(|store| self.calls(store) || self.mounts(store));
         if reached.is_empty() { others.into_iter().filter(|store| self.resembles(store)).collect() } else { reached }
     }

@@ -3,8 +3,8 @@
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::Manifests;
 use gauntlet_core::manifests::container::Container;
-use gauntlet_stores::driver::restore::Databases;
 use gauntlet_stores::credentials::Given;
+use gauntlet_stores::driver::restore::Databases;
 use regex::Regex;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -33,7 +33,8 @@ pub struct Names {
 pub fn named(manifests: &Manifests<'_>, store: &Store) -> Names {
     let serving = manifests.workloads.iter().filter(|workload| workload.is_serving());
     let (members, others): (Vec<_>, Vec<_>) = serving.partition(|workload| store.runs_in(workload.name));
-    let hosts: Vec<&str> = members.iter().copied().flat_map(|member| manifests.services(member)).map(|service| service.name()).collect();
+    let hosts: Vec<&str> =
+        members.iter().copied().flat_map(|member| manifests.services(member)).map(|service| service.name()).collect();
     let [servers, others] = [members, others].map(|workloads| {
         let containers = workloads.into_iter().flat_map(|workload| Container::all(manifests, workload));
         containers.map(|container| Given::new(String::new(), &container)).collect::<Vec<_>>()
@@ -51,7 +52,8 @@ fn names_for(hosts: &[&str], servers: &[Given], others: &[Given]) -> Names {
         let own = addresses.iter().filter(|(host, _)| words(host).any(|word| hosts.contains(&word)));
         let own: Vec<String> = own.map(|(_, name)| name.clone()).collect();
         // A caller with an address may import the server's variables for the sake of a password.
-        let is_meant = |address: &&(String, String)| own.is_empty() || servers.iter().all(|of| !of.variables.contains(address));
+        let is_meant =
+            |address: &&(String, String)| own.is_empty() || servers.iter().all(|of| !of.variables.contains(address));
         let set: Vec<String> = texts.iter().filter(is_meant).flat_map(|(name, text)| in_settings(name, text)).collect();
         of_all.extend(addresses.into_iter().map(|(_, name)| name).chain(set.clone()));
         if given.mentions(hosts) {
@@ -71,7 +73,9 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 
 /// The hosts of each address, with its database.
 fn in_addresses(text: &str) -> Vec<(String, String)> {
-    let all = ADDRESS.captures_iter(text).filter(|captures| !captures.get(1).is_some_and(|scheme| scheme.as_str().starts_with("http")));
+    let all = ADDRESS
+        .captures_iter(text)
+        .filter(|captures| !captures.get(1).is_some_and(|scheme| scheme.as_str().starts_with("http")));
     all.map(|captures| (captures[2].to_owned(), captures[3].to_owned())).collect()
 }
 

@@ -58,7 +58,11 @@ impl<'a> OwnPod<'a> {
         let metadata = json!({"name": name, "namespace": namespace, "labels": {AGENT_LABEL: "backup"}});
         let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec});
         own_pods::create(ctx.access(), &ctx.run, vec![pod], Namespaces::OfRun, WITHIN, ctx.progress()).await?;
-        let done = match ctx.view().until(&format!("{name} to run"), WITHIN, ctx.progress(), |snapshot| self.runs(snapshot)).await {
+        let done = match ctx
+            .view()
+            .until(&format!("{name} to run"), WITHIN, ctx.progress(), |snapshot| self.runs(snapshot))
+            .await
+        {
             Ok(()) => Ok(work.await),
             Err(error) => Err(error),
         };

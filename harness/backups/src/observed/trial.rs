@@ -15,7 +15,9 @@ use gauntlet_core::connections::failed;
 use gauntlet_core::contract::store::{Store, five_minutes};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::startup::StartupCause;
-use gauntlet_core::{Check, CheckKind, CheckResult, Error, Finding, Situation, Subject, built_in_check, findings, words};
+use gauntlet_core::{
+    Check, CheckKind, CheckResult, Error, Finding, Situation, Subject, built_in_check, findings, words,
+};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::restore::Files;
 use gauntlet_stores::driver::{self, Members};
@@ -238,7 +240,8 @@ impl<'a> Trial<'a> {
     }
 
     fn has_stubs(&self) -> bool {
-        let is_stub = |container: &Value| images::is_substitute(container, &self.ctx.overlay_contract().contract.images);
+        let is_stub =
+            |container: &Value| images::is_substitute(container, &self.ctx.overlay_contract().contract.images);
         self.ctx.deployed_objects().iter().flat_map(images::containers).any(is_stub)
     }
 

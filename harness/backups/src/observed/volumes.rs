@@ -71,10 +71,12 @@ pub async fn rename(ctx: &InspectionContext, writer: &Pod, names: &BTreeMap<Stri
 
 /// The persistent volumes to which some of a pod's containers can write.
 fn writable(spec: &Value, is_meant: impl Fn(&Value) -> bool) -> Vec<Value> {
-    let containers = list(spec, "initContainers").chain(list(spec, "containers")).filter(|container| is_meant(container));
+    let containers =
+        list(spec, "initContainers").chain(list(spec, "containers")).filter(|container| is_meant(container));
     let mounts: Vec<&Value> = containers.flat_map(|container| list(container, "volumeMounts")).collect();
     let persistent = list(spec, "volumes").filter(|volume| TRANSIENT.iter().all(|kind| volume[*kind].is_null()));
-    let is_written = |volume: &&Value| mounts.iter().any(|mount| mount["name"] == volume["name"] && mount["readOnly"] != true);
+    let is_written =
+        |volume: &&Value| mounts.iter().any(|mount| mount["name"] == volume["name"] && mount["readOnly"] != true);
     persistent.filter(is_written).cloned().collect()
 }
 

@@ -99,7 +99,8 @@ fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) ->
     if let Some((replicas, status)) = tolerance.replicas.as_mut().zip(fleet.surveyed(&store.name)) {
         replicas.acknowledges_alone_for = replicas.acknowledges_alone_for.or(status.settings.acknowledges_alone_for);
     }
-    let is_asynchronous = tolerance.replicas.is_some_and(|replicas| replicas.acknowledges_alone_for != Some(Duration::ZERO));
+    let is_asynchronous =
+        tolerance.replicas.is_some_and(|replicas| replicas.acknowledges_alone_for != Some(Duration::ZERO));
     let may_lose = is_asynchronous
         && !store.is_cache()
         && tolerance.share.as_ref().is_none_or(|share| share.allowance != Allowance::NONE);

@@ -129,16 +129,19 @@ impl Part<'_> {
         let tolerable = if matches!(client, Client::Own(_)) { Tolerable::Failover } else { Tolerable::Downtime };
         let situation = self.situation();
         let endpoint = servers::hosts(client).first().and_then(|host| servers::endpoint_of(ctx, host));
-        let promise = endpoint.map_or(built_in_check::SERVES.id, |endpoint| allowance::promise(ctx, endpoint, &situation));
+        let promise =
+            endpoint.map_or(built_in_check::SERVES.id, |endpoint| allowance::promise(ctx, endpoint, &situation));
         let mut demand = self.usual(ctx, client.name(), promise, tolerable);
         demand.servers = servers::behind_client(ctx, client);
         let stated = endpoint.and_then(|endpoint| self.stated(&endpoint.name));
-        let promised = endpoint.and_then(|endpoint| allowance::promised_errors(ctx, endpoint, &situation, self.is_planned()));
+        let promised =
+            endpoint.and_then(|endpoint| allowance::promised_errors(ctx, endpoint, &situation, self.is_planned()));
         let has_default = self.has_default_share(client.name()) && stated.is_none();
         let share = stated.and_then(|objective| objective.errors_at_most).or(promised);
         let share = share.or_else(|| has_default.then(|| allowance::default_errors(ctx, endpoint)));
         demand.failed_percent = share.map(|share| Limit { at_most: share.0, tolerable });
-        let promised = endpoint.and_then(|endpoint| Some(ctx.overlay_contract().serving(endpoint)?.unavailable_at_most?.0));
+        let promised =
+            endpoint.and_then(|endpoint| Some(ctx.overlay_contract().serving(endpoint)?.unavailable_at_most?.0));
         if let Some(limit) = stated.and_then(|objective| objective.unavailable_at_most).or(promised) {
             demand.unavailable_us.at_most = micros(limit);
         }
@@ -227,8 +230,9 @@ impl Part<'_> {
 /// An inconclusive finding if a busy machine explains the failed requests in `window`.
 fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> Option<Finding> {
     let is_to_endpoint = is_request_to(endpoint);
-    let in_time =
-        |attempt: &&Attempt| is_to_endpoint(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
+    let in_time = |attempt: &&Attempt| {
+        is_to_endpoint(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us)
+    };
     let attempts: Vec<&Attempt> = histories.get(SERVICES)?.attempts.iter().filter(in_time).collect();
     why_late(attempts, endpoint.requests_per_second)
 }

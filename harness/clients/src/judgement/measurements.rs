@@ -10,7 +10,8 @@ use gauntlet_histories::history::{Attempt, Operation, Reply};
 
 /// Reports them for the requests of a demand. Operations of stores have none, since some fail or wait by design.
 pub(super) fn report(ctx: &ResultContext, histories: &Histories, demand: &Demand) {
-    let is_application = Client::for_application(ctx.overlay_contract()).iter().any(|client| client.name() == demand.client);
+    let is_application =
+        Client::for_application(ctx.overlay_contract()).iter().any(|client| client.name() == demand.client);
     let Some(history) = histories.get(&demand.client).filter(|_| is_application || demand.group.is_some()) else {
         return;
     };
@@ -35,7 +36,9 @@ pub(super) fn report(ctx: &ResultContext, histories: &Histories, demand: &Demand
 /// How often a WebSocket or an event stream broke and was reopened at once. No request fails then, but the client
 /// misses what was sent in between.
 fn reopened(attempts: &[&Attempt]) -> Option<Metric> {
-    attempts.iter().find(|attempt| matches!(attempt.op, Operation::WebSocket { .. } | Operation::EventStream { .. }))?;
+    attempts
+        .iter()
+        .find(|attempt| matches!(attempt.op, Operation::WebSocket { .. } | Operation::EventStream { .. }))?;
     let count = attempts.iter().filter(|attempt| attempt.reply == Some(Reply::Reopened)).count();
     Some(Metric::new(names::STREAMS_REOPENED, count as f64, Unit::Connections))
 }

@@ -69,9 +69,12 @@ fn add_store(roles: &mut BTreeMap<String, Role>, deployment: OverlayContract<'_>
 pub(super) async fn roles(ctx: &ResultContext) -> BTreeMap<String, Role> {
     let deployment = ctx.overlay_contract();
     // Without a driver it is unknown which member of a StatefulSet the others can do without.
-    let role =
-        |workload: &WorkloadRef| Role { failover: (workload.kind == "StatefulSet").then(Failover::default), ..Role::default() };
-    let mut roles: BTreeMap<String, Role> = ctx.workloads.iter().map(|workload| (key(workload), role(workload))).collect();
+    let role = |workload: &WorkloadRef| Role {
+        failover: (workload.kind == "StatefulSet").then(Failover::default),
+        ..Role::default()
+    };
+    let mut roles: BTreeMap<String, Role> =
+        ctx.workloads.iter().map(|workload| (key(workload), role(workload))).collect();
     deployment.stores().for_each(|store| add_store(&mut roles, deployment, store));
     let mut graph = ctx.connections();
     match ctx.recent_calls().await {
@@ -90,7 +93,11 @@ fn behind_peer(ctx: &ResultContext, peer: &Peer) -> BTreeSet<String> {
     if peer.kind == "Service" {
         return behind_service(ctx, &peer.name, Some(&peer.namespace));
     }
-    ctx.workloads.iter().filter(|workload| workload.namespace == peer.namespace && workload.name == peer.name).map(key).collect()
+    ctx.workloads
+        .iter()
+        .filter(|workload| workload.namespace == peer.namespace && workload.name == peer.name)
+        .map(key)
+        .collect()
 }
 
 /// The workloads whose pods a Service selects. One without a selector may lead to any store of its namespace, as that
@@ -106,7 +113,10 @@ fn behind_service(ctx: &ResultContext, name: &str, namespace: Option<&str>) -> B
             Some(labels) => workload.pods(&snapshot).any(|pod| selector::carries(pod.labels(), labels)),
             None => ctx.overlay_contract().stores().any(|store| store.runs_in(&workload.name)),
         };
-        let near = ctx.workloads.iter().filter(|workload| workload.namespace == own && namespace.is_none_or(|asked| asked == own));
+        let near = ctx
+            .workloads
+            .iter()
+            .filter(|workload| workload.namespace == own && namespace.is_none_or(|asked| asked == own));
         servers.extend(near.filter(is_behind).map(key));
     }
     servers
@@ -125,7 +135,9 @@ pub(super) fn behind_endpoint(ctx: &ResultContext, endpoint: &Endpoint) -> BTree
 pub(super) fn endpoint_of<'a>(ctx: &'a ResultContext, host: &str) -> Option<&'a Endpoint> {
     ctx.endpoints.iter().find(|endpoint| endpoint.is_outside() && endpoint.host() == host).or_else(|| {
         let (name, namespace) = dns::service_of(host)?;
-        ctx.endpoints.iter().find(|endpoint| endpoint.service == name && namespace.is_none_or(|own| own == endpoint.namespace))
+        ctx.endpoints
+            .iter()
+            .find(|endpoint| endpoint.service == name && namespace.is_none_or(|own| own == endpoint.namespace))
     })
 }
 

@@ -43,10 +43,15 @@ impl<'a> Live<'a> {
         pods.sort_by_key(|pod| pod.manifest.object["status"]["phase"] == "Running");
         let pods = pods.into_iter().filter_map(|pod| {
             let address = pod.manifest.object["status"]["podIP"].as_str()?.parse().ok()?;
-            let owner = workloads.iter().filter(|workload| owns(workload, &pod)).max_by_key(|workload| workload.name.len())?;
+            let owner =
+                workloads.iter().filter(|workload| owns(workload, &pod)).max_by_key(|workload| workload.name.len())?;
             Some((address, (pod, Peer::from_manifest(owner.manifest))))
         });
-        Self { objects, pods: pods.collect(), policies: Policies::from_objects(objects.iter().map(|manifest| &manifest.object)) }
+        Self {
+            objects,
+            pods: pods.collect(),
+            policies: Policies::from_objects(objects.iter().map(|manifest| &manifest.object)),
+        }
     }
 
     pub fn one_pod_of_each(&self) -> Vec<&'a Manifest> {
@@ -84,7 +89,12 @@ impl<'a> Live<'a> {
         if let Some(service) = self.objects.iter().find(|manifest| manifest.object["spec"]["clusterIP"] == text) {
             return self.through(service, attempt);
         }
-        if self.objects.iter().flat_map(|manifest| list(&manifest.object, "endpoints")).any(|endpoint| endpoint["addresses"][0] == text) {
+        if self
+            .objects
+            .iter()
+            .flat_map(|manifest| list(&manifest.object, "endpoints"))
+            .any(|endpoint| endpoint["addresses"][0] == text)
+        {
             let obstacle = self.dropped(attempt, &Peer::api_server(), &self.end(address), port);
             return self.edge(attempt.from, Peer::api_server(), None, obstacle);
         }

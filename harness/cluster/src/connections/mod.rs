@@ -61,5 +61,10 @@ async fn objects(access: &Access, namespaces: BTreeSet<&str>) -> Result<Vec<Valu
 /// All but Gauntlet's own.
 async fn list<K: Clone + Debug + DeserializeOwned + Serialize>(api: Api<K>) -> Result<Vec<Value>, Error> {
     let listed = api.list(&ListParams::default().labels(&format!("!{AGENT_LABEL}"))).await;
-    Ok(listed.with_context(|| "cannot list the peers of connections")?.items.iter().map(|object| json!(object)).collect())
+    Ok(listed
+        .with_context(|| "cannot list the peers of connections")?
+        .items
+        .iter()
+        .map(|object| json!(object))
+        .collect())
 }

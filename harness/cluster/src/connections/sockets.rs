@@ -32,7 +32,8 @@ fn outgoing(table: &str) -> Vec<Attempt> {
         Some((address(fields.next()?)?, address(fields.next()?)?, fields.next()?))
     });
     let (listening, others): (Vec<_>, Vec<_>) = sockets.partition(|(.., state)| *state == LISTEN);
-    let opened = others.into_iter().filter(|(local, ..)| listening.iter().all(|(listener, ..)| listener.port() != local.port()));
+    let opened =
+        others.into_iter().filter(|(local, ..)| listening.iter().all(|(listener, ..)| listener.port() != local.port()));
     opened
         .map(|(local, to, state)| Attempt { from: local.ip(), to, is_udp: false, has_passed: state != SYN_SENT })
         .collect()
@@ -59,8 +60,10 @@ mod tests {
             1: 0201F40A:0050 0301F40A:9000 01
             2: 0201F40A:9001 1400600A:1538 02
             0: 0000000000000000FFFF00000201F40A:9002 0000000000000000FFFF00001500600A:0050 06";
-        let found: Vec<String> =
-            outgoing(table).iter().map(|connection| format!("{} {} {}", connection.from, connection.to, connection.has_passed)).collect();
+        let found: Vec<String> = outgoing(table)
+            .iter()
+            .map(|connection| format!("{} {} {}", connection.from, connection.to, connection.has_passed))
+            .collect();
         assert_eq!(found, ["10.244.1.2 10.96.0.20:5432 false", "10.244.1.2 10.96.0.21:80 true"]);
     }
 }

@@ -137,7 +137,8 @@ impl<'a> Sink<'a> {
     pub fn finish(self) -> Collected {
         let bytes = self.all - self.left.into_inner().min(self.all);
         let missing = self.missing.into_inner();
-        let redacted = |missing: &Missing| Missing::new(self.redactor.text(&missing.what), self.redactor.text(&missing.why));
+        let redacted =
+            |missing: &Missing| Missing::new(self.redactor.text(&missing.what), self.redactor.text(&missing.why));
         let missing: Vec<Missing> = missing.iter().map(redacted).collect();
         for part in ["objects", "logs", "stores", "network"] {
             // Fails if the directory is not empty.

@@ -337,7 +337,11 @@ mod tests {
             let objects =
                 [json!({"kind": "Ingress"}), json!({"kind": "Pod", "spec": {"containers": [{"image": image}]}})];
             let needed = needed(&contract, &objects, tools, &[]);
-            assert_eq!([MONITORING[0], INGRESS[0]].map(|program| needed.contains(&program)), expected, "{tools:?} {image}");
+            assert_eq!(
+                [MONITORING[0], INGRESS[0]].map(|program| needed.contains(&program)),
+                expected,
+                "{tools:?} {image}"
+            );
         }
     }
 }

@@ -45,7 +45,8 @@ struct ClassEntry {
 }
 
 fn named(classes: impl Iterator<Item = ClassEntry>) -> String {
-    let names = classes.map(|ClassEntry { name, is_default }| if is_default { format!("{name} (default)") } else { name });
+    let names =
+        classes.map(|ClassEntry { name, is_default }| if is_default { format!("{name} (default)") } else { name });
     match names.collect::<Vec<String>>() {
         names if names.is_empty() => "none".to_owned(),
         names => names.join(", "),
@@ -85,6 +86,9 @@ mod tests {
     fn classes_are_named_and_the_default_one_is_marked() {
         assert_eq!(named([].into_iter()), "none");
         let classes = [("fast".to_owned(), false), ("standard".to_owned(), true)];
-        assert_eq!(named(classes.into_iter().map(|(name, is_default)| ClassEntry { name, is_default })), "fast, standard (default)");
+        assert_eq!(
+            named(classes.into_iter().map(|(name, is_default)| ClassEntry { name, is_default })),
+            "fast, standard (default)"
+        );
     }
 }

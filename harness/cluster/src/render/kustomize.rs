@@ -24,10 +24,11 @@ pub(super) async fn build(
     let references = References::from_directory(overlay);
     let plain = if references.has_charts() { None } else { Some(run(command, overlay).await?) };
     // Only kustomize knows whether a remote base has charts.
-    let output = match plain.filter(|output| !String::from_utf8_lossy(&output.stderr).contains("must specify --enable-helm")) {
-        Some(output) => output,
-        None => helm_charts::run(confined(command[0])?, [command[1], command[2]], overlay, api_versions).await?,
-    };
+    let output =
+        match plain.filter(|output| !String::from_utf8_lossy(&output.stderr).contains("must specify --enable-helm")) {
+            Some(output) => output,
+            None => helm_charts::run(confined(command[0])?, [command[1], command[2]], overlay, api_versions).await?,
+        };
     if !output.status.success() {
         let command = command.join(" ") + if references.has_charts() { " --enable-helm" } else { "" };
         return Err(failure(overlay, &command, &String::from_utf8_lossy(&output.stderr)));

@@ -118,7 +118,8 @@ impl References {
             Ok(path) => self.configurations_in(&path),
             Err(_) => yaml::parse_all("plugin", entry).unwrap_or_default(),
         };
-        let is_built_in = |plugin: &&Value| plugin["apiVersion"].as_str().is_some_and(|version| version.ends_with("builtin"));
+        let is_built_in =
+            |plugin: &&Value| plugin["apiVersion"].as_str().is_some_and(|version| version.ends_with("builtin"));
         for configuration in configurations.iter().filter(is_built_in) {
             self.add_files(root, configuration, false);
             if configuration["kind"] == "HelmChartInflationGenerator" {

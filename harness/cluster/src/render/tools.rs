@@ -28,7 +28,9 @@ impl Tool {
         let has_manifests = entries.iter().any(|entry| is_yaml(name(entry))) && !path.join("jsonnetfile.json").exists();
         let mut tools = entries.iter().filter_map(|entry| Self::from_name(name(entry)));
         match tools.find(|tool| *tool != Self::Jsonnet || !has_manifests)? {
-            Self::Jsonnet if ["spec.json", "environments"].iter().any(|marker| path.join(marker).exists()) => Some(Self::Tanka),
+            Self::Jsonnet if ["spec.json", "environments"].iter().any(|marker| path.join(marker).exists()) => {
+                Some(Self::Tanka)
+            }
             tool => Some(tool),
         }
     }
@@ -43,7 +45,8 @@ impl Tool {
 
     /// The error for the input at `path`. Its hint has the command that pipes the tool's output in.
     pub fn refusal(&self, path: &Path) -> NotRendered {
-        let is_own = |file: &PathBuf| Self::from_name(name(file)).as_ref() == Some(self) && name(file) != "jsonnetfile.json";
+        let is_own =
+            |file: &PathBuf| Self::from_name(name(file)).as_ref() == Some(self) && name(file) != "jsonnetfile.json";
         let own = entries(path).into_iter().find(is_own);
         let file =
             |usual: &str| quoted(&own.unwrap_or_else(|| if path.is_dir() { path.join(usual) } else { path.into() }));
@@ -74,7 +77,8 @@ impl Tool {
 /// The path itself, and then the entries of a directory that are not hidden.
 fn entries(path: &Path) -> Vec<PathBuf> {
     let listed = gauntlet_confinement::entries(path).into_iter().flatten();
-    let mut entries: Vec<PathBuf> = listed.filter(|entry| !name(entry).starts_with('.')).chain([path.to_owned()]).collect();
+    let mut entries: Vec<PathBuf> =
+        listed.filter(|entry| !name(entry).starts_with('.')).chain([path.to_owned()]).collect();
     entries.sort();
     entries
 }

@@ -54,8 +54,11 @@ pub(super) fn gave_up_early<'a>(problem: &Problem, snapshot: &'a Snapshot) -> Op
 fn failed_early(pod: &Pod, container: &str) -> bool {
     let Some(first_start) = first_start(pod) else { return false };
     // Before the second restart the node waits for longer than policies take.
-    let Some(status) = statuses(pod).find(|status| status.name == container && status.restart_count <= 1) else { return false };
-    let mut ends = [&status.state, &status.last_state].into_iter().flatten().filter_map(|state| state.terminated.as_ref());
+    let Some(status) = statuses(pod).find(|status| status.name == container && status.restart_count <= 1) else {
+        return false;
+    };
+    let mut ends =
+        [&status.state, &status.last_state].into_iter().flatten().filter_map(|state| state.terminated.as_ref());
     ends.next().is_some_and(|end| {
         let after = end.finished_at.as_ref().and_then(|at| Duration::try_from(at.0.duration_since(first_start)).ok());
         end.exit_code != 0 && !NOT_BY_ITSELF.contains(&end.exit_code) && after.is_some_and(|after| after <= EARLY)

@@ -11,8 +11,10 @@ impl WorkloadRef {
     pub fn last_crash(&self, snapshot: &Snapshot) -> Option<Problem> {
         let containers = self.pods(snapshot).flat_map(|pod| statuses(pod).map(move |status| (pod, status)));
         let ends = containers.filter_map(|(pod, status)| {
-            let end =
-                [&status.state, &status.last_state].into_iter().flatten().find_map(|state| state.terminated.as_ref())?;
+            let end = [&status.state, &status.last_state]
+                .into_iter()
+                .flatten()
+                .find_map(|state| state.terminated.as_ref())?;
             (end.exit_code != 0).then_some((pod, status, end))
         });
         let (pod, status, end) = ends.max_by_key(|(.., end)| end.finished_at.as_ref().map(|at| at.0))?;

@@ -57,7 +57,8 @@ impl Search {
     pub async fn created(&self, access: &Access, applied: &[Manifest]) -> Result<Vec<Value>, Error> {
         let mut created = self.live(access).await?;
         created.retain(|manifest| custom::is_created(manifest, applied));
-        let used = created.iter().filter_map(Workload::started_by).map(|manifest| manifest.namespace.to_owned()).collect();
+        let used =
+            created.iter().filter_map(Workload::started_by).map(|manifest| manifest.namespace.to_owned()).collect();
         if !access.is_shared {
             self.label(access, used).await?;
         }
@@ -93,7 +94,9 @@ impl Search {
                 };
                 let listed = api.list(&ListParams::default().labels(&format!("!{AGENT_LABEL}"))).await;
                 let listed = listed.with_context(|| format!("cannot list {}", resource.plural))?;
-                live.extend(listed.iter().filter(|object| self.is_candidate(object)).map(|object| manifest(&resource, object)));
+                live.extend(
+                    listed.iter().filter(|object| self.is_candidate(object)).map(|object| manifest(&resource, object)),
+                );
             }
         }
         Ok(live)

@@ -103,7 +103,8 @@ impl WorkloadRef {
     /// The containers that keep this job from completing, as pod and container names.
     pub(super) fn awaited(&self, snapshot: &Snapshot) -> Vec<(String, String)> {
         let pods = self.pods(snapshot).filter(|_| !self.is_serving());
-        let names = |pod: &Pod| running(pod).map(|container| (pod.name_any(), container.name.clone())).collect::<Vec<_>>();
+        let names =
+            |pod: &Pod| running(pod).map(|container| (pod.name_any(), container.name.clone())).collect::<Vec<_>>();
         pods.flat_map(|pod| names(pod)).collect()
     }
 }
@@ -120,8 +121,11 @@ fn running(pod: &Pod) -> impl Iterator<Item = &Container> {
 fn runs_with_stub(pod: &Pod) -> bool {
     let mut all = pod.spec.iter().flat_map(|spec| spec.init_containers.iter().flatten().chain(&spec.containers));
     // A stub for finite work exits at once.
-    let is_about_to_end = |container: &Container| is_stub(container) && container.command.iter().flatten().any(|word| word == ENDS);
-    pod.metadata.deletion_timestamp.is_none() && all.any(is_stub) && running(pod).any(|container| !is_about_to_end(container))
+    let is_about_to_end =
+        |container: &Container| is_stub(container) && container.command.iter().flatten().any(|word| word == ENDS);
+    pod.metadata.deletion_timestamp.is_none()
+        && all.any(is_stub)
+        && running(pod).any(|container| !is_about_to_end(container))
 }
 
 fn is_stub(container: &Container) -> bool {
@@ -234,7 +238,8 @@ mod tests {
         let snapshot = snapshot(&[("main", json!(["backup"]), true)]);
         let job = [WorkloadRef::new("Job", "shop", "migrate")];
         let found = unready(&job, &snapshot, &Existing::default(), &[], Duration::from_secs(300));
-        let places: Vec<_> = found.iter().map(|problem| (problem.pod.as_deref(), problem.container.as_deref())).collect();
+        let places: Vec<_> =
+            found.iter().map(|problem| (problem.pod.as_deref(), problem.container.as_deref())).collect();
         assert_eq!(places, [(Some("migrate-a"), Some("main"))]);
     }
 

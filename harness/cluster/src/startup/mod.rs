@@ -190,7 +190,13 @@ impl Startup {
         jobs.filter(|job| self.standstill.has_stalled(now, job, snapshot)).cloned().collect()
     }
 
-    fn stands(&self, now: Instant, workloads: &[WorkloadRef], snapshot: &Snapshot, problems: &[Problem]) -> StartupState {
+    fn stands(
+        &self,
+        now: Instant,
+        workloads: &[WorkloadRef],
+        snapshot: &Snapshot,
+        problems: &[Problem],
+    ) -> StartupState {
         let standstill = &self.standstill;
         let progress = self.standstill.progress();
         let is_starting = |workload: &&WorkloadRef| {

@@ -102,7 +102,8 @@ pub fn unready(
         if let Some(probe) = pod.and_then(|pod| existing.event_message("Pod", &workload.namespace, &pod.name_any())) {
             message = format!("{message} ({})", probe.trim());
         }
-        let container = pod.and_then(|pod| statuses(pod).find(|status| !status.ready).map(|status| status.name.clone()));
+        let container =
+            pod.and_then(|pod| statuses(pod).find(|status| !status.ready).map(|status| status.name.clone()));
         let cause = StartupCause::NotReady { after_us, message };
         let (pod, container) = match pod {
             Some(pod) => (Some(pod.name_any()), container),
@@ -157,7 +158,8 @@ impl WorkloadRef {
     /// its pods, so only existing ready pods count.
     pub fn counts(&self, snapshot: &Snapshot) -> Option<(i32, i32)> {
         let of_group = self.group_size.map(|size| {
-            let staying = self.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
+            let staying =
+                self.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
             (i32::MAX, size.max(i32::try_from(staying.count()).unwrap_or(i32::MAX)))
         });
         let (ready, wanted) = of_group.or_else(|| counts(&self.kind, self.place(), snapshot))?;
@@ -285,7 +287,8 @@ impl WorkloadRef {
         }
         let deployment = (self.kind == "Deployment").then(|| find(&snapshot.deployments, self.place()))??;
         let conditions = deployment.status.as_ref()?.conditions.as_ref()?;
-        let refused = conditions.iter().find(|condition| condition.type_ == "ReplicaFailure" && condition.status == "True")?;
+        let refused =
+            conditions.iter().find(|condition| condition.type_ == "ReplicaFailure" && condition.status == "True")?;
         Some(StartupCause::PodsRefused { message: refused.message.clone().unwrap_or_default() })
     }
 

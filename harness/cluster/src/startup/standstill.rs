@@ -81,7 +81,8 @@ impl ProgressTracker {
             for step in steps {
                 seen.reached.entry(step).or_insert(now);
             }
-            for (pod, status) in workload.pods(snapshot).flat_map(|pod| statuses(pod).map(move |status| (pod, status))) {
+            for (pod, status) in workload.pods(snapshot).flat_map(|pod| statuses(pod).map(move |status| (pod, status)))
+            {
                 let current = (status.restart_count, now);
                 let attempt = seen.attempts.entry((pod.name_any(), status.name.clone())).or_insert(current);
                 if attempt.0 != status.restart_count {
@@ -166,15 +167,17 @@ fn steps(workload: &WorkloadRef, snapshot: &Snapshot) -> HashSet<Step> {
                 status.state.as_ref().and_then(|state| state.terminated.as_ref()).is_some_and(|end| end.exit_code == 0)
             };
             let initial = pod.status.iter().flat_map(|status| status.init_container_statuses.iter().flatten());
-            steps.extend(initial.filter(has_completed).map(|status| Step::Initialized(pod.name_any(), status.name.clone())));
+            steps.extend(
+                initial.filter(has_completed).map(|status| Step::Initialized(pod.name_any(), status.name.clone())),
+            );
         }
     }
     steps
 }
 
 pub(super) fn pod_state(pod: &Pod) -> PodState {
-    let containers =
-        statuses(pod).map(|status| ContainerProgress { is_running: is_running(status), restarts: status.restart_count });
+    let containers = statuses(pod)
+        .map(|status| ContainerProgress { is_running: is_running(status), restarts: status.restart_count });
     PodState { name: pod.name_any(), is_ready: is_ready(pod), containers: containers.collect() }
 }
 

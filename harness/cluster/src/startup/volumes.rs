@@ -16,8 +16,9 @@ impl WorkloadRef {
     /// Why the pod does not get its volume, where that is in use by a ready pod of this workload.
     pub(super) fn kept_volume(&self, pod: &Pod, snapshot: &Snapshot, existing: &Existing) -> Option<StartupCause> {
         // The Multi-Attach event remains after the pod has got its volume.
-        let has_begun = statuses(pod)
-            .any(|status| status.state.as_ref().is_some_and(|state| state.running.is_some() || state.terminated.is_some()));
+        let has_begun = statuses(pod).any(|status| {
+            status.state.as_ref().is_some_and(|state| state.running.is_some() || state.terminated.is_some())
+        });
         if has_begun || !existing.was_kept_out(&self.namespace, &pod.name_any()) {
             return None;
         }

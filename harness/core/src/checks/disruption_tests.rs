@@ -23,7 +23,7 @@ fn moments(results: &[CheckResult]) -> Vec<Option<u64>> {
 
 #[test]
 fn both_a_grant_and_a_refusal_must_be_seen() {
-    use Outcome::{Failed, Passed, Inconclusive};
+    use Outcome::{Failed, Inconclusive, Passed};
     let two: &[u64] = &[1_000_000, 1_400_000];
     for (granted, refused, limit, expected) in [
         (&two[..1], true, 1, [Passed, Passed]),

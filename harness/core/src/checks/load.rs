@@ -1,12 +1,12 @@
 //! Checks of stores and pipelines from their clients' histories, and the control: the same clients without a fault.
 
 use super::findings::{
-    Allowed, CleanControl, InterruptedRequests, FailedRequests, HistoryChecked, Losses, MustFail, PublishOutcomes,
+    Allowed, CleanControl, FailedRequests, HistoryChecked, InterruptedRequests, Losses, MustFail, PublishOutcomes,
     RequestLatency, StaleAddress, Unavailable,
 };
 use super::input::{
-    Consumer, Interruptions, Failures, Jobs, Latency, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records, Refusals,
-    Revisions, Transactions, Unavailability, Writes,
+    Consumer, Failures, Interruptions, Jobs, Latency, LoadClient, LoadControl, Messages, Model, NeedsQuorum, Records,
+    Refusals, Revisions, Transactions, Unavailability, Writes,
 };
 use crate::check::{CheckResult, Metric, Moment, Outcome, Situation, Unit};
 use crate::finding::Finding;
@@ -459,7 +459,11 @@ impl Failures {
         let percent = failed as f64 * 100.0 / all as f64;
         let metric = Metric::new(names::FAILED_REQUESTS, percent, Unit::Percent).limit(self.limit_percent);
         let is_failed = percent > self.limit_percent;
-        let lost = history.attempts.iter().filter(|attempt| requests(attempt) && !attempt.is_ok()).map(|attempt| attempt.invoked.wall_us);
+        let lost = history
+            .attempts
+            .iter()
+            .filter(|attempt| requests(attempt) && !attempt.is_ok())
+            .map(|attempt| attempt.invoked.wall_us);
         let lost = lost.filter(|at_us| (self.window.from_us..=self.window.to_us).contains(at_us));
         let mut lost: Vec<u64> = lost.collect();
         lost.sort_unstable();
@@ -518,7 +522,9 @@ impl Interruptions {
 impl Latency {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
-        let seen = latency::sorted_micros(history, self.window, |attempt| counts(attempt, self.group.as_ref(), &self.tolerated));
+        let seen = latency::sorted_micros(history, self.window, |attempt| {
+            counts(attempt, self.group.as_ref(), &self.tolerated)
+        });
         let requests = seen.len() as u64;
         let Some(p99_us) = quantile(&seen, 99).filter(|_| requests >= NEEDED) else {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: NEEDED };

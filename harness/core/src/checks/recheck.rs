@@ -3,7 +3,7 @@
 use super::Checked;
 use super::findings::HistoryChecked;
 use crate::check::{CheckResult, Outcome, pairs};
-use crate::finding::{Finding, ExternalCause};
+use crate::finding::{ExternalCause, Finding};
 use crate::verdict::{Control, FaultRecord, Observations, Verdict};
 use gauntlet_histories::checkers::sentences::Insufficient;
 
@@ -74,8 +74,9 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
 /// Carries the recorded qualifiers over to a new result: an unconfirmed promise stays unconfirmed, an expected failure
 /// stays expected, a check that was skipped cannot pass, and a finding blamed on an overloaded machine stays so.
 fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
-    let was_overloaded =
-        |old: &&CheckResult| old.finding.read::<ExternalCause>().is_some_and(|tolerated| is_same(&tolerated.seen, &new.finding));
+    let was_overloaded = |old: &&CheckResult| {
+        old.finding.read::<ExternalCause>().is_some_and(|tolerated| is_same(&tolerated.seen, &new.finding))
+    };
     if let Some(old) = old.filter(was_overloaded) {
         return old.clone();
     }

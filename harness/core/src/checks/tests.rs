@@ -99,7 +99,7 @@ fn submitted(first: &[Observation]) -> History {
 
 #[test]
 fn lost_and_duplicated_jobs_are_judged_separately() {
-    use Outcome::{Failed, Passed, Inconclusive};
+    use Outcome::{Failed, Inconclusive, Passed};
     let gone = |id: &str| job(id, None, false, 0);
     let twice = |id: &str| job(id, Some("SUCCEEDED"), true, 2);
     for (first, expected) in [
@@ -158,7 +158,11 @@ fn an_idle_client_proves_no_outage_and_erases_none() {
 #[test]
 fn an_outage_and_too_many_failures_show_a_request_with_its_response() {
     let mut history = interrupted();
-    history.attempts.iter_mut().filter(|attempt| !attempt.is_ok()).for_each(|attempt| attempt.error = Some("READONLY".into()));
+    history
+        .attempts
+        .iter_mut()
+        .filter(|attempt| !attempt.is_ok())
+        .for_each(|attempt| attempt.error = Some("READONLY".into()));
     for mut checked in [unavailability(None).judge(&|_| Some(&history)), failures(1.0).judge(&|_| Some(&history))] {
         let finding = checked.results.remove(0).finding;
         assert!(finding.message.ends_with("\n    for example: write k: READONLY"), "{finding}");
@@ -297,11 +301,20 @@ fn requests_may_fail_up_to_the_promised_share() {
     assert_eq!((failed_checks.outcome, failed_checks.metrics[0].value), (Outcome::Failed, 50.0));
     // A request that was interrupted counts as failed, even if it was served.
     let mut unanswered = interrupted();
-    unanswered.attempts.iter_mut().filter(|attempt| !attempt.is_ok()).for_each(|attempt| attempt.outcome = OperationOutcome::Unknown);
+    unanswered
+        .attempts
+        .iter_mut()
+        .filter(|attempt| !attempt.is_ok())
+        .for_each(|attempt| attempt.outcome = OperationOutcome::Unknown);
     assert_eq!(failures(49.0).judge(&|_| Some(&unanswered)).results[0].outcome, Outcome::Failed);
     // One failure in fifty exceeds 0.1%, but fifty requests are too few to judge that limit.
     let mut rarely = interrupted();
-    rarely.attempts.iter_mut().filter(|attempt| !attempt.is_ok()).skip(1).for_each(|attempt| attempt.outcome = OperationOutcome::Ok);
+    rarely
+        .attempts
+        .iter_mut()
+        .filter(|attempt| !attempt.is_ok())
+        .skip(1)
+        .for_each(|attempt| attempt.outcome = OperationOutcome::Ok);
     let share = |limit| failures(limit).judge(&|_| Some(&rarely)).results.remove(0).outcome;
     assert_eq!([share(0.1), share(0.0), share(2.0)], [Outcome::Inconclusive, Outcome::Failed, Outcome::Passed]);
 }
@@ -435,7 +448,8 @@ fn writes_acknowledged_in_a_tolerated_window_may_be_lost() {
     let attempts = (1..=30).map(|n| publish(&format!("m{n}"), n, OperationOutcome::Ok)).collect();
     let there = (1..=30).filter(|n| !missing.contains(n)).map(|n| message(n, &format!("m{n}"))).collect();
     let messages_left = history(attempts, there, stream());
-    for (from_us, to_us, expected) in [(0, 100, Outcome::Passed), (0, 11, Outcome::Failed), (36, 100, Outcome::Failed)] {
+    for (from_us, to_us, expected) in [(0, 100, Outcome::Passed), (0, 11, Outcome::Failed), (36, 100, Outcome::Failed)]
+    {
         let times = vec![TimeWindow { from_us, to_us }];
         let mut of_writes = writes();
         (of_writes.tolerated, of_writes.allowance.plain_percent) = (times.clone(), 0.0);

@@ -31,7 +31,11 @@ findings! {
 
 /// Everything in the manifests that runs pods.
 pub fn workloads<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
-    manifests.all.iter().filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest))).collect()
+    manifests
+        .all
+        .iter()
+        .filter_map(|manifest| Workload::from_manifest(manifest).or_else(|| Workload::from_pod(manifest)))
+        .collect()
 }
 
 /// The calls that follow from one address: an edge for each workload that may answer.
@@ -60,8 +64,9 @@ pub fn graph(manifests: &Manifests<'_>) -> Graph {
     }
     // An address in a shared ConfigMap is meant for the workloads that the policies admit, if there are any.
     let is_for_others = |edge: &Edge| {
-        let mut same =
-            shared.iter().filter(|other| (&other.setting, &other.to, other.port) == (&edge.setting, &edge.to, edge.port));
+        let mut same = shared
+            .iter()
+            .filter(|other| (&other.setting, &other.to, other.port) == (&edge.setting, &edge.to, edge.port));
         edge.obstacles.iter().any(Finding::is::<CallBlocked>) && same.any(|other| other.obstacles.is_empty())
     };
     graph.add(shared.iter().filter(|edge| !is_for_others(edge)).cloned());
@@ -88,7 +93,8 @@ impl<'a, 'm> Calls<'a, 'm> {
             return vec![];
         }
         let named = names.iter().find_map(|name| Some((self.service(name, &mention.host)?, name.pod)));
-        let outside = named.map_or(Some(mention.host.as_str()), |(service, _)| service.object["spec"]["externalName"].as_str());
+        let outside =
+            named.map_or(Some(mention.host.as_str()), |(service, _)| service.object["spec"]["externalName"].as_str());
         let replacing = outside.and_then(|host| replacement::service_for(self.manifests, host));
         let edges = match replacing.map(|service| (service, None)).or(named) {
             Some((service, pod)) => self.through(caller, mention, service, pod),
@@ -108,10 +114,13 @@ impl<'a, 'm> Calls<'a, 'm> {
     fn service(&self, name: &ServiceName<'_>, host: &str) -> Option<&'a Manifest> {
         // Manifests without a namespace may be meant for the one in the name.
         let is_there = |manifest: &Manifest| {
-            manifest.namespace() == name.namespace || (manifest.stated_namespace().is_none() && address::is_qualified(host))
+            manifest.namespace() == name.namespace
+                || (manifest.stated_namespace().is_none() && address::is_qualified(host))
         };
         let is_meant = name.pod.is_none_or(|pod| address::is_qualified(host) || self.set_of(pod).is_some());
-        self.manifests.by_kind("Service").find(|service| is_meant && service.name() == name.service && is_there(service))
+        self.manifests
+            .by_kind("Service")
+            .find(|service| is_meant && service.name() == name.service && is_there(service))
     }
 
     /// The StatefulSet whose pods have such names.
@@ -128,7 +137,12 @@ impl<'a, 'm> Calls<'a, 'm> {
         let is_list = mention.setting.to_lowercase().ends_with("hosts");
         match mention.port {
             Some(_) => is_own && set.replicas() == 1,
-            None => is_list || caller.containers().any(|own| set.containers().any(|container| container["image"] == own["image"])),
+            None => {
+                is_list
+                    || caller
+                        .containers()
+                        .any(|own| set.containers().any(|container| container["image"] == own["image"]))
+            }
         }
     }
 
@@ -154,8 +168,9 @@ impl<'a, 'm> Calls<'a, 'm> {
             return ends_here(Some(NoPodName { call: call(mention), set: set.name.to_owned() }.into()));
         }
         let is_direct = spec["clusterIP"] == "None" || spec["type"] == "ExternalName" || pod.is_some();
-        let ports: Vec<&Value> =
-            list(spec, "ports").filter(|service_port| mention.port.is_none_or(|port| service_port["port"] == port)).collect();
+        let ports: Vec<&Value> = list(spec, "ports")
+            .filter(|service_port| mention.port.is_none_or(|port| service_port["port"] == port))
+            .collect();
         if ports.is_empty() && !is_direct {
             let ports = list(spec, "ports").map(|port| port["port"].to_string()).collect();
             return ends_here(Some(
@@ -163,7 +178,9 @@ impl<'a, 'm> Calls<'a, 'm> {
             ));
         }
         let is_behind = |workload: &&Workload<'a>| {
-            workload.namespace == service.namespace() && workload.is_serving() && service_selects(&spec["selector"], &workload.labels())
+            workload.namespace == service.namespace()
+                && workload.is_serving()
+                && service_selects(&spec["selector"], &workload.labels())
         };
         let behind = set.map_or_else(|| self.workloads.iter().filter(is_behind).collect(), |set| vec![set]);
         if behind.is_empty() {
@@ -173,7 +190,9 @@ impl<'a, 'm> Calls<'a, 'm> {
             let protocol = |port: &Value| if is_tcp(port) { Protocol::Tcp } else { Protocol::Udp };
             let mut targets: Vec<_> =
                 ports.iter().filter_map(|port| Some((callee.port(target_port(port))?, protocol(port)))).collect();
-            if let Some(called) = mention.port.filter(|port| is_direct && targets.iter().all(|(target, _)| target != port)) {
+            if let Some(called) =
+                mention.port.filter(|port| is_direct && targets.iter().all(|(target, _)| target != port))
+            {
                 let is_served = self.manifests.ports(callee).iter().any(|(_, port)| *port == called);
                 if let Some((port, _)) = targets.first()
                     && !is_served
@@ -210,7 +229,8 @@ impl<'a, 'm> Calls<'a, 'm> {
         ports: &[&Value],
     ) -> Option<Finding> {
         let names = address::service_names(&mention.host, caller.namespace);
-        let is_own_name = names.iter().any(|name| (name.service, name.namespace) == (service.name(), service.namespace()));
+        let is_own_name =
+            names.iter().any(|name| (name.service, name.namespace) == (service.name(), service.namespace()));
         let by = replacement::denial(self.manifests, caller, ports).filter(|_| !is_own_name)?;
         Some(CallBlocked { call: call(mention), by }.into())
     }
@@ -244,7 +264,8 @@ impl<'a, 'm> Calls<'a, 'm> {
         let account = Some(service_account(caller.spec())).filter(|name| *name != "default")?;
         let users = self.workloads.iter().filter(|workload| service_account(workload.spec()) == account);
         let bindings = self.manifests.by_kind("RoleBinding").chain(self.manifests.by_kind("ClusterRoleBinding"));
-        let is_bound = bindings.flat_map(|binding| list(&binding.object, "subjects")).any(|subject| subject["name"] == account);
+        let is_bound =
+            bindings.flat_map(|binding| list(&binding.object, "subjects")).any(|subject| subject["name"] == account);
         let calls = is_bound && users.count() == 1 && caller.spec()["automountServiceAccountToken"] != false;
         let ports = [443, 6443, 8443].map(|port| (port, Protocol::Tcp));
         let call = format!("the API server (roles of ServiceAccount {account})");

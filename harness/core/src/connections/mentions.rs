@@ -79,7 +79,8 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
         let names = list(container, "env").filter(is_namespace).filter_map(|variable| variable["name"].as_str());
         variables.extend(names.map(|name| (name.to_owned(), workload.namespace.to_owned())));
         let own = list(container, "env").filter_map(|variable| variable["name"].as_str());
-        let beside: Vec<&str> = own.chain(variables.keys().map(String::as_str)).filter(|name| *name != "PORT").collect();
+        let beside: Vec<&str> =
+            own.chain(variables.keys().map(String::as_str)).filter(|name| *name != "PORT").collect();
         for (name, value) in variables.iter().filter(|(name, _)| !is_disabled(name, &variables)) {
             let may_be_shared = !list(container, "env").any(|variable| variable["name"] == *name);
             let setting = format!("variable {name}");
@@ -99,11 +100,13 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
     for (setting, text) in files {
         // A file may define short names of its own, such as nginx's upstreams, which have no port.
         let is_host = |mention: &Mention| {
-            mention.host.contains('.') || mention.port.is_none_or(|port| text.contains(&format!("{}:{port}", mention.host)))
+            mention.host.contains('.')
+                || mention.port.is_none_or(|port| text.contains(&format!("{}:{port}", mention.host)))
         };
         found.extend(in_text(text, &setting, &ports).into_iter().filter(is_host).map(|mention| {
             let is_certain = mention.is_certain
-                && (address::is_qualified(&mention.host) || mention.port.is_some_and(|port| ![80, 443].contains(&port)));
+                && (address::is_qualified(&mention.host)
+                    || mention.port.is_some_and(|port| ![80, 443].contains(&port)));
             Mention { is_certain, may_be_shared: true, ..mention }
         }));
     }
@@ -112,7 +115,8 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
 
 /// The entries of ConfigMaps that are mounted, each with its name.
 fn files<'a>(manifests: &Manifests<'a>, workload: &Workload<'_>) -> Vec<(String, &'a str)> {
-    let volumes = list(workload.spec(), "volumes").flat_map(|volume| list(&volume["projected"], "sources").chain([volume]));
+    let volumes =
+        list(workload.spec(), "volumes").flat_map(|volume| list(&volume["projected"], "sources").chain([volume]));
     let mut found = Vec::new();
     for source in volumes.map(|volume| &volume["configMap"]) {
         let Some(name) = source["name"].as_str() else { continue };
@@ -147,7 +151,8 @@ fn port_beside(name: &str, variables: &BTreeMap<String, String>) -> Option<u16> 
 /// or `@tcp(db:3306)/` of Go's MySQL driver.
 fn in_connection_string(text: &str) -> Option<(&str, u16)> {
     let pairs = || address::words(text).filter_map(|word| word.split_once('='));
-    let value_of = |keys: &[&str]| Some(pairs().find(|(key, _)| keys.iter().any(|wanted| key.eq_ignore_ascii_case(wanted)))?.1);
+    let value_of =
+        |keys: &[&str]| Some(pairs().find(|(key, _)| keys.iter().any(|wanted| key.eq_ignore_ascii_case(wanted)))?.1);
     let of_go = || text.split_once("tcp(")?.1.split_once(')')?.0.split_once(':');
     let (host, port) = value_of(&["host", "server"]).zip(value_of(&["port"])).or_else(of_go)?;
     Some((host, port.parse().ok()?))
@@ -167,7 +172,8 @@ fn is_disabled(name: &str, variables: &BTreeMap<String, String>) -> bool {
 }
 
 fn in_text(text: &str, setting: &str, ports: &SeparatePorts) -> Vec<Mention> {
-    let lines = text.lines().map(str::trim).filter(|line| !["#", "//", ";"].iter().any(|marker| line.starts_with(marker)));
+    let lines =
+        text.lines().map(str::trim).filter(|line| !["#", "//", ";"].iter().any(|marker| line.starts_with(marker)));
     let lines: Vec<&str> = lines.map(|line| line.split(" # ").next().unwrap_or(line)).collect();
     let mut found = Vec::new();
     // The variable that a `map` block of nginx sets.
@@ -206,7 +212,8 @@ fn in_line(
             before = named;
         }
         if !value.is_empty() && may_be_called(&key) {
-            let has = |endings: &[&str]| endings.iter().any(|ending| key.trim_end_matches(['=', ':']).ends_with(ending));
+            let has =
+                |endings: &[&str]| endings.iter().any(|ending| key.trim_end_matches(['=', ':']).ends_with(ending));
             let is_host = std::mem::take(&mut is_first) && (has(&OF_HOSTS) || port.is_some());
             let ends_with_host = value.split_once("://").is_some_and(|(_, rest)| !rest.contains([':', '/']));
             let separate = if ends_with_host && port.is_none() { separate_port(before) } else { None };

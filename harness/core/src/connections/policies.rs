@@ -95,7 +95,8 @@ impl Policies {
     /// The effect of the policies on a connection, at each end that is a pod.
     pub fn explain(&self, from: &End, to: &End, port: u16, protocol: Protocol) -> Vec<PolicyEffect> {
         let has_port = |rule: &&Value| {
-            list(rule, "ports").next().is_none() || list(rule, "ports").any(|allowed| is_port(allowed, to, port, protocol))
+            list(rule, "ports").next().is_none()
+                || list(rule, "ports").any(|allowed| is_port(allowed, to, port, protocol))
         };
         let ends = [(from, to, ConnectionEnd::Source, "to"), (to, from, ConnectionEnd::Destination, "from")];
         let effects = ends.into_iter().filter_map(|(own, other, end, peers)| {
@@ -108,7 +109,9 @@ impl Policies {
                 (name(policy), any(list(&policy["spec"], direction(end)).filter(has_port).map(admits)))
             };
             let selecting = self.items.iter().filter(|policy| {
-                namespace(policy) == own.namespace && acts_on(policy, end) && matches(&policy["spec"]["podSelector"], &own.labels)
+                namespace(policy) == own.namespace
+                    && acts_on(policy, end)
+                    && matches(&policy["spec"]["podSelector"], &own.labels)
             });
             Some(effect(end, &selecting.map(says).collect::<Vec<_>>()))
         });
@@ -117,9 +120,11 @@ impl Policies {
 
     /// The rules that certainly deny a connection, such as `the ingress rules of NetworkPolicy db`.
     pub fn denial(&self, from: &End, to: &End, port: u16, protocol: Protocol) -> Option<String> {
-        let denied = self.explain(from, to, port, protocol).into_iter().filter(|decision| decision.effect == Effect::Denied);
-        let rules =
-            denied.map(|decision| format!("the {} rules of NetworkPolicy {}", direction(decision.end), decision.policies.join(", ")));
+        let denied =
+            self.explain(from, to, port, protocol).into_iter().filter(|decision| decision.effect == Effect::Denied);
+        let rules = denied.map(|decision| {
+            format!("the {} rules of NetworkPolicy {}", direction(decision.end), decision.policies.join(", "))
+        });
         rules.reduce(|egress, ingress| format!("{egress} and {ingress}"))
     }
 

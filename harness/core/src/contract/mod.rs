@@ -22,16 +22,16 @@
 //! - `schema`: the JSON schema of values that are parsed from text. The schema and the reference page are generated
 //!   from the doc comments of the types, which are therefore written for users
 
-pub mod expected_failure;
 pub mod candidate;
 pub mod check;
 pub mod command;
 mod defaults;
-pub mod overlay_contract;
+pub mod expected_failure;
 pub mod model;
 pub mod network;
 pub mod object;
 pub mod objective;
+pub mod overlay_contract;
 pub mod own_client;
 pub mod policy;
 pub mod prerequisites;
@@ -45,8 +45,8 @@ pub mod store;
 pub mod tokens;
 pub mod workload;
 
-pub use overlay_contract::OverlayContract;
 pub use model::Contract;
+pub use overlay_contract::OverlayContract;
 
 use crate::problem::{Problem, Problems};
 use crate::suggest;

@@ -2,7 +2,7 @@
 
 use super::expected_failure::ExpectedFailureEntry;
 use super::model::{Contract, Overlay, Promise};
-use super::object::{Autoscaler, Pdb, DefaultResources, ObjectFields};
+use super::object::{Autoscaler, DefaultResources, ObjectFields, Pdb};
 use super::objective::{Consensus, Failover, Pipeline, Serving};
 use super::policy::{Ingress, Monitoring, Nodes, Quorum};
 use super::prerequisites::{Certificate, Pvc, Secret};
@@ -134,7 +134,10 @@ impl<'a> OverlayContract<'a> {
     /// Security contexts that also apply to unlisted workloads, if their promise applies to this overlay.
     pub fn security_of_unlisted(self) -> impl Iterator<Item = &'a Security> {
         let is_promised = move |id| self.is_promised(id);
-        self.contract.security.iter().filter(move |security| security.unlisted && security.promise.as_ref().is_none_or(is_promised))
+        self.contract
+            .security
+            .iter()
+            .filter(move |security| security.unlisted && security.promise.as_ref().is_none_or(is_promised))
     }
 
     pub fn monitoring(self) -> Option<&'a Monitoring> {
@@ -182,20 +185,23 @@ impl<'a> OverlayContract<'a> {
 
     /// The failover objective of the named store, if it has one.
     pub fn failover(self, store: &str) -> Option<&'a Failover> {
-        let mut promised = self.contract.objectives.failover.iter().filter(|objective| self.is_promised(&objective.promise));
+        let mut promised =
+            self.contract.objectives.failover.iter().filter(|objective| self.is_promised(&objective.promise));
         promised.find(|failover| failover.store.value == store)
     }
 
     /// The contract's entry for an endpoint, if it has one.
     pub fn serving(self, endpoint: &Endpoint) -> Option<&'a Serving> {
         let is_named = |serving: &&Serving| serving.name.as_ref().is_some_and(|name| name.value == endpoint.name);
-        let is_for_service = |serving: &&Serving| serving.is_of_service() && serving.service() == Some(&endpoint.service);
+        let is_for_service =
+            |serving: &&Serving| serving.is_of_service() && serving.service() == Some(&endpoint.service);
         self.endpoints().find(is_named).or_else(|| self.endpoints().find(is_for_service))
     }
 
     /// The consensus objective of the named store, if it has one.
     pub fn consensus(self, store: &str) -> Option<&'a Consensus> {
-        let mut promised = self.contract.objectives.consensus.iter().filter(|objective| self.is_promised(&objective.promise));
+        let mut promised =
+            self.contract.objectives.consensus.iter().filter(|objective| self.is_promised(&objective.promise));
         promised.find(|consensus| consensus.store.value == store)
     }
 
@@ -214,8 +220,9 @@ impl<'a> OverlayContract<'a> {
 
     /// The promise with this id, or those that list the built-in check with this id.
     pub fn promises_with_id(self, id: &str) -> Vec<&'a str> {
-        let is_meant =
-            |promise: &&Promise| promise.id.value == id || promise.built_in_checks.iter().any(|listed| listed.value == id);
+        let is_meant = |promise: &&Promise| {
+            promise.id.value == id || promise.built_in_checks.iter().any(|listed| listed.value == id)
+        };
         self.promises().filter(is_meant).map(|promise| promise.id.as_str()).collect()
     }
 }

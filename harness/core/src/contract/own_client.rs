@@ -21,8 +21,8 @@ const CONTAINER_FIELDS: [&str; 9] =
 pub struct OwnClient {
     /// The name in reports.
     pub name: Located<String>,
-    /// The workload that the client connects to. Outages of the client are tolerated during faults of this workload. Secrets,
-    /// ConfigMaps and short host names are those of its namespace.
+    /// The workload that the client connects to. Outages of the client are tolerated during faults of this workload.
+    /// Secrets, ConfigMaps and short host names are those of its namespace.
     pub workload: Ref,
     /// The container as in a pod, without a name: `image`, `command`, and fields such as `env` and `resources`.
     pub container: Value,

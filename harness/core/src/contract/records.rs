@@ -3,8 +3,8 @@
 use super::reference::{OverlayFilter, Ref};
 use super::request::Request;
 use super::store::SecretKey;
-use crate::duration::HumanDuration;
 use crate::built_in_check;
+use crate::duration::HumanDuration;
 use crate::yaml::Located;
 use serde::Deserialize;
 use std::collections::BTreeMap;

@@ -209,7 +209,9 @@ impl Part {
                 Value::String(text) => text.clone(),
                 other => other.to_string(),
             },
-            Self::Header(name) => response.headers.iter().find(|(header, _)| header.eq_ignore_ascii_case(name))?.1.clone(),
+            Self::Header(name) => {
+                response.headers.iter().find(|(header, _)| header.eq_ignore_ascii_case(name))?.1.clone()
+            }
             Self::Pattern(pattern) => pattern.captures(&response.body)?.get(1)?.as_str().to_owned(),
             Self::Body => response.body.clone(),
         };

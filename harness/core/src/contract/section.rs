@@ -5,9 +5,9 @@
 
 use super::candidate::Candidate;
 use super::check::{Validation, problems_of};
-use super::overlay_contract::OverlayContract;
 use super::model::Contract;
 use super::model::ManifestName;
+use super::overlay_contract::OverlayContract;
 use super::reference::{OverlayFilter, Ref, exists};
 use crate::manifests::container::Container;
 use crate::problem::{Problem, Problems};
@@ -72,8 +72,8 @@ impl Contract {
         self.sections.lists.iter().find_map(|list| list.downcast_ref::<Vec<T>>()).map_or(&[], Vec::as_slice)
     }
 
-    /// The contract with the entries of another file in place of its own. [`OverlayContract::manifest_names`] then has only
-    /// the names in that file, and problems with them name that file.
+    /// The contract with the entries of another file in place of its own. [`OverlayContract::manifest_names`] then has
+    /// only the names in that file, and problems with them name that file.
     ///
     /// # Errors
     /// The dangling references and the contradictions in that file.

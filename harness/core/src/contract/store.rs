@@ -1,8 +1,8 @@
 //! Data stores, how clients reach them, and the steps that restore them.
 
 use super::reference::{OverlayFilter, Ref};
-use crate::duration::HumanDuration;
 use crate::credentials::{self, Granted};
+use crate::duration::HumanDuration;
 use crate::yaml::Located;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::IgnoredAny;
@@ -29,7 +29,8 @@ pub struct Store {
     /// The entry of `certificates` whose Secret clients use for TLS. It needs `tls.crt`, `tls.key` and `ca.crt`.
     #[serde(default)]
     pub client_tls: Option<Ref>,
-    /// The Secret key that holds the password: for etcd that of `root`, for NATS a token. `credentials` names other users.
+    /// The Secret key that holds the password: for etcd that of `root`, for NATS a token. `credentials` names other
+    /// users.
     #[serde(default)]
     pub password: Option<SecretKey>,
     /// The command that queries the store from a member's container; the query's arguments are appended. For PostgreSQL

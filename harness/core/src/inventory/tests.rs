@@ -4,7 +4,7 @@ use super::backed_up::{BACKUP_COMPLETE, BackupComplete, OtherBackup};
 use super::kept::{APPLICATION_DATA_KEPT, DataKept, Sample};
 use super::*;
 use crate::{Check, Outcome};
-use Outcome::{Failed, Passed, Inconclusive, Warning};
+use Outcome::{Failed, Inconclusive, Passed, Warning};
 
 fn table(rows: u64) -> Item {
     Item::new(Kind::Table, "shop", "orders", rows)

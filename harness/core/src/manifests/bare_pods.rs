@@ -13,7 +13,8 @@ pub const MANAGED_BY: [&str; 6] = ["DaemonSet", "Job", "Node", "ReplicaSet", "Re
 pub fn is_long_running(object: &Value) -> bool {
     let spec = &object["spec"];
     object["kind"] == "Pod"
-        && (spec["restartPolicy"] == "Always" || list(spec, "containers").any(|container| container["readinessProbe"].is_object()))
+        && (spec["restartPolicy"] == "Always"
+            || list(spec, "containers").any(|container| container["readinessProbe"].is_object()))
 }
 
 /// The name of the workload of all pods whose names are generated like this one, such as `web-pods` for `web-x7k2p`.
@@ -36,8 +37,8 @@ pub fn group_of(pod: &Value) -> Option<String> {
     group_name(pod["metadata"]["name"].as_str()?, pod["metadata"]["generateName"].as_str())
 }
 
-/// Created objects in which long-running pods are workloads. Those of one group become one pod that has the group's name,
-/// their common labels, and their number as `spec.replicas`.
+/// Created objects in which long-running pods are workloads. Those of one group become one pod that has the group's
+/// name, their common labels, and their number as `spec.replicas`.
 pub fn as_workloads(created: Vec<Value>) -> Vec<Value> {
     let (pods, others): (Vec<Value>, Vec<Value>) = created.into_iter().partition(is_long_running);
     let mut workloads: Vec<Value> = Vec::new();
@@ -47,7 +48,8 @@ pub fn as_workloads(created: Vec<Value>) -> Vec<Value> {
             pod["metadata"]["name"] = name.into();
             pod["spec"]["replicas"] = 1.into();
         }
-        let is_same = |other: &Value| ["namespace", "name"].iter().all(|key| other["metadata"][key] == pod["metadata"][key]);
+        let is_same =
+            |other: &Value| ["namespace", "name"].iter().all(|key| other["metadata"][key] == pod["metadata"][key]);
         match workloads.iter().position(is_same) {
             Some(at) => join(&mut workloads[at], &pod),
             None => workloads.push(pod),

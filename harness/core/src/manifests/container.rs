@@ -87,7 +87,9 @@ impl<'a> Container<'a> {
             }
         }
         let own = list(self.spec, "env");
-        all.extend(own.filter_map(|variable| Some((variable["name"].as_str()?.to_owned(), self.value_of(variable)?.text?))));
+        all.extend(
+            own.filter_map(|variable| Some((variable["name"].as_str()?.to_owned(), self.value_of(variable)?.text?))),
+        );
         all
     }
 
@@ -294,7 +296,8 @@ mod tests {
             "volumeMounts: [{name: s, mountPath: /etc/db}]",
         ] {
             let given =
-                with_container(fields, |container| container.option("pass").or_else(|| container.variable(&["WORD"]))).expect(fields);
+                with_container(fields, |container| container.option("pass").or_else(|| container.variable(&["WORD"])))
+                    .expect(fields);
             assert_eq!(given.text.as_deref(), Some("sesame"), "{fields}");
             assert!(given.source != Source::Plain && !given.shell.contains("sesame"), "{fields}");
         }

@@ -13,10 +13,15 @@ pub fn find<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
 }
 
 fn entitled<'a>(manifests: &Manifests<'a>, verbs: &[&str], resources: &[&str]) -> Vec<Workload<'a>> {
-    let all = manifests.all.iter().filter_map(|manifest| Workload::started_by(manifest).or_else(|| Workload::from_manifest(manifest)));
+    let all = manifests
+        .all
+        .iter()
+        .filter_map(|manifest| Workload::started_by(manifest).or_else(|| Workload::from_manifest(manifest)));
     let running = all.filter(|workload| workload.initial_replicas() > 0);
     running
-        .filter(|workload| rights::may_use(manifests, (workload.namespace, service_account(workload.spec())), verbs, resources))
+        .filter(|workload| {
+            rights::may_use(manifests, (workload.namespace, service_account(workload.spec())), verbs, resources)
+        })
         .collect()
 }
 
@@ -26,13 +31,16 @@ pub fn is_settings(manifests: &Manifests<'_>, resource: &Manifest) -> bool {
         return true;
     }
     let mut definitions = manifests.by_kind("CustomResourceDefinition").map(|definition| &definition.object["spec"]);
-    let defines_resource = |spec: &&Value| spec["group"] == resource.group() && spec["names"]["kind"] == resource.kind();
+    let defines_resource =
+        |spec: &&Value| spec["group"] == resource.group() && spec["names"]["kind"] == resource.kind();
     let Some(definition) = definitions.find(defines_resource) else { return false };
     let plural = definition["names"]["plural"].as_str().unwrap_or_default();
     if entitled(manifests, &["get", "list", "watch"], &[plural]).is_empty() {
         return false;
     }
-    let has = |path: &str| list(definition, "versions").any(|version| version.pointer(path).is_some_and(|value| *value != false));
+    let has = |path: &str| {
+        list(definition, "versions").any(|version| version.pointer(path).is_some_and(|value| *value != false))
+    };
     let is_written = !entitled(manifests, &["update", "patch"], &[plural, &format!("{plural}/status")]).is_empty();
     if has("/subresources/status") || has("/schema/openAPIV3Schema/properties/status") {
         return !is_written && find(manifests).is_empty();
@@ -48,9 +56,14 @@ pub fn is_done(live: &Manifest) -> Option<bool> {
     if (live.group(), live.kind()) == (ARGO, "Application") {
         let mut conditions = list(status, "conditions").filter_map(|condition| condition["type"].as_str());
         let has_ended = status["operationState"]["phase"].as_str().is_none_or(|phase| phase == "Succeeded");
-        return Some(has_ended && status["sync"]["status"] == "Synced" && !conditions.any(|condition| condition.ends_with("Error")));
+        return Some(
+            has_ended
+                && status["sync"]["status"] == "Synced"
+                && !conditions.any(|condition| condition.ends_with("Error")),
+        );
     }
-    let is_true = |name: &str| Some(list(status, "conditions").find(|condition| condition["type"] == name)?["status"] == "True");
+    let is_true =
+        |name: &str| Some(list(status, "conditions").find(|condition| condition["type"] == name)?["status"] == "True");
     let is_open = ["Reconciling", "Stalled"].iter().any(|name| is_true(name) == Some(true));
     if is_open { Some(false) } else { is_true("Ready") }
 }

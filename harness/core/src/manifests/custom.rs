@@ -28,7 +28,11 @@ pub fn is_passive(custom: &Manifest) -> bool {
 /// are among the manifests.
 pub fn active(manifests: &[Manifest], only_defined: bool) -> Vec<&Manifest> {
     let is_wanted = |custom: &&Manifest| !only_defined || manifests.iter().any(|manifest| defines(manifest, custom));
-    manifests.iter().filter(|manifest| !is_of_kubernetes(manifest.group()) && !is_passive(manifest)).filter(is_wanted).collect()
+    manifests
+        .iter()
+        .filter(|manifest| !is_of_kubernetes(manifest.group()) && !is_passive(manifest))
+        .filter(is_wanted)
+        .collect()
 }
 
 pub(super) fn defines(definition: &Manifest, custom: &Manifest) -> bool {
@@ -62,8 +66,9 @@ pub fn is_transient(object: &Value) -> bool {
 /// Whether a controller of the deployment has created a new object: it is in no manifest, and is none of those that
 /// Kubernetes creates for others.
 pub fn is_created(live: &Manifest, manifests: &[Manifest]) -> bool {
-    let is_applied =
-        |manifest: &Manifest| (manifest.kind(), manifest.namespace(), manifest.name()) == (live.kind(), live.namespace(), live.name());
+    let is_applied = |manifest: &Manifest| {
+        (manifest.kind(), manifest.namespace(), manifest.name()) == (live.kind(), live.namespace(), live.name())
+    };
     let managers: &[&str] = match live.kind() {
         "Pod" => &bare_pods::MANAGED_BY,
         "ReplicaSet" => &["Deployment"],

@@ -18,11 +18,18 @@ pub fn between<'a>(earlier: &'a [Manifest], later: &'a [Manifest]) -> Vec<Deadlo
     let sources = secret_source::sources(&Manifests::new(later));
     let mut found = Vec::new();
     for workload in earlier.iter().filter_map(Workload::started_by).filter(|workload| workload.initial_replicas() > 0) {
-        let account = Some(("ServiceAccount", service_account(workload.spec()))).filter(|(_, account)| *account != "default");
-        for (kind, name) in BTreeSet::from_iter(workload.needs().iter().map(|need| (need.kind, need.name)).chain(account)) {
+        let account =
+            Some(("ServiceAccount", service_account(workload.spec()))).filter(|(_, account)| *account != "default");
+        for (kind, name) in
+            BTreeSet::from_iter(workload.needs().iter().map(|need| (need.kind, need.name)).chain(account))
+        {
             let wanted = [kind, workload.namespace, name];
-            let plain = later.iter().filter(|manifest| [manifest.kind(), manifest.namespace(), manifest.name()] == wanted);
-            let hidden = sources.iter().filter(|source| ["Secret", source.namespace, source.name] == wanted).map(|source| source.manifest);
+            let plain =
+                later.iter().filter(|manifest| [manifest.kind(), manifest.namespace(), manifest.name()] == wanted);
+            let hidden = sources
+                .iter()
+                .filter(|source| ["Secret", source.namespace, source.name] == wanted)
+                .map(|source| source.manifest);
             let definitions: Vec<&Manifest> = plain.chain(hidden).collect();
             if !definitions.is_empty() {
                 found.push(Deadlock { workload, object: format!("{kind} {name}"), definitions });
@@ -38,7 +45,9 @@ pub fn in_waves(manifests: &[Manifest]) -> Vec<Deadlock<'_>> {
     let mut found = between(manifests, manifests);
     found.retain(|Deadlock { workload, definitions, .. }| {
         let Some(own) = first_step(workload.manifest) else { return false };
-        definitions.iter().all(|definition| first_step(definition).map_or(definition.kind() != "Secret", |step| step > own))
+        definitions
+            .iter()
+            .all(|definition| first_step(definition).map_or(definition.kind() != "Secret", |step| step > own))
     });
     found
 }

@@ -270,11 +270,16 @@ pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint>
     let to_endpoints = |service: &Value| {
         let metadata = &service["metadata"];
         let namespace = metadata["namespace"].as_str().unwrap_or("default");
-        let is_of_service = |endpoint: &&Endpoint| metadata["name"] == endpoint.service.as_str() && namespace == endpoint.namespace;
-        let own: Vec<&Endpoint> =
-            endpoints.iter().filter(is_of_service).filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless).collect();
-        let is_asked =
-            |port: u64| own.iter().any(|endpoint| endpoint.url.split(['/', ' ']).any(|part| part.ends_with(&format!(":{port}"))));
+        let is_of_service =
+            |endpoint: &&Endpoint| metadata["name"] == endpoint.service.as_str() && namespace == endpoint.namespace;
+        let own: Vec<&Endpoint> = endpoints
+            .iter()
+            .filter(is_of_service)
+            .filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless)
+            .collect();
+        let is_asked = |port: u64| {
+            own.iter().any(|endpoint| endpoint.url.split(['/', ' ']).any(|part| part.ends_with(&format!(":{port}"))))
+        };
         let ports =
             list(&service["spec"], "ports").filter(|port| is_tcp(port)).filter_map(|port| port["port"].as_u64());
         let further = |port: u64| {
@@ -513,7 +518,10 @@ spec:
 ";
         let objectives: Vec<Serving> = crate::yaml::parse("o", objectives).unwrap();
         let found = with_request_settings(endpoints(&crate::yaml::parse_all("m", SHOP).unwrap()), &objectives);
-        let found: Vec<_> = found.iter().map(|endpoint| (&*endpoint.name, &*endpoint.url, endpoint.expect, endpoint.is_outside())).collect();
+        let found: Vec<_> = found
+            .iter()
+            .map(|endpoint| (&*endpoint.name, &*endpoint.url, endpoint.expect, endpoint.is_outside()))
+            .collect();
         assert_eq!(
             found,
             [

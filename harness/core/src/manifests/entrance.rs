@@ -81,14 +81,9 @@ struct RouteUrl {
     is_probed: bool,
 }
 
-fn url(
-    ingress: &Manifest,
-    host: Option<&str>,
-    route: &Value,
-    backend: &Endpoint,
-    service: &Manifest,
-) -> RouteUrl {
-    let is_tls = list(&ingress.object["spec"], "tls").any(|tls| list(tls, "hosts").any(|listed| listed.as_str() == host));
+fn url(ingress: &Manifest, host: Option<&str>, route: &Value, backend: &Endpoint, service: &Manifest) -> RouteUrl {
+    let is_tls =
+        list(&ingress.object["spec"], "tls").any(|tls| list(tls, "hosts").any(|listed| listed.as_str() == host));
     let secure = port(service, 443).filter(|_| is_tls).map(|port| ("https", port));
     let (scheme, port) = secure.unwrap_or(("http", port(service, 80).unwrap_or(80)));
     let host = host.filter(|host| !host.is_empty()).unwrap_or("*.example").replacen('*', "any", 1);
@@ -101,7 +96,10 @@ fn url(
     let mut annotations = ingress.object["metadata"]["annotations"].as_object().into_iter().flatten();
     let is_plain = !annotations.any(|(name, _)| name.contains("ingress"));
     let probed = probed.filter(is_below);
-    RouteUrl { url: format!("{scheme}://{host}:{port}{}", probed.unwrap_or(prefix)), is_probed: probed.is_some() && is_plain }
+    RouteUrl {
+        url: format!("{scheme}://{host}:{port}{}", probed.unwrap_or(prefix)),
+        is_probed: probed.is_some() && is_plain,
+    }
 }
 
 #[cfg(test)]
@@ -141,7 +139,11 @@ mod tests {
         ] {
             let objects = crate::yaml::parse_all("shop", &SHOP.replace(from, to)).unwrap();
             let found = endpoints(&objects, &endpoint::endpoints(&objects), |container| container["image"] != "stub");
-            assert_eq!(found.first().map(|endpoint| (endpoint.url.as_str(), endpoint.is_from_contract)), expected, "{to}");
+            assert_eq!(
+                found.first().map(|endpoint| (endpoint.url.as_str(), endpoint.is_from_contract)),
+                expected,
+                "{to}"
+            );
             assert!(found.iter().all(|endpoint| endpoint.replicas == 1), "no more than the controller has");
         }
     }

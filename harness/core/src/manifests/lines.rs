@@ -60,7 +60,9 @@ struct Document<'a> {
 /// Among several documents of this kind, prefers the one that also has the namespace. If none has this exact name,
 /// picks one whose name lacks only a prefix or suffix, or is a template.
 pub fn line_of(text: &str, object: [&str; 3]) -> Option<usize> {
-    let best = documents(text, object).into_iter().max_by_key(|document| (document.fit, document.has_namespace, Reverse(document.named_on)));
+    let best = documents(text, object)
+        .into_iter()
+        .max_by_key(|document| (document.fit, document.has_namespace, Reverse(document.named_on)));
     best.map(|document| document.named_on)
 }
 
@@ -85,7 +87,9 @@ fn candidates<'a>(sources: &'a [Source], field: &Field) -> Vec<(&'a Source, Docu
     let is_known = sources.iter().any(|source| source.objects.contains(&object));
     let possible = sources.iter().filter(|source| !is_known || source.has_patches || source.objects.contains(&object));
     let documents_in = |source: &'a Source| {
-        documents(&source.text, [&field.kind, &field.name, &field.namespace]).into_iter().map(move |document| (source, document))
+        documents(&source.text, [&field.kind, &field.name, &field.namespace])
+            .into_iter()
+            .map(move |document| (source, document))
     };
     let mut all: Vec<(&Source, Document<'_>)> = possible.flat_map(documents_in).collect();
     let best = all.iter().map(|(_, document)| document.fit).max();
@@ -156,8 +160,9 @@ fn follow(document: &Document<'_>, field: &Field) -> FieldLine {
         number = lines[at].0;
     }
     let written: Vec<&str> = values(lines[at].1, last_key).collect();
-    let is_as_rendered =
-        |value: &String| written.iter().any(|written| written.is_empty() || written.contains("{{") || value.starts_with(written));
+    let is_as_rendered = |value: &String| {
+        written.iter().any(|written| written.is_empty() || written.contains("{{") || value.starts_with(written))
+    };
     match field.value.as_ref().is_none_or(is_as_rendered) {
         true => FieldLine { number, is_exact: is_whole },
         false => FieldLine { number, is_exact: false },

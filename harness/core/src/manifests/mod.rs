@@ -5,10 +5,8 @@
 //! [`quantity`] and [`selector`], and have no parsers of their own.
 
 pub mod absent;
-pub mod node_count;
 pub mod autoscaler;
 pub mod bare_pods;
-pub mod pdb;
 pub mod built_in_kinds;
 pub mod certificate;
 pub mod container;
@@ -23,6 +21,8 @@ pub mod image;
 pub mod known_images;
 pub mod lines;
 pub mod namespace;
+pub mod node_count;
+pub mod pdb;
 pub mod placement;
 pub mod pod_template;
 pub mod replacement;
@@ -262,7 +262,8 @@ impl<'a> Manifests<'a> {
     /// shared ones.
     pub fn namespaces(&self) -> BTreeSet<&'a str> {
         let declared = self.by_kind("Namespace").map(Manifest::name);
-        let has_pods = |manifest: &&&Manifest| ["Pod", "ReplicaSet", "ReplicationController"].contains(&manifest.kind());
+        let has_pods =
+            |manifest: &&&Manifest| ["Pod", "ReplicaSet", "ReplicationController"].contains(&manifest.kind());
         let pods = self.all.iter().filter(has_pods).map(|manifest| manifest.namespace());
         let own = self.workloads.iter().map(|workload| workload.namespace).chain(declared).chain(pods);
         let stated = self.all.iter().filter_map(|manifest| manifest.stated_namespace());

@@ -38,12 +38,18 @@ pub fn nodes_needed(objects: &[Value]) -> u8 {
 pub fn cramped<'a>(manifests: &Manifests<'a>) -> Vec<NeedsSpareNode<'a>> {
     let nodes = nodes_taken(manifests).max(MIN_NODES);
     let fills = |cramped: &NeedsSpareNode<'a>| cramped.places >= if cramped.is_by_zone { MIN_NODES } else { nodes };
-    let strictest = |workload| exclusions(manifests, workload).into_iter().filter(fills).max_by_key(|exclusion| exclusion.excludes_next_revision);
+    let strictest = |workload| {
+        exclusions(manifests, workload)
+            .into_iter()
+            .filter(fills)
+            .max_by_key(|exclusion| exclusion.excludes_next_revision)
+    };
     movable(manifests).filter_map(strictest).collect()
 }
 
 fn nodes_taken(manifests: &Manifests<'_>) -> u64 {
-    let apart = movable(manifests).flat_map(|workload| exclusions(manifests, workload)).map(|exclusion| exclusion.places);
+    let apart =
+        movable(manifests).flat_map(|workload| exclusions(manifests, workload)).map(|exclusion| exclusion.places);
     // A deployment that fits on the default nodes is tested there, even if a drain then finds no capacity.
     let filled = Some(room::nodes_filled(movable(manifests))).filter(|filled| *filled > MIN_NODES);
     apart.chain(filled).max().unwrap_or_default()

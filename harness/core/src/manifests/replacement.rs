@@ -16,7 +16,8 @@ pub fn services<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
 
 /// The Service that answers for a name outside of the cluster.
 pub fn service_for<'a>(manifests: &Manifests<'a>, name: &str) -> Option<&'a Manifest> {
-    let covering = manifests.by_kind("Service").filter_map(|service| Some((closeness(&service.object, name)?, service)));
+    let covering =
+        manifests.by_kind("Service").filter_map(|service| Some((closeness(&service.object, name)?, service)));
     covering.max_by_key(|(closeness, _)| *closeness).map(|(_, service)| service)
 }
 
@@ -37,7 +38,9 @@ pub fn hint(host: &str) -> String {
 /// An annotation would have no effect, or an ambiguous one. The message names its object.
 pub fn check(manifests: &Manifests<'_>) -> Result<(), String> {
     let mut taken = BTreeSet::new();
-    for manifest in manifests.all.iter().filter(|manifest| !manifest.object["metadata"]["annotations"][ANNOTATION].is_null()) {
+    for manifest in
+        manifests.all.iter().filter(|manifest| !manifest.object["metadata"]["annotations"][ANNOTATION].is_null())
+    {
         let hosts = hosts(&manifest.object);
         let has_selector = manifest.object["spec"]["selector"].as_object().is_some_and(|selector| !selector.is_empty());
         let problem = if manifest.kind() != "Service" || !has_selector {
@@ -80,7 +83,8 @@ pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
         for policy in &given {
             let spec = &policy.object["spec"];
             let open = list(&service.object["spec"], "ports").filter(|port| lets_out(spec, port));
-            let ports: Vec<Value> = open.map(|port| json!({"port": target_port(port), "protocol": protocol(port)})).collect();
+            let ports: Vec<Value> =
+                open.map(|port| json!({"port": target_port(port), "protocol": protocol(port)})).collect();
             if !ports.is_empty() {
                 let rule = json!({"to": [{"namespaceSelector": namespace, "podSelector": pods}], "ports": ports});
                 let callers = spec["podSelector"].as_object().cloned().unwrap_or_default();
@@ -124,7 +128,8 @@ fn restricts_egress(policy: &Value) -> bool {
 fn lets_out(policy: &Value, port: &Value) -> bool {
     let allows_port = |allowed: &Value| {
         let last = allowed["endPort"].as_u64().or(allowed["port"].as_u64());
-        let has_number = allowed["port"].is_null() || (allowed["port"].as_u64()..=last).contains(&port["port"].as_u64());
+        let has_number =
+            allowed["port"].is_null() || (allowed["port"].as_u64()..=last).contains(&port["port"].as_u64());
         has_number && protocol(allowed) == protocol(port)
     };
     let opens = |rule: &Value| {
@@ -176,7 +181,8 @@ mod tests {
                 json!({"kind": "Job", "metadata": {"name": "upload"}}),
             ]);
             let manifests = Manifests::new(&all);
-            let is_added = policies(&manifests).iter().any(|policy| policy["spec"]["egress"][0]["ports"][0]["port"] == 9000);
+            let is_added =
+                policies(&manifests).iter().any(|policy| policy["spec"]["egress"][0]["ports"][0]["port"] == 9000);
             let denied = denial(&manifests, &manifests.workloads[0], &[&all[0].object["spec"]["ports"][0]]);
             assert_eq!([is_added, denied.is_none()], [is_open; 2], "{rule}");
         }

@@ -51,7 +51,8 @@ pub fn may_create(manifests: &Manifests<'_>, (namespace, account): (&str, &str),
 pub fn may_watch(manifests: &Manifests<'_>, (namespace, account): (&str, &str), resource: &str) -> bool {
     let roles = bindings(manifests, namespace, account).into_iter().filter_map(|binding| role(manifests, binding));
     roles.flat_map(|role| list(role, "rules")).any(|rule| {
-        list(rule, "resources").any(|listed| listed == resource) && list(rule, "verbs").any(|verb| verb == "watch" || verb == "*")
+        list(rule, "resources").any(|listed| listed == resource)
+            && list(rule, "verbs").any(|verb| verb == "watch" || verb == "*")
     })
 }
 

@@ -31,7 +31,10 @@ pub fn answering_ports(objects: &[Value]) -> BTreeMap<ContainerId, BTreeSet<u16>
             let name = container["name"].as_str().unwrap_or_default();
             [workload.kind, workload.namespace, workload.name, name].map(str::to_owned)
         };
-        workload.all_containers().map(|container| (named(container), served_ports(&manifests, workload, container))).collect::<Vec<_>>()
+        workload
+            .all_containers()
+            .map(|container| (named(container), served_ports(&manifests, workload, container)))
+            .collect::<Vec<_>>()
     });
     containers.collect()
 }

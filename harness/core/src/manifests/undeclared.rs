@@ -45,7 +45,9 @@ pub fn undeclared_ports(objects: &[Value], is_stub_on: impl Fn(&Value, u16) -> b
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
     let mut found: Vec<UndeclaredPort> = Vec::new();
-    for workload in manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.initial_replicas() > 0) {
+    for workload in
+        manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.initial_replicas() > 0)
+    {
         let declared: Vec<u16> = workload.all_containers().flat_map(container_ports).map(|(_, port)| port).collect();
         for (port, named_by) in named_ports(&manifests, workload) {
             let is_stub = || workload.all_containers().any(|container| is_stub_on(container, port));

@@ -108,7 +108,8 @@ impl<'a> Workload<'a> {
 
     /// The containers that run together: the regular ones, and init containers with `restartPolicy: Always`.
     pub fn containers_and_sidecars(&self) -> impl Iterator<Item = &'a Value> + use<'a> {
-        self.containers().chain(list(self.spec(), "initContainers").filter(|container| container["restartPolicy"] == "Always"))
+        self.containers()
+            .chain(list(self.spec(), "initContainers").filter(|container| container["restartPolicy"] == "Always"))
     }
 
     pub fn all_containers(&self) -> impl Iterator<Item = &'a Value> + use<'a> {
@@ -187,7 +188,11 @@ impl<'a> Workload<'a> {
 
     /// Secrets, ConfigMaps and PVCs that its pods cannot start without.
     pub fn needs(&self) -> Vec<RequiredObject<'a>> {
-        references(self.spec()).into_iter().filter(|reference| !reference.is_optional).map(|reference| reference.object).collect()
+        references(self.spec())
+            .into_iter()
+            .filter(|reference| !reference.is_optional)
+            .map(|reference| reference.object)
+            .collect()
     }
 
     /// Secrets that the pods use, including optional ones.
@@ -198,7 +203,8 @@ impl<'a> Workload<'a> {
     /// Optional Secrets of the pods.
     pub fn optional_secrets(&self) -> impl Iterator<Item = RequiredObject<'a>> {
         let all = references(self.spec()).into_iter();
-        all.filter(|reference| reference.is_optional && reference.object.kind == "Secret").map(|reference| reference.object)
+        all.filter(|reference| reference.is_optional && reference.object.kind == "Secret")
+            .map(|reference| reference.object)
     }
 }
 
@@ -214,11 +220,16 @@ pub fn references<'a>(spec: &'a Value) -> Vec<PodReference<'a>> {
     let mut needs = Vec::new();
     let mut need = |kind, source: &'a Value, field: &str, key: Option<&'a str>| {
         let name = source[field].as_str().filter(|name| !name.is_empty());
-        needs.extend(name.map(|name| PodReference { object: RequiredObject { kind, name, key }, is_optional: source["optional"] == true }));
+        needs.extend(name.map(|name| PodReference {
+            object: RequiredObject { kind, name, key },
+            is_optional: source["optional"] == true,
+        }));
     };
     let volumes = || list(spec, "volumes");
     let projected = volumes().flat_map(|volume| list(&volume["projected"], "sources"));
-    for (volume, secret_name) in volumes().map(|volume| (volume, "secretName")).chain(projected.map(|source| (source, "name"))) {
+    for (volume, secret_name) in
+        volumes().map(|volume| (volume, "secretName")).chain(projected.map(|source| (source, "name")))
+    {
         for (kind, source, field) in [
             ("Secret", &volume["secret"], secret_name),
             ("ConfigMap", &volume["configMap"], "name"),

@@ -142,7 +142,7 @@ pub fn tally(probes: &[Probed]) -> BTreeMap<ProbeResult, u32> {
 mod tests {
     use super::*;
     use Enforcement::{Drops, Rejects};
-    use Outcome::{Failed, Passed, Inconclusive};
+    use Outcome::{Failed, Inconclusive, Passed};
     use ProbeResult::{Open, ProbeFailed, Refused, Timeout, Unresolved};
 
     const BOTH: ControlProbes = ControlProbes { before: Some(Open), after: Some(Open) };

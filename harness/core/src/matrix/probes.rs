@@ -96,8 +96,9 @@ impl MatrixProbes {
     fn result(&self, cells: &[Cell]) -> Option<CheckResult> {
         let cells_with = |outcome: Option<Outcome>| cells.iter().filter(move |cell| cell.outcome == outcome);
         let passed = cells_with(Some(Outcome::Passed)).count();
-        let worst =
-            [Outcome::Failed, Outcome::Inconclusive].into_iter().find(|outcome| cells_with(Some(*outcome)).next().is_some());
+        let worst = [Outcome::Failed, Outcome::Inconclusive]
+            .into_iter()
+            .find(|outcome| cells_with(Some(*outcome)).next().is_some());
         let outcome = worst.or((passed > 0).then_some(Outcome::Passed))?;
         let unexpected: Vec<Cell> = worst.into_iter().flat_map(|worst| cells_with(Some(worst))).cloned().collect();
         let allowed =

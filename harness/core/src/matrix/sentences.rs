@@ -26,7 +26,8 @@ pub fn connection(cell: &Cell) -> String {
 pub fn tally(tally: &Tally) -> String {
     let Tally { passed, failed, inconclusive, warnings, open, unconfirmed } = tally;
     let cells = passed + failed + inconclusive + warnings + open + unconfirmed;
-    let text = format!("{cells} cells: {passed} as expected, {failed} failed, {inconclusive} inconclusive, {open} skipped");
+    let text =
+        format!("{cells} cells: {passed} as expected, {failed} failed, {inconclusive} inconclusive, {open} skipped");
     let text = if *warnings > 0 { format!("{text}, {warnings} with a warning") } else { text };
     match unconfirmed {
         0 => text,

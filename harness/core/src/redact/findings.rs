@@ -48,7 +48,7 @@ fn changes(before: &Value, after: &Value) -> Vec<(String, String)> {
 
 #[cfg(test)]
 mod tests {
-    use crate::finding::{Finding, RequestFailed, ExternalCause};
+    use crate::finding::{ExternalCause, Finding, RequestFailed};
     use crate::property::{Compared, PropertyDifference};
     use crate::{Event, Record, Redactor};
     use serde_json::json;

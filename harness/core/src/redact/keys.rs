@@ -63,7 +63,12 @@ fn is_named_version(name: &str, before: &str) -> bool {
     let is_filler =
         |piece: &&str| piece.parse::<u64>().is_ok() || ["id", "hash"].contains(&piece.to_lowercase().as_str());
     let last = |text: &str| {
-        PIECE.find_iter(text).map(|piece| piece.as_str()).filter(|piece| !is_filler(piece)).last().map(str::to_lowercase)
+        PIECE
+            .find_iter(text)
+            .map(|piece| piece.as_str())
+            .filter(|piece| !is_filler(piece))
+            .last()
+            .map(str::to_lowercase)
     };
     [last(before), last(key).or_else(|| last(name))].iter().flatten().any(|word| OF_VERSIONS.contains(&word.as_str()))
 }

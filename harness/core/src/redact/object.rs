@@ -162,7 +162,8 @@ pub fn settings(object: &Value) -> Vec<(&str, String)> {
     found.extend(entries("binaryData").filter_map(|(name, encoded)| Some((name, decoded(encoded)?))));
     let mut open = vec![object];
     while let Some(value) = open.pop() {
-        let variables = list(value, "env").filter_map(|variable| Some((variable["name"].as_str()?, variable["value"].as_str()?)));
+        let variables =
+            list(value, "env").filter_map(|variable| Some((variable["name"].as_str()?, variable["value"].as_str()?)));
         found.extend(variables.map(|(name, value)| (name, value.to_owned())));
         open.extend(value.as_object().into_iter().flat_map(Map::values).chain(value.as_array().into_iter().flatten()));
     }

@@ -9,12 +9,12 @@
 //! - [`delays`]: simulated delays, and which pods they affected
 
 pub mod api;
-pub mod pvcs;
 pub mod client;
 pub mod delays;
 pub mod fake;
 pub mod object;
 pub mod pod_resources;
+pub mod pvcs;
 pub mod recorder;
 pub mod resource;
 pub mod status;

@@ -28,7 +28,9 @@ pub fn decompressed<'a>(mut stream: impl Read + 'a) -> io::Result<Decompressed<'
         [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => {
             decoded(Box::new(zstd::Decoder::with_buffer(stream)?))
         }
-        [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => decoded(Box::new(XzReader::new_mem_limit(stream, true, XZ_MEMORY_KIB))),
+        [0xfd, b'7', b'z', b'X', b'Z', 0, ..] => {
+            decoded(Box::new(XzReader::new_mem_limit(stream, true, XZ_MEMORY_KIB)))
+        }
         [b'B', b'Z', b'h', _, b'1', b'A', b'Y', b'&', b'S', b'Y'] => decoded(Box::new(MultiBzDecoder::new(stream))),
         _ => Decompressed { content: Box::new(stream), is_compressed: false },
     })

@@ -27,7 +27,11 @@ impl Diverted {
     }
 
     pub(crate) fn covers(&self, name: &str) -> bool {
-        self.current.lock().iter().flat_map(|diversion| &diversion.hosts).any(|domain| subdomain(name, domain).is_some())
+        self.current
+            .lock()
+            .iter()
+            .flat_map(|diversion| &diversion.hosts)
+            .any(|domain| subdomain(name, domain).is_some())
     }
 
     pub(crate) async fn listen(&self, namespace: &NetNs, at: SocketAddr) -> Result<()> {

@@ -274,7 +274,10 @@ async fn a_detached_cluster_that_dies_keeps_its_log_until_it_is_cleaned() -> Out
     drop(launch(Config { detached: true, ..sandbox.config("a") }, DEADLINE).await?);
     kill_scheduler(&sandbox)?;
     eventually("it is listed as dead, with the cause", || match &list(&sandbox.state_dir())?[..] {
-        [cluster] if cluster.status == ClusterStatus::Dead && std::fs::read_to_string(&cluster.log)?.contains("kube-scheduler") => {
+        [cluster]
+            if cluster.status == ClusterStatus::Dead
+                && std::fs::read_to_string(&cluster.log)?.contains("kube-scheduler") =>
+        {
             Ok(())
         }
         listed => Err(format!("{listed:?}").into()),
@@ -291,7 +294,8 @@ async fn a_program_that_does_not_start_is_quoted() -> Outcome {
     // It knows none of the API server's flags.
     config.kubernetes.api_server = config.kubernetes.scheduler.clone();
     match launch(config, DEADLINE).await {
-        Err(error) if ["kube-apiserver exited", "unknown flag"].iter().all(|text| error.to_string().contains(text)) => {}
+        Err(error) if ["kube-apiserver exited", "unknown flag"].iter().all(|text| error.to_string().contains(text)) => {
+        }
         other => return Err(format!("the launch ended with {:?}", other.err()).into()),
     }
     Host::look(&sandbox).same_as(&before)

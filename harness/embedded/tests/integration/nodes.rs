@@ -340,7 +340,10 @@ async fn pods_run_on_alone(ctx: TestContext) -> Outcome {
     let dial = |from: &str, to| Dial { namespace: "default".into(), pod: from.into(), to, within_ms: 1500 };
     check(ctx.dial("caller", &called).await? == DialResult::Timeout, "a pod that is partitioned responds")?;
     check(ctx.dial("called", &caller).await? == DialResult::Timeout, "a pod that is partitioned reaches others")?;
-    check(ctx.admin.dial(dial("called", api)).await? == DialResult::Timeout, "a pod that is partitioned reaches the API")?;
+    check(
+        ctx.admin.dial(dial("called", api)).await? == DialResult::Timeout,
+        "a pod that is partitioned reaches the API",
+    )?;
     check(ctx.admin.dial(dial("caller", api)).await? == DialResult::Open, "others do not reach the API any more")?;
     check(ctx.dial("neighbour", &called).await? == DialResult::Open, "pods of the node do not reach each other")?;
     ctx.node_is("Unknown", &LOST).await?;
@@ -409,7 +412,8 @@ async fn measured_use_scales(ctx: TestContext) -> Outcome {
         ctx.client.post(AUTOSCALERS, json!({"metadata": {"name": app}, "spec": spec})).await?;
     }
     ctx.until("a second busy pod", &format!("{DEPLOYMENTS}/busy"), has_ready(2)).await?;
-    let decided = |autoscaler: &Value| (condition(autoscaler, "ScalingActive") == "True").then(|| autoscaler["status"].clone());
+    let decided =
+        |autoscaler: &Value| (condition(autoscaler, "ScalingActive") == "True").then(|| autoscaler["status"].clone());
     let status = ctx.until("a decision on the idle pod", &format!("{AUTOSCALERS}/idle"), decided).await?;
     check(status["desiredReplicas"] == 1, format!("the idle pod is scaled: {status}"))
 }

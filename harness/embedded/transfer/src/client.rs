@@ -231,7 +231,8 @@ mod tests {
 
     async fn download(url: String) -> Result<Vec<u8>, Kind> {
         let client = Client::new(vec![], drop).unwrap();
-        let pieces = client.clone().download(String::new(), |headers| client.get(&url, |request| request.headers(headers)));
+        let pieces =
+            client.clone().download(String::new(), |headers| client.get(&url, |request| request.headers(headers)));
         pieces.map_ok(Vec::from).try_concat().await.map_err(|failure| failure.kind)
     }
 

@@ -43,7 +43,8 @@ impl Failure {
     /// For a response whose status is not the wanted one.
     pub fn from_status(response: &Response) -> Self {
         let status = response.status().as_u16();
-        let pause = response.headers().get(RETRY_AFTER).and_then(|header| pause(header.to_str().ok()?, SystemTime::now()));
+        let pause =
+            response.headers().get(RETRY_AFTER).and_then(|header| pause(header.to_str().ok()?, SystemTime::now()));
         let kind = if matches!(status, 408 | 429 | 500..) { Kind::Disturbed(pause) } else { Kind::Permanent };
         Self { kind, message: format!("HTTP status {status}") }
     }

@@ -102,7 +102,9 @@ fn proxy_url(value: &str) -> Option<Uri> {
     let (scheme, rest) = value.trim().split_once("://").unwrap_or(("http", value.trim()));
     let escaped = |part| percent_encode(&Vec::from_iter(percent_decode_str(part)), NON_ALPHANUMERIC).to_string();
     let rest = match rest.rsplit_once('@') {
-        Some((credentials, host)) => format!("{}@{host}", credentials.splitn(2, ':').map(escaped).collect::<Vec<_>>().join(":")),
+        Some((credentials, host)) => {
+            format!("{}@{host}", credentials.splitn(2, ':').map(escaped).collect::<Vec<_>>().join(":"))
+        }
         None => rest.to_owned(),
     };
     format!("{scheme}://{rest}").parse().ok()
@@ -113,7 +115,9 @@ mod tests {
     use super::*;
 
     fn proxies(variables: &[(&str, &str)]) -> Proxies {
-        Proxies::from_variables(|name| variables.iter().find(|variable| variable.0 == name).map(|variable| variable.1.to_owned()))
+        Proxies::from_variables(|name| {
+            variables.iter().find(|variable| variable.0 == name).map(|variable| variable.1.to_owned())
+        })
     }
 
     #[test]

@@ -111,11 +111,15 @@ impl ScenarioContext {
         };
         let applied = Manifest::rendered(&self.release.objects);
         for event in &events {
-            let Some(reason) = event.reason.clone().filter(|reason| JOB_FAILURES.contains(&reason.as_str())) else { continue };
+            let Some(reason) = event.reason.clone().filter(|reason| JOB_FAILURES.contains(&reason.as_str())) else {
+                continue;
+            };
             let failed = job(event);
             let is_others = self.access().is_shared && !self.release.namespaces().contains(&failed.namespace);
-            let is_scheduled = applied.iter().any(|manifest| manifest.kind() == "CronJob" && failed.name.starts_with(manifest.name()));
-            let is_redone = events.iter().any(|event| event.reason.as_deref() == Some("Completed") && job(event) == failed);
+            let is_scheduled =
+                applied.iter().any(|manifest| manifest.kind() == "CronJob" && failed.name.starts_with(manifest.name()));
+            let is_redone =
+                events.iter().any(|event| event.reason.as_deref() == Some("Completed") && job(event) == failed);
             if !(is_others || is_scheduled || is_redone || failed.exists(&self.view().snapshot())) {
                 let check = self.check(JOB_ENDS, built_in_check::STARTS.id).when(Situation::NoFault);
                 self.record(check.about(Subject::workload(&failed.name)).failed(DeletedJobFailed { reason }));
@@ -153,6 +157,7 @@ impl ScenarioContext {
 }
 
 fn is_young(pod: &Pod) -> bool {
-    let mut starts = ready::statuses(pod).filter_map(|status| status.state.as_ref()?.running.as_ref()?.started_at.as_ref());
+    let mut starts =
+        ready::statuses(pod).filter_map(|status| status.state.as_ref()?.running.as_ref()?.started_at.as_ref());
     starts.any(|start| Duration::try_from(ready::now().duration_since(start.0)).unwrap_or_default() < AGE)
 }

@@ -65,8 +65,9 @@ impl ScenarioContext {
     pub async fn release_refusals(&self, release: &Release) -> Result<Vec<Refusal>, Error> {
         let mut updated = self.without_charts(release, &release.objects);
         updated.retain(|object| !(sync::is_created_anew(object) && phases::is_synced(object, &release.system.inputs)));
-        let forced =
-            Vec::from_iter(updated.iter().filter(|object| updates::is_forced(object, &release.system.inputs)).map(name_of));
+        let forced = Vec::from_iter(
+            updated.iter().filter(|object| updates::is_forced(object, &release.system.inputs)).map(name_of),
+        );
         let is_of_update =
             |refusal: &Refusal| ["immutable", "Forbidden: updates"].iter().any(|part| refusal.message.contains(part));
         let mut refusals = apply::refusals(self.access(), &self.run, updated).await?;
@@ -78,12 +79,16 @@ impl ScenarioContext {
     fn without_charts(&self, release: &Release, objects: &[Value]) -> Vec<Value> {
         let installed = release.charts().into_iter().filter(|chart| self.is_installed(chart));
         let definitions: Vec<String> = installed.flat_map(|chart| &chart.definitions).map(name_of).collect();
-        let is_applied = |object: &&Value| release.chart_of(object).is_none() && !definitions.contains(&name_of(object));
+        let is_applied =
+            |object: &&Value| release.chart_of(object).is_none() && !definitions.contains(&name_of(object));
         objects.iter().filter(is_applied).cloned().collect()
     }
 
     fn is_installed(&self, chart: &Package) -> bool {
-        self.deployed_release().charts().iter().any(|deployed| (&deployed.name, deployed.namespace()) == (&chart.name, chart.namespace()))
+        self.deployed_release()
+            .charts()
+            .iter()
+            .any(|deployed| (&deployed.name, deployed.namespace()) == (&chart.name, chart.namespace()))
     }
 
     /// The fault that rolls a release out, which may be the deployed one, phase by phase: charts by `helm upgrade`,
@@ -161,7 +166,9 @@ impl ScenarioContext {
         apply::delete(self.access(), &gone).await?;
         let old = workloads(&gone);
         let are_ending = |snapshot: &Snapshot| {
-            let left = old.iter().find(|workload| workload.pods(snapshot).any(|pod| pod.metadata.deletion_timestamp.is_none()));
+            let left = old
+                .iter()
+                .find(|workload| workload.pods(snapshot).any(|pod| pod.metadata.deletion_timestamp.is_none()));
             left.map_or(Ok(()), |workload| Err(format!("{} still has pods", workload.name)))
         };
         self.view().until("the end of pruned pods", PRUNED_WITHIN, self.progress(), are_ending).await

@@ -38,8 +38,8 @@ fn route_entry_points(host: &str, gateways: &[Value], route: &Value) -> Vec<Entr
         let way = gateway_entry_point(host, gateway, &parent["sectionName"]);
         is_for_host.then(|| EntryPoint { denied: way.denied.clone().or_else(|| denial(route, parent)), ..way })
     };
-    let parents =
-        list(&route["spec"], "parentRefs").filter(|parent| parent["kind"].as_str().is_none_or(|kind| kind == "Gateway"));
+    let parents = list(&route["spec"], "parentRefs")
+        .filter(|parent| parent["kind"].as_str().is_none_or(|kind| kind == "Gateway"));
     parents.filter_map(way).collect()
 }
 
@@ -73,7 +73,8 @@ fn denial(route: &Value, parent: &Value) -> Option<String> {
             && about["sectionName"] == parent["sectionName"]
             && namespace_of(about, route) == namespace_of(parent, route)
     };
-    let conditions = list(&route["status"], "parents").filter(is_about_parent).flat_map(|status| list(status, "conditions"));
+    let conditions =
+        list(&route["status"], "parents").filter(is_about_parent).flat_map(|status| list(status, "conditions"));
     refused(conditions, &["Accepted"]).map(|why| format!("{} {why}", named(route)))
 }
 

@@ -27,21 +27,25 @@ const IN_FLIGHT_US: u64 = 5_000_000;
 /// Extreme pressure that lasts this long makes probes restart stores, and their clients fail in turn.
 const SUSTAINED_US: u64 = 60_000_000;
 
-/// Changes the outcome to inconclusive if a limit was narrowly exceeded while the machine was overloaded, or if requests
-/// failed, no pod was ready or a wait timed out under extreme CPU pressure. Where that pressure was sustained, also if
-/// clients were not served for any length of time.
+/// Changes the outcome to inconclusive if a limit was narrowly exceeded while the machine was overloaded, or if
+/// requests failed, no pod was ready or a wait timed out under extreme CPU pressure. Where that pressure was sustained,
+/// also if clients were not served for any length of time.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let pressure = explaining_pressure(&result, readings, now_us).or_else(|| starvation(&result, readings, now_us));
     inconclusive_under(result, pressure)
 }
 
-/// Changes the outcome to inconclusive if a workload stayed unready or kept restarting during a long start under extreme CPU
-/// pressure. Its clustered dependencies may never have formed, which its own probes do not show as timeouts.
+/// Changes the outcome to inconclusive if a workload stayed unready or kept restarting during a long start under
+/// extreme CPU pressure. Its clustered dependencies may never have formed, which its own probes do not show as
+/// timeouts.
 pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us: u64, to_us: u64) -> CheckResult {
     let cause = result.finding.read::<NotStarted>().map(|not_started| not_started.cause);
     let may_be_late = matches!(cause, Some(StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
     let is_slow = result.is_failed() && may_be_late && to_us.saturating_sub(from_us) >= SLOW_START_US;
-    inconclusive_under(result, readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()))
+    inconclusive_under(
+        result,
+        readings.during(from_us, to_us).filter(|pressure| is_slow && pressure.explains_any_delay()),
+    )
 }
 
 /// Changes a failed result about failed probes or restarts to inconclusive if it follows sustained extreme pressure.

@@ -120,7 +120,8 @@ fn why_late(
     readings: &Readings,
 ) -> Option<Finding> {
     let late = timeouts::only_late(events, pods, since, now)?;
-    let pressure = readings.during(late.from_us, late.to_us).filter(|pressure| pressure.explains_timeout(late.timeout))?;
+    let pressure =
+        readings.during(late.from_us, late.to_us).filter(|pressure| pressure.explains_timeout(late.timeout))?;
     // The values are small and not negative.
     let whole = |number: f64| number.round() as u32;
     Some(Finding::from(BusyProcessors {

@@ -105,7 +105,8 @@ fn is_timeout(message: &str) -> bool {
 fn longest_timeout(pod: &Pod) -> Duration {
     let containers =
         pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
-    let probes = containers.flat_map(|container| [&container.startup_probe, &container.readiness_probe, &container.liveness_probe]);
+    let probes = containers
+        .flat_map(|container| [&container.startup_probe, &container.readiness_probe, &container.liveness_probe]);
     let seconds = |probe: &Probe| u64::try_from(probe.timeout_seconds.unwrap_or(1)).unwrap_or(1).max(1);
     Duration::from_secs(probes.flatten().map(seconds).max().unwrap_or(1))
 }

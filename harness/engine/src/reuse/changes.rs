@@ -70,9 +70,11 @@ impl Changes {
         }
         let is_edited = |name: &String| before.objects.get(name) != after.objects.get(name);
         let entries = || before.objects.iter().chain(&after.objects);
-        let edited: Vec<&Value> = entries().filter(|(name, _)| is_edited(name)).map(|(_, entry)| &entry.reference).collect();
+        let edited: Vec<&Value> =
+            entries().filter(|(name, _)| is_edited(name)).map(|(_, entry)| &entry.reference).collect();
         let removed = before.objects.iter().filter(|(name, _)| !after.objects.contains_key(*name));
-        let mut changes = Self { deleted: removed.map(|(_, entry)| entry.reference.clone()).collect(), ..Self::default() };
+        let mut changes =
+            Self { deleted: removed.map(|(_, entry)| entry.reference.clone()).collect(), ..Self::default() };
         for object in objects {
             let is_edited = is_edited(&name_of(object));
             let is_outdated = images::names(object).any(|image| before.images.get(image) != after.images.get(image))
@@ -86,8 +88,8 @@ impl Changes {
         }
         let names = changes.names();
         let mut touched = entries().filter(|(name, _)| names.contains(*name));
-        let obstacle =
-            touched.find_map(|(name, entry)| Some(format!("{name} has changed, {}", changes.obstacle(entry, objects)?)));
+        let obstacle = touched
+            .find_map(|(name, entry)| Some(format!("{name} has changed, {}", changes.obstacle(entry, objects)?)));
         obstacle.map_or(Ok(changes), Err)
     }
 
@@ -102,7 +104,8 @@ impl Changes {
             Some("and what it did would stay without it")
         } else if is_any(object, &CONFIGURATION) {
             // The old version of a workload may have used one that is removed, as with a hash in its name.
-            let is_superseded = is_among(&self.deleted) && self.deleted.iter().any(|object| is_any(object, &CONTROLLERS));
+            let is_superseded =
+                is_among(&self.deleted) && self.deleted.iter().any(|object| is_any(object, &CONTROLLERS));
             let is_unused = !is_superseded && !objects.iter().any(|workload| uses(workload, object));
             is_unused.then_some("and it is not known which pods read it")
         } else {
@@ -173,7 +176,8 @@ mod tests {
     /// The names of what is deleted, applied and restarted.
     fn steps(after: &[Value], changed: &str) -> Result<[String; 3], String> {
         let changes = Changes::between(&contents(&objects(), ""), &contents(after, changed), after)?;
-        let names = |all: Vec<Value>| all.iter().filter_map(|object| object["metadata"]["name"].as_str()).collect::<String>();
+        let names =
+            |all: Vec<Value>| all.iter().filter_map(|object| object["metadata"]["name"].as_str()).collect::<String>();
         Ok([changes.deleted, changes.applied, changes.restarted].map(names))
     }
 

@@ -31,7 +31,8 @@ pub async fn check(cluster: &dyn Cluster, record: &Record, release: &Release, ch
     if let Some(name) = record.live.keys().find(|name| live.get(*name) != record.live.get(*name)) {
         return Err(Error::harness(format!("{name} was changed on the retained cluster")));
     }
-    let in_place: Vec<Value> = changes.applied.iter().filter(|object| !changes.deleted.contains(object)).cloned().collect();
+    let in_place: Vec<Value> =
+        changes.applied.iter().filter(|object| !changes.deleted.contains(object)).cloned().collect();
     if let Some(refusal) = apply::refusals(access, run_of(cluster.id()), in_place).await?.first() {
         return Err(Error::harness(format!("{} cannot be updated: {}", refusal.object, refusal.message)));
     }
@@ -41,7 +42,8 @@ pub async fn check(cluster: &dyn Cluster, record: &Record, release: &Release, ch
     view.complete().await;
     // A container that has only just started is no obstacle: the steady state is awaited later.
     let unready = unmet_conditions(&staying, &view.snapshot(), Timestamp::MAX).pop();
-    unready.map_or(Ok(()), |workload| Err(Error::harness(format!("the retained cluster has not recovered: {workload}"))))
+    unready
+        .map_or(Ok(()), |workload| Err(Error::harness(format!("the retained cluster has not recovered: {workload}"))))
 }
 
 /// The digests of the objects as the API has them, by name. Jobs may be deleted when they end.

@@ -25,8 +25,8 @@ use gauntlet_core::digest::hash_objects;
 use gauntlet_core::event::Event;
 use gauntlet_core::manifests::pod_template::spec_path;
 use gauntlet_core::manifests::sync;
-use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::resolved_image::ResolvedImage;
+use gauntlet_core::scenario::ClusterNeed;
 use gauntlet_core::{Capability, Error, Finding, Info, findings};
 use parking_lot::Mutex;
 use record::{Record, RecordFile};
@@ -156,10 +156,12 @@ impl Reuse {
 
     /// Leaves a cluster to the next run. Returns whether it is fit for that.
     pub fn retain(&self, cluster: &str, calls: &Graph) -> bool {
-        let Some(record) = self.record.lock().clone().filter(|record| record.cluster == cluster && record.is_intact) else {
+        let Some(record) = self.record.lock().clone().filter(|record| record.cluster == cluster && record.is_intact)
+        else {
             return false;
         };
-        let calls = calls.edges().iter().filter(|edge| edge.is_observed && edge.obstacles.is_empty()).cloned().collect();
+        let calls =
+            calls.edges().iter().filter(|edge| edge.is_observed && edge.obstacles.is_empty()).cloned().collect();
         self.file.write(&Record { calls, ..record }).inspect_err(|error| self.note_not_kept(&error.message)).is_ok()
     }
 
@@ -220,7 +222,9 @@ async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSp
     };
     let images: BTreeMap<String, String> =
         system.resolved_images.iter().map(|(name, supply)| (name.clone(), version(supply))).collect();
-    let is_ordered = |object: &Value| phases::is_synced(object, &system.inputs) && (sync::is_hook(object) || sync::wave(object) != 0);
+    let is_ordered = |object: &Value| {
+        phases::is_synced(object, &system.inputs) && (sync::is_hook(object) || sync::wave(object) != 0)
+    };
     let synced = release.objects.iter().any(is_ordered).then_some((&release.objects, &images));
     fixed.push(("something that is synced with hooks or in waves", json!(synced)));
     fixed.push(("the order of the applications", system.inputs.iter().map(|input| json!(input.after)).collect()));

@@ -1,7 +1,7 @@
 //! The start of workloads that depend on an absent operator. They are not awaited for long, and only their own
 //! mistakes count. All other workloads are judged as usual.
 
-use super::{StartupDelays, NAMED, Start, last_lines, result};
+use super::{NAMED, Start, StartupDelays, last_lines, result};
 use crate::generated::may_depend_on_values;
 use crate::system::System;
 use gauntlet_cluster::connections;
@@ -39,7 +39,8 @@ impl Start<'_> {
             };
             if results.len() < NAMED && named.insert(problem.workload.clone()) {
                 let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
-                let seen = result(self.scenario, deployment, problem, Outcome::Inconclusive, log, StartupDelays::default());
+                let seen =
+                    result(self.scenario, deployment, problem, Outcome::Inconclusive, log, StartupDelays::default());
                 let finding = Finding::from(OperatorAbsent { seen: Some(seen.finding), ..reason.clone() });
                 results.push(CheckResult { finding, ..seen });
             }
@@ -108,11 +109,13 @@ impl DependentsTimer {
     pub async fn judged(&mut self, start: &Start<'_>, mut problems: Vec<Problem>) -> (Vec<WorkloadRef>, Vec<Problem>) {
         let dependents = start.dependents().await;
         problems.retain(|problem| cause(start.system, &dependents, problem).is_none());
-        self.crashed.extend(problems.iter().filter(|problem| problem.is_crash()).map(|problem| problem.workload.clone()));
+        self.crashed
+            .extend(problems.iter().filter(|problem| problem.is_crash()).map(|problem| problem.workload.clone()));
         if !problems.is_empty() {
             self.others_up_since = None;
         }
-        let is_awaited = |workload: &&WorkloadRef| self.crashed.contains(*workload) || !dependents.contains_key(&peer(workload));
+        let is_awaited =
+            |workload: &&WorkloadRef| self.crashed.contains(*workload) || !dependents.contains_key(&peer(workload));
         (start.workloads.iter().filter(is_awaited).cloned().collect(), problems)
     }
 
@@ -131,7 +134,8 @@ impl DependentsTimer {
         if self.others_up_since.get_or_insert_with(Instant::now).elapsed() < OTHERS_UP_FOR {
             return vec![];
         }
-        let rest: Vec<WorkloadRef> = start.workloads.iter().filter(|workload| !awaited.contains(workload)).cloned().collect();
+        let rest: Vec<WorkloadRef> =
+            start.workloads.iter().filter(|workload| !awaited.contains(workload)).cloned().collect();
         let mut found = Start { workloads: &rest, ..*start }.problems(snapshot, existing);
         found.extend(unready(&rest, snapshot, existing, &found, waited));
         found

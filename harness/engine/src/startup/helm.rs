@@ -17,7 +17,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, secret_source};
 use gauntlet_core::startup::StartupCause;
-use gauntlet_core::{Check, Error, Finding, Outcome, Situation, Subject, check_kinds, built_in_check, findings};
+use gauntlet_core::{Check, Error, Finding, Outcome, Situation, Subject, built_in_check, check_kinds, findings};
 use kube::ResourceExt;
 use kube::core::ObjectMeta;
 use serde_json::Value;
@@ -106,7 +106,10 @@ impl HelmRun<'_> {
         let own = Vec::from_iter(self.chart.objects.iter().chain(&self.chart.later_hooks).map(name_of));
         let mut all = [self.start.system.known_objects(), &self.start.system.later_hooks()].concat();
         all.retain(|object| !own.contains(&name_of(object)));
-        workloads(&all).into_iter().map(|workload| WorkloadRef::new(workload.kind, workload.namespace, workload.name)).collect()
+        workloads(&all)
+            .into_iter()
+            .map(|workload| WorkloadRef::new(workload.kind, workload.namespace, workload.name))
+            .collect()
     }
 
     fn timeout(&self) -> Duration {
@@ -197,9 +200,12 @@ impl HelmRun<'_> {
     /// installation.
     fn lacks_secret_of_user(&self, cause: &StartupCause) -> bool {
         let StartupCause::MissingObject { object } = cause else { return false };
-        let mut secrets = self.chart.objects.iter().chain(&self.chart.later_hooks).filter(|object| object["kind"] == "Secret");
+        let mut secrets =
+            self.chart.objects.iter().chain(&self.chart.later_hooks).filter(|object| object["kind"] == "Secret");
         self.start.system.generates_prerequisites()
-            && object.strip_prefix("Secret ").is_some_and(|name| secrets.all(|secret| secret["metadata"]["name"] != name))
+            && object
+                .strip_prefix("Secret ")
+                .is_some_and(|name| secrets.all(|secret| secret["metadata"]["name"] != name))
     }
 }
 
@@ -215,7 +221,8 @@ fn hook_before_source(objects: &[Value]) -> Option<Finding> {
     hooks.filter_map(Workload::started_by).find_map(|hook| {
         let needs = |name: &str| hook.needs().iter().any(|need| need.kind == "Secret" && need.name == name);
         let found = late.iter().find(|source| source.namespace == hook.namespace && needs(source.name))?;
-        let [hook, source] = [hook.manifest, found.manifest].map(|manifest| format!("{} {}", manifest.kind(), manifest.name()));
+        let [hook, source] =
+            [hook.manifest, found.manifest].map(|manifest| format!("{} {}", manifest.kind(), manifest.name()));
         Some(HookBeforeSource { hook, secret: found.name.to_owned(), source }.into())
     })
 }
@@ -242,7 +249,8 @@ impl<'a> Hooks<'a> {
             let events = metadata.annotations.as_ref()?.get(HOOK)?;
             let name = metadata.name.as_ref()?;
             let is_new = !self.earlier.contains(&metadata.uid) && metadata.deletion_timestamp.is_none();
-            (is_new && metadata.owner_references.is_none()).then(|| (WorkloadRef::new(kind, namespace, name), events.clone()))
+            (is_new && metadata.owner_references.is_none())
+                .then(|| (WorkloadRef::new(kind, namespace, name), events.clone()))
         };
         jobs_and_pods(snapshot).filter_map(hook).filter(|(workload, _)| !self.of_others.contains(workload)).collect()
     }

@@ -11,10 +11,10 @@ pub(crate) use part::Part;
 
 use crate::bus::Emitter;
 use crate::generated::{mark_dependents_inconclusive, unless_generated};
+use crate::image_failures::{self, Failing};
 use crate::killed;
 use crate::overload::Processors;
 use crate::release::Release;
-use crate::image_failures::{self, Failing};
 use crate::system::System;
 use dependents::DependentsTimer;
 use gauntlet_cluster::apply::Refusal;
@@ -33,9 +33,11 @@ use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::event::{Event, Stage};
 use gauntlet_core::manifests::known_images::official_image_meant;
 use gauntlet_core::manifests::{list, room};
-use gauntlet_core::startup::{Delay, NotStarted, StartupCause};
 use gauntlet_core::resolved_image::ResolvedImage;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, built_in_check, findings};
+use gauntlet_core::startup::{Delay, NotStarted, StartupCause};
+use gauntlet_core::{
+    Check, CheckResult, Error, Finding, Outcome, Redactor, Situation, Subject, built_in_check, findings,
+};
 use k8s_openapi::api::core::v1::Pod;
 use logs::StartLogs;
 use serde_json::{Value, json};
@@ -294,17 +296,26 @@ impl Start<'_> {
             let log = last_lines(self.access(), &snapshot, self.redactor, problem).await;
             let place = problem.pod_in(&snapshot).zip(problem.container.as_ref());
             let was_oom_killed = place.is_some_and(|(pod, name)| ready::was_oom_killed(pod, name));
-            external_causes.push(if was_oom_killed { None } else { self.why_inconclusive(problem, &snapshot, &log).await });
+            external_causes.push(if was_oom_killed {
+                None
+            } else {
+                self.why_inconclusive(problem, &snapshot, &log).await
+            });
             logs.push(log);
         }
         let isolated = self.isolated().await;
-        if let Some((at, error)) = external_causes.iter().enumerate().find_map(|(at, external_cause)| Some((at, external_cause.clone()?))) {
+        if let Some((at, error)) =
+            external_causes.iter().enumerate().find_map(|(at, external_cause)| Some((at, external_cause.clone()?)))
+        {
             let creators = creators(&all, &snapshot, self.system.known_objects());
-            let with_external_cause = all.iter().zip(&external_causes).filter(|(_, external_cause)| external_cause.is_some());
-            let with_external_cause: Vec<WorkloadRef> = with_external_cause.map(|((problem, _), _)| problem.workload.clone()).collect();
+            let with_external_cause =
+                all.iter().zip(&external_causes).filter(|(_, external_cause)| external_cause.is_some());
+            let with_external_cause: Vec<WorkloadRef> =
+                with_external_cause.map(|((problem, _), _)| problem.workload.clone()).collect();
             for ((problem, outcome), external_cause) in all.iter_mut().zip(&external_causes) {
                 let is_own = is_mistake(problem, &snapshot)
-                    || (!with_external_cause.contains(&problem.workload) && is_independent(problem, &isolated, &creators));
+                    || (!with_external_cause.contains(&problem.workload)
+                        && is_independent(problem, &isolated, &creators));
                 if external_cause.is_some() || !is_own {
                     *outcome = Outcome::Inconclusive;
                 }
@@ -602,7 +613,8 @@ mod tests {
         let deployment = contract.for_overlay(None).unwrap();
         for (name, promise) in [("cordum-scheduler", "inventory"), ("unknown", built_in_check::STARTS.id)] {
             let problem = problem(name, StartupCause::CrashLoop { restarts: 2, exit_code: Some(1) });
-            let result = result("redis.failover", deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
+            let result =
+                result("redis.failover", deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
             assert_eq!(result.check.promise, promise);
             let seen = gauntlet_core::Observations { checks: vec![result], ..Default::default() };
             assert_eq!(seen.judge(), gauntlet_core::Verdict::Failed);

@@ -1,6 +1,6 @@
 //! The start of a part of a deployment, for which the rest waits.
 
-use super::{StartupDelays, Start, StartupFailure, result};
+use super::{Start, StartupDelays, StartupFailure, result};
 use crate::phases::{input_of, is_synced};
 use gauntlet_cluster::startup::{Problem, WorkloadRef};
 use gauntlet_cluster::view::Snapshot;
@@ -20,13 +20,17 @@ impl Part {
     /// Names what has not succeeded yet.
     pub(super) fn unmet_conditions(&self, snapshot: &Snapshot) -> Vec<String> {
         let running = self.ending.iter().filter(|workload| !has_succeeded(workload, snapshot));
-        running.map(|workload| format!("{} {} has to succeed first", workload.kind.to_lowercase(), workload.name)).collect()
+        running
+            .map(|workload| format!("{} {} has to succeed first", workload.kind.to_lowercase(), workload.name))
+            .collect()
     }
 }
 
 /// Whether a problem counts for the part. While others start, their next waves may bring an object that it lacks.
 pub(super) fn is_judged(problem: &Problem, beside: &[WorkloadRef], present: &[Problem], snapshot: &Snapshot) -> bool {
-    let starts = |workload: &WorkloadRef| workload.is_pending(snapshot) && present.iter().all(|other| other.workload != *workload);
+    let starts = |workload: &WorkloadRef| {
+        workload.is_pending(snapshot) && present.iter().all(|other| other.workload != *workload)
+    };
     let may_come = matches!(problem.cause, StartupCause::MissingObject { .. }) && beside.iter().any(starts);
     !beside.contains(&problem.workload) && !may_come
 }
@@ -39,16 +43,22 @@ impl Start<'_> {
     pub fn check_order_of_secrets(&self) -> Result<(), StartupFailure> {
         let deployment = self.system.known_deployment()?;
         let inputs = &self.system.inputs;
-        let synced = Vec::from_iter(self.system.given.iter().flatten().filter(|object| is_synced(object, inputs)).cloned());
+        let synced =
+            Vec::from_iter(self.system.given.iter().flatten().filter(|object| is_synced(object, inputs)).cloned());
         let synced = Manifest::rendered(&synced);
         let mut results = Vec::new();
         for found in deadlock::in_waves(&synced) {
             let own = input_of(&found.workload.manifest.object, inputs);
             let is_generated = |manifest: &Manifest| !self.system.known_objects().contains(&manifest.object);
-            if found.definitions.iter().all(|definition| input_of(&definition.object, inputs) == own && is_generated(definition)) {
+            if found
+                .definitions
+                .iter()
+                .all(|definition| input_of(&definition.object, inputs) == own && is_generated(definition))
+            {
                 let cause = StartupCause::MissingObject { object: found.object };
                 let problem = Problem { workload: found.workload.into(), pod: None, container: None, cause };
-                let mut result = result(self.scenario, deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
+                let mut result =
+                    result(self.scenario, deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
                 result.finding =
                     result.finding.hint("Argo CD applies its source only later: move that to an earlier wave");
                 results.push(result);
@@ -64,5 +74,7 @@ fn has_succeeded(workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
         return pod.and_then(|pod| pod.status.as_ref()?.phase.as_deref()) == Some("Succeeded");
     }
     let job = gauntlet_cluster::ready::find(&snapshot.jobs, (&workload.namespace, &workload.name));
-    job.map_or(workload.is_deleted_at_end, |job| job.status.as_ref().is_some_and(|status| status.completion_time.is_some()))
+    job.map_or(workload.is_deleted_at_end, |job| {
+        job.status.as_ref().is_some_and(|status| status.completion_time.is_some())
+    })
 }

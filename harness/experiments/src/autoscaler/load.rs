@@ -12,7 +12,7 @@ use gauntlet_core::duration::micros;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::startup::StartupCause;
 use gauntlet_core::words::seconds;
-use gauntlet_core::{Check, CheckResult, Finding, Metric, Subject, Unit, check_kinds, built_in_check, findings, names};
+use gauntlet_core::{Check, CheckResult, Finding, Metric, Subject, Unit, built_in_check, check_kinds, findings, names};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;

@@ -18,8 +18,8 @@ pub use scale_down::SCALED_DOWN;
 pub use target::{LOADED, measured};
 
 use gauntlet_core::Finding;
-use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::built_in_check::BuiltInCheck;
+use gauntlet_core::contract::OverlayContract;
 
 /// The promises that a scenario judges: those of the autoscalers, and of their rules for this direction.
 ///

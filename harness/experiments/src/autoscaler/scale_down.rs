@@ -11,7 +11,7 @@ use gauntlet_core::finding::AsExpected;
 use gauntlet_core::scaling::down::{ScaleDown, ScaledDown};
 use gauntlet_core::scaling::is_disabled;
 use gauntlet_core::words::seconds;
-use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, check_kinds, built_in_check, findings};
+use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, built_in_check, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -108,7 +108,8 @@ impl Case {
             check.promise = promise.to_owned();
             promised = rules;
         }
-        if is_disabled(&target.scale_down) && !is_disabled(promised) && check.promise != built_in_check::SCALES_DOWN.id {
+        if is_disabled(&target.scale_down) && !is_disabled(promised) && check.promise != built_in_check::SCALES_DOWN.id
+        {
             ctx.check_step(&check, Err(ScaleDownDisabled.into()));
             return None;
         }

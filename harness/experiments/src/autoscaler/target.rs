@@ -5,10 +5,10 @@ use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_conformance::identity;
+use gauntlet_core::built_in_check::BuiltInCheck;
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::duration::micros;
-use gauntlet_core::built_in_check::BuiltInCheck;
 use gauntlet_core::finding::TimedOut;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use gauntlet_core::{Check, CheckKind, Error, Finding, Situation, Subject, built_in_check, findings};
@@ -72,8 +72,16 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
         let autoscaler = scaler.name().to_owned();
         let minimum = spec["minReplicas"].as_u64().and_then(|number| u32::try_from(number).ok()).unwrap_or(1);
         let [scale_up, scale_down] = ["scaleUp", "scaleDown"].map(|direction| spec["behavior"][direction].clone());
-        let target =
-            Target { autoscaler, scaled, target_utilization: target_utilization(spec)?, maximum, minimum, scale_up, scale_down, unreachable };
+        let target = Target {
+            autoscaler,
+            scaled,
+            target_utilization: target_utilization(spec)?,
+            maximum,
+            minimum,
+            scale_up,
+            scale_down,
+            unreachable,
+        };
         (replicas > 0 && replicas < maximum).then_some(target)
     };
     manifests.by_kind("HorizontalPodAutoscaler").filter_map(target).collect()
@@ -103,7 +111,10 @@ fn target_utilization(spec: &Value) -> Option<u32> {
     let mut metrics = list(spec, "metrics").peekable();
     if metrics.peek().is_none() {
         return Some(
-            spec["targetCPUUtilizationPercentage"].as_u64().and_then(|number| number.try_into().ok()).unwrap_or(DEFAULT),
+            spec["targetCPUUtilizationPercentage"]
+                .as_u64()
+                .and_then(|number| number.try_into().ok())
+                .unwrap_or(DEFAULT),
         );
     }
     let cpu = metrics.find(|metric| metric["resource"]["name"] == "cpu")?;
@@ -117,7 +128,8 @@ impl Target {
 
     /// A check of this autoscaler, under the contract's promise if there is one.
     pub fn check(&self, ctx: &ScenarioContext, name: CheckKind) -> Check {
-        let promised = ctx.overlay_contract().autoscalers().find(|scaler| scaler.workload.name.value == self.scaled.name);
+        let promised =
+            ctx.overlay_contract().autoscalers().find(|scaler| scaler.workload.name.value == self.scaled.name);
         let promise = promised.map(|scaler| scaler.promise);
         let check = ctx.check(name, promise.map_or(built_in_check::SCALES.id, |promise| promise.as_str()));
         check.when(LOADED).about(Subject::workload(&self.scaled.name))
@@ -130,9 +142,14 @@ impl Target {
         let manifests = Manifests::new(&all);
         let names_autoscaler = |entry: &&ObjectFields| {
             let found = identity::objects(deployment, &manifests, entry);
-            found.iter().any(|manifest| manifest.name() == self.autoscaler && manifest.namespace() == self.scaled.namespace)
+            found
+                .iter()
+                .any(|manifest| manifest.name() == self.autoscaler && manifest.namespace() == self.scaled.namespace)
         };
-        deployment.objects().filter(names_autoscaler).find_map(|entry| Some((entry.promise.as_str(), entry.scaling_rules(direction)?)))
+        deployment
+            .objects()
+            .filter(names_autoscaler)
+            .find_map(|entry| Some((entry.promise.as_str(), entry.scaling_rules(direction)?)))
     }
 
     /// Waits until the autoscaler has pod metrics.
@@ -142,7 +159,8 @@ impl Target {
     pub async fn is_measured(&self, ctx: &ScenarioContext) -> Result<(), Finding> {
         let look = async || {
             let conditions = self.conditions(ctx).await?;
-            let mut unable = conditions.iter().filter(|condition| condition.type_ == "AbleToScale" && condition.status == "False");
+            let mut unable =
+                conditions.iter().filter(|condition| condition.type_ == "AbleToScale" && condition.status == "False");
             if let Some(condition) = unable.next() {
                 return Err(condition.message.clone().unwrap_or_default());
             }

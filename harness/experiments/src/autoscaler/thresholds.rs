@@ -140,7 +140,8 @@ fn decision(
 ) -> Result<bool, Undecided> {
     for (resource, simulated) in [("cpu", step.cpu), ("memory", step.memory)] {
         let metrics = status.current_metrics.iter().flatten().filter_map(|metric| metric.resource.as_ref());
-        let seen = metrics.filter(|metric| metric.name == resource).find_map(|metric| metric.current.average_utilization);
+        let seen =
+            metrics.filter(|metric| metric.name == resource).find_map(|metric| metric.current.average_utilization);
         match seen {
             Some(seen) if i64::from(seen).abs_diff(i64::from(simulated)) <= 1 => {}
             Some(seen) => return Err(Undecided::Unclear(format!("it sees {seen} % of {resource}"))),
@@ -148,7 +149,8 @@ fn decision(
             None => return Err(Undecided::Unclear(format!("it has no utilization of {resource}"))),
         }
     }
-    let has = |reason: &str| status.conditions.iter().flatten().any(|condition| condition.reason.as_deref() == Some(reason));
+    let has =
+        |reason: &str| status.conditions.iter().flatten().any(|condition| condition.reason.as_deref() == Some(reason));
     let desired = status.desired_replicas;
     let current = status.current_replicas.unwrap_or_default();
     match pods {

@@ -10,11 +10,11 @@ use crate::experiment::checks::helm::NoChart;
 use crate::experiment::placeholders::{NoWorkersPromised, NothingWrites};
 use crate::long_running_pods::has_long_running_pods;
 use crate::schedule::{ExperimentCheck, Fault, Placeholder, Schedule};
+use gauntlet_core::built_in_check;
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadKind;
-use gauntlet_core::built_in_check;
 use gauntlet_core::{Finding, findings};
 use gauntlet_stores::driver;
 

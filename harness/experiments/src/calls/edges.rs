@@ -17,8 +17,9 @@ pub struct Dependency {
 /// Calls that already fail are left out, and those among the pods of one workload.
 pub fn dependencies<'a>(edges: impl Iterator<Item = &'a Edge>, workloads: &[WorkloadRef]) -> Vec<Dependency> {
     let find = |peer: &Peer| {
-        let is_peer =
-            |workload: &&WorkloadRef| (&workload.kind, &workload.namespace, &workload.name) == (&peer.kind, &peer.namespace, &peer.name);
+        let is_peer = |workload: &&WorkloadRef| {
+            (&workload.kind, &workload.namespace, &workload.name) == (&peer.kind, &peer.namespace, &peer.name)
+        };
         workloads.iter().find(is_peer).filter(|workload| workload.is_serving())
     };
     let mut all: Vec<Dependency> = Vec::new();

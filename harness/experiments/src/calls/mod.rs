@@ -10,9 +10,9 @@ use gauntlet_cluster::images::is_substitute;
 use gauntlet_cluster::ready::is_finished;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
+use gauntlet_core::built_in_check::{BOUNDS_REQUESTS, BuiltInCheck, HAS_ONE_PRIMARY, SURVIVES_DEPENDENCIES};
 use gauntlet_core::connections::{Edge, Peer};
 use gauntlet_core::contract::OverlayContract;
-use gauntlet_core::built_in_check::{BOUNDS_REQUESTS, BuiltInCheck, HAS_ONE_PRIMARY, SURVIVES_DEPENDENCIES};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::ScenarioContext;
@@ -74,7 +74,8 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     let is_made = |edge: &&Edge| {
         let callers = manifests.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == edge.from);
         let mut containers = callers.flat_map(|caller| caller.containers());
-        (edge.is_observed && is_requested) || !containers.any(|container| is_substitute(container, &ctx.overlay_contract().contract.images))
+        (edge.is_observed && is_requested)
+            || !containers.any(|container| is_substitute(container, &ctx.overlay_contract().contract.images))
     };
     let found = edges::dependencies(graph.edges().iter().filter(is_made), &ctx.workloads);
     Ok(found.into_iter().filter(|dependency| !ports(ctx, dependency).is_empty()).collect())
@@ -102,7 +103,10 @@ fn ports(ctx: &ScenarioContext, dependency: &Dependency) -> BTreeSet<u16> {
     let all = Manifest::rendered(ctx.deployed_objects());
     let callee = &dependency.callee;
     let manifests = Manifests::new(&all);
-    let found = manifests.workloads.iter().filter(|workload| (workload.namespace, workload.name) == (&callee.namespace, &callee.name));
+    let found = manifests
+        .workloads
+        .iter()
+        .filter(|workload| (workload.namespace, workload.name) == (&callee.namespace, &callee.name));
     found.flat_map(|workload| manifests.ports(workload)).map(|(_, port)| port).collect()
 }
 

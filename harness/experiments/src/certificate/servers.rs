@@ -82,8 +82,10 @@ fn ports(ctx: &ScenarioContext) -> Vec<(&WorkloadRef, u16)> {
     let manifests = Manifests::new(&all);
     let mut ports = Vec::new();
     for workload in ctx.workloads.iter().filter(|workload| workload.is_serving()) {
-        let own =
-            manifests.workloads.iter().filter(|candidate| (candidate.namespace, candidate.name) == (&workload.namespace, &workload.name));
+        let own = manifests
+            .workloads
+            .iter()
+            .filter(|candidate| (candidate.namespace, candidate.name) == (&workload.namespace, &workload.name));
         ports.extend(own.flat_map(|candidate| manifests.ports(candidate)).map(|(_, port)| (workload, port)));
     }
     ports

@@ -45,7 +45,8 @@ pub async fn exhaust(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<Evictions, E
     let snapshot = ctx.view().snapshot();
     let others = also_counted(workload, &snapshot);
     // The PDB is not to blame for pods that should not be there.
-    let promise = others.iter().find_map(|pod| broken_by(pod, ctx.overlay_contract(), &snapshot)).unwrap_or(pdb.promise);
+    let promise =
+        others.iter().find_map(|pod| broken_by(pod, ctx.overlay_contract(), &snapshot)).unwrap_or(pdb.promise);
     let mut requested = Vec::new();
     let mut evicted = Vec::new();
     let mut pods = ready::pods_of(workload, &ctx.view().snapshot());
@@ -184,7 +185,8 @@ fn broken_by<'a>(pod: &Arc<Pod>, deployment: OverlayContract<'a>, snapshot: &Sna
     if deployment.listed_workloads().any(|workload| owns_pod(&workload)) {
         return None;
     }
-    let mut promises = deployment.contract.workloads.iter().filter(owns_pod).filter_map(|workload| workload.promise.as_ref());
+    let mut promises =
+        deployment.contract.workloads.iter().filter(owns_pod).filter_map(|workload| workload.promise.as_ref());
     promises.find(|promise| deployment.promises().any(|known| known.id.value == promise.value))
 }
 
@@ -223,6 +225,9 @@ mod tests {
         assert!(broken_by(&snapshot.pods[0], deployment, &snapshot).is_none());
         snapshot.pods.push(pod("nats-5d9-x", "ReplicaSet", "nats-5d9"));
         assert_eq!(also_counted(nats, &snapshot), snapshot.pods[1..]);
-        assert_eq!(broken_by(&snapshot.pods[1], deployment, &snapshot).map(|promise| promise.as_str()), Some("inventory"));
+        assert_eq!(
+            broken_by(&snapshot.pods[1], deployment, &snapshot).map(|promise| promise.as_str()),
+            Some("inventory")
+        );
     }
 }

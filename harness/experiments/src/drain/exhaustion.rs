@@ -9,10 +9,10 @@ use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_ready, pods_of};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::built_in_check::{DRAINS, REFERS, SERVES};
 use gauntlet_core::checks::disruption;
 use gauntlet_core::contract::object::Pdb;
 use gauntlet_core::contract::workload::WorkloadEntry;
-use gauntlet_core::built_in_check::{DRAINS, REFERS, SERVES};
 use gauntlet_core::manifests::{Manifest, Manifests};
 use gauntlet_core::words::plural;
 use gauntlet_core::{Check, CheckResult, Error, Situation, Subject, check_kinds, findings};
@@ -95,7 +95,8 @@ async fn exhaust_promised(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<(), Err
 
 async fn exhaust_other(ctx: &ScenarioContext, pdb: Arc<PodDisruptionBudget>) -> Result<(), Error> {
     let snapshot = ctx.view().snapshot();
-    let count = |workload: &WorkloadRef| workload.pods(&snapshot).filter(|pod| selects(&pdb, pod) && is_evictable(pod)).count();
+    let count =
+        |workload: &WorkloadRef| workload.pods(&snapshot).filter(|pod| selects(&pdb, pod) && is_evictable(pod)).count();
     let mut workloads = all_workloads(ctx);
     workloads.retain(|workload| count(workload) > 0);
     // A shared PDB protects the smallest replicated workload least.
@@ -148,7 +149,8 @@ impl Round<'_> {
             ctx.check_input(answers.of(check, pdb));
         }
         if !answers.granted.is_empty() {
-            let are_ready = |now: &Snapshot| self.workloads.iter().find_map(|workload| workload.shortfall(now)).map_or(Ok(()), Err);
+            let are_ready =
+                |now: &Snapshot| self.workloads.iter().find_map(|workload| workload.shortfall(now)).map_or(Ok(()), Err);
             let not_back = attempt::await_return(ctx, &self.name, &answers.granted, are_ready).await;
             let check = ctx.check("evictions", DRAINS.id).about(Subject::workload(&self.name));
             ctx.check_input(disruption::EvictedPods { check, not_back });
@@ -164,7 +166,8 @@ impl Round<'_> {
         answers.obstacle = attempt::await_count(ctx, &pods).await.err();
         let snapshot = ctx.view().snapshot();
         for (workload, pod) in queue {
-            if self.floor.is_some_and(|floor| answers.granted.len() > pods.len().saturating_sub(floor.needed as usize)) {
+            if self.floor.is_some_and(|floor| answers.granted.len() > pods.len().saturating_sub(floor.needed as usize))
+            {
                 answers.obstacle = Some("the evictions that it had granted broke a quorum".to_owned());
             }
             if answers.obstacle.is_some() {
@@ -213,8 +216,7 @@ impl Answers {
     }
 
     fn of(&self, check: Check, pdb: &PodDisruptionBudget) -> PdbAnswers {
-        let own =
-            |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(pdb, pod)).map(|pod| pod.name_any()).collect();
+        let own = |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(pdb, pod)).map(|pod| pod.name_any()).collect();
         let Self { granted, refused, unprotected, obstacle } = self;
         PdbAnswers {
             check,
@@ -265,7 +267,11 @@ fn own_pdbs(ctx: &ScenarioContext, snapshot: &Snapshot) -> Vec<Arc<PodDisruption
 
 /// With the pods of stores that an operator runs without a workload.
 fn all_workloads(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
-    let bare = ctx.overlay_contract().workloads().map(reference).filter(|workload| workload.kind == "Pod" && !ctx.workloads.contains(workload));
+    let bare = ctx
+        .overlay_contract()
+        .workloads()
+        .map(reference)
+        .filter(|workload| workload.kind == "Pod" && !ctx.workloads.contains(workload));
     ctx.workloads.iter().filter(|workload| workload.is_serving()).cloned().chain(bare).collect()
 }
 

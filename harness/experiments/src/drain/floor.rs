@@ -4,10 +4,10 @@ use crate::eviction::pdbs::selects;
 use gauntlet_clients::Fleet;
 use gauntlet_cluster::ready;
 use gauntlet_cluster::view::Snapshot;
+use gauntlet_core::built_in_check::SERVES;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::contract::{OverlayContract, policy};
-use gauntlet_core::built_in_check::SERVES;
 use gauntlet_core::status::Quorum;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Subject, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
@@ -64,7 +64,8 @@ impl<'a> Floor<'a> {
     fn from_store(deployment: OverlayContract<'a>, quorum: &Quorum, pods: &[Arc<Pod>]) -> Self {
         let own = Snapshot { pods: pods.to_vec(), ..Snapshot::default() };
         let runs_one = |entry: &&WorkloadEntry| entry.kind.is_serving() && !ready::pods_of(entry, &own).is_empty();
-        let [members, needed] = [quorum.pods.len(), quorum.needed].map(|count| u32::try_from(count).unwrap_or(u32::MAX));
+        let [members, needed] =
+            [quorum.pods.len(), quorum.needed].map(|count| u32::try_from(count).unwrap_or(u32::MAX));
         Self { workloads: deployment.workloads().filter(runs_one).collect(), members, needed, promise: SERVES.id }
     }
 

@@ -30,7 +30,10 @@ pub struct MemberDown {
 
 /// The StatefulSets with several pods, which are taken for members even without a driver.
 pub fn replicated_sets(deployment: OverlayContract<'_>) -> Vec<&WorkloadEntry> {
-    deployment.workloads().filter(|workload| workload.kind == WorkloadKind::StatefulSet && deployment.replicas(workload) > 1).collect()
+    deployment
+        .workloads()
+        .filter(|workload| workload.kind == WorkloadKind::StatefulSet && deployment.replicas(workload) > 1)
+        .collect()
 }
 
 impl MemberDown {
@@ -74,7 +77,11 @@ pub async fn await_absence(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(
 
 /// The workloads of each quorum that can spare the fewest members, or else each StatefulSet with a PDB.
 /// The pods of a Deployment that is no store are no members: any other one can take their place.
-fn groups<'a>(deployment: OverlayContract<'a>, floors: &[Floor<'a>], snapshot: &Snapshot) -> Vec<Vec<&'a WorkloadEntry>> {
+fn groups<'a>(
+    deployment: OverlayContract<'a>,
+    floors: &[Floor<'a>],
+    snapshot: &Snapshot,
+) -> Vec<Vec<&'a WorkloadEntry>> {
     let has_members = |entry: &&WorkloadEntry| {
         entry.kind == WorkloadKind::StatefulSet || deployment.stores().any(|store| store.involves(&entry.name))
     };

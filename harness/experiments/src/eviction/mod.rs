@@ -36,8 +36,7 @@ pub(crate) async fn empty_node(
     let before = ctx.view().snapshot();
     let manifests = Manifest::rendered(ctx.rendered_objects().await?);
     let forbidding = pdbs::forbidding(&manifests);
-    let is_hopeless =
-        |snapshot: &Snapshot| pdbs::is_forbidden(snapshot, &settled_on(ctx, snapshot, node), &forbidding);
+    let is_hopeless = |snapshot: &Snapshot| pdbs::is_forbidden(snapshot, &settled_on(ctx, snapshot, node), &forbidding);
     let result = match empty(ctx.access(), ctx.view(), node, within, is_hopeless, ctx.progress()).await? {
         DrainOutcome::Empty(drained) => {
             spare_node::check_drain(ctx, node, &before);

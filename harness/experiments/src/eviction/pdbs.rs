@@ -1,8 +1,8 @@
 //! Which PDBs select and block which pods.
 
 use gauntlet_cluster::view::Snapshot;
-use gauntlet_core::contract::object::Disruption;
 use gauntlet_core::built_in_check::DRAINS;
+use gauntlet_core::contract::object::Disruption;
 use gauntlet_core::manifests::selector::matches;
 use gauntlet_core::manifests::{Manifest, Manifests};
 use k8s_openapi::api::core::v1::Pod;
@@ -54,7 +54,8 @@ pub fn never_grant(snapshot: &Snapshot, pod: &Pod) -> bool {
 
 /// How many evictions a PDB allows while all of its pods are ready.
 pub fn allowance(pdb: &PodDisruptionBudget) -> usize {
-    let spare = pdb.status.as_ref().map_or(0, |status| status.expected_pods.unwrap_or(0) - status.desired_healthy.unwrap_or(0));
+    let spare =
+        pdb.status.as_ref().map_or(0, |status| status.expected_pods.unwrap_or(0) - status.desired_healthy.unwrap_or(0));
     usize::try_from(spare).unwrap_or(0)
 }
 

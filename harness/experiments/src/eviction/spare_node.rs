@@ -54,8 +54,9 @@ pub(crate) fn check_rollouts(ctx: &ScenarioContext, before: &Snapshot) {
 /// Judges the completed drain of a node, which began with the state `before`.
 pub(super) fn check_drain(ctx: &ScenarioContext, node: &str, before: &Snapshot) {
     let evicted = pods_to_evict(&before.pods, node);
-    let evicted_of =
-        |cramped: &NeedsSpareNode<'_>| WorkloadRef::from(cramped.workload).pods(before).find(|pod| evicted.contains(pod)).cloned();
+    let evicted_of = |cramped: &NeedsSpareNode<'_>| {
+        WorkloadRef::from(cramped.workload).pods(before).find(|pod| evicted.contains(pod)).cloned()
+    };
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let all = with_spare(ctx, &Manifests::new(&manifests));
     let unplaced: Vec<Arc<Pod>> = all.iter().filter_map(evicted_of).collect();

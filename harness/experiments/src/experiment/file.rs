@@ -41,7 +41,11 @@ findings! {
 }
 
 /// One plan for each subject of the experiment. Of the stores that it selects, only those count that are meant.
-pub fn plans<'a>(deployment: OverlayContract<'a>, entry: &'a Schedule, is_meant: &dyn Fn(&Store) -> bool) -> Vec<Plan<'a>> {
+pub fn plans<'a>(
+    deployment: OverlayContract<'a>,
+    entry: &'a Schedule,
+    is_meant: &dyn Fn(&Store) -> bool,
+) -> Vec<Plan<'a>> {
     let plan = |store: Option<&'a Store>| match without_roles(deployment, entry) {
         Some(workload) => Plan::untestable(RolesUnknown { workload: workload.to_owned() }),
         None if entry.uses_helm() && !deployment.overlay.has_chart => Plan::untestable(NoChart),
@@ -78,7 +82,8 @@ fn without_roles<'a>(deployment: OverlayContract<'_>, entry: &'a Schedule) -> Op
     let targets = entry.faults().flat_map(Fault::targets).chain(of_commands);
     let roles = targets.filter(|target| matches!(target, Target::Primary(_) | Target::Replica(_)));
     let conditions = entry.steps.iter().flat_map(|step| &step.faults).flat_map(|timed| timed.conditions());
-    let awaited = conditions.filter(|condition| matches!(condition, Condition::NewPrimary(_))).filter_map(Condition::workload);
+    let awaited =
+        conditions.filter(|condition| matches!(condition, Condition::NewPrimary(_))).filter_map(Condition::workload);
     roles.filter_map(Target::workload).chain(awaited).map(without_namespace).find(|name| {
         let mut stores = deployment.stores().filter(|store| store.runs_in(name));
         let is_replicated = deployment.workload(name).is_some_and(|workload| deployment.replicas(workload) > 1);
@@ -133,7 +138,9 @@ async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<
     } else {
         Some(Started::without_clients(ctx, load).await?)
     };
-    let Some(mut experiment) = started.map(|started| RunningExperiment::new(ctx, load, started)) else { return Ok(None) };
+    let Some(mut experiment) = started.map(|started| RunningExperiment::new(ctx, load, started)) else {
+        return Ok(None);
+    };
     experiment.file.clone_from(&entry.file);
     if is_about_quorums(entry) {
         experiment.quorums = Watcher::new(floor::find(ctx, &experiment.fleet).await?);

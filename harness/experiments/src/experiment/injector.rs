@@ -7,7 +7,7 @@ use super::running::RunningExperiment;
 use super::step_settings::StepSettings;
 use crate::drain::member_down::await_absence;
 use crate::fault::victims::{self, Victim};
-use crate::fault::{ResolvedTargets, Injection, Site, Work, files};
+use crate::fault::{Injection, ResolvedTargets, Site, Work, files};
 use crate::schedule::timeline::Injector;
 use crate::schedule::{Condition, Fault, Step, Target, Targets};
 use async_trait::async_trait;
@@ -119,8 +119,11 @@ impl<'a> LiveInjector<'a> {
             (Some(_), Some(names)) => self.named(fault, names)?,
             (Some(targets), None) => self.find(index, targets, &[]).await?,
         };
-        let other_side =
-            if let Fault::Partition(partition) = fault { self.find(index, &partition.from, &victims).await? } else { vec![] };
+        let other_side = if let Fault::Partition(partition) = fault {
+            self.find(index, &partition.from, &victims).await?
+        } else {
+            vec![]
+        };
         ResolvedTargets::new(self.experiment.ctx, fault, victims, other_side)
     }
 
@@ -150,10 +153,12 @@ impl<'a> LiveInjector<'a> {
             let earlier = if let Target::SamePod(id) = target { self.step.position(id) } else { None };
             let earlier = earlier.and_then(|other| Some(self.state().resolved.get(&other)?.victims.clone()));
             let is_free = |victim: &Victim| {
-                self.can_hit(index, victim) && taken.iter().chain(&found).all(|other| other.pod.uid() != victim.pod.uid())
+                self.can_hit(index, victim)
+                    && taken.iter().chain(&found).all(|other| other.pod.uid() != victim.pod.uid())
             };
             let seed = ctx.seed.derive(&format!("{} {index} {written}", self.number));
-            let search = Search { experiment: self.experiment, seed, earlier: earlier.unwrap_or_default(), is_free: &is_free };
+            let search =
+                Search { experiment: self.experiment, seed, earlier: earlier.unwrap_or_default(), is_free: &is_free };
             let within = ctx.overlay_contract().contract.steady_state.within.0;
             let more = ctx.poll_until(&format!("the target {written}"), within, || search.find(target)).await;
             found.extend(more.map_err(|late| Error::harness(late.to_string()))?);
@@ -166,11 +171,12 @@ impl<'a> LiveInjector<'a> {
         let is_on = |nodes: &[String]| victim.node().is_some_and(|node| nodes.contains(node));
         let own = &self.step.faults[index].fault;
         let state = self.state();
-        let is_taken = state.resolved.iter().filter(|(other, _)| !state.healed.contains(other)).any(|(other, resolved)| {
-            let fault = &self.step.faults[*other].fault;
-            let is_hit = resolved.victims.iter().any(|chosen| chosen.pod.uid() == victim.pod.uid());
-            (fault.is_node_outage() && is_on(&resolved.nodes)) || (fault.excludes(own) && is_hit)
-        });
+        let is_taken =
+            state.resolved.iter().filter(|(other, _)| !state.healed.contains(other)).any(|(other, resolved)| {
+                let fault = &self.step.faults[*other].fault;
+                let is_hit = resolved.victims.iter().any(|chosen| chosen.pod.uid() == victim.pod.uid());
+                (fault.is_node_outage() && is_on(&resolved.nodes)) || (fault.excludes(own) && is_hit)
+            });
         let has_process = victim.is_running() || !own.suspends();
         !is_taken && has_process && (own.nodes().is_none() || is_on(self.experiment.ctx.cluster().workers()))
     }
@@ -192,7 +198,8 @@ impl<'a> LiveInjector<'a> {
             if all_run && self.state().healed.contains(&index) { Ok(()) } else { Err("a container is down") }
         };
         // The drain shows what comes of a container that does not start.
-        let _ = ctx.poll_until("the crashed containers to run again", self.settings.recovers_within, have_started).await;
+        let _ =
+            ctx.poll_until("the crashed containers to run again", self.settings.recovers_within, have_started).await;
     }
 
     async fn holds(&self, condition: &Condition) -> Result<(), String> {
@@ -202,7 +209,8 @@ impl<'a> LiveInjector<'a> {
             return if self.state().stalled.contains(&other) { Ok(()) } else { Err("it still evicts pods".to_owned()) };
         }
         if let Some(other) = other {
-            let victims = self.state().resolved.get(&other).map(|resolved| resolved.victims.clone()).unwrap_or_default();
+            let victims =
+                self.state().resolved.get(&other).map(|resolved| resolved.victims.clone()).unwrap_or_default();
             return await_absence(ctx, &victims.into_iter().map(|victim| victim.pod).collect::<Vec<_>>()).await;
         }
         let Some(name) = condition.workload() else { return Ok(()) };
@@ -231,7 +239,8 @@ impl Injector for LiveInjector<'_> {
 
     async fn inject(&self, index: usize) -> Result<(), Error> {
         let ctx = self.experiment.ctx;
-        let resolved = self.state().resolved.get(&index).cloned().ok_or_else(|| Error::harness("a fault has no targets"))?;
+        let resolved =
+            self.state().resolved.get(&index).cloned().ok_or_else(|| Error::harness("a fault has no targets"))?;
         let site = Site { ctx, fleet: &self.experiment.fleet, resolved: &resolved };
         let Injection { parts, work } = self.step.faults[index].fault.prepare(site).await?;
         self.state().work.extend(work.map(|work| (index, work)));

@@ -15,11 +15,15 @@ use kube::ResourceExt;
 ///
 /// # Errors
 /// The members do not say.
-pub(super) async fn primaries(experiment: &RunningExperiment<'_>, workload: &WorkloadRef) -> Result<Vec<String>, String> {
+pub(super) async fn primaries(
+    experiment: &RunningExperiment<'_>,
+    workload: &WorkloadRef,
+) -> Result<Vec<String>, String> {
     let ctx = experiment.ctx;
     let store = store_of(ctx, workload);
     // Where nothing changes the roles, the primary stays in the store's first workload.
-    let is_fixed = |store: &Store| replicated::election(ctx.overlay_contract(), store).is_none_or(|by| by == Election::None);
+    let is_fixed =
+        |store: &Store| replicated::election(ctx.overlay_contract(), store).is_none_or(|by| by == Election::None);
     let mut eligible = members(ctx, workload);
     eligible.retain(|victim| store.is_none_or(|store| !is_fixed(store) || store.workload.value == victim.name));
     if let [only] = &eligible[..]
@@ -84,7 +88,9 @@ impl Search<'_> {
             }
             (Target::Primary(_) | Target::Replica(_), Some(workload)) => {
                 let primaries = primaries(self.experiment, workload).await?;
-                candidates.retain(|candidate| primaries.contains(&candidate.pod.name_any()) == matches!(target, Target::Primary(_)));
+                candidates.retain(|candidate| {
+                    primaries.contains(&candidate.pod.name_any()) == matches!(target, Target::Primary(_))
+                });
             }
             _ => {}
         }
@@ -104,8 +110,9 @@ fn successors(earlier: &[Victim], mut now: Vec<Victim>) -> Vec<Victim> {
     now.sort_by_key(|victim| std::cmp::Reverse(victim.pod.creation_timestamp()));
     let successor = |old: &Victim| {
         let is_same = |victim: &Victim| victim.workload == old.workload && victim.pod.name_any() == old.pod.name_any();
-        let is_newer =
-            |victim: &Victim| victim.workload == old.workload && victim.pod.creation_timestamp() > old.pod.creation_timestamp();
+        let is_newer = |victim: &Victim| {
+            victim.workload == old.workload && victim.pod.creation_timestamp() > old.pod.creation_timestamp()
+        };
         let keeps_names = old.workload.kind == "StatefulSet";
         let place = now.iter().position(is_same).or_else(|| now.iter().position(is_newer).filter(|_| !keeps_names))?;
         Some(now.remove(place))

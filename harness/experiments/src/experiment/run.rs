@@ -5,18 +5,18 @@ use super::moments::{Announcer, Moment};
 use super::nodes::{self, NodeChecks};
 use super::placeholders::{self, Pending};
 use super::running::RunningExperiment;
-use super::store::{self, StoreChecks};
 use super::step_settings::{self, DRAINED, StepSettings};
+use super::store::{self, StoreChecks};
 use super::turn::Turn;
 use super::{actions, checks};
 use crate::schedule::{self, Action, ExperimentCheck, Fault, Impact, Schedule, Step};
 use futures::FutureExt;
 use gauntlet_chaos::test_changes::TestChanges;
 use gauntlet_clients::{BETWEEN_FAULTS, PLANNED_STEPS, SERVED, SERVED_WITHIN};
+use gauntlet_core::built_in_check::{ROLLS_BACK, UPGRADES};
 use gauntlet_core::checks::kinds::STEADY_STATE;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::built_in_check::{ROLLS_BACK, UPGRADES};
 use gauntlet_core::yaml::Located;
 use gauntlet_core::{Check, Error, Situation, findings};
 use gauntlet_engine::ScenarioContext;
@@ -191,8 +191,13 @@ impl Run<'_, '_> {
                 }
                 Next::End { is_steady: false }
             }
-            Some(_) if experiment.quorums.lost_quorum().is_some() && !matches!(step.faults[0].fault, Fault::ExhaustPdbs) => {
-                experiment.ctx.note("an eviction has broken a quorum, which decides the verdict: no further step is taken");
+            Some(_)
+                if experiment.quorums.lost_quorum().is_some()
+                    && !matches!(step.faults[0].fault, Fault::ExhaustPdbs) =>
+            {
+                experiment
+                    .ctx
+                    .note("an eviction has broken a quorum, which decides the verdict: no further step is taken");
                 Next::End { is_steady: true }
             }
             Some(_) if announcer.is_undecided() && !turn.is_last_attempt() => Next::Attempt,

@@ -58,7 +58,12 @@ impl Turn<'_> {
     /// # Errors
     /// The overlay lacks one.
     pub fn workloads(&self) -> Result<Vec<WorkloadRef>, Error> {
-        self.step.faults[0].fault.workloads().into_iter().map(|name| victims::workload(self.experiment.ctx, name)).collect()
+        self.step.faults[0]
+            .fault
+            .workloads()
+            .into_iter()
+            .map(|name| victims::workload(self.experiment.ctx, name))
+            .collect()
     }
 
     pub fn is_last_attempt(&self) -> bool {
@@ -119,7 +124,8 @@ impl Turn<'_> {
 
     async fn inject_and_heal(&self, checks: &Announcer) -> Result<InjectionOutcome, Error> {
         let ctx = self.experiment.ctx;
-        let injector = LiveInjector::new(self.experiment, self.step, self.number, &self.settings, self.steady_state()).await?;
+        let injector =
+            LiveInjector::new(self.experiment, self.step, self.number, &self.settings, self.steady_state()).await?;
         let timeline = Timeline::new(self.step, &injector);
         ctx.phase(Phase::Inject);
         let observe = async {

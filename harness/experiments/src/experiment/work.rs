@@ -12,12 +12,17 @@ use gauntlet_core::{Check, Error, Situation};
 
 impl Work {
     /// Evicts the pods of its nodes until a PDB refuses one.
-    pub(super) async fn until_refused(&self, experiment: &RunningExperiment<'_>, settings: &StepSettings) -> Result<(), Error> {
+    pub(super) async fn until_refused(
+        &self,
+        experiment: &RunningExperiment<'_>,
+        settings: &StepSettings,
+    ) -> Result<(), Error> {
         let Self::Evictions(nodes) = self else { return Ok(()) };
         let ctx = experiment.ctx;
         for node in nodes {
             experiment.quorums.began(Situation::NodeDrained(node.clone()));
-            let drained = nodes::empty(ctx.access(), ctx.view(), node, settings.drains_within, |_| true, ctx.progress());
+            let drained =
+                nodes::empty(ctx.access(), ctx.view(), node, settings.drains_within, |_| true, ctx.progress());
             ctx.note(match drained.await? {
                 DrainOutcome::Empty(_) => format!("no PDB has held the drain of {node}"),
                 DrainOutcome::Late { left } => format!("the drain of {node} waits: {left}"),
@@ -27,7 +32,12 @@ impl Work {
     }
 
     /// Results have the promise of the step's check of the `steady` state. Returns `false` if one fails.
-    pub(super) async fn complete(self, experiment: &RunningExperiment<'_>, settings: &StepSettings, steady: &Check) -> Result<bool, Error> {
+    pub(super) async fn complete(
+        self,
+        experiment: &RunningExperiment<'_>,
+        settings: &StepSettings,
+        steady: &Check,
+    ) -> Result<bool, Error> {
         let ctx = experiment.ctx;
         match self {
             Self::Evictions(nodes) => {

@@ -2,8 +2,8 @@
 
 use super::victims::Victim;
 use super::{Pause, Site};
-use gauntlet_chaos::followed::Followed;
 use gauntlet_chaos::crash::CrashContainer;
+use gauntlet_chaos::followed::Followed;
 use gauntlet_chaos::pause::PauseProcess;
 use gauntlet_chaos::skew::SkewClock;
 use gauntlet_chaos::stress::StressContainer;

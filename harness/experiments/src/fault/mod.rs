@@ -5,7 +5,6 @@
 //! - `settings`, `target`: what a file says of a fault; [`victims`], `resolved`: what that stands for on a cluster
 //! - the other modules prepare the faults of one family
 
-mod resolved;
 mod containers;
 pub mod dns;
 mod drains;
@@ -13,6 +12,7 @@ pub mod files;
 mod injection;
 mod jobs;
 pub mod releases;
+mod resolved;
 mod settings;
 mod table;
 mod target;
@@ -20,20 +20,20 @@ mod traffic;
 pub mod victims;
 pub mod volumes;
 
-pub use resolved::{ResolvedTargets, Site};
 pub use containers::main_container;
 pub use injection::{Injection, Work};
+pub use resolved::{ResolvedTargets, Site};
 pub use settings::{
-    BadRelease, Calls, CallsAre, ClockSkew, CpuStress, Partition, DamagedFiles, MemoryStress, Pause, Sidecar,
+    BadRelease, Calls, CallsAre, ClockSkew, CpuStress, DamagedFiles, MemoryStress, Partition, Pause, Sidecar,
 };
 pub use target::{Target, Targets};
 
 use crate::autoscaler::{load, measured, scale_down, thresholds};
 use crate::certificate;
 use gauntlet_chaos::api_outage::ApiOutage;
+use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_chaos::cron_job::StartCronJob;
 use gauntlet_chaos::full_volume::VolumesFull;
-use gauntlet_chaos::crash::CrashContainer;
 use gauntlet_chaos::load::LoadPods;
 use gauntlet_chaos::member_files::MemberFilesDamaged;
 use gauntlet_chaos::outage::{NodeOutage, Outage};

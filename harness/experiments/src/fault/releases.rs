@@ -72,8 +72,9 @@ pub(super) fn failing(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: 
 
 /// Those of Jobs, and of the Deployments that keep their old pods meanwhile.
 pub fn failing_migrations(ctx: &ScenarioContext) -> Vec<FailingMigration> {
-    let is_rolled =
-        |(namespace, name): (&str, &str)| deployment(ctx, namespace, name).is_some_and(|deployment| keeps_old_pods(&deployment));
+    let is_rolled = |(namespace, name): (&str, &str)| {
+        deployment(ctx, namespace, name).is_some_and(|deployment| keeps_old_pods(&deployment))
+    };
     let mut faults = FailingMigration::all(ctx.deployed_objects(), &ctx.run, &release_name(ctx));
     faults.retain(|fault| deployment_of(fault.migration()).is_none_or(is_rolled));
     faults

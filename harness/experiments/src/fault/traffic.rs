@@ -1,10 +1,10 @@
 //! Network partitions between pods, and faults on the calls of a workload.
 
 use super::victims::{self, Victim};
-use super::{ResolvedTargets, Calls, CallsAre, Partition, Site, Target, Targets};
+use super::{Calls, CallsAre, Partition, ResolvedTargets, Site, Target, Targets};
 use crate::calls;
 use crate::calls::edges::Dependency;
-use gauntlet_chaos::traffic::{NetworkPartition, DisturbTraffic};
+use gauntlet_chaos::traffic::{DisturbTraffic, NetworkPartition};
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::traffic::{Effect, Party};
 use gauntlet_core::Error;
@@ -24,9 +24,14 @@ fn followed(ctx: &ScenarioContext, side: &Targets, opposite: &[Victim]) -> Resul
     Ok(workloads)
 }
 
-pub(super) fn partition(ctx: &ScenarioContext, sides: &Partition, resolved: &ResolvedTargets) -> Result<DisturbTraffic, Error> {
+pub(super) fn partition(
+    ctx: &ScenarioContext,
+    sides: &Partition,
+    resolved: &ResolvedTargets,
+) -> Result<DisturbTraffic, Error> {
     let partition = NetworkPartition::between(parties(&resolved.victims), parties(&resolved.other_side));
-    Ok(partition.following(followed(ctx, &sides.of, &resolved.other_side)?, followed(ctx, &sides.from, &resolved.victims)?))
+    Ok(partition
+        .following(followed(ctx, &sides.of, &resolved.other_side)?, followed(ctx, &sides.from, &resolved.victims)?))
 }
 
 /// The workloads of the victims, and those of the other members and the managers of their stores.
@@ -35,7 +40,9 @@ fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef
         other.namespace == own.namespace && victims::store_of(ctx, own).is_some_and(|store| store.involves(&other.name))
     };
     let all = ctx.current_workloads();
-    let peers = all.iter().filter(|workload| workload.is_serving() && victims.iter().any(|victim| is_peer(workload, &victim.workload)));
+    let peers = all
+        .iter()
+        .filter(|workload| workload.is_serving() && victims.iter().any(|victim| is_peer(workload, &victim.workload)));
     peers.chain(victims.iter().map(|victim| &victim.workload)).cloned().collect()
 }
 
@@ -43,7 +50,9 @@ fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef
 pub(super) async fn partition_from_peers(ctx: &ScenarioContext, victims: &[Victim]) -> Result<DisturbTraffic, Error> {
     let dependencies = calls::find(ctx).await?;
     let own = with_peers(ctx, victims);
-    let outgoing = dependencies.into_iter().filter(|dependency| own.contains(&dependency.caller) && !own.contains(&dependency.callee));
+    let outgoing = dependencies
+        .into_iter()
+        .filter(|dependency| own.contains(&dependency.caller) && !own.contains(&dependency.callee));
     let callees: Vec<WorkloadRef> = outgoing.map(|dependency| dependency.callee).collect();
     let partitioned = parties(victims);
     let pods = own.iter().chain(&callees).flat_map(|workload| parties(&victims::pods(ctx, workload)));

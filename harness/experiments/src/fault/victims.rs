@@ -68,8 +68,11 @@ pub fn is_named(written: &str, namespace: &str, name: &str) -> bool {
 pub fn workload(ctx: &ScenarioContext, name: &str) -> Result<WorkloadRef, Error> {
     let all = ctx.current_workloads();
     let deployed = all.iter().filter(|workload| is_named(name, &workload.namespace, &workload.name));
-    let listed =
-        || ctx.overlay_contract().workload(name).map(|workload| WorkloadRef::new(workload.kind.as_str(), workload.namespace.as_str(), name));
+    let listed = || {
+        ctx.overlay_contract()
+            .workload(name)
+            .map(|workload| WorkloadRef::new(workload.kind.as_str(), workload.namespace.as_str(), name))
+    };
     let found = deployed.min_by_key(|workload| !workload.is_serving()).cloned().or_else(listed);
     found.ok_or_else(|| Error::input(format!("this overlay has no workload {name}")))
 }
@@ -85,7 +88,8 @@ pub fn store_of<'a>(ctx: &'a ScenarioContext, workload: &WorkloadRef) -> Option<
 pub fn members(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<WorkloadRef> {
     let entries = store_of(ctx, workload).into_iter().flat_map(|store| ctx.overlay_contract().workloads_of(store));
     let others = entries.filter(|entry| entry.name.value != workload.name);
-    let others = others.map(|workload| WorkloadRef::new(workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str()));
+    let others = others
+        .map(|workload| WorkloadRef::new(workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str()));
     std::iter::once(workload.clone()).chain(others).collect()
 }
 

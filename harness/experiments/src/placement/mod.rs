@@ -61,7 +61,10 @@ impl Placement {
         Self {
             irreplaceable: nodes_of(pods().filter(|pod| is_irreplaceable(pod))),
             services: services.map(|endpoint| nodes_of(pods().filter(|pod| is_behind(endpoint, pod)))).collect(),
-            workloads: serving.map(|workload| nodes_of(workload.pods(&snapshot))).filter(|nodes| nodes.len() > 1).collect(),
+            workloads: serving
+                .map(|workload| nodes_of(workload.pods(&snapshot)))
+                .filter(|nodes| nodes.len() > 1)
+                .collect(),
             bound: nodes_of(bound_pods(deployment, &snapshot).iter().map(|(.., pod)| pod)),
             stores: members.map(|pods| nodes_of(pods.iter())).collect(),
             all: nodes_of(pods()),
@@ -71,7 +74,8 @@ impl Placement {
     fn hardest<'a>(&self, groups: &'a [Vec<String>], stops_store: impl Fn(&[String]) -> bool) -> Option<&'a [String]> {
         let losses = |group: &[String]| {
             let is_lost = |node: &Option<String>| node.as_ref().is_some_and(|node| group.contains(node));
-            let whole = |each: &[Nodes]| each.iter().filter(|nodes| !nodes.is_empty() && nodes.iter().all(is_lost)).count();
+            let whole =
+                |each: &[Nodes]| each.iter().filter(|nodes| !nodes.is_empty() && nodes.iter().all(is_lost)).count();
             let lost = |pods: &Nodes| pods.iter().filter(|node| is_lost(node)).count();
             let sets = (whole(&self.services), whole(&self.workloads), lost(&self.bound), whole(&self.stores));
             (stops_store(group), lost(&self.irreplaceable), sets, lost(&self.all))

@@ -23,7 +23,10 @@ pub fn node_of(pod: &Pod) -> Option<&String> {
 }
 
 /// The pods with a volume that is promised to be bound to its node, each with that promise and the PVC.
-pub fn bound_pods<'a>(deployment: OverlayContract<'a>, snapshot: &Snapshot) -> Vec<(&'a VolumePromise, String, Arc<Pod>)> {
+pub fn bound_pods<'a>(
+    deployment: OverlayContract<'a>,
+    snapshot: &Snapshot,
+) -> Vec<(&'a VolumePromise, String, Arc<Pod>)> {
     let mut found = Vec::new();
     for promised in deployment.entries::<VolumePromise>().filter(|promised| promised.bound_to_node) {
         let is_meant = |pvc: &String| promised.pvcs.iter().any(|name| pattern::matches(name.as_str(), pvc));

@@ -46,7 +46,9 @@ fn refused_fields(message: &str, old: &Value, new: &Value) -> Vec<String> {
     let named = || message.split(' ').filter_map(|word| word.trim_start_matches('[').strip_suffix(':'));
     let mutable = || MUTABLE.iter().filter(|(kind, _)| new["kind"] == *kind).flat_map(|(_, fields)| fields.iter());
     let mut fields = changed_fields("", &comparable(old), &comparable(new));
-    fields.retain(|field| named().any(|outer| is_within(field, outer)) && !mutable().any(|outer| is_within(field, outer)));
+    fields.retain(|field| {
+        named().any(|outer| is_within(field, outer)) && !mutable().any(|outer| is_within(field, outer))
+    });
     fields
 }
 

@@ -59,7 +59,9 @@ fn in_placeholders(entry: &Schedule, timed: &TimedFault) -> Option<&'static str>
         Some("`$store` stands for the whole name of a store's workload, and does not fit here")
     } else if entry.for_each.is_none() && workloads.contains(&STORE) {
         Some(NEEDS_FOR_EACH)
-    } else if timed.fault.targets().any(|target| *target == of_sentinels) && !entry.features().contains(&Feature::Sentinels) {
+    } else if timed.fault.targets().any(|target| *target == of_sentinels)
+        && !entry.features().contains(&Feature::Sentinels)
+    {
         Some("`most-sentinels` needs `sentinels` under `forEach.store.has`")
     } else {
         None

@@ -27,7 +27,7 @@ pub mod timeline;
 mod timing;
 mod validation;
 
-pub use crate::fault::{BadRelease, Calls, CallsAre, Partition, DamagedFiles, Fault, Pause, Sidecar, Target, Targets};
+pub use crate::fault::{BadRelease, Calls, CallsAre, DamagedFiles, Fault, Partition, Pause, Sidecar, Target, Targets};
 pub use action::{Action, Change, Exec, ExpectedOutput, Http, HttpToken, PatchType, RetryLimits};
 pub use check::{ExperimentCheck, Precondition, StepCheck, name as name_of_check};
 pub use impact::Impact;
@@ -40,12 +40,12 @@ pub use step::{Limits, Step};
 pub use subject::{Feature, ForEach, STORE, StoreFilter};
 pub use timing::{Condition, TimedFault, Timing};
 
+use gauntlet_core::built_in_check;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::Entry;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::built_in_check;
 use gauntlet_core::manifests::is_of_kubernetes;
 use gauntlet_core::problem::Problem;
 use gauntlet_core::yaml::{self, Located};

@@ -2,8 +2,8 @@
 
 use super::{Action, Clients, Impact, Needs, Schedule};
 use gauntlet_core::Redactor;
-use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::built_in_check::PASSES_OWN_TESTS;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_proposal::flow;
 use serde_json::{Value, json};
 

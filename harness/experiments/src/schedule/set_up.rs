@@ -70,7 +70,8 @@ impl Schedule {
 pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     let overlays = validation.overlay_names(&entry.overlays);
     let earlier = validation.contract.entries::<Schedule>().iter().take_while(|other| !std::ptr::eq(*other, entry));
-    let beside = earlier.filter(|entry| validation.overlay_names(&entry.overlays).iter().any(|name| overlays.contains(name)));
+    let beside =
+        earlier.filter(|entry| validation.overlay_names(&entry.overlays).iter().any(|name| overlays.contains(name)));
     let mut needed: Vec<SetUp> = beside.flat_map(Schedule::set_ups).collect();
     for set_up in entry.set_ups() {
         if let Some(conflict) = needed.iter().find_map(|earlier| set_up.conflict_with(*earlier)) {

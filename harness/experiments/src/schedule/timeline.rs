@@ -152,7 +152,8 @@ impl<'a> Timeline<'a> {
     /// shorter `plus` has to count from then too: a slow proof would otherwise keep the two apart.
     fn injection_before(&self, index: usize) -> Option<Instant> {
         let Moment::Began(earlier) = self.step.trigger(index)? else { return None };
-        let awaits_workload = self.step.faults[index].timing.after.as_ref().is_some_and(|condition| condition.workload().is_some());
+        let awaits_workload =
+            self.step.faults[index].timing.after.as_ref().is_some_and(|condition| condition.workload().is_some());
         let injected = self.state.borrow().injected.get(&earlier).copied();
         injected.filter(|_| self.step.faults[earlier].fault.lasts() && !awaits_workload)
     }

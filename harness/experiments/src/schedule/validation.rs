@@ -51,14 +51,20 @@ fn in_settings(fault: &Fault) -> Option<&'static str> {
             CallsAre::Lossy(share) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
             _ => None,
         },
-        Fault::Partition(partition) if partition.from.0.iter().all(|target| is_fixed(target) && partition.of.0.contains(target)) => {
+        Fault::Partition(partition)
+            if partition.from.0.iter().all(|target| is_fixed(target) && partition.of.0.contains(target)) =>
+        {
             Some("both sides of the partition have the same pods")
         }
-        _ if !matches!(fault, Fault::Crash(_)) && fault.targets().any(|target| matches!(target, Target::MostSentinels(_))) => {
+        _ if !matches!(fault, Fault::Crash(_))
+            && fault.targets().any(|target| matches!(target, Target::MostSentinels(_))) =>
+        {
             Some("`most-sentinels` is a target only for `crash`")
         }
         Fault::DamageFiles(_)
-            if fault.targets().any(|target| matches!(target, Target::All(_) | Target::Majority(_) | Target::Each(_))) =>
+            if fault
+                .targets()
+                .any(|target| matches!(target, Target::All(_) | Target::Majority(_) | Target::Each(_))) =>
         {
             Some("files are damaged only on a minority of the members")
         }
@@ -173,7 +179,9 @@ fn conflict(step: &Step, index: usize) -> Option<String> {
         return Some("a `pause` and a `freeze-node-of` that overlap must both end with the step".to_owned());
     }
     if awaits_crashed_pod(step, index) {
-        return Some("it waits until pods are ready that the fault before it keeps down; give that one a `for`".to_owned());
+        return Some(
+            "it waits until pods are ready that the fault before it keeps down; give that one a `for`".to_owned(),
+        );
     }
     let is_in_place =
         |other: &usize| step.precedes(Began(*other), Began(index)) && !step.precedes(Ended(*other), Began(index));

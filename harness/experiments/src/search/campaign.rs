@@ -5,7 +5,7 @@ use super::inquiry::{Inquiry, Replay};
 use super::settings::Settings;
 use super::space::SearchSpace;
 use super::tally::Tally;
-use super::trial_result::{SymptomSeverity, Symptom, TrialResult};
+use super::trial_result::{Symptom, SymptomSeverity, TrialResult};
 use crate::schedule::Step;
 use gauntlet_core::duration::micros;
 use gauntlet_core::search::Status;
@@ -80,8 +80,11 @@ impl Campaign {
 
     pub fn status(&self, now: Duration) -> Status {
         let unconfirmed = self.unconfirmed.iter().filter(|inquiry| !self.known.contains(&inquiry.symptom));
-        let open =
-            self.inquiries.iter().chain(unconfirmed).filter(|inquiry| inquiry.symptom.gravity != SymptomSeverity::Undecided);
+        let open = self
+            .inquiries
+            .iter()
+            .chain(unconfirmed)
+            .filter(|inquiry| inquiry.symptom.gravity != SymptomSeverity::Undecided);
         Status {
             left_ms: micros(self.settings.length.saturating_sub(now)) / 1000,
             faults: self.tally.searched.faults,
@@ -98,7 +101,8 @@ impl Campaign {
 
     /// Takes the result of the latest [`Self::task`].
     pub fn learn(&mut self, tried: TrialResult, now: Duration) -> Vec<Decision> {
-        let is_undecided = self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.gravity == SymptomSeverity::Undecided);
+        let is_undecided =
+            self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.gravity == SymptomSeverity::Undecided);
         if is_undecided && tried.is_judged() {
             // The replay takes the place of the round that could not be judged.
             self.count(&tried);
@@ -140,7 +144,8 @@ impl Campaign {
     fn inquire(&mut self, tried: TrialResult) -> Option<Decision> {
         let mut symptoms = tried.symptoms();
         // A replay of a failure that cannot be judged has only not shown it.
-        let is_of_failure = self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.gravity != SymptomSeverity::Undecided);
+        let is_of_failure =
+            self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.gravity != SymptomSeverity::Undecided);
         symptoms.retain(|symptom| !(is_of_failure && symptom.gravity == SymptomSeverity::Undecided));
         let is_open = self.inquiries.iter().any(|inquiry| symptoms.contains(&inquiry.symptom));
         match tried.gravest(symptoms.difference(&self.known)).filter(|_| !is_open) {

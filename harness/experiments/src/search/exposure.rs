@@ -44,7 +44,8 @@ pub fn proven<'a>(tried: &'a TrialResult, space: &'a SearchSpace) -> Vec<Vec<Pro
         let next_us = begins_us().filter(|at| *at > from_us).min().unwrap_or(u64::MAX);
         let fault = &step.faults[index].fault;
         let records = tried.trial.observations.faults.iter().filter_map(|record| times_us(fault, record));
-        let to_us = records.filter(|record| (from_us..next_us).contains(&record.start)).map(|record| record.end).max()?;
+        let to_us =
+            records.filter(|record| (from_us..next_us).contains(&record.start)).map(|record| record.end).max()?;
         Some(Proven { fault, workloads: targets_of(space, step, index), time_us: from_us..to_us })
     };
     let of_step = |(step, begins): (&'a Step, &BTreeMap<usize, u64>)| {
@@ -63,14 +64,16 @@ fn times_us(fault: &Fault, record: &FaultRecord) -> Option<Range<u64>> {
 
 fn targets_of<'a>(space: &'a SearchSpace, step: &'a Step, index: usize) -> Vec<&'a str> {
     let fault = &step.faults[index].fault;
-    let earlier = fault.targets().find_map(|target| if let Target::SamePod(id) = target { step.position(id) } else { None });
+    let earlier =
+        fault.targets().find_map(|target| if let Target::SamePod(id) = target { step.position(id) } else { None });
     earlier.map_or_else(|| space.targets_of(fault), |earlier| targets_of(space, step, earlier))
 }
 
 /// Counts the faults of one step.
 pub fn add(all: &mut Exposures, step: &[Proven<'_>]) {
     for (index, own) in step.iter().enumerate() {
-        let overlaps = |proven: &Proven<'_>| proven.time_us.start < own.time_us.end && own.time_us.start < proven.time_us.end;
+        let overlaps =
+            |proven: &Proven<'_>| proven.time_us.start < own.time_us.end && own.time_us.start < proven.time_us.end;
         let others = || step.iter().enumerate().filter(|(other, proven)| *other != index && overlaps(proven));
         for workload in &own.workloads {
             let exposure = all.entry((*workload).to_owned()).or_default();

@@ -3,7 +3,7 @@
 //! A step is a chain of two to four faults, each of which begins while the one before it is in place or its pods
 //! return. Neighbours are drawn as a pair of [sites](Site): close and harsh ones first, and much less often once tried.
 
-use super::space::{Effect, Site, SearchSpace, Workload, may_share_step};
+use super::space::{Effect, SearchSpace, Site, Workload, may_share_step};
 use super::timing;
 use crate::schedule::{Fault, Step, Target, TimedFault};
 use gauntlet_core::Seed;
@@ -120,7 +120,8 @@ impl Draw<'_> {
 
     fn can_follow(&self, chain: &[Link], fault: &Fault) -> bool {
         let own = fault.workloads();
-        let is_worn = |name: &&str| self.space.workloads.get(*name).is_some_and(|workload| workload.restarts >= MOST_RESTARTS);
+        let is_worn =
+            |name: &&str| self.space.workloads.get(*name).is_some_and(|workload| workload.restarts >= MOST_RESTARTS);
         let is_hit = |name: &str| own.iter().any(|peer| self.space.are_peers(peer, name));
         let meets_hit_pods = chain.iter().any(|link| link.fault.workloads().into_iter().any(is_hit));
         let is_possible = match fault {
@@ -213,7 +214,8 @@ fn without_conflicts(mut step: Step) -> Step {
 /// The workload whose pods start at the second site, if the first is DNS or a workload that they call.
 fn starting_without<'a>(space: &'a SearchSpace, first: &Site, second: &Site) -> Option<&'a Workload> {
     let caller = second.workload.as_ref().filter(|_| second.effect.starts_pods())?;
-    let is_needed = first.workload.as_ref().is_none_or(|callee| space.calls.contains(&(caller.clone(), callee.clone())));
+    let is_needed =
+        first.workload.as_ref().is_none_or(|callee| space.calls.contains(&(caller.clone(), callee.clone())));
     space.workloads.get(caller).filter(|_| is_needed)
 }
 

@@ -2,7 +2,7 @@
 
 use super::settings::Settings;
 use super::shrinker::{Candidate, Shrinker};
-use super::trial_result::{SymptomSeverity, Symptom, TrialResult, is_time_limit};
+use super::trial_result::{Symptom, SymptomSeverity, TrialResult, is_time_limit};
 use super::wording;
 use crate::schedule::{self, Schedule, Step};
 use gauntlet_core::search::Found;
@@ -171,7 +171,9 @@ impl Inquiry {
     /// The best trial as it is reported, and the text of the file `NAME.yaml` if faults have caused the symptom.
     pub fn report(self, name: &str) -> (Trial, Option<String>) {
         let steps = &self.best.course.steps;
-        if steps.is_empty() || (self.symptom.gravity == SymptomSeverity::Final && self.best.failure(&self.symptom).is_some()) {
+        if steps.is_empty()
+            || (self.symptom.gravity == SymptomSeverity::Final && self.best.failure(&self.symptom).is_some())
+        {
             return (self.best.trial, None);
         }
         let found = Found {
@@ -192,7 +194,9 @@ impl Inquiry {
         if is_unconfirmed && trial.verdict == Verdict::Failed {
             let is_late = |result: &CheckResult| result.is_failed() && is_time_limit(&result.check);
             for result in trial.observations.checks.iter_mut().filter(|result| is_late(result)) {
-                *result = result.clone().inconclusive_because(NotRecurring { replays: self.replays, undecided: self.undecided });
+                *result = result
+                    .clone()
+                    .inconclusive_because(NotRecurring { replays: self.replays, undecided: self.undecided });
             }
             trial.verdict = trial.observations.judge();
         }

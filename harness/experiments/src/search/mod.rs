@@ -111,16 +111,28 @@ impl Search {
         experiment.finish(recovery).await.map(drop)
     }
 
-    /// Records the [`TrialObservation`] of a trial, and returns whether the system has recovered. Only the first step begins
-    /// later than `until`.
-    async fn take_steps(&self, experiment: &RunningExperiment<'_>, steps: &[Step], until: Duration) -> Result<bool, Error> {
+    /// Records the [`TrialObservation`] of a trial, and returns whether the system has recovered. Only the first step
+    /// begins later than `until`.
+    async fn take_steps(
+        &self,
+        experiment: &RunningExperiment<'_>,
+        steps: &[Step],
+        until: Duration,
+    ) -> Result<bool, Error> {
         let ctx = experiment.ctx;
         for (number, step) in steps.iter().enumerate().take_while(|(number, _)| *number == 0 || self.now() < until) {
             ctx.note(format!("step {}: {}", number + 1, wording::step(step)));
             self.state().course.steps.push(step.clone());
             experiment::save(ctx, &Schedule::new(&ctx.slug(), steps[..=number].to_vec()))?;
-            let settings = StepSettings::new(ctx.overlay_contract(), step, built_in_check::REPLACES.id, situation(number));
-            let turn = Turn { experiment, step, number, attempt: 1, settings: StepSettings { may_skip_faults: true, ..settings } };
+            let settings =
+                StepSettings::new(ctx.overlay_contract(), step, built_in_check::REPLACES.id, situation(number));
+            let turn = Turn {
+                experiment,
+                step,
+                number,
+                attempt: 1,
+                settings: StepSettings { may_skip_faults: true, ..settings },
+            };
             let Some(ending) = turn.take().await? else { return Ok(false) };
             let snapshot = ctx.view().snapshot();
             let workloads = ctx.long_running_workloads();

@@ -41,7 +41,8 @@ impl Shrinker {
     /// caused it. `None` if all were proposed.
     pub fn next(&mut self, best: &[Step], suspect: usize) -> Option<Candidate> {
         while let Some(pass) = PASSES.get(self.pass) {
-            let mut candidates = candidates(*pass, best, suspect).into_iter().filter(|candidate| candidate.iter().all(Step::can_run));
+            let mut candidates =
+                candidates(*pass, best, suspect).into_iter().filter(|candidate| candidate.iter().all(Step::can_run));
             if let Some(steps) = candidates.find(|steps| self.proposed.insert(json!(steps).to_string())) {
                 return Some(Candidate { steps, showings: if *pass == Pass::Times { 2 } else { 1 } });
             }
@@ -107,7 +108,9 @@ fn without_idle_ids(mut step: Step) -> Step {
 /// The ids of the faults to which one refers.
 fn references(timed: &TimedFault) -> impl Iterator<Item = &String> {
     let awaited = timed.conditions().filter_map(Condition::fault);
-    awaited.chain(timed.fault.targets().filter_map(|target| if let Target::SamePod(id) = target { Some(id) } else { None }))
+    awaited.chain(
+        timed.fault.targets().filter_map(|target| if let Target::SamePod(id) = target { Some(id) } else { None }),
+    )
 }
 
 fn fewer_targets(step: &Step) -> Vec<Step> {

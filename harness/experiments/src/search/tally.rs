@@ -35,8 +35,12 @@ impl Tally {
         self.seen.faults.extend(seen.faults.iter().filter(|fault| fault.healed.is_shown()).cloned());
         self.seen.coverage = coverage::merged(self.seen.coverage.iter().chain(&seen.coverage));
         self.seen.metrics = check::metrics(&[], &[self.seen.metrics.as_slice(), &seen.metrics].concat());
-        let is_open = |result: &CheckResult| result.outcome == Outcome::Inconclusive && !coverage::is_untested(&result.check);
-        seen.checks.iter().filter(|check| !check.is_failed() && !is_open(check)).for_each(|result| self.add_result(result));
+        let is_open =
+            |result: &CheckResult| result.outcome == Outcome::Inconclusive && !coverage::is_untested(&result.check);
+        seen.checks
+            .iter()
+            .filter(|check| !check.is_failed() && !is_open(check))
+            .for_each(|result| self.add_result(result));
         proven
     }
 
@@ -45,7 +49,12 @@ impl Tally {
         let mut result = CheckResult { moment: None, metrics: vec![], ..result.clone() };
         result.check.situation = None;
         let key = |result: &CheckResult| {
-            (result.check.id.clone(), result.check.promise.clone(), result.check.subject.as_ref().map(Subject::role), result.outcome)
+            (
+                result.check.id.clone(),
+                result.check.promise.clone(),
+                result.check.subject.as_ref().map(Subject::role),
+                result.outcome,
+            )
         };
         self.seen.checks.retain(|known| key(known) != key(&result));
         self.seen.checks.push(result);

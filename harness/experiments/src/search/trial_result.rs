@@ -121,12 +121,15 @@ impl TrialResult {
     /// Checks that seem to fail where a proof or a clean control is missing. A replay must not explain them away.
     fn doubtful(&self) -> impl Iterator<Item = Symptom> {
         let failed = self.trial.observations.checks.iter().filter(|result| result.is_failed());
-        failed.flat_map(|result| self.of_failure(result)).map(|symptom| Symptom { gravity: SymptomSeverity::Suspected, ..symptom })
+        failed
+            .flat_map(|result| self.of_failure(result))
+            .map(|symptom| Symptom { gravity: SymptomSeverity::Suspected, ..symptom })
     }
 
     /// Whether its verdict says something about the deployment.
     pub fn is_judged(&self) -> bool {
-        self.trial.verdict == Verdict::Failed || self.symptoms().iter().all(|symptom| symptom.gravity == SymptomSeverity::ExpectedFailure)
+        self.trial.verdict == Verdict::Failed
+            || self.symptoms().iter().all(|symptom| symptom.gravity == SymptomSeverity::ExpectedFailure)
     }
 
     /// With those that are expected.
@@ -176,7 +179,9 @@ impl TrialResult {
 
 fn of_reason(reason: &Reason) -> Option<Symptom> {
     match reason {
-        Reason::Undecided { check } => (!is_untested(check)).then(|| Symptom::of_check(SymptomSeverity::Undecided, check)),
+        Reason::Undecided { check } => {
+            (!is_untested(check)).then(|| Symptom::of_check(SymptomSeverity::Undecided, check))
+        }
         Reason::Unproven { claim: Claim::Control, .. } => Some(Symptom::other(SymptomSeverity::Undecided, "control")),
         Reason::Error { .. } => Some(Symptom::other(SymptomSeverity::Undecided, "error")),
         _ => None,

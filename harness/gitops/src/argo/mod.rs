@@ -34,7 +34,8 @@ pub fn mentions(value: &Value) -> Vec<Mention> {
     let own = [value].into_iter().chain(list(value, "directories")).chain(list(value, "files"));
     let own = own.filter_map(|source| mention(value, stated(&source["path"])?));
     let files = list(value, "sources").flat_map(|source| list(&source["helm"], "valueFiles"));
-    let referred = files.filter_map(|file| referred(value, &text(file)).and_then(|(source, path)| mention(source, path)));
+    let referred =
+        files.filter_map(|file| referred(value, &text(file)).and_then(|(source, path)| mention(source, path)));
     let below = entries(value).map(|(_, child)| child).chain(value.as_array().into_iter().flatten());
     own.chain(referred).chain(below.flat_map(mentions)).collect()
 }

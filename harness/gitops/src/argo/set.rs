@@ -40,7 +40,10 @@ pub fn applications(set: &Manifest, context: &Context<'_>) -> Vec<Result<Manifes
     let spec = &set.object["spec"];
     let of_generator = |generator: &Value| -> Result<Vec<Manifest>, NotRead> {
         check_keys(&SPEC, "spec", spec)?;
-        generated(generator, &Parameters::new(), context)?.iter().map(|parameters| application(set, parameters)).collect()
+        generated(generator, &Parameters::new(), context)?
+            .iter()
+            .map(|parameters| application(set, parameters))
+            .collect()
     };
     let mut all = Vec::new();
     for generator in list(spec, "generators") {
@@ -106,7 +109,8 @@ fn from_git(git: &Value, outer: &Parameters, context: &Context<'_>) -> Result<Ve
     let files = context.checkout.files(Path::new(""))?;
     let is_visible = |directory: &&Path| !directory.iter().any(|name| name.to_string_lossy().starts_with('.'));
     let directories: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
-    let directories = directories.into_iter().filter(|directory| directory.file_name().is_some()).filter(is_visible).collect();
+    let directories =
+        directories.into_iter().filter(|directory| directory.file_name().is_some()).filter(is_visible).collect();
     let directories = matching(directories, &filled(&git["directories"], outer)?, BY_SEGMENT)?;
     let mut rows: Vec<Parameters> = directories.into_iter().map(|directory| of_directory(&prefix, directory)).collect();
     let files = files.iter().map(PathBuf::as_path).collect();

@@ -99,7 +99,9 @@ fn generators_make_applications_or_are_named() {
     ] {
         let spec = format!("generators: [{{{generator}}}], template: {{metadata: {{name: '{name}'}}}}");
         let all = FILES.with(&[], &object("argoproj.io", "ApplicationSet", &spec), declaration::expanded);
-        let names = all.iter().map(|result| result.as_ref().map_or_else(|why| why.error().message.as_str(), |application| application.name()));
+        let names = all.iter().map(|result| {
+            result.as_ref().map_or_else(|why| why.error().message.as_str(), |application| application.name())
+        });
         assert_eq!(names.collect::<Vec<&str>>().join(" "), expected);
     }
 }

@@ -86,7 +86,11 @@ fn exclusions(directory: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> R
 fn generated(directory: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> Value {
     let resource = |file: &PathBuf| {
         let own = file.strip_prefix(directory).ok()?;
-        let base = own.ancestors().skip(1).filter(|ancestor| checkout.kustomization(&directory.join(ancestor)).is_some()).last();
+        let base = own
+            .ancestors()
+            .skip(1)
+            .filter(|ancestor| checkout.kustomization(&directory.join(ancestor)).is_some())
+            .last();
         base.or(has_extension(own, &["yaml", "yml"]).then_some(own)).map(|path| format!("./{}", path.display()))
     };
     json!({"resources": files.iter().filter_map(resource).collect::<BTreeSet<String>>()})

@@ -39,7 +39,8 @@ pub fn top(
         }
         ("GitRepository", Some(source)) => {
             let spec = &source.object["spec"];
-            let revision = ["commit", "name", "semver", "tag", "branch"].iter().find_map(|key| stated(&spec["ref"][key]));
+            let revision =
+                ["commit", "name", "semver", "tag", "branch"].iter().find_map(|key| stated(&spec["ref"][key]));
             resolution.use_checkout(&text(&spec["url"]), revision.unwrap_or_default(), context)?;
             resolution.check_keys(source, &GIT);
         }
@@ -83,7 +84,8 @@ fn copied(generator: &Manifest, name: &str) -> Option<(Reference, PathBuf)> {
     let origin = |copy: &Value| {
         let (alias, from) = copy["from"].as_str()?.strip_prefix('@')?.strip_suffix("**")?.split_once('/')?;
         let directory = from.strip_suffix(copy["to"].as_str()?.strip_prefix("@artifact/")?)?;
-        let source = list(spec, "sources").find(|source| source["alias"] == alias && source["kind"] == "GitRepository")?;
+        let source =
+            list(spec, "sources").find(|source| source["alias"] == alias && source["kind"] == "GitRepository")?;
         let is_plain = copy.as_object()?.len() == 2 && !directory.contains('*');
         is_plain.then_some((Reference::written(source, generator), inside(Path::new(""), directory).ok()?))
     };

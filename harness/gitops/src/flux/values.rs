@@ -77,9 +77,13 @@ pub fn in_place_of_defaults(chart: &Path, files: Vec<PathBuf>, checkout: &dyn Ch
     let defaults = chart.join("values.yaml");
     if checkout.exists(&defaults) {
         let metadata = checkout.mapping(&chart.join("Chart.yaml"))?;
-        let is_subchart = |key: &str| list(&metadata, "dependencies").any(|dependency| dependency["name"] == key || dependency["alias"] == key);
+        let is_subchart = |key: &str| {
+            list(&metadata, "dependencies").any(|dependency| dependency["name"] == key || dependency["alias"] == key)
+        };
         let defaults = checkout.mapping(&defaults)?;
-        entries(&defaults).filter(|(key, _)| !is_subchart(key)).for_each(|(key, default)| unset(&mut values[key], default));
+        entries(&defaults)
+            .filter(|(key, _)| !is_subchart(key))
+            .for_each(|(key, default)| unset(&mut values[key], default));
     }
     Ok(vec![values])
 }

@@ -162,7 +162,8 @@ pub fn worst_share(
 ) -> Share {
     let inside = |at: u64| window.from_us <= at && at <= window.to_us;
     let selected = history.attempts.iter().filter(|attempt| select(attempt) && inside(attempt.invoked.wall_us));
-    let mut requests: Vec<(u64, u64)> = selected.map(|attempt| (attempt.invoked.wall_us, u64::from(!attempt.is_ok()))).collect();
+    let mut requests: Vec<(u64, u64)> =
+        selected.map(|attempt| (attempt.invoked.wall_us, u64::from(!attempt.is_ok()))).collect();
     requests.sort_unstable();
     let mut worst = Share { failed: requests.iter().map(|(_, failed)| failed).sum(), of: requests.len() as u64 };
     let mut first = 0;

@@ -121,7 +121,8 @@ impl Report {
 
     fn require(&mut self, history: &History, needed: u64, unread: u64, unlisted: u64) {
         let not_read = |name: &str| Shortfall::NotReadToEnd { what: Item::Store { name: name.to_owned() } };
-        let reads = history.attempts.iter().filter(|attempt| matches!(attempt.reply, Some(Reply::ReadRecord { .. }))).count();
+        let reads =
+            history.attempts.iter().filter(|attempt| matches!(attempt.reply, Some(Reply::ReadRecord { .. }))).count();
         for (operations, seen) in [(Counted::Writes, self.acknowledged), (Counted::Reads, reads as u64)] {
             self.insufficient.extend((seen < needed).then_some(Shortfall::TooFew { operations, seen, needed }));
         }

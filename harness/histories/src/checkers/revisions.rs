@@ -20,7 +20,10 @@ pub fn check(history: &History, needed: u64) -> Report {
         report.acknowledged += u64::from(key.write.is_ok());
         report.reads += key.reads.iter().filter(|(read, _)| clock.precedes(key.write, read)).count() as u64;
         let Some((first_observation, revision)) = key.first_seen(&clock) else { continue };
-        match key.unwritten(&clock, first_observation, revision).or_else(|| key.changed(&clock, first_observation, revision)) {
+        match key
+            .unwritten(&clock, first_observation, revision)
+            .or_else(|| key.changed(&clock, first_observation, revision))
+        {
             Some(anomaly) => report.findings.push(anomaly),
             None if key.last == Some(None) => {}
             None => placed.push(key.placed(&clock, first_observation, revision)),
@@ -75,7 +78,8 @@ impl<'a> Key<'a> {
     /// The anomaly of a key that had another revision too, or was missing after its first observation.
     fn changed(&self, clock: &Clock<'_>, first_observation: Option<&Attempt>, first: u64) -> Option<Anomaly> {
         let revision = self.acknowledged().unwrap_or(first);
-        let is_later = |read: &Attempt| first_observation.is_some_and(|first_observation| clock.precedes(first_observation, read));
+        let is_later =
+            |read: &Attempt| first_observation.is_some_and(|first_observation| clock.precedes(first_observation, read));
         let reads = self.reads.iter().filter(|(read, found)| found.is_some() || is_later(read));
         let last = self.last.filter(|found| found.is_some() || !self.write.is_ok()).map(|found| (None, found));
         let mut answers = reads.map(|(read, found)| (Some(read.ended_us()), *found)).chain(last);

@@ -97,7 +97,8 @@ fn too_few_writes_are_insufficient() {
 
 #[test]
 fn dump_without_end_is_insufficient() {
-    let interrupted = History { attempts: vec![set("a", "1", 0, Outcome::Ok)], observations: vec![value("a", Some("1"))] };
+    let interrupted =
+        History { attempts: vec![set("a", "1", 0, Outcome::Ok)], observations: vec![value("a", Some("1"))] };
     assert!(matches!(check(&interrupted, NO_NEEDS).conclude(), Conclusion::Insufficient(_)));
 }
 

@@ -38,11 +38,14 @@ pub(super) async fn check(ctx: &ResultContext) {
 /// The calls to replacements that only a rule for pods has let through, by their callers. Jobs may fill a replacement
 /// under its own name.
 fn blocked_outside(calls: &Graph, manifests: &Manifests<'_>) -> BTreeMap<String, Vec<Finding>> {
-    let workload = |peer: &Peer| manifests.workloads.iter().find(|workload| Peer::from_manifest(workload.manifest) == *peer);
+    let workload =
+        |peer: &Peer| manifests.workloads.iter().find(|workload| Peer::from_manifest(workload.manifest) == *peer);
     let mut blocked: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
     for edge in calls.edges().iter().filter(|edge| edge.obstacles.is_empty()) {
         let Some(caller) = workload(&edge.from).filter(|caller| caller.is_serving()) else { continue };
-        let Some(service) = workload(&edge.to).and_then(|callee| replacement::service_of(manifests, callee)) else { continue };
+        let Some(service) = workload(&edge.to).and_then(|callee| replacement::service_of(manifests, callee)) else {
+            continue;
+        };
         if let Some(by) =
             replacement::denial(manifests, caller, &Vec::from_iter(list(&service.object["spec"], "ports")))
         {

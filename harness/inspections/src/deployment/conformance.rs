@@ -102,12 +102,16 @@ mod tests {
             let expected_failures = deployment.expected_failures();
             for (expected, object, changes) in variants {
                 let (kind, name) = object.trim_start_matches('+').split_once('/').unwrap();
-                let at = rendered.iter().position(|object| object["kind"] == kind && object["metadata"]["name"] == name).unwrap();
+                let at = rendered
+                    .iter()
+                    .position(|object| object["kind"] == kind && object["metadata"]["name"] == name)
+                    .unwrap();
                 let mut objects = rendered.clone();
                 objects.extend(object.starts_with('+').then(|| rendered[at].clone()));
                 changes.iter().for_each(|(path, value)| change(&mut objects[at], &rendered[at], path, value));
                 let results = Conformance.check_manifests(deployment, &objects, &Err(Error::harness("none"))).unwrap();
-                let mut results: Vec<_> = results.into_iter().map(|result| counted(&expected_failures, result)).collect();
+                let mut results: Vec<_> =
+                    results.into_iter().map(|result| counted(&expected_failures, result)).collect();
                 results.retain(|result| result.outcome != Outcome::Passed);
                 let has = |outcome| results.iter().any(|result| result.outcome == outcome);
                 let found = if has(Outcome::Failed) {
@@ -118,7 +122,11 @@ mod tests {
                     "right"
                 };
                 assert_eq!(found, expected, "{of} {object} {changes:?}: {results:#?}");
-                assert_eq!(Conformance.asks_api_server(deployment, &objects), has(Outcome::Inconclusive), "{changes:?}");
+                assert_eq!(
+                    Conformance.asks_api_server(deployment, &objects),
+                    has(Outcome::Inconclusive),
+                    "{changes:?}"
+                );
             }
         }
     }

@@ -1,10 +1,10 @@
 //! `deployment.manifests`: errors in the manifests that show without a cluster. It needs no contract.
 
 use gauntlet_core::admission::Answers;
+use gauntlet_core::built_in_check::{self, ACCEPTED, BuiltInCheck, REFERS};
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::prerequisites::Pvc;
 use gauntlet_core::duration::HumanDuration;
-use gauntlet_core::built_in_check::{self, ACCEPTED, BuiltInCheck, REFERS};
 use gauntlet_core::finding::{AsExpected, by_name};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Info, Situation, Subject, check_kinds, findings};
@@ -72,7 +72,8 @@ impl Scenario for Manifests {
             .into_iter()
             .partition(|finding| origin.expected_findings.contains(&finding.id()));
         let advised = if deployment.contract.is_written() { finding } else { with_advice };
-        let (warnings, findings): (Vec<_>, Vec<_>) = findings.into_iter().partition(|finding| finding.problem.is_warning);
+        let (warnings, findings): (Vec<_>, Vec<_>) =
+            findings.into_iter().partition(|finding| finding.problem.is_warning);
         let results = |expected: BuiltInCheck| {
             let promise = deployment.contract.promise_of(expected.id);
             let check = Check::new(self.info().name, MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);

@@ -41,10 +41,12 @@ fn pod_endpoints(workload: &WorkloadEntry, pod: &Pod) -> Option<Vec<Endpoint>> {
 
 /// A port counts as TCP unless the pod declares it for other protocols only.
 fn is_tcp(pod: &Pod, port: u16) -> bool {
-    let containers = pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
+    let containers =
+        pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
     let declared = containers.flat_map(|container| container.ports.iter().flatten());
     let mut declared = declared.filter(|container_port| container_port.container_port == i32::from(port)).peekable();
-    declared.peek().is_none() || declared.any(|container_port| container_port.protocol.as_deref().is_none_or(|protocol| protocol == "TCP"))
+    declared.peek().is_none()
+        || declared.any(|container_port| container_port.protocol.as_deref().is_none_or(|protocol| protocol == "TCP"))
 }
 
 #[cfg(test)]
@@ -67,7 +69,8 @@ mod tests {
                 gauntlet_core::yaml::parse("system.yaml", &format!("{text}{promise}")).unwrap();
             let spec = json!({"containers": [{"name": "dns", "ports": declared}]});
             let pod = serde_json::from_value(json!({"spec": spec, "status": {"podIP": "10.244.1.2"}})).unwrap();
-            let urls: Vec<String> = pod_endpoints(&workload, &pod).into_iter().flatten().map(|endpoint| endpoint.url).collect();
+            let urls: Vec<String> =
+                pod_endpoints(&workload, &pod).into_iter().flatten().map(|endpoint| endpoint.url).collect();
             assert_eq!(urls, Vec::from_iter(is_probed.then_some("tcp://10.244.1.2:53")), "{promise} {declared}");
         }
     }

@@ -116,7 +116,12 @@ impl Scenario for Ready {
     }
 
     /// No cluster brings up more replicas than the manifests ask for.
-    fn check_manifests(&self, deployment: OverlayContract<'_>, objects: &[Value], _: &Answers) -> Option<Vec<CheckResult>> {
+    fn check_manifests(
+        &self,
+        deployment: OverlayContract<'_>,
+        objects: &[Value],
+        _: &Answers,
+    ) -> Option<Vec<CheckResult>> {
         Some(gauntlet_conformance::too_few_replicas(self.info().name, deployment, objects))
             .filter(|failed| !failed.is_empty())
     }
@@ -710,7 +715,11 @@ mod tests {
             let now = "2026-01-01T00:00:00Z".parse::<Timestamp>().unwrap() + Duration::from_secs(seconds);
             let age = job.runs_for(&snapshot, now).unwrap();
             let results = still_runs(&check, &job, &snapshot, age, Duration::from_secs(300));
-            assert_eq!(results.iter().map(|result| result.outcome).collect::<Vec<_>>(), [outcome], "{command} {seconds}");
+            assert_eq!(
+                results.iter().map(|result| result.outcome).collect::<Vec<_>>(),
+                [outcome],
+                "{command} {seconds}"
+            );
             if outcome == Outcome::Skipped {
                 let runs = Finding::from(JobRuns { job: "loop".to_owned(), us: 192_000_000 });
                 assert_eq!(results[0].finding, runs);
@@ -727,7 +736,8 @@ mod tests {
             // Another pod may take the place of the one that failed.
             (None, Err("job migrate not complete".to_owned())),
         ] {
-            let conditions: Vec<Value> = condition.iter().map(|condition| json!({"type": condition, "status": "True"})).collect();
+            let conditions: Vec<Value> =
+                condition.iter().map(|condition| json!({"type": condition, "status": "True"})).collect();
             let object =
                 json!({"metadata": {"name": "migrate", "namespace": "shop"}, "status": {"conditions": conditions}});
             let jobs = vec![Arc::new(serde_json::from_value(object).unwrap())];

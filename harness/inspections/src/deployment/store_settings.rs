@@ -32,8 +32,10 @@ fn check_store(
     configured: &Settings,
 ) -> Vec<CheckResult> {
     let is_on = |name| configured.directive(name).is_some_and(|value| value.eq_ignore_ascii_case("yes"));
-    let settings =
-        driver::for_store(store).settings(deployment, store).into_iter().filter(|setting| setting.enabled_by.is_none_or(is_on));
+    let settings = driver::for_store(store)
+        .settings(deployment, store)
+        .into_iter()
+        .filter(|setting| setting.enabled_by.is_none_or(is_on));
     let results = settings.filter_map(|setting| {
         let promise = setting.promise.filter(|promise| deployment.is_promised(promise))?;
         // A setting that the manifests lack may be in a Secret or a custom image.
@@ -86,7 +88,8 @@ mod tests {
             objects.iter_mut().find(|object| object["metadata"]["name"] == name).unwrap()["data"][key] = text.into();
             let results = check("s", system.contract.for_overlay(None).unwrap(), &objects);
             let failed = results.iter().filter(|result| result.is_failed());
-            let failed: Vec<String> = failed.map(|result| format!("{} {}", result.check.promise, result.finding)).collect();
+            let failed: Vec<String> =
+                failed.map(|result| format!("{} {}", result.check.promise, result.finding)).collect();
             assert!(results.len() >= 3 && failed == expected, "{text}: {failed:?}");
         }
     }

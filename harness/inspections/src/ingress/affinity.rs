@@ -76,8 +76,12 @@ fn behind(manifests: &Manifests<'_>, route: &Route, pods: &[Arc<Pod>]) -> Option
 fn address(pod: &Pod, target: &Value) -> Option<String> {
     let ip: IpAddr = pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()?;
     let spec = pod.spec.as_ref()?;
-    let mut ports =
-        spec.containers.iter().chain(spec.init_containers.iter().flatten()).flat_map(|container| &container.ports).flatten();
+    let mut ports = spec
+        .containers
+        .iter()
+        .chain(spec.init_containers.iter().flatten())
+        .flat_map(|container| &container.ports)
+        .flatten();
     let port = match target.as_str() {
         Some(name) => u16::try_from(ports.find(|port| port.name.as_deref() == Some(name))?.container_port).ok()?,
         None => u16::try_from(target.as_u64()?).ok()?,

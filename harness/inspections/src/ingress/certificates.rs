@@ -85,10 +85,14 @@ pub fn is_requested(objects: &[Value], host: &Host, secret: &str) -> bool {
     let asks = |manifest: &Manifest| match manifest.kind() {
         "Ingress" => {
             let mut annotations = manifest.object["metadata"]["annotations"].as_object().into_iter().flatten();
-            manifest.name() == host.ingress && annotations.any(|(name, _)| name.ends_with("issuer") || name.ends_with("acme"))
+            manifest.name() == host.ingress
+                && annotations.any(|(name, _)| name.ends_with("issuer") || name.ends_with("acme"))
         }
         "Certificate" => manifest.object["spec"]["secretName"] == secret,
-        kind => kind.ends_with("Secret") && (manifest.name() == secret || manifest.object["spec"]["target"]["name"] == secret),
+        kind => {
+            kind.ends_with("Secret")
+                && (manifest.name() == secret || manifest.object["spec"]["target"]["name"] == secret)
+        }
     };
     Manifest::rendered(objects).iter().any(|manifest| manifest.namespace() == host.namespace && asks(manifest))
 }

@@ -216,7 +216,8 @@ mod tests {
             let answer = json!({"status": 204, "allow_origin": allow_origin, "allow_methods": methods});
             let answer: Response = serde_json::from_value(answer).unwrap();
             let wanted = annotations(&[("cors-allow-methods", "GET, POST")]);
-            let found = mistake(&wanted, &Preflight { origin: origin.to_owned(), should_be_allowed: is_meant }, &answer);
+            let found =
+                mistake(&wanted, &Preflight { origin: origin.to_owned(), should_be_allowed: is_meant }, &answer);
             assert_eq!(found, expected, "{origin} {allow_origin:?} {methods}");
         }
     }

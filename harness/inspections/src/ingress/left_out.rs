@@ -50,11 +50,14 @@ const FOREIGN: &str = "*ingress.kubernetes.io/* *haproxy*/* konghq.com/* nginx.o
 pub fn affecting(objects: &[Value], (namespace, name): Owner<'_>, check: &str) -> Vec<Setting> {
     let manifests = Manifest::rendered(objects);
     let ingresses = || manifests.iter().filter(|manifest| manifest.kind() == "Ingress");
-    let Some(own) = ingresses().find(|ingress| (ingress.namespace(), ingress.name()) == (namespace, name)) else { return vec![] };
+    let Some(own) = ingresses().find(|ingress| (ingress.namespace(), ingress.name()) == (namespace, name)) else {
+        return vec![];
+    };
     let neighbours = ingresses().filter(|other| hosts(other).any(|host| hosts(own).any(|own| own == host)));
     let of_host = neighbours.flat_map(annotations).filter(|name| is_any(OF_HOST, name));
-    let controller =
-        manifests.iter().filter(|manifest| manifest.kind() == "ConfigMap" && (manifest.namespace(), manifest.name()) == CONFIG_MAP);
+    let controller = manifests
+        .iter()
+        .filter(|manifest| manifest.kind() == "ConfigMap" && (manifest.namespace(), manifest.name()) == CONFIG_MAP);
     let global = controller.flat_map(|manifest| entries(&manifest.object["data"])).map(|(name, _)| name);
     let left_out = annotations(own).chain(of_host).chain(global.filter(|name| *name != "ssl-protocols"));
     let setting = |name: &str| Setting { name: name.to_owned(), can_repair: is_any(REPAIRING, name) };

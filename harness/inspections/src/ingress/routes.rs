@@ -60,8 +60,10 @@ impl Scenario for IngressRoutes {
         if !has_route && !deployment.expects(&built_in_check::INGRESS_ROUTES) {
             return Err(NoIngress.into());
         }
-        let of_traefik = deployment.objects().filter(|entry| ["IngressRoute", "Middleware"].contains(&entry.kind.as_str()));
-        let promises = deployment.ingresses().flat_map(|entry| &entry.promise).chain(of_traefik.map(|entry| &entry.promise));
+        let of_traefik =
+            deployment.objects().filter(|entry| ["IngressRoute", "Middleware"].contains(&entry.kind.as_str()));
+        let promises =
+            deployment.ingresses().flat_map(|entry| &entry.promise).chain(of_traefik.map(|entry| &entry.promise));
         Ok(vec![
             Plan::inspection(|ctx| self.run(ctx))
                 .judges(promises)

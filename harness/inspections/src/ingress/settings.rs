@@ -93,8 +93,9 @@ pub async fn annotations(
 /// How many requests each second a contract has clients send to the host of a route.
 fn load(ctx: &ResultContext, route: &Route) -> Option<u32> {
     let deployment = ctx.overlay_contract();
-    let asked =
-        deployment.endpoints().filter_map(|endpoint| Some((endpoint.url.as_ref()?.value.as_str(), endpoint.requests_per_second?)));
+    let asked = deployment
+        .endpoints()
+        .filter_map(|endpoint| Some((endpoint.url.as_ref()?.value.as_str(), endpoint.requests_per_second?)));
     rate::load(asked, route.host.as_deref()?)
 }
 
@@ -310,7 +311,8 @@ mod tests {
             (vec![(&a, Some(vec![])), (&a, None)], &[Outcome::Skipped]),
             (vec![(&a, wrong.clone()), (&a, None)], &[Outcome::Failed]),
         ] {
-            let found: Vec<Outcome> = by_ingress(judged).into_values().map(|judged| judged.judge(&check).outcome).collect();
+            let found: Vec<Outcome> =
+                by_ingress(judged).into_values().map(|judged| judged.judge(&check).outcome).collect();
             assert_eq!(found, expected);
         }
     }

@@ -80,7 +80,9 @@ pub fn subject(objects: &[Value], kind: &str, (namespace, name): Owner<'_>) -> S
 /// Whether an entry of the contract is about this Ingress.
 pub fn is_about(entry: &Ingress, objects: &[Value], ingress: Owner<'_>) -> bool {
     let all = Manifest::rendered(objects);
-    identity::ingresses(&Manifests::new(&all), entry).iter().any(|manifest| (manifest.namespace(), manifest.name()) == ingress)
+    identity::ingresses(&Manifests::new(&all), entry)
+        .iter()
+        .any(|manifest| (manifest.namespace(), manifest.name()) == ingress)
 }
 
 fn ingress_routes(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {

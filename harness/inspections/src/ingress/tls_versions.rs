@@ -21,7 +21,8 @@ pub const DEFAULT: &str = "TLSv1.2 TLSv1.3";
 /// The versions that the controller's ConfigMap sets; `None` where the manifests do not have it.
 pub fn configured(objects: &[Value]) -> Option<String> {
     let manifests = Manifest::rendered(objects);
-    let is_controller_config = |manifest: &&Manifest| manifest.kind() == "ConfigMap" && (manifest.namespace(), manifest.name()) == CONFIG_MAP;
+    let is_controller_config =
+        |manifest: &&Manifest| manifest.kind() == "ConfigMap" && (manifest.namespace(), manifest.name()) == CONFIG_MAP;
     let found = manifests.iter().find(is_controller_config)?;
     Some(found.object["data"]["ssl-protocols"].as_str().unwrap_or(DEFAULT).to_owned())
 }

@@ -1,7 +1,7 @@
 //! Alert checks against a running Prometheus: no alert is active on a healthy system, and target-down alerts reach an
 //! Alertmanager.
 
-use super::inconclusive::{LeftOutRelabelings, Failure};
+use super::inconclusive::{Failure, LeftOutRelabelings};
 use super::judge::{Judge, SEEN_WITHIN};
 use super::prometheus::{Prometheus, Side};
 use super::waits;
@@ -129,7 +129,13 @@ impl Judge<'_> {
 }
 
 /// Checks that an alert is inactive, given Prometheus's evaluated `rules` and the names of its `metrics`.
-fn silence(check: &Check, alert: &Alert, rules: &Value, metrics: &Value, left_out_relabelings: &LeftOutRelabelings) -> CheckResult {
+fn silence(
+    check: &Check,
+    alert: &Alert,
+    rules: &Value,
+    metrics: &Value,
+    left_out_relabelings: &LeftOutRelabelings,
+) -> CheckResult {
     let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
     let own: Vec<&Value> = all.filter(|rule| rule["name"] == alert.name.as_str()).collect();
     let query = |rule: &Value| rule["query"].as_str().unwrap_or_default().to_owned();
@@ -212,7 +218,8 @@ mod tests {
     #[test]
     fn a_left_out_filter_explains_only_an_active_alert_on_scraped_series() {
         let check = Check::new("monitoring.scrape", ALERT_SILENT, "monitoring");
-        let left_out_relabelings = LeftOutRelabelings::new(vec![LeftOut { label: "zone".to_owned(), changes: Changes::Targets }], &json!({}));
+        let left_out_relabelings =
+            LeftOutRelabelings::new(vec![LeftOut { label: "zone".to_owned(), changes: Changes::Targets }], &json!({}));
         let metrics = json!(["shop_up", "kube_pod_info"]);
         for (query, state, expected) in [
             ("shop_up == 0", "firing", Outcome::Skipped),

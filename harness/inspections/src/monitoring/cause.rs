@@ -46,10 +46,12 @@ pub fn examples(alert: &Alert) -> Option<Vec<Example>> {
 /// is far too high.
 pub fn near_limit(alert: &Alert) -> Option<Example> {
     let (left, operator, right) = comparison(&alert.expression).filter(|_| alert.fires_when.is_empty())?;
-    let limit = number(right).filter(|limit| *limit > 0.0 && matches!(operator, Operator::Above | Operator::AtLeast))?;
+    let limit =
+        number(right).filter(|limit| *limit > 0.0 && matches!(operator, Operator::Above | Operator::AtLeast))?;
     let value = argument(left, &AGGREGATIONS).unwrap_or(left);
     let (selector, range) = counter(value)?;
-    let per_seconds = if argument(value, &["increase"]).is_some() { seconds(range).filter(|seconds| *seconds > 0)? } else { 1 };
+    let per_seconds =
+        if argument(value, &["increase"]).is_some() { seconds(range).filter(|seconds| *seconds > 0)? } else { 1 };
     let growing = |share: f64| Course::Values { first: 0.0, each_minute: share * limit * 60.0 / per_seconds as f64 };
     Some(Example { name: series(selector)?, healthy: growing(0.75), cause: growing(1.25) })
 }
@@ -273,7 +275,11 @@ mod tests {
         ] {
             let alert = format!("{{name: A, expression: '{expression}', severity: warning, for: 0s}}");
             let found = near_limit(&gauntlet_core::yaml::parse("system.yaml", &alert).unwrap());
-            assert_eq!(found.map(|series| [series.healthy, series.cause]), expected.map(|values| values.map(growing)), "{expression}");
+            assert_eq!(
+                found.map(|series| [series.healthy, series.cause]),
+                expected.map(|values| values.map(growing)),
+                "{expression}"
+            );
         }
     }
 
@@ -290,7 +296,8 @@ mod tests {
             ("kube_pod_status_phase{phase=\"Failed\"} > 0", "kube_pod_status_phase{phase=\"Failed\"} 0 1"),
         ] {
             let derived = derived(expression);
-            let seen = derived.map(|series| format!("{} {} {}", series.name, rendered(series.healthy), rendered(series.cause)));
+            let seen = derived
+                .map(|series| format!("{} {} {}", series.name, rendered(series.healthy), rendered(series.cause)));
             assert_eq!(seen.as_deref(), Some(expected), "{expression}");
         }
     }
@@ -341,8 +348,10 @@ mod tests {
             silent_when: vec![series("busy 2"), series("paused 1")],
         };
         let seen = examples(&alert).unwrap();
-        let rendered: Vec<String> =
-            seen.iter().map(|series| format!("{} {} {}", series.name, rendered(series.healthy), rendered(series.cause))).collect();
+        let rendered: Vec<String> = seen
+            .iter()
+            .map(|series| format!("{} {} {}", series.name, rendered(series.healthy), rendered(series.cause)))
+            .collect();
         assert_eq!(rendered, ["busy 2 2", "paused 1 _"]);
     }
 }

@@ -52,7 +52,8 @@ impl LeftOutRelabelings {
 
     /// The result of a failed check: failed, or skipped if a left-out relabeling may be the cause.
     pub fn judge(&self, check: &Check, failure: Failure<'_>, finding: Finding) -> CheckResult {
-        let causes: Vec<&LeftOut> = self.left_out.iter().filter(|left_out| self.may_cause(&left_out.changes, failure)).collect();
+        let causes: Vec<&LeftOut> =
+            self.left_out.iter().filter(|left_out| self.may_cause(&left_out.changes, failure)).collect();
         if causes.is_empty() { check.failed(finding) } else { check.skipped(not_applied(causes)) }
     }
 
@@ -120,7 +121,8 @@ mod tests {
             (Changes::Targets, silent("up{job=\"typo\"} == 0"), Failed),
             (Changes::UnknownLabels, silent("up{zone=\"a\"} == 0"), Skipped),
         ] {
-            let left_out_relabelings = LeftOutRelabelings::new(vec![LeftOut { label: "node".to_owned(), changes: changes.clone() }], &rules);
+            let left_out_relabelings =
+                LeftOutRelabelings::new(vec![LeftOut { label: "node".to_owned(), changes: changes.clone() }], &rules);
             let result = left_out_relabelings.judge(&check, failure, Finding::quote("wrong"));
             assert_eq!(result.outcome, expected, "{changes:?} {failure:?}");
         }

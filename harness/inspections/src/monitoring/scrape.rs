@@ -4,7 +4,7 @@
 //! promised time.
 
 use super::alerts::ALERT_SILENT;
-use super::inconclusive::{LeftOutRelabelings, Failure, not_applied};
+use super::inconclusive::{Failure, LeftOutRelabelings, not_applied};
 use super::judge::{Judge, SEEN_WITHIN};
 use super::kube_state;
 use super::prometheus::{Prometheus, Settings, Side, monitor_targets};
@@ -81,7 +81,10 @@ impl MonitoringScrape {
         let identity = identity(deployment, monitoring);
         let has_targets = |name: &str| settings.targets.iter().any(|target| target.monitor == name);
         let in_use = monitors(ctx.deployed_objects()).filter(|(name, _)| has_targets(name));
-        let left_out_relabelings = LeftOutRelabelings::new(in_use.flat_map(|(_, relabelings)| relabelings::left_out(relabelings)).collect(), &rules);
+        let left_out_relabelings = LeftOutRelabelings::new(
+            in_use.flat_map(|(_, relabelings)| relabelings::left_out(relabelings)).collect(),
+            &rules,
+        );
         let judge = Judge { ctx, monitoring, left_out_relabelings };
         let rejected = rejected(ctx.deployed_objects());
         for (monitor, finding) in &rejected {
@@ -211,7 +214,9 @@ impl Judge<'_> {
                 {
                     self.ctx.record(check.skipped(MetricOfStub { metric: metric.name.clone() }));
                 }
-                Err(late) => self.ctx.record(self.left_out_relabelings.judge(&check, Failure::MissingMetric, late.finding(None))),
+                Err(late) => {
+                    self.ctx.record(self.left_out_relabelings.judge(&check, Failure::MissingMetric, late.finding(None)))
+                }
             }
         }
     }

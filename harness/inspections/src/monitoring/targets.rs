@@ -189,8 +189,10 @@ fn service_targets(monitor: &Manifest, service: &Manifest, endpoint: &Value, liv
         let port = slice.ports.iter().flatten().find(|port| {
             port.name.as_deref().unwrap_or_default() == port_name
                 || endpoint["targetPort"].as_i64() == port.port.map(i64::from)
-                || list(&service.object["spec"], "ports")
-                    .any(|service_port| service_port["name"].as_str() == port.name.as_deref() && *target_port(service_port) == endpoint["targetPort"])
+                || list(&service.object["spec"], "ports").any(|service_port| {
+                    service_port["name"].as_str() == port.name.as_deref()
+                        && *target_port(service_port) == endpoint["targetPort"]
+                })
         });
         slice.endpoints.iter().flatten().filter_map(|behind| to_target(behind, port?)).collect::<Vec<Target>>()
     };

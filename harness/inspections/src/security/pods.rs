@@ -288,7 +288,8 @@ fn token(pod: &Pod, container: &str) -> Option<String> {
     let volumes: Vec<&str> =
         spec.volumes.iter().flatten().filter(has_token).map(|volume| volume.name.as_str()).collect();
     let containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
-    let mut mounts = containers.filter(|spec| spec.name == container).flat_map(|spec| spec.volume_mounts.iter().flatten());
+    let mut mounts =
+        containers.filter(|spec| spec.name == container).flat_map(|spec| spec.volume_mounts.iter().flatten());
     mounts.find(|mount| volumes.contains(&mount.name.as_str())).map(|mount| mount.mount_path.clone())
 }
 
@@ -341,8 +342,12 @@ fn is_running(snapshot: &Snapshot, inspected: ContainerRef<'_>) -> Result<(), St
     match state {
         Some(state) if state.running.is_some() => Ok(()),
         Some(state) => {
-            let waiting = state.waiting.as_ref().and_then(|waiting| waiting.message.clone().or_else(|| waiting.reason.clone()));
-            let ended = state.terminated.as_ref().and_then(|terminated| terminated.message.clone().or_else(|| terminated.reason.clone()));
+            let waiting =
+                state.waiting.as_ref().and_then(|waiting| waiting.message.clone().or_else(|| waiting.reason.clone()));
+            let ended = state
+                .terminated
+                .as_ref()
+                .and_then(|terminated| terminated.message.clone().or_else(|| terminated.reason.clone()));
             Err(waiting.or(ended).unwrap_or_else(|| "it does not run".to_owned()))
         }
         None => Err("it has not been started".to_owned()),

@@ -76,7 +76,8 @@ fn location<'m>(server: &Server<'m>) -> Option<(Storage<'m>, PathBuf)> {
     let above = mounts.filter_map(|mount| Some((mount, directory.strip_prefix(mount["mountPath"].as_str()?).ok()?)));
     let (mount, below) = above.min_by_key(|(_, below)| below.components().count())?;
     let mut templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates");
-    let is_own = mount["subPathExpr"].is_string() || templates.any(|template| template["metadata"]["name"] == mount["name"]);
+    let is_own =
+        mount["subPathExpr"].is_string() || templates.any(|template| template["metadata"]["name"] == mount["name"]);
     if is_own || mount["readOnly"] == true {
         return None;
     }

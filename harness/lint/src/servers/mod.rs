@@ -47,7 +47,8 @@ pub(super) struct Server<'m> {
 
 impl<'m> Server<'m> {
     pub fn all(manifests: &'m Manifests<'m>, needs_of: NeedsOf) -> Vec<Self> {
-        let running = manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.initial_replicas() > 0);
+        let running =
+            manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.initial_replicas() > 0);
         let containers = running.flat_map(|workload| Container::all(manifests, workload));
         containers.filter_map(|container| Some(Self { container, needs: needs_of(&container)? })).collect()
     }

@@ -3,10 +3,10 @@
 use super::{Server, Siblings};
 use crate::calls::tells_pods_apart;
 use crate::{Lint, Problem};
+use gauntlet_core::built_in_check::{ANSWERS, BuiltInCheck};
 use gauntlet_core::connections::Peer;
 use gauntlet_core::connections::policies::{End, Policies};
 use gauntlet_core::contract::network::Protocol;
-use gauntlet_core::built_in_check::{ANSWERS, BuiltInCheck};
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::{address, findings};

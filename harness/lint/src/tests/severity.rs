@@ -44,7 +44,8 @@ fn assert_findings(objects: &[String], expected: &str) {
     let text = workload("cart", "", "") + &objects.concat();
     let manifests = Manifest::rendered(&yaml::parse_all("shop.yaml", &text).unwrap());
     let found = one_per_cause(check(&manifests, &[], |_| None).findings);
-    let codes = found.into_iter().map(|finding| finding.problem.kind.code + if finding.problem.is_warning { "?" } else { "" });
+    let codes =
+        found.into_iter().map(|finding| finding.problem.kind.code + if finding.problem.is_warning { "?" } else { "" });
     assert_eq!(codes.collect::<Vec<String>>().join(" "), expected, "{text}");
 }
 

@@ -57,7 +57,8 @@ pub(super) fn add(
     }
     for object in model.objects.iter_mut().filter(|object| sops::has_ciphertext(object)) {
         *object = sops::with_values(object, &generated::setting);
-        let [kind, name] = [&object["kind"], &object["metadata"]["name"]].map(|field| field.as_str().unwrap_or_default());
+        let [kind, name] =
+            [&object["kind"], &object["metadata"]["name"]].map(|field| field.as_str().unwrap_or_default());
         objects.push(format!("{kind} {name} (SOPS)"));
     }
     model.contract.add_namespaces_of(&model.left_out);
@@ -92,7 +93,9 @@ fn add_used_keys(known: &Manifests<'_>, source: &mut SecretSource<'_>) {
 fn without_listed_keys(written: OverlayContract<'_>, source: &mut SecretSource<'_>) -> bool {
     let place = (source.namespace, source.name);
     let secrets = written.secrets().filter(|secret| (secret.namespace.as_str(), secret.name.as_str()) == place);
-    let certificates = written.certificates().filter(|certificate| (certificate.namespace.as_str(), certificate.secret.as_str()) == place);
+    let certificates = written
+        .certificates()
+        .filter(|certificate| (certificate.namespace.as_str(), certificate.secret.as_str()) == place);
     let mut listed: Vec<&str> = secrets.flat_map(|secret| secret.values.keys()).map(String::as_str).collect();
     listed.extend(certificates.flat_map(|certificate| &certificate.keys).map(|key| key.name()));
     let is_unknown = source.keys.is_empty() && listed.is_empty() && !source.is_complete;
@@ -123,7 +126,9 @@ fn add_certificate(
         certificate.aliases.clone_from(&aliases);
         prerequisites.certificates.push(certificate);
     }
-    parsed.authorities.retain(|new| prerequisites.authorities.iter().all(|authority| authority.name.value != new.name.value));
+    parsed
+        .authorities
+        .retain(|new| prerequisites.authorities.iter().all(|authority| authority.name.value != new.name.value));
     prerequisites.authorities.extend(parsed.authorities);
     Ok(())
 }

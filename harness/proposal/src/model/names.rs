@@ -50,13 +50,15 @@ impl<'a> Names<'a> {
     fn check_records(&self, records: &Records) -> Vec<Problem> {
         let namespace = self.services(records.write.host()).first().map(|service| service.namespace());
         let secrets = records.secrets.values();
-        let secrets = secrets.filter_map(|secret| self.check_secret(&secret.secret, namespace, &secret.secret, Some(&secret.key)));
+        let secrets = secrets
+            .filter_map(|secret| self.check_secret(&secret.secret, namespace, &secret.secret, Some(&secret.key)));
         records.requests().filter_map(|request| self.check_request(request)).chain(secrets).collect()
     }
 
     fn check_pipeline(&self, pipeline: &Pipeline) -> Vec<Problem> {
         // A worker may exist in other overlays only.
-        let is_listed = |name: &Ref| self.deployment.contract.workloads.iter().any(|workload| workload.name.value == name.value);
+        let is_listed =
+            |name: &Ref| self.deployment.contract.workloads.iter().any(|workload| workload.name.value == name.value);
         let workloads = std::iter::once(&pipeline.workload).chain(&pipeline.workers).filter(|name| !is_listed(name));
         let unknown = workloads.filter_map(|name| self.check_name(&ManifestName::Workload(name.clone())));
         let requests = [&pipeline.submit, &pipeline.status].into_iter().filter(|_| pipeline.promise.is_none());
@@ -101,9 +103,13 @@ impl<'a> Names<'a> {
         };
         let namespace = Some(workload.namespace.as_str());
         let spec = client.pod_spec();
-        let secrets =
-            references(&spec).into_iter().filter(|reference| reference.object.kind == "Secret" && !reference.is_optional);
-        secrets.map(|reference| reference.object).filter_map(|secret| self.check_secret(&client.name, namespace, secret.name, secret.key)).collect()
+        let secrets = references(&spec)
+            .into_iter()
+            .filter(|reference| reference.object.kind == "Secret" && !reference.is_optional);
+        secrets
+            .map(|reference| reference.object)
+            .filter_map(|secret| self.check_secret(&client.name, namespace, secret.name, secret.key))
+            .collect()
     }
 
     fn check_endpoint(&self, entry: &Serving) -> Option<Problem> {
@@ -119,12 +125,16 @@ impl<'a> Names<'a> {
                 self.deployment.workload(name).is_none().then(|| self.missing(name, "workload", name, known))
             }
             ManifestName::Replicated(name) => {
-                let is_scaled = |workload: &Workload<'_>| workload.kind == "DaemonSet" || workload.scaled_from.is_some();
-                self.check_property(name, "has one pod, and so no replica", |workload| workload.replicas() > 1 || is_scaled(workload))
+                let is_scaled =
+                    |workload: &Workload<'_>| workload.kind == "DaemonSet" || workload.scaled_from.is_some();
+                self.check_property(name, "has one pod, and so no replica", |workload| {
+                    workload.replicas() > 1 || is_scaled(workload)
+                })
             }
             ManifestName::WithPvcs(name) => {
-                let has_pvcs =
-                    |workload: &Workload<'_>| list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some();
+                let has_pvcs = |workload: &Workload<'_>| {
+                    list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some()
+                };
                 self.check_property(name, "has no `volumeClaimTemplates`, and so no volume of one member", has_pvcs)
             }
             ManifestName::Endpoint(name) => {
@@ -207,7 +217,9 @@ impl<'a> Names<'a> {
 
     fn services(&self, host: &str) -> Vec<&'a Manifest> {
         let Some((name, namespace)) = dns::service_of(host) else { return vec![] };
-        let is_named_object = |manifest: &&Manifest| manifest.name() == name && namespace.is_none_or(|wanted| wanted == manifest.namespace());
+        let is_named_object = |manifest: &&Manifest| {
+            manifest.name() == name && namespace.is_none_or(|wanted| wanted == manifest.namespace())
+        };
         self.manifests.by_kind("Service").filter(is_named_object).collect()
     }
 

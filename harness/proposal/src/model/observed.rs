@@ -71,7 +71,10 @@ fn add_workload(contract: &mut Contract, written: OverlayContract<'_>, observed:
 }
 
 fn without_replicas(written: OverlayContract<'_>, known: &Manifests<'_>) -> Option<Finding> {
-    let idle = known.workloads.iter().filter(|workload| workload.initial_replicas() == 0 && written.workload(workload.name).is_none());
+    let idle = known
+        .workloads
+        .iter()
+        .filter(|workload| workload.initial_replicas() == 0 && written.workload(workload.name).is_none());
     let names: BTreeSet<String> = idle.map(|workload| workload.name.to_owned()).collect();
     (!names.is_empty()).then(|| NoReplicas { workloads: names.into_iter().collect() }.into())
 }

@@ -65,12 +65,16 @@ pub(super) fn read(
 /// names for that of a user, so it also has those that cert-manager would give it.
 pub(super) fn certificate(known: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
     let requests = known.by_kind("Certificate").filter(|request| request.namespace() == namespace);
-    let request = requests.map(|request| &request.object["spec"]).find(|spec| spec["secretName"] == secret).unwrap_or(&Value::Null);
+    let request = requests
+        .map(|request| &request.object["spec"])
+        .find(|spec| spec["secretName"] == secret)
+        .unwrap_or(&Value::Null);
     let mut names = generated::dns_names(known, namespace);
     let entries = known.by_kind("Ingress").flat_map(|ingress| list(&ingress.object["spec"], "tls"));
     let hosts = entries.filter(|entry| entry["secretName"] == secret).flat_map(|entry| list(entry, "hosts"));
     let listeners = known.by_kind("Gateway").flat_map(|gateway| list(&gateway.object["spec"], "listeners"));
-    let listeners = listeners.filter(|listener| list(&listener["tls"], "certificateRefs").any(|reference| reference["name"] == secret));
+    let listeners = listeners
+        .filter(|listener| list(&listener["tls"], "certificateRefs").any(|reference| reference["name"] == secret));
     let hosts = hosts.chain(listeners.map(|listener| &listener["hostname"]));
     names.extend(list(request, "dnsNames").chain(hosts).filter_map(Value::as_str).map(str::to_owned));
     json!({
@@ -126,7 +130,9 @@ pub(super) fn files_read(known: &Manifests<'_>, namespace: &str, secret: &str) -
 
 /// The files of a mount that the container reads and no object of the manifests has.
 fn named_below(container: &Container<'_>, mount: &Value) -> Vec<String> {
-    let name = |text: &str| text.chars().take_while(|character| character.is_ascii_alphanumeric() || "._-".contains(*character)).collect();
+    let name = |text: &str| {
+        text.chars().take_while(|character| character.is_ascii_alphanumeric() || "._-".contains(*character)).collect()
+    };
     let files = container.files();
     let is_missing = |path: &str| files.iter().all(|(known, _)| known != path);
     let path = mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/');
@@ -139,7 +145,8 @@ fn named_below(container: &Container<'_>, mount: &Value) -> Vec<String> {
     texts.extend(files.iter().filter_map(|(_, file)| file.text.clone()));
     let mut names: Vec<String> =
         texts.iter().flat_map(|text| text.split(directory.as_str()).skip(1)).map(name).collect();
-    let is_credential = |name: &str| ["password", "secret", "token", "user", "username"].iter().any(|ending| name.ends_with(ending));
+    let is_credential =
+        |name: &str| ["password", "secret", "token", "user", "username"].iter().any(|ending| name.ends_with(ending));
     names.retain(|name| tls_key(name).is_some() || is_credential(&name.to_lowercase()));
     names.retain(|name| is_missing(&format!("{directory}{name}")));
     names

@@ -25,7 +25,8 @@ pub(super) fn add(
         match listed(&store.workload) {
             Some(listed) if is_same_kind(listed, &store) && !has_obstacle(&store) => {
                 add_objectives(contract, written, listed, &observed.objectives);
-                let fails_over = observed.objectives.failover.iter().any(|objective| objective.store.value == store.name.value);
+                let fails_over =
+                    observed.objectives.failover.iter().any(|objective| objective.store.value == store.name.value);
                 let may_have_replicas = observed.stores.iter().filter(|other| is_same_kind(other, &store)).count() > 1;
                 if fails_over || may_have_replicas {
                     add_cli(contract, listed, &store);

@@ -54,7 +54,10 @@ fn what_the_contract_states_wins_and_the_manifests_say_the_rest() {
     ] {
         let contract = model(&entries).contract;
         let deployment = contract.for_overlay(None).unwrap();
-        assert_eq!(deployment.workloads().map(|workload| deployment.replicas(workload)).collect::<Vec<_>>(), [replicas]);
+        assert_eq!(
+            deployment.workloads().map(|workload| deployment.replicas(workload)).collect::<Vec<_>>(),
+            [replicas]
+        );
         assert_eq!(contract.steady_state.within.0.as_secs(), seconds, "{entries}");
     }
 }

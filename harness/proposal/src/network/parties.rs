@@ -34,13 +34,21 @@ impl Party<'_, '_> {
             (Self::Workload(workload), None) => {
                 let known = manifests.ports(workload);
                 let number = workload.port(&port["port"]);
-                MatchedPorts { numbers: number.filter(|number| known.iter().any(|(_, port)| port == number)).into_iter().collect(), is_complete: true }
+                MatchedPorts {
+                    numbers: number.filter(|number| known.iter().any(|(_, port)| port == number)).into_iter().collect(),
+                    is_complete: true,
+                }
             }
             (Self::Workload(workload), Some(last)) => {
                 let among = |number: &u16| first.is_some_and(|first| (first..=last).contains(number));
-                MatchedPorts { numbers: manifests.ports(workload).into_iter().map(|(_, number)| number).filter(among).collect(), is_complete: false }
+                MatchedPorts {
+                    numbers: manifests.ports(workload).into_iter().map(|(_, number)| number).filter(among).collect(),
+                    is_complete: false,
+                }
             }
-            (Self::Named(_), None) => MatchedPorts { numbers: first.into_iter().collect(), is_complete: first.is_some() },
+            (Self::Named(_), None) => {
+                MatchedPorts { numbers: first.into_iter().collect(), is_complete: first.is_some() }
+            }
             (Self::Named(_), Some(_)) => MatchedPorts { numbers: BTreeSet::new(), is_complete: false },
         }
     }

@@ -1,6 +1,6 @@
 //! Tests of proposed quorums.
 
-use super::{pdb, deployment, proposed, store};
+use super::{deployment, pdb, proposed, store};
 
 #[test]
 fn quorums_of_known_stores_are_recognised() {

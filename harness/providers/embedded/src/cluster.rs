@@ -14,8 +14,8 @@ use gauntlet_cluster::traffic::{Activity, Counters, DialOutcome, Diversion, Outs
 use gauntlet_cluster::{Access, Cluster, Progress};
 use gauntlet_core::coverage::ContainerFile;
 use gauntlet_core::duration::micros;
+use gauntlet_core::resolved_image::{ResolvedImage, ResolvedImages};
 use gauntlet_core::startup::{Delay, DelayKind};
-use gauntlet_core::resolved_image::{ResolvedImages, ResolvedImage};
 use gauntlet_core::{Capability, Error};
 use gauntlet_embedded::admin::{Client, ContainerId, Kill};
 use gauntlet_embedded::network_faults::{Dial, DialResult};
@@ -220,10 +220,11 @@ impl Cluster for Running {
 
     fn capabilities(&self) -> BTreeSet<Capability> {
         use Capability::{
-            DelayTraffic, DrainNodes, EnforcePolicies, EnterPods, FillVolumes, CrashContainer, LoadPods, LoseUnsynced,
+            CrashContainer, DelayTraffic, DrainNodes, EnforcePolicies, EnterPods, FillVolumes, LoadPods, LoseUnsynced,
             MakeVolumes, MeasureProcessors, RestoreData, ShapeNetwork, StopApi, StopNode,
         };
-        let of_nodes = [CrashContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, DelayTraffic, EnforcePolicies];
+        let of_nodes =
+            [CrashContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, DelayTraffic, EnforcePolicies];
         let others = [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, MakeVolumes, FillVolumes];
         let with_cgroups = self.info.enforces_limits.then_some(Capability::StressContainer);
         of_nodes
@@ -295,7 +296,10 @@ impl Cluster for Running {
     async fn files(&self, namespace: &str, pod: &str, container: &str) -> Result<Vec<ContainerFile>, Error> {
         let id = ContainerId { namespace: namespace.to_owned(), pod: pod.to_owned(), container: container.to_owned() };
         let files = with_timeout(format!("cannot list the files of {pod}"), self.admin().written_files(id)).await?;
-        Ok(files.into_iter().map(|file| ContainerFile { mount: file.mount, path: file.path, is_new: file.is_new }).collect())
+        Ok(files
+            .into_iter()
+            .map(|file| ContainerFile { mount: file.mount, path: file.path, is_new: file.is_new })
+            .collect())
     }
 
     fn enforces_limits(&self) -> bool {

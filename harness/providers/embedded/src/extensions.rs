@@ -38,8 +38,9 @@ fn can_serve(manifests: &Manifests<'_>, images: &[Image], object: &Value, client
     let mut annotations = object["metadata"]["annotations"].as_object().into_iter().flatten();
     let has_injector = manifests.workloads.iter().any(|workload| workload.name.contains("cainjector"));
     let lacks_authority = annotations.any(|(name, _)| name.starts_with("cert-manager.io/inject-")) && !has_injector;
-    let is_called_service =
-        |manifest: &Manifest| client["service"]["name"] == manifest.name() && client["service"]["namespace"] == manifest.namespace();
+    let is_called_service = |manifest: &Manifest| {
+        client["service"]["name"] == manifest.name() && client["service"]["namespace"] == manifest.namespace()
+    };
     let behind = manifests.workloads.iter().filter(|workload| manifests.services(workload).any(is_called_service));
     let mut names =
         behind.flat_map(|workload| workload.containers()).filter_map(|container| container["image"].as_str());

@@ -28,8 +28,9 @@ pub fn remark(objects: &[Value]) -> Option<Finding> {
 fn ignored_features(object: &Value) -> impl Iterator<Item = &'static str> {
     let pod = spec_path(object).and_then(|path| object.pointer(path)).unwrap_or(&Value::Null);
     let is_local = |policy: &str| object["kind"] == "Service" && object["spec"][policy] == "Local";
-    let has_host_port =
-        containers(object).flat_map(|container| list(container, "ports")).any(|port| port["hostPort"].as_u64() > Some(0));
+    let has_host_port = containers(object)
+        .flat_map(|container| list(container, "ports"))
+        .any(|port| port["hostPort"].as_u64() > Some(0));
     let settings = [
         ("externalTrafficPolicy: Local", is_local("externalTrafficPolicy")),
         ("internalTrafficPolicy: Local", is_local("internalTrafficPolicy")),

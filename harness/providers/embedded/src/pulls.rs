@@ -9,7 +9,7 @@ use gauntlet_core::contract::workload::Image as Entry;
 use gauntlet_core::manifests::known_images::{is_available_locally, is_packaged};
 use gauntlet_core::manifests::list;
 use gauntlet_core::manifests::pod_template::{service_account, spec_path};
-use gauntlet_core::resolved_image::{ResolvedImages, ResolvedImage};
+use gauntlet_core::resolved_image::{ResolvedImage, ResolvedImages};
 use gauntlet_core::{Error, bytes};
 use gauntlet_embedded::Catalogue;
 use gauntlet_embedded::images::{Failure, Image, Puller, Settings, cache};
@@ -40,8 +40,9 @@ impl RequiredImages {
     /// Adds the images of objects that are adapted to embedded clusters, apart from those that `entries` replace.
     pub fn add(&mut self, objects: &[Value], entries: &[Entry]) {
         // Whether such a stub runs depends on what is installed later.
-        let is_replaced =
-            |name: &&str| images::entry(name, entries).is_some_and(|entry| entry.stub().is_some() && entry.program.is_none());
+        let is_replaced = |name: &&str| {
+            images::entry(name, entries).is_some_and(|entry| entry.stub().is_some() && entry.program.is_none())
+        };
         for object in objects {
             for name in images::names(object).filter(|name| !is_replaced(name)) {
                 self.wanted.entry(name.to_owned()).or_default().extend(pull_secrets(object, objects));
@@ -55,7 +56,10 @@ fn pull_secrets(object: &Value, objects: &[Value]) -> Vec<String> {
     let Some(spec) = spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
     let find = |kind: &str, name: &str| {
         let is_named_object = |candidate: &&Value| candidate["kind"] == kind && candidate["metadata"]["name"] == name;
-        objects.iter().filter(is_named_object).find(|candidate| candidate["metadata"]["namespace"] == object["metadata"]["namespace"])
+        objects
+            .iter()
+            .filter(is_named_object)
+            .find(|candidate| candidate["metadata"]["namespace"] == object["metadata"]["namespace"])
     };
     let account = find("ServiceAccount", service_account(spec));
     let holder = account.filter(|_| list(spec, "imagePullSecrets").next().is_none()).unwrap_or(spec);

@@ -132,7 +132,9 @@ impl Publisher {
     async fn autoscaled_namespaces(&self) -> Result<BTreeSet<String>, Error> {
         let api: Api<HorizontalPodAutoscaler> = Api::all(self.access.client.clone());
         let autoscalers = api.list(&ListParams::default()).await.with_context(|| "cannot list autoscalers")?.items;
-        let is_seen = |autoscaler: &&HorizontalPodAutoscaler| autoscaler.status.as_ref().is_some_and(|status| status.conditions.is_some());
+        let is_seen = |autoscaler: &&HorizontalPodAutoscaler| {
+            autoscaler.status.as_ref().is_some_and(|status| status.conditions.is_some())
+        };
         Ok(autoscalers.iter().filter(is_seen).filter_map(ResourceExt::namespace).collect())
     }
 

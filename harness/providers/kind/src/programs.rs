@@ -79,8 +79,8 @@ pub async fn find(path: &OsStr, oldest_kind: Version) -> Result<Programs, Error>
     let found = tokio::join!(look(path, &docker), look(path, &kind), look(path, &kubectl));
     match found {
         (Ok((docker, engine)), Ok((kind, release)), Ok(_)) => {
-            let versions =
-                [("docker", engine), ("kind", release)].map(|(name, version)| (name.to_owned(), format_version(version)));
+            let versions = [("docker", engine), ("kind", release)]
+                .map(|(name, version)| (name.to_owned(), format_version(version)));
             Ok(Programs { docker, kind, docker_version: engine, versions: versions.into() })
         }
         (docker, kind, kubectl) => {

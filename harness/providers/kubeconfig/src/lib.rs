@@ -232,7 +232,7 @@ mod tests {
 
     #[test]
     fn node_faults_are_requested_only_when_allowed_and_needed() {
-        use Capability::{DrainNodes, EnterPods, CrashContainer};
+        use Capability::{CrashContainer, DrainNodes, EnterPods};
         let cluster = |node_faults| Kubeconfig {
             file: "f".into(),
             context: "c".to_owned(),

@@ -47,13 +47,18 @@ pub async fn check(access: &Access, objects: &[&Value]) -> Result<(), Error> {
 
 /// The objects of one kind. Invalid ones are left out: the API will refuse them.
 fn parse_kind<K: k8s_openapi::Resource + DeserializeOwned>(objects: &[&Value]) -> Vec<K> {
-    objects.iter().filter(|object| object["kind"] == K::KIND).filter_map(|object| K::deserialize(*object).ok()).collect()
+    objects
+        .iter()
+        .filter(|object| object["kind"] == K::KIND)
+        .filter_map(|object| K::deserialize(*object).ok())
+        .collect()
 }
 
 /// The available volumes of the cluster, and those that the system brings.
 fn free(existing: &[PersistentVolume], own: &[PersistentVolume]) -> Counts {
-    let is_available =
-        |volume: &&PersistentVolume| volume.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Available");
+    let is_available = |volume: &&PersistentVolume| {
+        volume.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Available")
+    };
     let class = |volume: &PersistentVolume| volume.spec.as_ref()?.storage_class_name.clone();
     count(existing.iter().filter(is_available).chain(own).map(|volume| (class(volume).unwrap_or_default(), 1)))
 }

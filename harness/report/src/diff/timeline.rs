@@ -126,7 +126,8 @@ impl Pair {
 /// Pairs the nth occurrence of each event in one run with the nth in the other.
 fn pairs(before: &Moments, after: &Moments) -> Vec<Pair> {
     let none = vec![];
-    let nth_moment = |moments: &Moments, what: &ComparableEvent, n: usize| moments.get(what).unwrap_or(&none).get(n).copied();
+    let nth_moment =
+        |moments: &Moments, what: &ComparableEvent, n: usize| moments.get(what).unwrap_or(&none).get(n).copied();
     let all: BTreeSet<&ComparableEvent> = before.keys().chain(after.keys()).collect();
     let mut pairs: Vec<Pair> = Vec::new();
     for what in all {
@@ -156,7 +157,10 @@ fn actions(timeline: &ScenarioTimeline) -> Moments {
             Action::Eviction { namespace: namespace.clone(), pod: stable_name(pod), granted: *granted }
         }
     };
-    moments_of(timeline, timeline.actions.iter().map(|(at_ms, action)| (*at_ms, ComparableEvent::Action(stable(action)))))
+    moments_of(
+        timeline,
+        timeline.actions.iter().map(|(at_ms, action)| (*at_ms, ComparableEvent::Action(stable(action)))),
+    )
 }
 
 /// Pod state changes. A pod that is already up when first seen is not a change. Gauntlet's client pods are excluded.

@@ -36,7 +36,8 @@ impl<'a> Inputs<'a> {
         let mut others: BTreeMap<String, String> =
             header.iter().flat_map(|header| header.versions.clone()).filter(|(name, _)| name != "kubernetes").collect();
         others.extend(images.chain(run.kubernetes.clone().map(|version| ("Kubernetes".to_owned(), version))));
-        others.extend(digest.map(|digest| ("the system's directory".to_owned(), abbreviated(&digest.system).to_owned())));
+        others
+            .extend(digest.map(|digest| ("the system's directory".to_owned(), abbreviated(&digest.system).to_owned())));
         Self {
             commit: header.and_then(|header| header.commit.as_ref()).map(ToString::to_string),
             objects: run.contents.as_ref().map(|contents| &contents.objects),

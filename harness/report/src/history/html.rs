@@ -13,7 +13,9 @@ struct Page<'a> {
 /// # Errors
 /// The template failed to render.
 pub fn render(histories: &[History]) -> Result<String, String> {
-    Page { histories, style: crate::html::STYLE }.render().map_err(|error| format!("cannot write the HTML report: {error}"))
+    Page { histories, style: crate::html::STYLE }
+        .render()
+        .map_err(|error| format!("cannot write the HTML report: {error}"))
 }
 
 /// The points of a line in a box of 120 by 20, whose bottom is zero.

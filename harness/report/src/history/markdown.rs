@@ -29,7 +29,8 @@ pub fn render(histories: &[History]) -> String {
         text.push_str("\n| run | id | date | commit | changed since the run before |\n|---|---|---|---|---|\n");
         for (number, run) in (1..).zip(&history.runs) {
             let [id, commit, changes] =
-                [run.id.clone(), run.commit.clone().unwrap_or_default(), run.changes.join("; ")].map(|cell| escaped(&cell));
+                [run.id.clone(), run.commit.clone().unwrap_or_default(), run.changes.join("; ")]
+                    .map(|cell| escaped(&cell));
             let _ = writeln!(text, "| {number} | {id} | {} | {commit} | {changes} |", run.date);
         }
         text.push_str(
@@ -71,7 +72,9 @@ pub fn plain(history: &History) -> String {
 /// The lines of each regression, and one that names the flaky scenarios.
 fn findings(history: &History) -> Vec<Vec<String>> {
     let regressions = history.scenarios.iter().flat_map(|row| {
-        row.regressions.iter().map(move |regression| vec![history.sentence(row, regression), regression.failure.clone(), history.changed(regression)])
+        row.regressions.iter().map(move |regression| {
+            vec![history.sentence(row, regression), regression.failure.clone(), history.changed(regression)]
+        })
     });
     let flaky = Some(history.flaky()).filter(|names| !names.is_empty());
     regressions

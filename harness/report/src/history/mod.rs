@@ -4,8 +4,8 @@
 //! - [`markdown`], [`html`]: the forms for people
 
 mod changes;
-pub mod markdown;
 pub mod html;
+pub mod markdown;
 #[cfg(test)]
 mod tests;
 
@@ -100,12 +100,15 @@ fn history([system, overlay, provider]: [String; 3], runs: &[Recorded], from: us
         commit: inputs[at].commit.clone(),
         changes: at.checked_sub(1).map(|before| inputs[before].changes(&inputs[at])).unwrap_or_default(),
     };
-    let applies =
-        |outcome: &&ScenarioOutcome| !matches!(outcome.verdict, Verdict::Skipped { reason: SkipReason::NotApplicable { .. } });
+    let applies = |outcome: &&ScenarioOutcome| {
+        !matches!(outcome.verdict, Verdict::Skipped { reason: SkipReason::NotApplicable { .. } })
+    };
     let names: BTreeSet<&str> =
         runs[from..].iter().flat_map(|(run, _)| &run.outcomes).filter(applies).map(name).collect();
     let mut scenarios: Vec<Row> = names.into_iter().map(|scenario| row(scenario, runs, &inputs, from)).collect();
-    scenarios.sort_by_key(|row| (row.regressions.iter().all(|regression| regression.next_good.is_some()), row.regressions.is_empty()));
+    scenarios.sort_by_key(|row| {
+        (row.regressions.iter().all(|regression| regression.next_good.is_some()), row.regressions.is_empty())
+    });
     History { system, overlay, provider, runs: runs.iter().enumerate().skip(from).map(column).collect(), scenarios }
 }
 
@@ -163,7 +166,8 @@ fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], from: usize) ->
 fn trends(cells: &[Vec<&ScenarioOutcome>]) -> Vec<Trend> {
     let mut trends: Vec<Trend> = Vec::new();
     for (at, outcomes) in cells.iter().enumerate() {
-        for outcome in outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Passed(_) | Verdict::Failed)) {
+        for outcome in outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Passed(_) | Verdict::Failed))
+        {
             let duration = Metric::seconds("duration", outcome.took_ms as f64 / 1000.0);
             // A failure may end a scenario early.
             let is_whole = outcome.took_ms > 0 && outcome.verdict != Verdict::Failed;

@@ -1,4 +1,5 @@
-//! Assets embedded in the HTML report: styles, scripts and the chart library (see `assets/uplot/README.md` for its origin).
+//! Assets embedded in the HTML report: styles, scripts and the chart library (see `assets/uplot/README.md` for its
+//! origin).
 
 pub const STYLE: &str = concat!(include_str!("../../assets/report.css"), include_str!("../../assets/matrix.css"));
 pub const SCRIPT: &str = concat!(

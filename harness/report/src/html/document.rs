@@ -1,5 +1,5 @@
-//! The HTML report's passages from the system's document: one block per promise, which citations link to. They are embedded
-//! because the HTML report must work offline and without the document.
+//! The HTML report's passages from the system's document: one block per promise, which citations link to. They are
+//! embedded because the HTML report must work offline and without the document.
 
 use crate::model::RunModel;
 use gauntlet_core::event::Promised;

@@ -154,7 +154,9 @@ mod tests {
         let mut link = Link::new(&check(Outcome::Passed), "a.b");
         link.add(Link::new(&check(Outcome::Passed), "a.b"));
         assert_eq!((link.text(), &link.anchor), ("a.b".to_owned(), &anchor("a.b")));
-        for (scenario, outcome) in [("a.b#2", Outcome::Passed), ("a.b#3", Outcome::Inconclusive), ("a.b#4", Outcome::Failed)] {
+        for (scenario, outcome) in
+            [("a.b#2", Outcome::Passed), ("a.b#3", Outcome::Inconclusive), ("a.b#4", Outcome::Failed)]
+        {
             link.add(Link::new(&check(outcome), scenario));
         }
         assert_eq!((link.text(), link.anchor), ("a.b, 4 repetitions".to_owned(), anchor("a.b#3")));

@@ -190,8 +190,10 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
         events: timeline
             .events
             .iter()
-            .map(|(at, e)| {
-                EventRow { at: offset(*at, timeline.zero_ms()), text: format!("{} {}: {}", e.about, e.reason, e.message), is_warning: e.warning }
+            .map(|(at, e)| EventRow {
+                at: offset(*at, timeline.zero_ms()),
+                text: format!("{} {}: {}", e.about, e.reason, e.message),
+                is_warning: e.warning,
             })
             .collect(),
     }
@@ -283,7 +285,10 @@ fn fault(fault: &FaultRecord) -> FaultView {
     ];
     FaultView {
         fault: fault.description.clone(),
-        pieces: pieces.into_iter().map(|(claim, shown, text)| ProofRow { label: claimed(claim), is_proven: shown, text }).collect(),
+        pieces: pieces
+            .into_iter()
+            .map(|(claim, shown, text)| ProofRow { label: claimed(claim), is_proven: shown, text })
+            .collect(),
     }
 }
 

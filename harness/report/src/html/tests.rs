@@ -132,9 +132,11 @@ fn skip_reasons_are_expanded_if_nothing_ran() {
 fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
     let page = page(unconfirmed_events());
     assert_eq!(headline(&page), "No promise of the contract is confirmed, so no verdict counts.");
-    for expected in
-        ["warning (promise not confirmed)", "0 of 1 check would have passed, and none counts", "the real program was not run"]
-    {
+    for expected in [
+        "warning (promise not confirmed)",
+        "0 of 1 check would have passed, and none counts",
+        "the real program was not run",
+    ] {
         assert!(page.contains(expected), "{expected} is not in the HTML report");
     }
     let (head, _) = page.split_once("</section>").unwrap();

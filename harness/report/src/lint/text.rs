@@ -63,7 +63,8 @@ impl Report {
     fn table(&self) -> impl Iterator<Item = String> {
         /// A longer name does not widen the other lines.
         const WIDEST: usize = 60;
-        let width = self.applications.iter().map(|application| application.name.chars().count()).max().unwrap_or(0).min(WIDEST);
+        let width =
+            self.applications.iter().map(|application| application.name.chars().count()).max().unwrap_or(0).min(WIDEST);
         self.applications.iter().map(move |application| {
             let mut parts = self.counts(Some(&application.name));
             if parts.is_empty() && application.objects.is_some_and(|objects| objects > 0) {
@@ -90,7 +91,8 @@ impl Report {
     /// The numbers of one application or of all, without those that are zero.
     fn counts(&self, application: Option<&String>) -> Vec<String> {
         let is_own = |located: &&Located| application.is_none_or(|name| located.applications.contains(name));
-        let (expected, open): (Vec<_>, Vec<_>) = self.found.iter().filter(is_own).partition(|located| located.expected_because.is_some());
+        let (expected, open): (Vec<_>, Vec<_>) =
+            self.found.iter().filter(is_own).partition(|located| located.expected_because.is_some());
         let warnings = open.iter().filter(|located| located.problem.is_warning).count();
         let gaps = self.gaps.iter().filter(|gap| application.is_none_or(|name| gap.application == *name));
         let counts = [

@@ -63,8 +63,8 @@ fn error(verdict: &Verdict) -> Option<&str> {
     })
 }
 
-/// Progress lines for logs without a live display. A full run has about 50 faults, so only `--verbose` and the HTML report
-/// list them.
+/// Progress lines for logs without a live display. A full run has about 50 faults, so only `--verbose` and the HTML
+/// report list them.
 pub fn progress(event: &Event) -> Option<String> {
     match event {
         Event::RunStarted(header) => {

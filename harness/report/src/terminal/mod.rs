@@ -107,7 +107,8 @@ impl Terminal {
         let so_far = progress.text(record.at_ms).filter(|_| !self.style.live && is_milestone);
         drop(progress);
         let line = self.line(record)?;
-        let fitting = so_far.map(|progress| format!("{line} ({progress})")).filter(|text| text.chars().count() < table::WIDTH);
+        let fitting =
+            so_far.map(|progress| format!("{line} ({progress})")).filter(|text| text.chars().count() < table::WIDTH);
         let line = fitting.unwrap_or(line);
         self.last_line_ms = record.at_ms;
         if matches!(record.event, Event::Waiting { .. }) {

@@ -2,8 +2,8 @@
 
 use super::verdict::skipped;
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
-use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::event::RunHeader;
+use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::words::list;
 use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
@@ -108,7 +108,11 @@ fn names(scenarios: &BTreeSet<&str>) -> String {
 pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let of_overlay = promises.iter().filter(|promise| promise.is_of_overlay()).count();
     let judged = promises.iter().filter(|promise| promise.is_judged()).count();
-    let of_them = |(label, words): (&str, &str)| match promises.iter().filter(|promise| group(&promise.result) == label).count() {
+    let of_them = |(label, words): (&str, &str)| match promises
+        .iter()
+        .filter(|promise| group(&promise.result) == label)
+        .count()
+    {
         0 => String::new(),
         count => format!("; {count} of them {words}"),
     };

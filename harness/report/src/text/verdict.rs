@@ -23,7 +23,8 @@ pub fn reasons(verdict: &Verdict, seen: &Observations) -> Vec<String> {
 pub fn left_open(seen: &Observations) -> Vec<String> {
     let unproven = seen.unproven().into_iter().map(|why| format!("not completed: {}", reason(&why, seen)));
     let in_doubt = seen.checks.iter().filter(|result| result.is_failed() && seen.is_in_doubt(result));
-    let in_doubt_lines = in_doubt.map(|result| format!("inconclusive, may have failed: {}: {}", result.check.title(), result.finding));
+    let in_doubt_lines =
+        in_doubt.map(|result| format!("inconclusive, may have failed: {}: {}", result.check.title(), result.finding));
     unproven.chain(in_doubt_lines).collect()
 }
 
@@ -37,7 +38,8 @@ fn reason(reason: &Reason, seen: &Observations) -> String {
         Reason::NoCheck => "no promise was checked".to_owned(),
         Reason::NothingConfirmed => "no person has confirmed any of the promises that were checked".to_owned(),
         Reason::Undecided { check } => {
-            let result = seen.checks.iter().find(|result| result.check == *check && result.outcome == Outcome::Inconclusive);
+            let result =
+                seen.checks.iter().find(|result| result.check == *check && result.outcome == Outcome::Inconclusive);
             if let Some(untested) = result.filter(|_| coverage::is_untested(check)) {
                 return untested.finding.to_string();
             }
@@ -129,7 +131,10 @@ mod tests {
     fn errors_are_listed_before_checks_that_seem_to_fail() {
         let check = Check::new("s", "c", "p").failed(Finding::quote("seen"));
         let seen = Observations { checks: vec![check], ..Observations::default() };
-        assert_eq!(reasons(&Verdict::error("lost the cluster"), &seen), ["lost the cluster", "inconclusive, may have failed: c: seen"]);
+        assert_eq!(
+            reasons(&Verdict::error("lost the cluster"), &seen),
+            ["lost the cluster", "inconclusive, may have failed: c: seen"]
+        );
     }
 
     #[test]

@@ -25,8 +25,9 @@ pub(super) fn failed(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let is_failing = failed_check.is_of_pods() || failed_check.result.check.is(SERVICE_ANSWERS);
     let causes_for = |workload: &Workload<'_>| {
         let calls = failed_check.failure.facts.calls.iter();
-        let own = calls
-            .filter(|call| call.is_observed && call.from.name == workload.name && call.from.namespace == workload.namespace);
+        let own = calls.filter(|call| {
+            call.is_observed && call.from.name == workload.name && call.from.namespace == workload.namespace
+        });
         let cause = |obstacle: &Finding| {
             let finding =
                 CallFails { caller: format!("{} {}", workload.kind, workload.name), obstacle: obstacle.clone() };
@@ -61,17 +62,24 @@ fn field(failed_check: &FailedCheck<'_>, workload: &Workload<'_>, obstacle: &Fin
         ));
     }
     let host = text("name").or_else(|| text("service"))?.split(['.', '/']).next()?;
-    let has_host = |value: &str| value.split(|character: char| !character.is_alphanumeric() && character != '-').any(|word| word == host);
-    let settings =
-        failed_check.manifests.by_kind("ConfigMap").filter(|map| workload.needs().iter().any(|need| need.name == map.name()));
+    let has_host = |value: &str| {
+        value.split(|character: char| !character.is_alphanumeric() && character != '-').any(|word| word == host)
+    };
+    let settings = failed_check
+        .manifests
+        .by_kind("ConfigMap")
+        .filter(|map| workload.needs().iter().any(|need| need.name == map.name()));
     [workload.manifest].into_iter().chain(settings).find_map(|manifest| with_value(manifest, &has_host))
 }
 
 /// The first role that is bound to a ServiceAccount.
 fn role_of<'a>(failed_check: &FailedCheck<'a>, account: &str) -> Option<&'a Manifest> {
     let name = account.rsplit(['/', ':']).next()?;
-    let mut bindings =
-        failed_check.manifests.all.iter().filter(|binding| list(&binding.object, "subjects").any(|subject| subject["name"] == name));
+    let mut bindings = failed_check
+        .manifests
+        .all
+        .iter()
+        .filter(|binding| list(&binding.object, "subjects").any(|subject| subject["name"] == name));
     bindings.find_map(|binding| {
         let role = &binding.object["roleRef"];
         failed_check.manifests.by_kind(role["kind"].as_str()?).find(|manifest| role["name"] == manifest.name())

@@ -41,8 +41,9 @@ fn each(failed_check: &FailedCheck<'_>, rule: impl Fn(Running<'_>) -> Option<Cau
     let mut causes = Vec::new();
     for workload in failed_check.workloads.iter().filter(|_| failed_check.is_of_pods()) {
         for spec in workload.all_containers() {
-            let mut pods =
-                failed_check.pods(workload).filter_map(|pod| Some((pod, statuses(pod).find(|status| spec["name"] == status.name)?)));
+            let mut pods = failed_check
+                .pods(workload)
+                .filter_map(|pod| Some((pod, statuses(pod).find(|status| spec["name"] == status.name)?)));
             causes.extend(pods.find_map(|(pod, status)| rule(Running { workload, spec, pod, status })));
         }
     }
@@ -56,7 +57,12 @@ pub(super) fn missing_object(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
         Some(StartupCause::Image { image, .. }) => image,
         _ => return vec![],
     };
-    failed_check.workloads.iter().filter_map(|workload| with_value(workload.manifest, &|value| value == name)).map(Cause::at).collect()
+    failed_check
+        .workloads
+        .iter()
+        .filter_map(|workload| with_value(workload.manifest, &|value| value == name))
+        .map(Cause::at)
+        .collect()
 }
 
 pub(super) fn out_of_memory(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
@@ -70,7 +76,8 @@ pub(super) fn out_of_memory(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
 /// A container that has failed after it complained of a write that its security context forbids.
 pub(super) fn unwritable(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     each(failed_check, |Running { workload, spec, pod, status }| {
-        let logs = failed_check.logs_of(pod, &status.name).into_iter().filter(|_| !status.ready || status.restart_count > 0);
+        let logs =
+            failed_check.logs_of(pod, &status.name).into_iter().filter(|_| !status.ready || status.restart_count > 0);
         // Each line begins with a timestamp.
         let mut lines = logs
             .flat_map(|log| log.excerpt.lines().rev())

@@ -42,8 +42,9 @@ pub(super) fn not_kept(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     if loss::lost_writes(failed_check).is_none() && !is_of_dataset {
         return vec![];
     }
-    let stores =
-        deployment.stores().filter(|store| named.map_or(!store.is_cache(), |named| named.name.value == store.name.value));
+    let stores = deployment
+        .stores()
+        .filter(|store| named.map_or(!store.is_cache(), |named| named.name.value == store.name.value));
     stores.filter_map(|store| store_cause(failed_check, store, named.is_some())).collect()
 }
 
@@ -62,7 +63,8 @@ pub(super) fn not_passed_on(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
 
 fn application_cause(failed_check: &FailedCheck<'_>, target: &Target) -> Option<Cause> {
     let mut workloads = failed_check.manifests.workloads.iter();
-    let workload = workloads.find(|workload| workload.namespace == target.namespace && workload.name == target.workload)?;
+    let workload =
+        workloads.find(|workload| workload.namespace == target.namespace && workload.name == target.workload)?;
     let is_store = failed_check.failure.deployment.stores().any(|store| store.involves(workload.name));
     let mut mounts = workload.containers().flat_map(|container| list(container, "volumeMounts"));
     if is_store || mounts.any(|mount| outlasts_pod(workload, &mount["name"])) {

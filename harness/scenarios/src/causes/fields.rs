@@ -39,7 +39,8 @@ pub(super) fn spec_field(manifest: &Manifest, keys: &[&str]) -> Field {
 
 /// A field of a container, by its keys.
 pub(super) fn container_field(workload: &Workload<'_>, container: &Value, path: &str) -> Field {
-    let is_init = list(workload.spec(), "initContainers").any(|init_container| init_container["name"] == container["name"]);
+    let is_init =
+        list(workload.spec(), "initContainers").any(|init_container| init_container["name"] == container["name"]);
     let among = if is_init { "initContainers" } else { "containers" };
     let name = container["name"].as_str().unwrap_or_default();
     let value = path.split('.').fold(container, |value, key| &value[key]);
@@ -57,7 +58,8 @@ pub(super) fn mount_of<'a>(container: &'a Value, path: &str) -> Option<&'a Value
 pub(super) fn outlasts_pod(workload: &Workload<'_>, volume: &Value) -> bool {
     let own = list(workload.spec(), "volumes").find(|declared| declared["name"] == *volume);
     // A StatefulSet's template takes the place of a volume of the same name.
-    list(&workload.manifest.object["spec"], "volumeClaimTemplates").any(|template| template["metadata"]["name"] == *volume)
+    list(&workload.manifest.object["spec"], "volumeClaimTemplates")
+        .any(|template| template["metadata"]["name"] == *volume)
         || own.is_some_and(|declared| {
             ["emptyDir", "ephemeral", "configMap", "secret", "projected"].iter().all(|key| declared[*key].is_null())
         })

@@ -4,8 +4,8 @@ use super::calls;
 use super::fields::{spec_field, with_value};
 use super::suspects::FailedCheck;
 use gauntlet_clients::checks::SERVICE_ANSWERS;
-use gauntlet_core::cause::Cause;
 use gauntlet_core::built_in_check::DRAINS;
+use gauntlet_core::cause::Cause;
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::{Finding, findings};
@@ -46,14 +46,19 @@ pub(super) fn in_manifests(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
 /// The PDB that has refused a drain, or has given up a quorum.
 pub(super) fn pdb_causes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     if failed_check.result.check.is(QUORUM_KEPT) {
-        let is_member = |name: &str| failed_check.result.check.subject_name().split(", ").any(|subject| subject == name);
-        return matching(failed_check, |finding| finding.problem.kind.code == "no-quorum" && is_member(&finding.problem.about));
+        let is_member =
+            |name: &str| failed_check.result.check.subject_name().split(", ").any(|subject| subject == name);
+        return matching(failed_check, |finding| {
+            finding.problem.kind.code == "no-quorum" && is_member(&finding.problem.about)
+        });
     }
     if !failed_check.result.check.is(DRAIN_COMPLETES) {
         return vec![];
     }
     let named = failed_check.result.finding.values.get("pdb");
-    let is_meant = |finding: &LintFinding<'_>| finding.breaks == DRAINS && named.is_none_or(|name| *name == finding.manifest.name());
+    let is_meant = |finding: &LintFinding<'_>| {
+        finding.breaks == DRAINS && named.is_none_or(|name| *name == finding.manifest.name())
+    };
     let mut causes = matching(failed_check, is_meant);
     let pdb =
         failed_check.manifests.by_kind("PodDisruptionBudget").find(|pdb| named.is_some_and(|name| *name == pdb.name()));
@@ -63,8 +68,14 @@ pub(super) fn pdb_causes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
 
 /// The findings of a Service that does not answer, and of the routes that lead to it.
 pub(super) fn service_causes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
-    let Some(service) = failed_check.service.filter(|_| failed_check.result.check.is(SERVICE_ANSWERS)) else { return vec![] };
-    let endpoint = failed_check.failure.endpoints.iter().find(|endpoint| endpoint.name == failed_check.result.check.subject_name());
+    let Some(service) = failed_check.service.filter(|_| failed_check.result.check.is(SERVICE_ANSWERS)) else {
+        return vec![];
+    };
+    let endpoint = failed_check
+        .failure
+        .endpoints
+        .iter()
+        .find(|endpoint| endpoint.name == failed_check.result.check.subject_name());
     let is_outside = endpoint.is_some_and(|endpoint| endpoint.is_outside());
     matching(failed_check, |finding| {
         let is_route = ["Ingress", "HTTPRoute", "GRPCRoute"].contains(&finding.manifest.kind());
@@ -89,7 +100,9 @@ fn field_of(manifest: &Manifest, finding: &Finding) -> Field {
     if let Some((_, keys)) = KEYS.iter().find(|(codes, _)| codes.contains(&finding.code.as_str())) {
         return spec_field(manifest, keys);
     }
-    let text = |key: &str| finding.values.get(key).map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+    let text = |key: &str| {
+        finding.values.get(key).map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+    };
     if let Some(path) =
         text("field").or_else(|| Some(named_path(finding.values.get("message").and_then(Value::as_str)?)?.to_owned()))
     {
@@ -97,10 +110,12 @@ fn field_of(manifest: &Manifest, finding: &Finding) -> Field {
     }
     // An object is named with its kind.
     let exact = ["key", "port", "object", "pvc", "volume", "service", "path"].into_iter().filter_map(text);
-    let exact = exact.into_iter().find_map(|value| with_value(manifest, &|written| value.rsplit(' ').next() == Some(written)));
+    let exact =
+        exact.into_iter().find_map(|value| with_value(manifest, &|written| value.rsplit(' ').next() == Some(written)));
     let call = || {
-        text("call")
-            .and_then(|call| with_value(manifest, &|written| written.contains(call.split([' ', ':']).next().unwrap_or(&call))))
+        text("call").and_then(|call| {
+            with_value(manifest, &|written| written.contains(call.split([' ', ':']).next().unwrap_or(&call)))
+        })
     };
     exact.or_else(call).unwrap_or_else(|| Field::new(manifest, ""))
 }

@@ -59,8 +59,9 @@ pub(super) fn starts(failed_check: &FailedCheck<'_>, workload: &Workload<'_>) ->
         let old = facts.before.iter().find(|old| old.uid() == pod.uid());
         let new = statuses(pod)
             .filter(|status| old.is_none_or(|old| statuses(old).all(|own| own.container_id != status.container_id)));
-        let times =
-            new.filter_map(|status| Some(status.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0.as_millisecond()));
+        let times = new.filter_map(|status| {
+            Some(status.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0.as_millisecond())
+        });
         starts.extend(times.map(|at| Start {
             pod: pod.name_any(),
             is_new_pod: old.is_none(),

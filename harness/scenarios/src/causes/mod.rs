@@ -13,8 +13,8 @@ mod calls;
 mod containers;
 mod data;
 mod fields;
-mod loss;
 mod lint_findings;
+mod loss;
 mod releases;
 mod requests;
 mod suspects;
@@ -55,7 +55,16 @@ pub fn explain(failure: Failure<'_>) -> Vec<Explanation> {
         let failed_check = FailedCheck::new(failure, &manifests, result);
         let mut causes: Vec<Cause> = RULES.iter().flat_map(|rule| rule(&failed_check)).collect();
         causes.dedup();
-        Explanation { check: result.check.clone(), lost: loss::described(&failed_check), causes, logs: failed_check.logs() }
+        Explanation {
+            check: result.check.clone(),
+            lost: loss::described(&failed_check),
+            causes,
+            logs: failed_check.logs(),
+        }
     });
-    explanations.filter(|explanation| explanation.lost.is_some() || !explanation.causes.is_empty() || !explanation.logs.is_empty()).collect()
+    explanations
+        .filter(|explanation| {
+            explanation.lost.is_some() || !explanation.causes.is_empty() || !explanation.logs.is_empty()
+        })
+        .collect()
 }

@@ -30,7 +30,12 @@ pub(super) fn stale(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let finding = &failed_check.result.finding;
     let object = finding.values.get("object").and_then(Value::as_str).filter(|_| finding.is::<StaleSettings>());
     let Some((_, name)) = object.and_then(|object| object.split_once(' ')) else { return vec![] };
-    failed_check.workloads.iter().filter_map(|workload| with_value(workload.manifest, &|value| value == name)).map(Cause::at).collect()
+    failed_check
+        .workloads
+        .iter()
+        .filter_map(|workload| with_value(workload.manifest, &|value| value == name))
+        .map(Cause::at)
+        .collect()
 }
 
 /// The keys of Secrets that a release has changed. Findings list each as `Secret db (password, token)`.
@@ -40,7 +45,10 @@ pub(super) fn regenerated(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
         let mut words =
             changed.as_str()?.strip_prefix("Secret ")?.split([' ', '(', ',', ')']).filter(|word| !word.is_empty());
         let name = words.next()?;
-        Some(Cause::at(Field::new(failed_check.manifests.by_kind("Secret").find(|secret| secret.name() == name)?, words.next()?)))
+        Some(Cause::at(Field::new(
+            failed_check.manifests.by_kind("Secret").find(|secret| secret.name() == name)?,
+            words.next()?,
+        )))
     };
     changed.filter_map(cause_for).collect()
 }

@@ -42,13 +42,16 @@ pub(super) fn without_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
             return stops_all
                 .then(|| Cause::new(StopsAllPods { workload, replicas }, spec_field(server.manifest, &["strategy"])));
         }
-        let nodes = pods_of(server, &failed_check.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
+        let nodes =
+            pods_of(server, &failed_check.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
         let [node] = <[String; 1]>::try_from(Vec::from_iter(nodes.collect::<BTreeSet<String>>())).ok()?;
-        let mut words = failed_check.failure.observations.faults.iter().flat_map(|fault| fault.description.split([' ', ',']));
+        let mut words =
+            failed_check.failure.observations.faults.iter().flat_map(|fault| fault.description.split([' ', ',']));
         let key = ["affinity", "nodeSelector", "topologySpreadConstraints"]
             .into_iter()
             .find(|key| !server.spec()[*key].is_null());
-        let field = Field::new(server.manifest, format!("template.spec.{}", key.unwrap_or("topologySpreadConstraints")));
+        let field =
+            Field::new(server.manifest, format!("template.spec.{}", key.unwrap_or("topologySpreadConstraints")));
         words.any(|word| word == node).then(|| Cause::new(AllOnOneNode { workload, node: node.clone() }, field))
     };
     failed_check.workloads.iter().filter_map(cause_for).collect()
@@ -75,8 +78,10 @@ pub(super) fn to_terminating_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> 
         return vec![];
     }
     let cause_for = |server: &Workload<'_>| {
-        let serving =
-            server.containers().find(|container| container["ports"].is_array()).or_else(|| server.containers().next())?;
+        let serving = server
+            .containers()
+            .find(|container| container["ports"].is_array())
+            .or_else(|| server.containers().next())?;
         let container = serving["name"].as_str()?.to_owned();
         let workload = format!("{} {}", server.kind, server.name);
         let field = container_field(server, serving, "lifecycle.preStop");

@@ -32,12 +32,15 @@ impl<'a> FailedCheck<'a> {
         if let Some(Subject::Client(name)) = &result.check.subject {
             // An endpoint for one pod or port has the Service's name first.
             let endpoint = failure.endpoints.iter().find(|endpoint| endpoint.name == *name);
-            let name = endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |endpoint| &endpoint.service);
-            let is_named_service =
-                |manifest: &&Manifest| manifest.name() == name && endpoint.is_none_or(|own| own.namespace == manifest.namespace());
+            let name =
+                endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |endpoint| &endpoint.service);
+            let is_named_service = |manifest: &&Manifest| {
+                manifest.name() == name && endpoint.is_none_or(|own| own.namespace == manifest.namespace())
+            };
             failed_check.service = manifests.by_kind("Service").find(is_named_service);
         }
-        failed_check.workloads = manifests.workloads.iter().copied().filter(|workload| failed_check.is_about(workload)).collect();
+        failed_check.workloads =
+            manifests.workloads.iter().copied().filter(|workload| failed_check.is_about(workload)).collect();
         failed_check
     }
 
@@ -90,9 +93,11 @@ impl<'a> FailedCheck<'a> {
 
     /// Whether the check is about records, and the workload answers their requests.
     fn serves_records(&self, workload: &Workload<'a>) -> bool {
-        let records = self.failure.deployment.records().filter(|record| record.name.value == self.result.check.subject_name());
+        let records =
+            self.failure.deployment.records().filter(|record| record.name.value == self.result.check.subject_name());
         let mut hosts = records.flat_map(|records| records.requests()).map(|request| request.host());
-        hosts.any(|host| self.manifests.services(workload).any(|service| host.split('.').next() == Some(service.name())))
+        hosts
+            .any(|host| self.manifests.services(workload).any(|service| host.split('.').next() == Some(service.name())))
     }
 
     /// What the faults have hit of the workload.

@@ -4,9 +4,9 @@ use super::needs::{self, Callee, IfDenied, Need};
 use super::plan::Additions;
 use super::service_ports::{self, ServicePort};
 use super::stores::{self, Servers};
+use gauntlet_core::built_in_check::ADMITS;
 use gauntlet_core::connections::policies::{End, Policies, Subject};
 use gauntlet_core::contract::network::{Network, Peer, Protocol};
-use gauntlet_core::built_in_check::ADMITS;
 use gauntlet_core::manifests::selector::Labels;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests};
@@ -44,7 +44,10 @@ impl Declared {
         let stores = stores::find(ctx, &manifests);
         let mut needs = needs::find(&graph, &stores, &manifests);
         let mut service_ports = service_ports::find(&manifests);
-        if all.iter().any(|manifest| manifest.kind().ends_with("NetworkPolicy") && manifest.group() != "networking.k8s.io") {
+        if all
+            .iter()
+            .any(|manifest| manifest.kind().ends_with("NetworkPolicy") && manifest.group() != "networking.k8s.io")
+        {
             ctx.remark(PluginPolicies);
             service_ports.clear();
             needs.iter_mut().for_each(|need| need.if_denied = need.if_denied.min(IfDenied::Warning));
@@ -79,7 +82,9 @@ fn look_alike(servers: &Servers, of: &Workload<'_>, manifests: &Manifests<'_>) -
         effects.filter(|effect| effect.effect == Effect::Allowed).count()
     };
     let unlabelled = open_ports(Labels::new());
-    let opens = |workload: &&Workload<'_>| End::from_workload(workload).pod.is_some_and(|pod| open_ports(pod.labels) > unlabelled);
+    let opens = |workload: &&Workload<'_>| {
+        End::from_workload(workload).pod.is_some_and(|pod| open_ports(pod.labels) > unlabelled)
+    };
     manifests.workloads.iter().find(opens).map(|workload| workload.name.to_owned())
 }
 
@@ -87,10 +92,12 @@ fn look_alike(servers: &Servers, of: &Workload<'_>, manifests: &Manifests<'_>) -
 fn peers(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Peer> {
     let is_own_cluster = ctx.cluster().capabilities().contains(&Capability::EnforcePolicies);
     let mut peers = gauntlet_proposal::network_peers(manifests);
-    peers.retain(|peer| match ctx.overlay_contract().workloads().any(|workload| workload.namespace.value == peer.namespace) {
-        // These namespaces get an unlabelled pod anyway.
-        true => !peer.labels.is_empty(),
-        false => is_own_cluster && peer.namespace != "kube-system",
+    peers.retain(|peer| {
+        match ctx.overlay_contract().workloads().any(|workload| workload.namespace.value == peer.namespace) {
+            // These namespaces get an unlabelled pod anyway.
+            true => !peer.labels.is_empty(),
+            false => is_own_cluster && peer.namespace != "kube-system",
+        }
     });
     peers
 }

@@ -1,14 +1,14 @@
 //! Judges the same probes by the deployment's predictions and by the contract's rows, so that a row removes no failure.
 
-use super::predictions::Prediction;
 use super::plan::Planned;
+use super::predictions::Prediction;
 use super::probes::{MatrixProbePlan, must_listen};
 use super::sweeps::Sweep;
 use super::warnings::{Concern, Suspects};
 use gauntlet_cluster::probe::Target;
+use gauntlet_core::built_in_check::ADMITS;
 use gauntlet_core::connections::policies::Policies;
 use gauntlet_core::contract::network::Expected;
-use gauntlet_core::built_in_check::ADMITS;
 use gauntlet_core::matrix::judge::{self, ControlProbes, Enforcement, Probed};
 use gauntlet_core::matrix::probes::{MatrixProbes, ProbedCell};
 use gauntlet_core::matrix::{Cell, Matrix};

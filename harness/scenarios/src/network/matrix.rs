@@ -2,25 +2,25 @@
 //! policies are enforced. Allowed connections must be answered. Denied ones must time out, while control probes before
 //! and after show that the target answers another source.
 
-use super::predictions::{Prediction, Predictions};
 use super::declared::Declared;
 use super::judgement::Judgement;
 use super::members::Members;
 use super::parties;
 use super::plan::{OWN_PORT, Plan, Planned};
+use super::predictions::{Prediction, Predictions};
 use super::probes::MatrixProbePlan;
 use super::sweeps::{self, ProbeRequests, Sweep};
 use super::targets;
 use gauntlet_chaos::deny::{Canary, DenyIngress};
 use gauntlet_clients::admission;
 use gauntlet_cluster::probe::Target;
+use gauntlet_core::built_in_check::{ADMITS, PROTECTS};
 use gauntlet_core::connections::policies::Policies;
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::network::{Expected, Network, Protocol};
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::Phase;
-use gauntlet_core::built_in_check::{ADMITS, PROTECTS};
 use gauntlet_core::{Capability, Control, Error, Finding, Info, Metric, Unit, findings, names};
 use gauntlet_engine::{Scenario, ScenarioContext};
 use gauntlet_stores::driver::watch::check_replication;
@@ -76,7 +76,9 @@ impl Scenario for NetworkMatrix {
             return Err(NoPolicies.into());
         }
         let plan = gauntlet_engine::Plan::new(move |ctx| run(ctx, network));
-        Ok(vec![plan.judges(network.map(|network| &network.promise)).judges(deployment.promises_of(&[ADMITS, PROTECTS]))])
+        Ok(vec![
+            plan.judges(network.map(|network| &network.promise)).judges(deployment.promises_of(&[ADMITS, PROTECTS])),
+        ])
     }
 }
 
@@ -102,7 +104,11 @@ async fn run(ctx: &ScenarioContext, written: Option<&Network>) -> Result<(), Err
     judged.and(removed)
 }
 
-async fn try_predictions(ctx: &ScenarioContext, probe_plan: &MatrixProbePlan<'_>, declared: &Declared) -> Result<(), Error> {
+async fn try_predictions(
+    ctx: &ScenarioContext,
+    probe_plan: &MatrixProbePlan<'_>,
+    declared: &Declared,
+) -> Result<(), Error> {
     let objects = &policies_and_namespaces(ctx).await?;
     let policies = &Policies::from_objects(objects);
     let Declared { needs, stores, service_ports, .. } = declared;
@@ -114,7 +120,10 @@ async fn try_predictions(ctx: &ScenarioContext, probe_plan: &MatrixProbePlan<'_>
     }
     let cells = &probe_plan.plan.cells;
     let predictions: Vec<Prediction> = cells.iter().map(|cell| predictions.of(cell)).collect();
-    let predicted = cells.iter().zip(&predictions).map(|(cell, claim)| Planned { expected: claim.expected.clone(), ..cell.clone() });
+    let predicted = cells
+        .iter()
+        .zip(&predictions)
+        .map(|(cell, claim)| Planned { expected: claim.expected.clone(), ..cell.clone() });
     let mut judged: Vec<Planned> = predicted.chain(cells.iter().cloned()).collect();
     judged.retain(|cell| !matches!(cell.expected, Expected::Open(_)));
     if judged.is_empty() && predictions.iter().all(|prediction| prediction.meant.is_empty()) {

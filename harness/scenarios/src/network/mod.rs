@@ -10,7 +10,6 @@
 //! - `matrix`: the scenario
 //! - `prober`: one pod that takes part
 
-mod predictions;
 mod declared;
 mod enter;
 mod judgement;
@@ -19,6 +18,7 @@ mod members;
 mod needs;
 mod parties;
 mod plan;
+mod predictions;
 mod prober;
 mod probes;
 mod restrictions;

@@ -86,7 +86,9 @@ fn is_only_udp(workload: &Workload<'_>, port: u16) -> bool {
 
 fn of_call(edge: &Edge, manifests: &Manifests<'_>) -> Need {
     let to = match callee(edge, manifests) {
-        Some(callee) if !edge.port.is_some_and(|port| is_only_udp(callee, port)) => Callee::Workload(callee.name.to_owned()),
+        Some(callee) if !edge.port.is_some_and(|port| is_only_udp(callee, port)) => {
+            Callee::Workload(callee.name.to_owned())
+        }
         _ if edge.to == Peer::api_server() => Callee::ApiServer,
         _ => Callee::Other(edge.to.name.clone()),
     };
@@ -152,8 +154,10 @@ fn why_names_are_needed(
         return None;
     }
     // A rule for all ports says nothing of one call.
-    let is_destination = |to: &&Workload<'_>| !has_rule(to, 1) && manifests.ports(to).iter().any(|(_, port)| has_rule(to, *port));
-    let destination = manifests.workloads.iter().filter(|workload| workload.name != caller.name).find(is_destination)?;
+    let is_destination =
+        |to: &&Workload<'_>| !has_rule(to, 1) && manifests.ports(to).iter().any(|(_, port)| has_rule(to, *port));
+    let destination =
+        manifests.workloads.iter().filter(|workload| workload.name != caller.name).find(is_destination)?;
     Some(format!("its pods have tried lookups, and never the call to {} that an egress rule allows", destination.name))
 }
 

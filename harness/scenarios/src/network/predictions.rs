@@ -76,7 +76,8 @@ impl Predictions<'_> {
         let (from, to) = self.parties(cell);
         let is_callee = match (&need.to, to) {
             (Callee::Workload(name), DestinationKind::Pods(ProbeIdentity::Pods(pods))) => {
-                name == pods && need.port.map_or(cell.port != self.probe_plan.plan.undocumented, |port| port == cell.port)
+                name == pods
+                    && need.port.map_or(cell.port != self.probe_plan.plan.undocumented, |port| port == cell.port)
             }
             (Callee::Dns, DestinationKind::Dns) => cell.protocol == Protocol::Udp,
             (Callee::ApiServer, DestinationKind::ApiServer) => true,

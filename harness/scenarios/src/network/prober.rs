@@ -33,7 +33,8 @@ impl Member {
 pub fn is_opaque(pod: &Pod) -> bool {
     let Some(spec) = &pod.spec else { return false };
     let mut containers = spec.containers.iter().chain(spec.init_containers.iter().flatten());
-    spec.host_network == Some(true) || containers.any(|container| ["istio-proxy", "linkerd-proxy"].contains(&container.name.as_str()))
+    spec.host_network == Some(true)
+        || containers.any(|container| ["istio-proxy", "linkerd-proxy"].contains(&container.name.as_str()))
 }
 
 /// Whether a member is a source, a destination or both.

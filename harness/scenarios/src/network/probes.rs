@@ -159,7 +159,8 @@ pub fn must_listen(deployment: OverlayContract<'_>, objects: &[Value], what: &De
     let own = objects.iter().filter(|object| object["metadata"]["name"] == workload.as_str());
     let containers: Vec<&Value> = own.flat_map(images::containers).collect();
     let declares = |container: &&Value| container_ports(container).any(|(_, declared)| declared == port);
-    is_documented && (containers.iter().any(declares) || !containers.iter().any(|container| images::is_listener(container)))
+    is_documented
+        && (containers.iter().any(declares) || !containers.iter().any(|container| images::is_listener(container)))
 }
 
 /// The best result for each target in a sweep of control probes, from any source.

@@ -49,7 +49,8 @@ pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
         }
     }
     // The policies of the cluster do not protect the hosts that these stand for.
-    for workload in manifests.workloads.iter().filter(|workload| replacement::service_of(manifests, workload).is_some()) {
+    for workload in manifests.workloads.iter().filter(|workload| replacement::service_of(manifests, workload).is_some())
+    {
         all.retain(|servers| servers.workload != workload.name);
     }
     all
@@ -61,7 +62,8 @@ fn of_store(store: &Store, roles_change: bool, manifests: &Manifests<'_>) -> Vec
     let mut all = Vec::new();
     for workload in manifests.workloads.iter().filter(|workload| members.contains(workload.name)) {
         let containers = Container::all(manifests, workload);
-        let peer_ports: BTreeSet<u16> = containers.flat_map(|container| driver::for_store(store).peer_ports(&container)).collect();
+        let peer_ports: BTreeSet<u16> =
+            containers.flat_map(|container| driver::for_store(store).peer_ports(&container)).collect();
         let has_data = store.runs_in(workload.name);
         let peers = match has_data {
             false => managers.clone(),

@@ -1,7 +1,7 @@
 //! Connections that are as the policies say, and probably not as their author meant. Pure.
 
-use gauntlet_core::contract::network::Expected;
 use gauntlet_core::built_in_check::{ADMITS, PROTECTS};
+use gauntlet_core::contract::network::Expected;
 use gauntlet_core::matrix::{Cell, sentences};
 use gauntlet_core::{Check, CheckKind, CheckResult, Outcome, Subject, check_kinds, findings};
 use serde::{Deserialize, Serialize};

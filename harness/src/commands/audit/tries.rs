@@ -31,8 +31,8 @@ pub enum Target {
     Healthy,
     Mutant {
         mutant: Mutant,
-        /// Ids under which results may report the failed promise: that of a built-in check, or of the equivalent promise.
-        /// Empty if any promise counts.
+        /// Ids under which results may report the failed promise: that of a built-in check, or of the equivalent
+        /// promise. Empty if any promise counts.
         promises: Vec<String>,
     },
 }

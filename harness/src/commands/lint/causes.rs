@@ -17,7 +17,8 @@ pub fn merged(mut found: Vec<Located>) -> Vec<Located> {
     for next in found {
         let is_same_finding = |located: &&mut Located| {
             is_same_cause(located, &next)
-                && (&located.expected_because, located.problem.is_warning) == (&next.expected_because, next.problem.is_warning)
+                && (&located.expected_because, located.problem.is_warning)
+                    == (&next.expected_because, next.problem.is_warning)
                 && next.applications.iter().all(|name| !located.applications.contains(name))
         };
         let Some(cause) = causes.iter_mut().find(is_same_finding) else {

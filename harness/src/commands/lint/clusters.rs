@@ -70,7 +70,9 @@ fn parts(entries: &[Entry]) -> Vec<Part<'_>> {
             parts.len() - 1
         });
         let own = entry.manifests().iter().filter(|manifest| manifest.kind() != "Namespace");
-        parts[at].marks.extend(own.flat_map(|manifest| [[manifest.kind(), manifest.name()], ["", manifest.file.as_str()]]));
+        parts[at]
+            .marks
+            .extend(own.flat_map(|manifest| [[manifest.kind(), manifest.name()], ["", manifest.file.as_str()]]));
         parts[at].entries.push(entry);
     }
     parts
@@ -83,7 +85,9 @@ fn siblings(parts: &[Part<'_>], own: usize) -> BTreeSet<usize> {
         // Nothing shows whether an overlay that was not read is an alternative.
         let is_known = !part.marks.is_empty() || !part.input.exists();
         if is_known
-            && together.iter().all(|other| parts[*other].input != part.input && parts[*other].marks.is_disjoint(&part.marks))
+            && together
+                .iter()
+                .all(|other| parts[*other].input != part.input && parts[*other].marks.is_disjoint(&part.marks))
         {
             together.insert(at);
         }

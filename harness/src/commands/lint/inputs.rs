@@ -98,7 +98,8 @@ fn select(entries: &mut [Entry], names: &[String]) -> Result<(), Error> {
     let mut selected = BTreeSet::new();
     for name in names {
         let is_exact = known().any(|known_name| known_name == name);
-        let is_meant = |known_name: &&str| if is_exact { known_name == name } else { Path::new(known_name).ends_with(name) };
+        let is_meant =
+            |known_name: &&str| if is_exact { known_name == name } else { Path::new(known_name).ends_with(name) };
         if !known().any(|known_name| is_meant(&known_name)) {
             return Err(choice::unknown(entries.iter().map(|entry| &entry.application), name));
         }

@@ -22,9 +22,15 @@ pub fn findings<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<LintFinding<
     let application = &entry.application;
     let mut found = Vec::new();
     let mut add = |Deadlock { workload, object, .. }: Deadlock<'a>, finding: gauntlet_core::Finding| {
-        let has_deadlock = |entry: &&&Entry| deadlock::between(own, entry.manifests()).iter().any(|deadlock| deadlock.object == object);
+        let has_deadlock = |entry: &&&Entry| {
+            deadlock::between(own, entry.manifests()).iter().any(|deadlock| deadlock.object == object)
+        };
         if cluster.iter().filter(has_deadlock).count() == 1 {
-            found.push(LintFinding { breaks: STARTS, manifest: workload.manifest, problem: Problem::new(object, finding) });
+            found.push(LintFinding {
+                breaks: STARTS,
+                manifest: workload.manifest,
+                problem: Problem::new(object, finding),
+            });
         }
     };
     if selection::rules(application) == Rules::ArgoCd {
@@ -33,9 +39,10 @@ pub fn findings<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<LintFinding<
             add(deadlock, finding.into());
         }
     }
-    let is_awaited = application.declaration.as_ref().map(|declaration| &declaration.object["spec"]).is_some_and(|spec| {
-        spec["wait"] == true || (application.tool == Tool::HelmRelease && spec["install"]["disableWait"] != true)
-    });
+    let is_awaited =
+        application.declaration.as_ref().map(|declaration| &declaration.object["spec"]).is_some_and(|spec| {
+            spec["wait"] == true || (application.tool == Tool::HelmRelease && spec["install"]["disableWait"] != true)
+        });
     let siblings = cluster.iter().filter(|sibling| is_awaited && sibling.application.tool == application.tool);
     for later in siblings.filter(|sibling| sibling.application.depends_on.contains(&application.name)) {
         for deadlock in deadlock::between(own, later.manifests()) {

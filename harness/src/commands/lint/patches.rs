@@ -131,8 +131,9 @@ fn inline_patch(text: &str, kind: &str, is_name: impl Fn(&str) -> bool) -> Optio
     let indent = entries.first()?.1.find('-')?;
     let begins = |line: &str| line.find('-') == Some(indent) && line[..indent].trim().is_empty();
     let patches = entries.chunk_by(|_, (_, next)| !begins(next));
-    let says =
-        |patch: &[(usize, &str)], is_wanted: &dyn Fn(&str) -> bool| patch.iter().any(|(_, line)| words(line).any(is_wanted));
+    let says = |patch: &[(usize, &str)], is_wanted: &dyn Fn(&str) -> bool| {
+        patch.iter().any(|(_, line)| words(line).any(is_wanted))
+    };
     let of_kind: Vec<_> = patches.filter(|patch| says(patch, &|word| word == kind)).collect();
     let named = of_kind.iter().find(|patch| says(patch, &is_name));
     let of_all = || of_kind.iter().find(|patch| !says(patch, &|word| word == "name" || word == "metadata"));

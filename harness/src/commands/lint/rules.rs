@@ -50,7 +50,9 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
             }
         }
         report.found.extend(traced(entry, server, lines, found).await);
-        report.unchecked.extend(unchecked.iter().filter(|finding| has(entry, finding)).map(|finding| lines.locate(finding, name)));
+        report
+            .unchecked
+            .extend(unchecked.iter().filter(|finding| has(entry, finding)).map(|finding| lines.locate(finding, name)));
     }
 }
 
@@ -76,8 +78,10 @@ fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
     let taken: BTreeSet<[&str; 3]> = declared.flat_map(|entry| entry.manifests()).map(origin).collect();
     let mut all = Vec::new();
     for entry in &cluster.members {
-        let is_applied = |manifest: &&Manifest| entry.application.declaration.is_some() || !taken.contains(&origin(manifest));
-        let is_known = |manifest: &&Manifest| !entry.application.unknowns.iter().any(|unknown| unknown.affects(manifest));
+        let is_applied =
+            |manifest: &&Manifest| entry.application.declaration.is_some() || !taken.contains(&origin(manifest));
+        let is_known =
+            |manifest: &&Manifest| !entry.application.unknowns.iter().any(|unknown| unknown.affects(manifest));
         all.extend(entry.manifests().iter().filter(is_applied).filter(is_known).cloned());
     }
     all

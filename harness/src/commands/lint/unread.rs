@@ -90,7 +90,10 @@ pub fn supplies(entry: &Entry) -> Vec<Unread> {
             declaration.into_iter().chain(application.path.iter().flat_map(|path| written(path))).collect();
         all.push(Unread::from_documents(&application.name, namespace, &documents));
     }
-    let affected = entry.manifests().iter().filter(|manifest| application.unknowns.iter().any(|unknown| unknown.affects(manifest)));
+    let affected = entry
+        .manifests()
+        .iter()
+        .filter(|manifest| application.unknowns.iter().any(|unknown| unknown.affects(manifest)));
     all.extend(affected.map(|manifest| Unread::from_object(&application.name, manifest)));
     all
 }

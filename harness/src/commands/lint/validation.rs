@@ -34,7 +34,8 @@ pub async fn ask_for_all(server: ControlPlane, clusters: &mut [Cluster<'_>]) -> 
         let refused: HashMap<&Value, String> = refused.map(|(at, message)| (&distinct[at].object, message)).collect();
         for at in batch {
             let own = clusters[at].manifests.iter().enumerate();
-            clusters[at].refused = own.filter_map(|(at, manifest)| Some((at, refused.get(&manifest.object)?.clone()))).collect();
+            clusters[at].refused =
+                own.filter_map(|(at, manifest)| Some((at, refused.get(&manifest.object)?.clone()))).collect();
         }
     }
     Ok(())
@@ -131,7 +132,11 @@ mod tests {
             ("{kind: Pod}", "{kind: Namespace, metadata: {name: default}}", 2),
         ] {
             let clusters = [one, other].map(|text| Manifest::rendered(&yaml::parse_all("all.yaml", text).unwrap()));
-            assert_eq!(batches(&clusters.each_ref().map(|cluster| State::new(cluster))).len(), servers, "{one} {other}");
+            assert_eq!(
+                batches(&clusters.each_ref().map(|cluster| State::new(cluster))).len(),
+                servers,
+                "{one} {other}"
+            );
         }
     }
 }

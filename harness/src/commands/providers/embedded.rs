@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use gauntlet_cluster::host::programs::Tool;
 use gauntlet_cluster::notice::notice;
 use gauntlet_cluster::{Provider, host};
-use gauntlet_core::resolved_image::{ResolvedImages, ResolvedImage};
+use gauntlet_core::resolved_image::{ResolvedImage, ResolvedImages};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::clean::{self, Cleaned};
 use gauntlet_engine::plan;
@@ -83,7 +83,9 @@ impl CommandLineProvider for Embedded {
 
 /// The images that run as themselves or not at all, and so need no package.
 fn never_packaged(resolved_images: &ResolvedImages) -> Vec<String> {
-    let kept = resolved_images.iter().filter(|(_, supply)| !matches!(supply, ResolvedImage::Packaged { .. } | ResolvedImage::Unavailable { .. }));
+    let kept = resolved_images
+        .iter()
+        .filter(|(_, supply)| !matches!(supply, ResolvedImage::Packaged { .. } | ResolvedImage::Unavailable { .. }));
     kept.map(|(name, _)| name.clone()).collect()
 }
 

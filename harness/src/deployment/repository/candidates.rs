@@ -73,7 +73,8 @@ impl Candidates {
         let directories: BTreeSet<&Path> = files.iter().filter_map(|file| file.parent()).collect();
         let mut all: Vec<Candidate> = Vec::new();
         for directory in directories {
-            let is_in_chart = all.iter().any(|candidate| candidate.form == Form::Chart && directory.starts_with(&candidate.path));
+            let is_in_chart =
+                all.iter().any(|candidate| candidate.form == Form::Chart && directory.starts_with(&candidate.path));
             all.extend(rendered(directory, &files).filter(|_| !is_in_chart));
         }
         let mut loose: BTreeMap<&Path, BTreeSet<PathBuf>> = BTreeMap::new();
@@ -95,7 +96,8 @@ impl Candidates {
     pub fn are_repository(&self, top: &Path, is_exhaustive: bool) -> bool {
         let declares = self.all.iter().any(Candidate::declares);
         let has_git = top.join(".git").exists();
-        let (own, below): (Vec<&Candidate>, Vec<&Candidate>) = self.all.iter().partition(|candidate| candidate.path == top);
+        let (own, below): (Vec<&Candidate>, Vec<&Candidate>) =
+            self.all.iter().partition(|candidate| candidate.path == top);
         let is_readable = |candidate: &&Candidate| !matches!(candidate.form, Form::Template | Form::Other(_));
         match (own.first().map(|candidate| &candidate.form), &below[..]) {
             (Some(Form::Other(tools::Tool::Jsonnet)), _) => {
@@ -105,7 +107,8 @@ impl Candidates {
             (Some(Form::Other(_)), _) => declares,
             (Some(Form::Kustomization), _) => {
                 let reads = &own[0].reads;
-                reads.iter().all(|path| path.starts_with(top)) && below.iter().any(|candidate| !reads.contains(&candidate.path))
+                reads.iter().all(|path| path.starts_with(top))
+                    && below.iter().any(|candidate| !reads.contains(&candidate.path))
             }
             (Some(_), _) if render::is_kustomization(top) => true,
             (Some(_), []) => self.has_other_files && (has_git || declares),
@@ -124,9 +127,11 @@ pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, 
     let own = directories.into_iter().filter(|directory| directory.starts_with(top));
     let entries = own.filter_map(|directory| gauntlet_confinement::entries(directory).ok()).flatten();
     let leads_out = |path: &Path| path.is_dir() && path.canonicalize().is_ok_and(|target| !target.starts_with(top));
-    let rendered = || candidates.all.iter().filter(|candidate| matches!(candidate.form, Form::Chart | Form::Kustomization));
+    let rendered =
+        || candidates.all.iter().filter(|candidate| matches!(candidate.form, Form::Chart | Form::Kustomization));
     let is_archive = |path: &Path| has_extension(path, &["tgz"]) && !rendered().any(|own| path.starts_with(&own.path));
-    let found: BTreeSet<PathBuf> = entries.filter(|entry| is_archive(entry) || (is_searched(entry) && leads_out(entry))).collect();
+    let found: BTreeSet<PathBuf> =
+        entries.filter(|entry| is_archive(entry) || (is_searched(entry) && leads_out(entry))).collect();
     Ok(found.into_iter().collect())
 }
 
@@ -138,9 +143,10 @@ pub fn is_for_kustomize(directory: &Path) -> bool {
 
 /// What a file of manifests is deployed as: its directory, or itself if it is one of several named after environments.
 fn unit_of<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
-    let is_variant = |path: &Path| is_yaml(path) && USUAL_NAMES.iter().any(|name| path.file_stem() == Some(name.as_ref()));
-    let is_alone =
-        is_variant(file) && all.iter().any(|other| other != file && other.parent() == file.parent() && is_variant(other));
+    let is_variant =
+        |path: &Path| is_yaml(path) && USUAL_NAMES.iter().any(|name| path.file_stem() == Some(name.as_ref()));
+    let is_alone = is_variant(file)
+        && all.iter().any(|other| other != file && other.parent() == file.parent() && is_variant(other));
     file.parent().filter(|_| !is_alone).unwrap_or(file)
 }
 
@@ -183,7 +189,11 @@ pub fn local_subcharts(chart: &Path) -> BTreeSet<PathBuf> {
         let documents = [CHART, "requirements.yaml"].map(|name| documents_in(&chart.join(name))).concat();
         let dependencies = documents.iter().flat_map(|document| list(document, "dependencies"));
         let paths = dependencies.filter_map(|dependency| dependency["repository"].as_str()?.strip_prefix("file://"));
-        open.extend(paths.filter_map(|path| chart.join(path).canonicalize().ok()).filter(|directory| found.insert(directory.clone())));
+        open.extend(
+            paths
+                .filter_map(|path| chart.join(path).canonicalize().ok())
+                .filter(|directory| found.insert(directory.clone())),
+        );
     }
     found
 }

@@ -24,7 +24,8 @@ impl Directory {
         objects.add(manifests);
         let mentions = declaration::mentions(manifests, &objects);
         let start = input.ancestors().find(|ancestor| ancestor.is_dir()).unwrap_or(input);
-        let rank = |checkout: &Self| (mentions.iter().filter(|mention| mention.fits(checkout)).count(), checkout.has_git());
+        let rank =
+            |checkout: &Self| (mentions.iter().filter(|mention| mention.fits(checkout)).count(), checkout.has_git());
         let tops = possible_tops(start, here).into_iter().filter(|top| is_readable(top));
         let directories = tops.rev().map(|top| Self { top: top.to_owned() });
         directories.max_by_key(rank).unwrap_or_else(|| Self { top: start.to_owned() })

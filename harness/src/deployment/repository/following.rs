@@ -46,7 +46,8 @@ impl Controller {
     /// Lets a declaration wait as long as another one may bring what it refers to.
     fn next(&mut self) -> Option<Pending> {
         let rank = |pending: &Pending| {
-            let waits = declaration::references(&pending.declaration).iter().any(|reference| !self.objects.has(reference));
+            let waits =
+                declaration::references(&pending.declaration).iter().any(|reference| !self.objects.has(reference));
             (!pending.manages_itself, waits, pending.declaration.kind() == "HelmRelease")
         };
         let index = (0..self.pending.len()).min_by_key(|index| rank(&self.pending[*index]))?;
@@ -130,8 +131,11 @@ impl<'a> Follower<'a> {
         let (mut resolution, sources) = declaration::resolve(own, &self.context(objects));
         let inherited = nodes[parent].application.unknowns.iter().filter(|unknown| unknown.affects(written));
         resolution.unknowns.extend(inherited.map(Unknown::inherited));
-        let path = sources.iter().flatten().find_map(Source::path).map(|path| plain(&rendering.checkout.top.join(path)));
-        let repeats = lineage(nodes, parent).filter(|ancestor| path.is_some() && nodes[*ancestor].application.path == path).count();
+        let path =
+            sources.iter().flatten().find_map(Source::path).map(|path| plain(&rendering.checkout.top.join(path)));
+        let repeats = lineage(nodes, parent)
+            .filter(|ancestor| path.is_some() && nodes[*ancestor].application.path == path)
+            .count();
         let mut unread_sources = Vec::new();
         let content = match &sources {
             Err(why) => Err(why.clone()),
@@ -180,7 +184,9 @@ impl<'a> Follower<'a> {
             all.extend(manifests);
             renderer = Some(by);
         }
-        all.iter_mut().filter(|manifest| manifest.file.is_empty()).for_each(|manifest| manifest.file.clone_from(&own.file));
+        all.iter_mut()
+            .filter(|manifest| manifest.file.is_empty())
+            .for_each(|manifest| manifest.file.clone_from(&own.file));
         if Tool::of(own) == Some(Tool::ArgoCd) {
             all.iter_mut().for_each(|manifest| manifest.object = sync::named(manifest.object.take()));
         }

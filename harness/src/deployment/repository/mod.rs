@@ -175,7 +175,8 @@ fn lineage(nodes: &[Node], index: usize) -> impl Iterator<Item = usize> {
 /// The directory cannot be listed.
 pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repository>, Error> {
     let is_searched = |path: &Path| options.is_exhaustive && (path.join(".git").exists() || path == options.here);
-    let is_tree = |path: &PathBuf| path.is_dir() && !is_chart(path) && (!candidates::is_for_kustomize(path) || is_searched(path));
+    let is_tree =
+        |path: &PathBuf| path.is_dir() && !is_chart(path) && (!candidates::is_for_kustomize(path) || is_searched(path));
     let Some(directory) = gauntlet_confinement::resolve(input).ok().filter(is_tree) else { return Ok(None) };
     let candidates = Candidates::from_directory(&directory)?;
     if !candidates.are_repository(&directory, options.is_exhaustive) {

@@ -11,8 +11,9 @@ pub fn assign(nodes: &mut [Node]) {
     let by_cluster: Affixes = |node| [cluster(&node.place), String::new()];
     let by_kind: Affixes =
         |node| ["", if node.application.tool == Tool::HelmRelease { "release" } else { "" }].map(str::to_owned);
-    let by_namespace: Affixes =
-        |node| [node.application.declaration.as_ref().map_or("", |declaration| declaration.namespace()), ""].map(str::to_owned);
+    let by_namespace: Affixes = |node| {
+        [node.application.declaration.as_ref().map_or("", |declaration| declaration.namespace()), ""].map(str::to_owned)
+    };
     let (mut declared, overlays): (Vec<&mut Node>, Vec<&mut Node>) =
         nodes.iter_mut().partition(|node| node.parent.is_some());
     [by_cluster, by_kind, by_namespace].into_iter().for_each(|affixes| qualify(&mut declared, affixes));

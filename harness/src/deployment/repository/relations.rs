@@ -16,7 +16,11 @@ pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Repository {
     sorted.sort_by_key(|index| order.rank(*index));
     sorted.iter().for_each(|index| add_namespace(&mut nodes, *index));
     let names = |is_wanted: &dyn Fn(&Node) -> bool| -> Vec<String> {
-        kept.iter().map(|at| &nodes[*at]).filter(|node| is_wanted(node)).map(|node| node.application.name.clone()).collect()
+        kept.iter()
+            .map(|at| &nodes[*at])
+            .filter(|node| is_wanted(node))
+            .map(|node| node.application.name.clone())
+            .collect()
     };
     let application = |index: usize| {
         let Node { application: own, parent, place, .. } = &nodes[index];
@@ -24,7 +28,9 @@ pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Repository {
         Application {
             parent: parent.filter(|parent| kept.contains(parent)).map(|parent| nodes[parent].application.name.clone()),
             suppliers: names(&|node| node.application.cluster != own.cluster && node.place.may_supply(place)),
-            overlays: names(&|node| node.place.role != Role::Base && base.is_some_and(|base| node.reads.contains(base))),
+            overlays: names(&|node| {
+                node.place.role != Role::Base && base.is_some_and(|base| node.reads.contains(base))
+            }),
             ..own.clone()
         }
     };
@@ -37,8 +43,12 @@ fn keep_own_objects(nodes: &mut [Node], index: usize) -> bool {
     if root.parent.is_some() {
         return true;
     }
-    let declared = || nodes.iter().filter(|node| node.parent.is_some() && node.place == root.place).flat_map(Node::manifests);
-    let own = root.manifests().iter().filter(|own| !declared().any(|manifest| manifest.file == own.file && is_repeated(own, manifest)));
+    let declared =
+        || nodes.iter().filter(|node| node.parent.is_some() && node.place == root.place).flat_map(Node::manifests);
+    let own = root
+        .manifests()
+        .iter()
+        .filter(|own| !declared().any(|manifest| manifest.file == own.file && is_repeated(own, manifest)));
     let own: Vec<Manifest> = own.cloned().collect();
     let Ok(content) = &mut nodes[index].application.content else { return true };
     content.manifests = own;
@@ -49,8 +59,9 @@ fn keep_own_objects(nodes: &mut [Node], index: usize) -> bool {
 fn add_namespace(nodes: &mut [Node], index: usize) {
     let Some(created) = nodes[index].created.take() else { return };
     let mut all = nodes.iter().filter(|node| node.place == nodes[index].place).flat_map(Node::manifests);
-    if !all.any(|manifest| manifest.kind() == "Namespace" && manifest.name() == created.name() && manifest.object != created.object)
-        && let Ok(content) = &mut nodes[index].application.content
+    if !all.any(|manifest| {
+        manifest.kind() == "Namespace" && manifest.name() == created.name() && manifest.object != created.object
+    }) && let Ok(content) = &mut nodes[index].application.content
     {
         content.manifests.retain(|manifest| manifest.object != created.object);
         content.manifests.insert(0, created);
@@ -68,7 +79,8 @@ fn add_dependencies(nodes: &mut [Node], is_whole: bool) -> Order {
         // Waiting for its own parent does not make it wait for all siblings.
         let with_parts: Vec<usize> =
             needed.iter().copied().filter(|at| lineage(nodes, index).all(|own| own != *at)).collect();
-        let is_needed = |at: &usize| needed.contains(at) || lineage(nodes, *at).any(|ancestor| with_parts.contains(&ancestor));
+        let is_needed =
+            |at: &usize| needed.contains(at) || lineage(nodes, *at).any(|ancestor| with_parts.contains(&ancestor));
         let all = (0..nodes.len()).filter(is_needed).filter(|other| order.add(index, *other));
         nodes[index].application.depends_on = all.map(|other| nodes[other].application.name.clone()).collect();
     }
@@ -102,15 +114,20 @@ fn awaited(nodes: &mut [Node], index: usize, order: &mut Order, is_whole: bool) 
 /// The application of a declaration that is in the same cluster as that of `index`.
 fn find(nodes: &[Node], index: usize, reference: &Reference) -> Option<usize> {
     let home = |index: usize| &nodes[nodes[index].parent.unwrap_or(index)].place;
-    let is_referenced = |at: &usize| nodes[*at].application.declaration.iter().any(|declaration| Reference::to(declaration) == *reference);
+    let is_referenced = |at: &usize| {
+        nodes[*at].application.declaration.iter().any(|declaration| Reference::to(declaration) == *reference)
+    };
     let named = (0..nodes.len()).filter(is_referenced).filter(|other| home(*other).may_supply(home(index)));
     named.min_by_key(|other| home(*other) != home(index))
 }
 
 fn are_all_declarations_known(nodes: &[Node], index: usize) -> bool {
     let place = &nodes[index].place;
-    let is_known = |application: &Application| application.content.is_ok() && !application.unknowns.iter().any(Unknown::affects_all);
-    let mut beside = nodes.iter().filter(|node| node.place.may_supply(place) && node.application.tool != Tool::HelmRelease);
+    let is_known = |application: &Application| {
+        application.content.is_ok() && !application.unknowns.iter().any(Unknown::affects_all)
+    };
+    let mut beside =
+        nodes.iter().filter(|node| node.place.may_supply(place) && node.application.tool != Tool::HelmRelease);
     place.role == Role::Deployed && beside.all(|node| is_known(&node.application))
 }
 

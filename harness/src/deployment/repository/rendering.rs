@@ -80,7 +80,8 @@ impl Rendering<'_> {
         match source {
             Source::Kustomization { directory, content, ignore } => {
                 let reads = self.reads(source);
-                let mut files = reads.iter().filter(|path| path.is_file()).filter_map(|path| path.strip_prefix(top).ok());
+                let mut files =
+                    reads.iter().filter(|path| path.is_file()).filter_map(|path| path.strip_prefix(top).ok());
                 if let Some(file) = files.find(|file| ignore.excludes(file)) {
                     let error = Error::input(format!("it needs {}, which its source excludes", file.display()));
                     return Err(error.hint("correct .sourceignore, or the source's `ignore`").into());

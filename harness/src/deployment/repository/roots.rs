@@ -28,8 +28,11 @@ pub struct Applications {
 
 /// All applications below a directory.
 pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) -> Result<Applications, Error> {
-    let is_base = |own: &Candidate| own.form != Form::Files && found.all.iter().any(|candidate| candidate.reads.contains(&own.path));
-    let (mut declaring, others): (Vec<_>, Vec<_>) = found.all.iter().partition(|candidate| !is_base(candidate) && candidate.declares());
+    let is_base = |own: &Candidate| {
+        own.form != Form::Files && found.all.iter().any(|candidate| candidate.reads.contains(&own.path))
+    };
+    let (mut declaring, others): (Vec<_>, Vec<_>) =
+        found.all.iter().partition(|candidate| !is_base(candidate) && candidate.declares());
     let boundary = Directory { top: repository_of(input).unwrap_or_else(|| input.to_owned()) };
     let mut written = candidates::of_controllers(input)?;
     for chart in declaring.iter().filter(|candidate| candidate.form == Form::Chart) {
@@ -49,7 +52,8 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
     };
     // Those that no declaration seems to deploy come first, which spares rendering most of the others.
     let mentions = declaration::mentions(&written, &Objects::default());
-    let deployers = |own: &Path| mentions.iter().filter(|mention| own.starts_with(checkout.top.join(&mention.path))).count();
+    let deployers =
+        |own: &Path| mentions.iter().filter(|mention| own.starts_with(checkout.top.join(&mention.path))).count();
     declaring.sort_by_cached_key(|candidate| deployers(&candidate.path));
     let mut roots = search.entrances(&declaring).await;
     let deployed = search.follow(roots.clone()).await;
@@ -94,7 +98,8 @@ impl Search<'_> {
         let mut nodes = Vec::new();
         for own in &rest {
             let mut node = self.root(own).await;
-            let is_overlay = |candidate: &Candidate| candidate.reads.contains(&own.path) && !own.reads.contains(&candidate.path);
+            let is_overlay =
+                |candidate: &Candidate| candidate.reads.contains(&own.path) && !own.reads.contains(&candidate.path);
             if own.form != Form::Files && rest.iter().any(is_overlay) {
                 node.place.role = Role::Base;
             } else if !declared.is_empty() && !is_below(&own.path, self.top, &APPLIED_FIRST) {
@@ -124,7 +129,8 @@ impl Search<'_> {
             let own: Vec<&mut Node> = roots.iter_mut().filter(|root| root.place.role == role).collect();
             let path = |node: &Node| relative(node.application.path.as_deref().unwrap_or(self.top), self.top);
             let paths: Vec<String> = own.iter().map(|node| path(node)).collect();
-            let overlays: Vec<_> = paths.iter().zip(&own).map(|(path, node)| (path.as_str(), node.manifests())).collect();
+            let overlays: Vec<_> =
+                paths.iter().zip(&own).map(|(path, node)| (path.as_str(), node.manifests())).collect();
             let names = if role == Role::Base { paths.clone() } else { environments::assign(&overlays) };
             own.into_iter().zip(names).for_each(|(node, name)| node.place.environment = name);
         }
@@ -156,7 +162,9 @@ fn mark_undeclared(node: &mut Node, declared: &[&Node]) {
     node.application.remarks.push("no application that was read deploys it".to_owned());
     let mut declarations = declared.iter().filter_map(|node| node.application.declaration.as_ref());
     let has_variable = |manifest: &Manifest| manifest.object.to_string().contains("${");
-    if declarations.any(|declaration| declaration.object["spec"]["postBuild"].is_object()) && node.manifests().iter().any(has_variable) {
+    if declarations.any(|declaration| declaration.object["spec"]["postBuild"].is_object())
+        && node.manifests().iter().any(has_variable)
+    {
         node.application.unknowns.push(Unknown::new("it has variables, which no Kustomization sets".to_owned()));
     }
 }

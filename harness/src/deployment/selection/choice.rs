@@ -12,7 +12,8 @@ use gauntlet_core::{Error, suggest};
 /// Several end with it.
 pub fn named(all: &[Application], name: &str) -> Result<Option<usize>, Error> {
     let ending = format!("/{name}");
-    let alike: Vec<&str> = all.iter().map(|application| application.name.as_str()).filter(|name| name.ends_with(&ending)).collect();
+    let alike: Vec<&str> =
+        all.iter().map(|application| application.name.as_str()).filter(|name| name.ends_with(&ending)).collect();
     match (position(all, name), &alike[..]) {
         (None, [only]) => Ok(position(all, only)),
         (None, [_, ..]) => Err(Error::input(format!("--app: several applications are called `{name}`"))
@@ -36,7 +37,9 @@ pub fn unknown<'a>(all: impl IntoIterator<Item = &'a Application>, name: &str) -
 /// # Errors
 /// There are several, or none; it lists all.
 pub fn obvious(all: &[Application], path: &str) -> Result<usize, Error> {
-    let may_run = |application: &Application| application.overlays.is_empty() && (application.content.is_err() || workloads(application) > 0);
+    let may_run = |application: &Application| {
+        application.overlays.is_empty() && (application.content.is_err() || workloads(application) > 0)
+    };
     let candidates: Vec<usize> = (0..all.len()).filter(|at| may_run(&all[*at])).collect();
     if let [only] = candidates[..] {
         return Ok(only);
@@ -44,7 +47,11 @@ pub fn obvious(all: &[Application], path: &str) -> Result<usize, Error> {
     let width = all.iter().map(|application| application.name.len()).max().unwrap_or(0);
     let lines = (0..all.len()).map(|at| format!("  {:width$}  {}", all[at].name, description(all, at)));
     let list = Vec::from_iter(lines).join("\n");
-    let example = candidates.iter().map(|at| &all[*at]).find(|application| application.content.is_ok()).map_or("NAME", |application| &application.name);
+    let example = candidates
+        .iter()
+        .map(|at| &all[*at])
+        .find(|application| application.content.is_ok())
+        .map_or("NAME", |application| &application.name);
     Err(Error::input(format!("{path} has {}:\n{list}", plural(all.len(), "application")))
         .hint(format!("name one or several, which bring what they depend on: --app {example}")))
 }

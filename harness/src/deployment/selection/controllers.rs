@@ -26,7 +26,8 @@ pub fn is_part_of_flux(manifest: &Manifest) -> bool {
 fn stays_here(declaration: &Manifest) -> bool {
     let spec = &declaration.object["spec"];
     let destination = &spec.pointer("/template/spec").unwrap_or(spec)["destination"];
-    let is_own = |key: &str, own: &str| destination[key].as_str().is_none_or(|stated| stated.is_empty() || stated == own);
+    let is_own =
+        |key: &str, own: &str| destination[key].as_str().is_none_or(|stated| stated.is_empty() || stated == own);
     spec["kubeConfig"].is_null() && is_own("server", "https://kubernetes.default.svc") && is_own("name", "in-cluster")
 }
 

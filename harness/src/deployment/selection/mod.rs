@@ -94,7 +94,9 @@ impl Selection {
         let chosen: Vec<&Application> = reasons.keys().map(|at| &all[*at]).collect();
         reasons.retain(|at, _| {
             let base = &all[*at];
-            let replaces = |application: &&&Application| base.overlays.contains(&application.name) && conflict(base, application).is_some();
+            let replaces = |application: &&&Application| {
+                base.overlays.contains(&application.name) && conflict(base, application).is_some()
+            };
             let Some(overlay) = chosen.iter().find(replaces) else { return true };
             self.remarks.push(BaseReplaced { base: base.name.clone(), overlay: overlay.name.clone() }.into());
             false
@@ -133,7 +135,8 @@ pub fn rules(application: &Application) -> Rules {
 fn notes(all: &[Application], reasons: &Reasons) -> Vec<Finding> {
     let mut notes: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (at, reason) in reasons {
-        for text in reason.iter().map(|reason| format!("deployed too, since {reason}")).chain(all[*at].remarks.clone()) {
+        for text in reason.iter().map(|reason| format!("deployed too, since {reason}")).chain(all[*at].remarks.clone())
+        {
             notes.entry(text).or_default().push(all[*at].name.clone());
         }
     }
@@ -149,9 +152,12 @@ fn closure(all: &[Application], named: &[usize], suppliers: &[Vec<Supplier>]) ->
     let mut open = Vec::from_iter(reasons.keys().copied());
     while let Some(at) = open.pop() {
         let name = &all[at].name;
-        let declared = dependencies(all, at).into_iter().map(|dependency| (dependency, format!("{name} depends on it")));
+        let declared =
+            dependencies(all, at).into_iter().map(|dependency| (dependency, format!("{name} depends on it")));
         let required = suppliers[at].iter().filter(|supplier| supplier.is_required);
-        for (needed, reason) in declared.chain(required.map(|supplier| (supplier.at, format!("{name} needs {}", supplier.of)))) {
+        for (needed, reason) in
+            declared.chain(required.map(|supplier| (supplier.at, format!("{name} needs {}", supplier.of))))
+        {
             reasons.entry(needed).or_insert_with(|| {
                 open.push(needed);
                 Some(reason)
@@ -196,10 +202,13 @@ fn conflict(one: &Application, other: &Application) -> Option<String> {
 /// A Service that would send its requests to the pods of both.
 pub fn shared_service<'a>(one: &'a [Manifest], other: &'a [Manifest]) -> Option<&'a Manifest> {
     let selects = |service: &Manifest, among: &[Manifest]| {
-        let mut beside = among.iter().filter_map(Workload::started_by).filter(|workload| workload.namespace == service.namespace());
+        let mut beside =
+            among.iter().filter_map(Workload::started_by).filter(|workload| workload.namespace == service.namespace());
         beside.any(|workload| service_selects(&service.object["spec"]["selector"], &workload.labels()))
     };
-    one.iter().chain(other).find(|manifest| manifest.kind() == "Service" && selects(manifest, one) && selects(manifest, other))
+    one.iter()
+        .chain(other)
+        .find(|manifest| manifest.kind() == "Service" && selects(manifest, one) && selects(manifest, other))
 }
 
 /// An object that two applications would take from each other. Helm refuses even an equal one of another release.
@@ -210,10 +219,11 @@ fn shared_object<'a>(one: &'a Application, other: &Application) -> Option<&'a Ma
             || (are_releases && sync::is_hook(&manifest.object))
             || gauntlet_gitops::is_of_controller(manifest)
     };
-    manifests_of(one)
-        .iter()
-        .filter(|manifest| !may_be_shared(manifest))
-        .find(|own| manifests_of(other).iter().any(|manifest| is_same(own, manifest) && (are_releases || manifest.object != own.object)))
+    manifests_of(one).iter().filter(|manifest| !may_be_shared(manifest)).find(|own| {
+        manifests_of(other)
+            .iter()
+            .any(|manifest| is_same(own, manifest) && (are_releases || manifest.object != own.object))
+    })
 }
 
 fn is_same(one: &Manifest, other: &Manifest) -> bool {

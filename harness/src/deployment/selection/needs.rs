@@ -61,7 +61,8 @@ impl Reference {
 /// The suppliers of each application.
 pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
     let mut suppliers = vec![Vec::new(); all.len()];
-    let offers: Vec<BTreeSet<Reference>> = all.iter().map(|application| offers(&Manifests::new(manifests_of(application)))).collect();
+    let offers: Vec<BTreeSet<Reference>> =
+        all.iter().map(|application| offers(&Manifests::new(manifests_of(application)))).collect();
     for cluster in BTreeSet::from_iter(all.iter().map(|application| &application.cluster)) {
         let members: Vec<usize> = (0..all.len()).filter(|at| all[*at].cluster == *cluster).collect();
         let shared = all[members[0]].suppliers.iter().filter_map(|name| position(all, name));
@@ -71,7 +72,9 @@ pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
         let calls = declared::graph(&whole);
         for own in members {
             let references = references(&Manifests::new(manifests_of(&all[own])), &whole, &calls);
-            for Dependency { wanted, is_required } in references.into_iter().filter(|dependency| !offers[own].contains(&dependency.wanted)) {
+            for Dependency { wanted, is_required } in
+                references.into_iter().filter(|dependency| !offers[own].contains(&dependency.wanted))
+            {
                 let certain = siblings.iter().copied().find(|at| offers[*at].contains(&wanted));
                 let found = certain.or_else(|| likely(all, &siblings, &wanted)).filter(|at| *at != own);
                 let doubt = if certain.is_some() { "" } else { ", which it may supply" };
@@ -87,12 +90,21 @@ pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
 /// The sibling that may supply an object which is in no manifest: by an operator, or by what was not read.
 fn likely(all: &[Application], siblings: &[usize], wanted: &Reference) -> Option<usize> {
     let first = |is_wanted: &dyn Fn(&Application) -> bool| siblings.iter().copied().find(|at| is_wanted(&all[*at]));
-    let is_unread = |application: &Application| application.content.is_err() && application.namespace.as_ref() == Some(&wanted.namespace);
+    let is_unread = |application: &Application| {
+        application.content.is_err() && application.namespace.as_ref() == Some(&wanted.namespace)
+    };
     let is_wanted_resource = |manifest: &Manifest| {
-        manifest.namespace() == wanted.namespace && wanted.is_named_after(manifest) && !gauntlet_gitops::is_of_controller(manifest)
+        manifest.namespace() == wanted.namespace
+            && wanted.is_named_after(manifest)
+            && !gauntlet_gitops::is_of_controller(manifest)
     };
     first(&|application| custom::active(manifests_of(application), false).into_iter().any(is_wanted_resource))
-        .or_else(|| first(&|application| is_unread(application) && application.declaration.iter().any(|declaration| wanted.is_named_after(declaration))))
+        .or_else(|| {
+            first(&|application| {
+                is_unread(application)
+                    && application.declaration.iter().any(|declaration| wanted.is_named_after(declaration))
+            })
+        })
         // Other Secrets are generated.
         .or_else(|| first(&is_unread).filter(|_| wanted.kind != "Secret"))
 }
@@ -103,13 +115,16 @@ fn text(value: &Value) -> &str {
 
 fn offers(own: &Manifests<'_>) -> BTreeSet<Reference> {
     let mut offers: BTreeSet<Reference> = own.all.iter().copied().map(Reference::from_manifest).collect();
-    offers.extend(secret_source::sources(own).iter().map(|source| Reference::new("Secret", source.namespace, source.name)));
+    offers.extend(
+        secret_source::sources(own).iter().map(|source| Reference::new("Secret", source.namespace, source.name)),
+    );
     for spec in own.by_kind("CustomResourceDefinition").map(|definition| &definition.object["spec"]) {
         offers.insert(definition(text(&spec["names"]["kind"]), text(&spec["group"])));
     }
     let roles = own.by_kind("ClusterRole").chain(own.by_kind("Role")).filter(|_| !own.workloads.is_empty());
     let writes = |rule: &&Value| list(rule, "verbs").any(|verb| ["update", "patch", "*"].contains(&text(verb)));
-    let groups = roles.flat_map(|role| list(&role.object, "rules")).filter(writes).flat_map(|rule| list(rule, "apiGroups"));
+    let groups =
+        roles.flat_map(|role| list(&role.object, "rules")).filter(writes).flat_map(|rule| list(rule, "apiGroups"));
     offers.extend(groups.map(|group| Reference::new(OPERATOR, "", text(group))));
     offers
 }
@@ -149,7 +164,9 @@ fn references(own: &Manifests<'_>, whole: &Manifests<'_>, calls: &Graph) -> BTre
             found.extend(wanted.map(|wanted| Dependency { wanted, is_required: !custom::is_passive(manifest) }));
         }
     }
-    found.retain(|Dependency { wanted, .. }| !wanted.name.is_empty() && !BUILT_IN.contains(&(wanted.kind.as_str(), wanted.name.as_str())));
+    found.retain(|Dependency { wanted, .. }| {
+        !wanted.name.is_empty() && !BUILT_IN.contains(&(wanted.kind.as_str(), wanted.name.as_str()))
+    });
     found
 }
 
@@ -159,9 +176,11 @@ fn of_pods(workload: &Workload<'_>, whole: &Manifests<'_>, calls: &Graph) -> Vec
     let account = service_account(workload.spec());
     let mut found = vec![Reference::new("ServiceAccount", namespace, account)];
     found.extend(workload.needs().iter().map(|need| Reference::new(need.kind, namespace, need.name)));
-    let names_account = |binding: &&Manifest| list(&binding.object, "subjects").any(|subject| subject["name"] == account);
-    found
-        .extend(rights::bindings(whole, namespace, account).into_iter().filter(names_account).map(Reference::from_manifest));
+    let names_account =
+        |binding: &&Manifest| list(&binding.object, "subjects").any(|subject| subject["name"] == account);
+    found.extend(
+        rights::bindings(whole, namespace, account).into_iter().filter(names_account).map(Reference::from_manifest),
+    );
     let caller = Peer::from_manifest(workload.manifest);
     for peer in calls.edges().iter().filter(|edge| edge.from == caller).map(|edge| &edge.to) {
         if *peer == Peer::host(&peer.name) {

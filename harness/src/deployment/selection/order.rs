@@ -16,7 +16,10 @@ pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>
     let of_waves = chosen.iter().filter_map(|at| by_waves(all, *at));
     let supplied = |defines_kind: bool| -> Edges {
         let pairs = chosen.iter().flat_map(|at| suppliers[*at].iter().map(|supplier| (*at, supplier)));
-        pairs.filter(|(_, supplier)| supplier.defines_kind == defines_kind).map(|(at, supplier)| (at, supplier.at)).collect()
+        pairs
+            .filter(|(_, supplier)| supplier.defines_kind == defines_kind)
+            .map(|(at, supplier)| (at, supplier.at))
+            .collect()
     };
     let mut edges = Edges::new();
     for mut weaker in [declared.collect(), supplied(true), of_waves.collect(), supplied(false)] {
@@ -36,7 +39,8 @@ fn by_waves(all: &[Application], child: usize) -> Option<(usize, usize)> {
     let parent = lineage(all, child).nth(1).filter(|_| all[child].tool == Tool::ArgoCd)?;
     let own = sync::steps(&all[child].declaration.as_ref()?.object).pop_first()?;
     let others = manifests_of(&all[parent]).iter();
-    let others = others.filter(|manifest| manifest.kind() != "Namespace" && !gauntlet_gitops::is_of_controller(manifest));
+    let others =
+        others.filter(|manifest| manifest.kind() != "Namespace" && !gauntlet_gitops::is_of_controller(manifest));
     let steps = BTreeSet::from_iter(others.flat_map(|manifest| sync::steps(&manifest.object)));
     match (*steps.first()? < own, *steps.last()? > own) {
         (true, false) => Some((child, parent)),

@@ -10,16 +10,21 @@ use gauntlet_core::manifests::workload::Workload;
 pub fn objects(all: &[Application], chosen: &[usize]) -> Vec<Manifest> {
     let own = || chosen.iter().flat_map(|at| manifests_of(&all[*at]));
     let mut found = Vec::new();
-    for (_, other) in all.iter().enumerate().filter(|(at, application)| !chosen.contains(at) && application.overlays.is_empty()) {
+    for (_, other) in
+        all.iter().enumerate().filter(|(at, application)| !chosen.contains(at) && application.overlays.is_empty())
+    {
         let siblings = chosen
             .iter()
             .map(|at| &all[*at])
             .filter(|application| application.cluster == other.cluster || application.suppliers.contains(&other.name))
             .flat_map(manifests_of);
-        let workloads =
-            Vec::from_iter(siblings.filter_map(|manifest| Workload::from_manifest(manifest).or(Workload::from_pod(manifest))));
-        let affecting = manifests_of(other).iter().filter(|manifest| workloads.iter().any(|pods| affects(manifest, pods)));
-        let is_new = |manifest: &&Manifest| manifest.kind() == "Namespace" || !own().any(|own| super::is_same(own, manifest));
+        let workloads = Vec::from_iter(
+            siblings.filter_map(|manifest| Workload::from_manifest(manifest).or(Workload::from_pod(manifest))),
+        );
+        let affecting =
+            manifests_of(other).iter().filter(|manifest| workloads.iter().any(|pods| affects(manifest, pods)));
+        let is_new =
+            |manifest: &&Manifest| manifest.kind() == "Namespace" || !own().any(|own| super::is_same(own, manifest));
         found.extend(affecting.filter(is_new).cloned());
     }
     found

@@ -34,7 +34,8 @@ fn unread(name: &str) -> Application {
 
 /// Each unit as the names of its objects, and the units for which it waits.
 fn outline(all: &[Application], named: &[usize]) -> Vec<String> {
-    let line = |unit: &Unit| format!("{}{:?}", unit.manifests.iter().map(Manifest::name).collect::<String>(), unit.after);
+    let line =
+        |unit: &Unit| format!("{}{:?}", unit.manifests.iter().map(Manifest::name).collect::<String>(), unit.after);
     Selection::new(all, named).unwrap().units.iter().map(line).collect()
 }
 

@@ -19,11 +19,11 @@ use std::sync::Arc;
 pub fn pods(ctx: &DeploymentContext, store: &Store) -> Vec<Arc<Pod>> {
     let snapshot = ctx.view().snapshot();
     let namespace = namespace(ctx.overlay_contract(), store);
-    let workloads = ctx
-        .workloads
-        .iter()
-        .filter(|workload| workload.is_serving() && workload.name == store.workload.value && workload.namespace == namespace);
-    let pods = workloads.flat_map(|workload| workload.pods(&snapshot)).filter(|pod| pod.metadata.deletion_timestamp.is_none());
+    let workloads = ctx.workloads.iter().filter(|workload| {
+        workload.is_serving() && workload.name == store.workload.value && workload.namespace == namespace
+    });
+    let pods =
+        workloads.flat_map(|workload| workload.pods(&snapshot)).filter(|pod| pod.metadata.deletion_timestamp.is_none());
     let mut pods: Vec<Arc<Pod>> = pods.cloned().collect();
     pods.sort_by(|a, b| b.metadata.creation_timestamp.cmp(&a.metadata.creation_timestamp));
     pods
@@ -59,10 +59,13 @@ pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Ve
     let mut all = Manifest::rendered(ctx.deployed_objects());
     all.retain(|manifest| manifest.namespace() == namespace && !matches!(manifest.kind(), "Secret" | "ConfigMap"));
     let own = all.iter_mut().filter(|manifest| manifest.name() == store.workload.value && manifest.kind() != "Job");
-    for (spec, pod) in own.filter_map(|manifest| manifest.object.pointer_mut("/spec/template/spec")).zip(pods(ctx, store).first()) {
+    for (spec, pod) in
+        own.filter_map(|manifest| manifest.object.pointer_mut("/spec/template/spec")).zip(pods(ctx, store).first())
+    {
         *spec = json!(pod.spec);
     }
-    let live: Vec<_> = secrets.iter().map(|secret| json!(secret)).chain(maps.iter().map(|config_map| json!(config_map))).collect();
+    let live: Vec<_> =
+        secrets.iter().map(|secret| json!(secret)).chain(maps.iter().map(|config_map| json!(config_map))).collect();
     Ok([all, Manifest::rendered(&live)].concat())
 }
 
@@ -73,10 +76,13 @@ pub fn targets(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<Endpoi
     let manifests = Manifests::new(&all);
     let mut targets = Vec::new();
     for store in deployment.stores().filter(|store| store.is_inferred()) {
-        let is_used =
-            |service: &Manifest| store.endpoints.iter().any(|endpoint| endpoint.rsplit('.').nth(2) == Some(service.name()));
-        let near =
-            manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.namespace == namespace(deployment, store));
+        let is_used = |service: &Manifest| {
+            store.endpoints.iter().any(|endpoint| endpoint.rsplit('.').nth(2) == Some(service.name()))
+        };
+        let near = manifests
+            .workloads
+            .iter()
+            .filter(|workload| workload.is_serving() && workload.namespace == namespace(deployment, store));
         let is_target = |workload: &&Workload<'_>| {
             store.involves(workload.name)
                 || store.proxies().iter().any(|proxy| proxy.workload == workload.name)

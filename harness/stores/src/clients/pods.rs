@@ -119,7 +119,8 @@ pub fn policies_of_services(endpoints: &[Endpoint], existing: &[Value]) -> Vec<V
     let inside = endpoints.iter().filter(|endpoint| !endpoint.is_outside());
     let restricted = inside.filter(|endpoint| existing.iter().any(|policy| restricts(policy, endpoint)));
     // A Service may have several endpoints.
-    let restricted: BTreeMap<_, _> = restricted.map(|endpoint| ((&endpoint.namespace, &endpoint.service), &endpoint.labels)).collect();
+    let restricted: BTreeMap<_, _> =
+        restricted.map(|endpoint| ((&endpoint.namespace, &endpoint.service), &endpoint.labels)).collect();
     restricted.into_iter().map(|((namespace, service), labels)| let_in(service, namespace, labels)).collect()
 }
 

@@ -28,7 +28,10 @@ pub async fn hosts(ctx: &DeploymentContext, records: &Records) -> Result<Vec<End
 }
 
 async fn resolve(ctx: &DeploymentContext, host: &str) -> Result<Endpoint, Error> {
-    if let Some(outside) = ctx.endpoints.iter().find(|endpoint| endpoint.is_outside() && endpoint.host() == host && endpoint.address.is_some())
+    if let Some(outside) = ctx
+        .endpoints
+        .iter()
+        .find(|endpoint| endpoint.is_outside() && endpoint.host() == host && endpoint.address.is_some())
     {
         return Ok(Endpoint { name: host.to_owned(), ..outside.clone() });
     }
@@ -67,8 +70,9 @@ fn service_name(object: &Value) -> Option<(&str, &str)> {
 /// The one of these Services that a host names, alone or with a pod in front.
 fn service_of<'a>(host: &str, services: &[(&'a str, &'a str)]) -> Result<(&'a str, &'a str), Error> {
     let is_named = |service: &&(&str, &str)| {
-        dns::service_of(host)
-            .is_some_and(|(name, namespace)| name == service.1 && namespace.is_none_or(|namespace| namespace == service.0))
+        dns::service_of(host).is_some_and(|(name, namespace)| {
+            name == service.1 && namespace.is_none_or(|namespace| namespace == service.0)
+        })
     };
     match services.iter().filter(is_named).collect::<Vec<_>>()[..] {
         [service] => Ok(*service),

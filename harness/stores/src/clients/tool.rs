@@ -49,7 +49,12 @@ impl<'a> ToolPod<'a> {
     /// The pod of a client with the Secrets that the system has now.
     pub async fn find_or_start(ctx: &'a InspectionContext, client: &Client<'a>) -> Result<Self, Error> {
         let mut objects = secrets(ctx, client).await?;
-        objects.push(pods::pod(ctx.overlay_contract(), client, ctx.cluster().agent_image(), ctx.cluster().reserved_node()));
+        objects.push(pods::pod(
+            ctx.overlay_contract(),
+            client,
+            ctx.cluster().agent_image(),
+            ctx.cluster().reserved_node(),
+        ));
         let namespace = pods::add_namespace(&ctx.run, client, &mut objects);
         let pod = Self { ctx, namespace, name: pods::name(client) };
         match ctx.view().snapshot().pod(&pod.namespace, &pod.name) {
@@ -95,7 +100,9 @@ impl<'a> ToolPod<'a> {
         let created =
             own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await;
         created.map_err(|error| error.doing(format!("cannot start {name}")))?;
-        ctx.view().until(&format!("{name} to run"), RUNNING_WITHIN, ctx.progress(), |snapshot| self.is_up(snapshot)).await?;
+        ctx.view()
+            .until(&format!("{name} to run"), RUNNING_WITHIN, ctx.progress(), |snapshot| self.is_up(snapshot))
+            .await?;
         Ok(self)
     }
 

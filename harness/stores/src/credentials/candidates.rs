@@ -32,20 +32,37 @@ pub fn find(rules: &dyn CredentialRules, first: &[Credentials], all: &[Given]) -
         for (name, text) in given.texts() {
             let stated = rules.stated(&given.expanded(&text));
             let origin = format!("{} {name}", given.name);
-            let credential_sets = stated.credential_sets.into_iter().map(|credentials| Credentials { origin: origin.clone(), ..credentials });
-            found.extend(credential_sets.map(|credentials| Found { credentials, label: rules.names().join(" "), is_specific: true }));
+            let credential_sets = stated
+                .credential_sets
+                .into_iter()
+                .map(|credentials| Credentials { origin: origin.clone(), ..credentials });
+            found.extend(credential_sets.map(|credentials| Found {
+                credentials,
+                label: rules.names().join(" "),
+                is_specific: true,
+            }));
             prefixes.extend(stated.prefixes);
         }
         found.extend(settings::credential_sets(given));
-        ranked.extend(found.into_iter().filter_map(|candidate| Some((rank(rules, given.relation, &candidate)?, candidate.credentials))));
+        ranked.extend(
+            found
+                .into_iter()
+                .filter_map(|candidate| Some((rank(rules, given.relation, &candidate)?, candidate.credentials))),
+        );
         certificates.extend(identities(given));
     }
     ranked.sort_by_key(|(rank, credentials)| (*rank, credentials.password.is_none()));
-    let found: Vec<Credentials> = first.iter().cloned().chain(ranked.into_iter().map(|(_, credentials)| credentials)).collect();
-    let credential_sets = found.iter().cloned().chain(recombined(&found)).flat_map(|credentials| rules.completed(credentials));
+    let found: Vec<Credentials> =
+        first.iter().cloned().chain(ranked.into_iter().map(|(_, credentials)| credentials)).collect();
+    let credential_sets =
+        found.iter().cloned().chain(recombined(&found)).flat_map(|credentials| rules.completed(credentials));
     Candidates {
-        credential_sets: distinct(credential_sets, MOST_CREDENTIAL_SETS, |credentials| [&credentials.user, &credentials.password, &credentials.database].map(Option::clone)),
-        identities: distinct(certificates, MOST_OTHERS, |identity| (identity.certificate.clone(), identity.key.clone())),
+        credential_sets: distinct(credential_sets, MOST_CREDENTIAL_SETS, |credentials| {
+            [&credentials.user, &credentials.password, &credentials.database].map(Option::clone)
+        }),
+        identities: distinct(certificates, MOST_OTHERS, |identity| {
+            (identity.certificate.clone(), identity.key.clone())
+        }),
         prefixes: distinct(prefixes, MOST_OTHERS, String::clone),
     }
 }
@@ -66,7 +83,9 @@ fn rank(rules: &dyn CredentialRules, relation: Relation, found: &Found) -> Optio
 fn recombined(found: &[Credentials]) -> Vec<Credentials> {
     let users = distinct(found.iter().map(|credentials| credentials.user.clone()), MOST_CREDENTIAL_SETS, Option::clone);
     let passwords = found.iter().filter(|credentials| credentials.password.is_some()).take(MOST_CREDENTIAL_SETS);
-    passwords.flat_map(|credentials| users.iter().map(|user| Credentials { user: user.clone(), ..credentials.clone() })).collect()
+    passwords
+        .flat_map(|credentials| users.iter().map(|user| Credentials { user: user.clone(), ..credentials.clone() }))
+        .collect()
 }
 
 fn distinct<T, K: Ord>(all: impl IntoIterator<Item = T>, most: usize, key: impl Fn(&T) -> K) -> Vec<T> {
@@ -77,7 +96,11 @@ fn distinct<T, K: Ord>(all: impl IntoIterator<Item = T>, most: usize, key: impl 
 /// The credentials with the values that are `now` where their own were found.
 pub fn renewed(credentials: &Credentials, now: &Candidates) -> Credentials {
     let mut credentials = credentials.clone();
-    let same: Vec<&Credentials> = now.credential_sets.iter().filter(|other| other.origin == credentials.origin && other.user == credentials.user).collect();
+    let same: Vec<&Credentials> = now
+        .credential_sets
+        .iter()
+        .filter(|other| other.origin == credentials.origin && other.user == credentials.user)
+        .collect();
     if let Some(new) = same.first().filter(|_| same.iter().all(|other| other.password != credentials.password)) {
         credentials.password.clone_from(&new.password);
     }
@@ -110,7 +133,8 @@ mod tests {
             Given::from_items(Relation::Other, &["ADMIN_PASSWORD=x", "QUEUE_TOKEN=far"]),
         ];
         let found = find(&Queue, &[], &all);
-        let passwords: Vec<_> = found.credential_sets.iter().map(|credentials| credentials.password.as_deref()).collect();
+        let passwords: Vec<_> =
+            found.credential_sets.iter().map(|credentials| credentials.password.as_deref()).collect();
         assert_eq!(passwords, [Some("app"), None, Some("system"), Some("far")]);
     }
 

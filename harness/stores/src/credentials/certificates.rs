@@ -5,7 +5,8 @@ use gauntlet_core::credentials::Identity;
 
 /// Each key with the certificates whose names are most like its own. A server refuses the wrong ones among them.
 pub fn identities(given: &Given) -> Vec<Identity> {
-    let with = |mark: &'static str| given.files.iter().chain(&given.variables).filter(move |source| source.1.contains(mark));
+    let with =
+        |mark: &'static str| given.files.iter().chain(&given.variables).filter(move |source| source.1.contains(mark));
     let mut all = Vec::new();
     for (name, key) in with("PRIVATE KEY-----") {
         let likeness = |other: &str| name.bytes().zip(other.bytes()).take_while(|(a, b)| a == b).count();

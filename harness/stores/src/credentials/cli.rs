@@ -2,7 +2,7 @@
 //! it has itself, and gets the rest as input.
 
 use super::given::Given;
-use gauntlet_core::credentials::{Identity, Credentials, VARIABLE};
+use gauntlet_core::credentials::{Credentials, Identity, VARIABLE};
 
 /// The files of a certificate that the container lacks are pipes, since it may have nowhere to write.
 const PIPED: &str = r#"certificate=/proc/self/fd/3 key=/proc/self/fd/0
@@ -16,7 +16,8 @@ pub struct Cli {
 
 /// `command` is one of [`CliScripts`](crate::driver::credentials::CliScripts).
 pub(super) fn new(command: &str, credentials: &Credentials, server: &Given) -> Cli {
-    let [user, database] = [&credentials.user, &credentials.database].map(|value| quoted(value.as_deref().unwrap_or_default()));
+    let [user, database] =
+        [&credentials.user, &credentials.database].map(|value| quoted(value.as_deref().unwrap_or_default()));
     let mut lines = vec![format!("# asks {}", server.name), format!("user={user} database={database}")];
     let mut input = Vec::new();
     let password = credentials.password.as_deref().unwrap_or_default();
@@ -46,7 +47,8 @@ fn reference(value: &str, server: &Given) -> Option<String> {
     if value.is_empty() {
         return Some(String::new());
     }
-    let is_identifier = |name: &str| name.chars().all(|character| character.is_ascii_alphanumeric() || character == '_');
+    let is_identifier =
+        |name: &str| name.chars().all(|character| character.is_ascii_alphanumeric() || character == '_');
     let variable = server.variables.iter().find(|(name, known)| known == value && is_identifier(name));
     let of_file = || server.path_of(value).map(|path| format!("$(cat {})", quoted(path)));
     variable.map(|(name, _)| format!("${name}")).or_else(of_file)

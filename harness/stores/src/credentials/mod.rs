@@ -26,7 +26,9 @@ use gauntlet_engine::ResultContext;
 /// # Errors
 /// The settings cannot be read.
 pub async fn current(ctx: &ResultContext, store: &Store) -> Result<ClientCredentials, Error> {
-    let Some((inferred, granted)) = store.inferred.as_ref().and_then(|inferred| Some((inferred, inferred.credentials.as_ref()?))) else {
+    let Some((inferred, granted)) =
+        store.inferred.as_ref().and_then(|inferred| Some((inferred, inferred.credentials.as_ref()?)))
+    else {
         let client = section::read(ctx, &store.workload).await?.into_iter().next().unwrap_or_default();
         return Ok(ClientCredentials { client, ..ClientCredentials::default() });
     };
@@ -34,7 +36,9 @@ pub async fn current(ctx: &ResultContext, store: &Store) -> Result<ClientCredent
     let client = candidates::renewed(&granted.client, &now);
     let observer = Some(candidates::renewed(&granted.observer, &now));
     let mut manager = None;
-    if let Some((part, granted)) = store.managers().iter().find_map(|manager| Some((manager, manager.credentials.as_ref()?))) {
+    if let Some((part, granted)) =
+        store.managers().iter().find_map(|manager| Some((manager, manager.credentials.as_ref()?)))
+    {
         let now = Sources::read(ctx, store, &part.workload, &part.container).await?.candidates();
         manager = Some(candidates::renewed(&granted.observer, &now));
     }

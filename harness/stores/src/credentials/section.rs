@@ -5,8 +5,8 @@ use gauntlet_core::contract::model::ManifestName;
 use gauntlet_core::contract::reference::{OverlayFilter, Ref};
 use gauntlet_core::contract::section::{Entry, SectionEntry};
 use gauntlet_core::contract::store::SecretKey;
+use gauntlet_core::credentials::{Credentials, Identity, Tls};
 use gauntlet_core::error::WithContext;
-use gauntlet_core::credentials::{Identity, Credentials, Tls};
 use gauntlet_engine::ResultContext;
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
@@ -37,7 +37,8 @@ pub struct StoreCredentials {
 
 impl SectionEntry for StoreCredentials {
     const KEY: &'static str = "credentials";
-    const DESCRIPTION: &'static str = "Credentials for stores, where those of their servers and callers do not suffice.";
+    const DESCRIPTION: &'static str =
+        "Credentials for stores, where those of their servers and callers do not suffice.";
 }
 
 impl Entry for StoreCredentials {
@@ -64,10 +65,12 @@ pub fn line(workload: &str) -> String {
 pub(super) async fn read(ctx: &ResultContext, workload: &str) -> Result<Vec<Credentials>, Error> {
     let deployment = ctx.overlay_contract();
     let namespace = deployment.workload(workload).map_or("default", |entry| entry.namespace.as_str());
-    let entries: Vec<&StoreCredentials> = deployment.entries::<StoreCredentials>().filter(|entry| *entry.workload == workload).collect();
+    let entries: Vec<&StoreCredentials> =
+        deployment.entries::<StoreCredentials>().filter(|entry| *entry.workload == workload).collect();
     let mut credential_sets = Vec::new();
     for entry in entries {
-        let mut credentials = Credentials { origin: ORIGIN.to_owned(), user: entry.user.clone(), ..Credentials::default() };
+        let mut credentials =
+            Credentials { origin: ORIGIN.to_owned(), user: entry.user.clone(), ..Credentials::default() };
         if let Some(SecretKey { secret, key, .. }) = &entry.password {
             credentials.password = Some(value(ctx, namespace, secret, key).await?.trim_end_matches('\n').to_owned());
         }

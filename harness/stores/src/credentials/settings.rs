@@ -122,7 +122,11 @@ fn in_urls(origin: &str, text: &str) -> Vec<Found> {
         let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
         let [user, password, database] = [user, password, &url[4]].map(decoded);
         let credentials = Credentials { origin: origin.to_owned(), user, password, database, ..Credentials::default() };
-        all.push(Found { credentials, label: url.get(1).map_or("mysql", |capture| capture.as_str()).to_owned(), is_specific: true });
+        all.push(Found {
+            credentials,
+            label: url.get(1).map_or("mysql", |capture| capture.as_str()).to_owned(),
+            is_specific: true,
+        });
     }
     all
 }
@@ -149,14 +153,16 @@ fn paired(origin: &str, settings: &[Setting]) -> Vec<Found> {
     for (place, Setting { stem, role, value }) in settings.iter().enumerate() {
         let is_user = |setting: &&Setting| setting.role == Role::User && setting.stem == *stem;
         let around = [settings[..place].iter().rfind(is_user), settings[place..].iter().find(is_user)];
-        let mut users: Vec<Option<String>> = around.into_iter().flatten().map(|setting| Some(setting.value.clone())).collect();
+        let mut users: Vec<Option<String>> =
+            around.into_iter().flatten().map(|setting| Some(setting.value.clone())).collect();
         match role {
             Role::Database => continue,
             Role::User => users = vec![Some(value.clone())],
             Role::Password if !users.is_empty() => {}
             Role::Password | Role::Token => users.push(None),
         }
-        let database = settings.iter().find(|setting| setting.role == Role::Database && stem.starts_with(&setting.stem));
+        let database =
+            settings.iter().find(|setting| setting.role == Role::Database && stem.starts_with(&setting.stem));
         let credentials = Credentials {
             origin: format!("{origin} {stem}"),
             password: (*role != Role::User).then(|| value.clone()),
@@ -165,7 +171,11 @@ fn paired(origin: &str, settings: &[Setting]) -> Vec<Found> {
         };
         let is_specific = *role == Role::Token && !stem.is_empty();
         for user in users {
-            all.push(Found { credentials: Credentials { user, ..credentials.clone() }, label: stem.clone(), is_specific });
+            all.push(Found {
+                credentials: Credentials { user, ..credentials.clone() },
+                label: stem.clone(),
+                is_specific,
+            });
         }
     }
     all
@@ -180,7 +190,11 @@ mod tests {
     fn a_url_without_credentials_names_their_database() {
         let items = ["SOURCE_URL=jdbc:postgresql://db:5432/bills?ssl=true", "SOURCE_USER=app", "SOURCE_PASSWORD=safe"];
         let found = credential_sets(&Given::from_items(Relation::Caller, &items));
-        let credentials = found.into_iter().map(|found| found.credentials).find(|credentials| credentials.password.is_some()).unwrap();
+        let credentials = found
+            .into_iter()
+            .map(|found| found.credentials)
+            .find(|credentials| credentials.password.is_some())
+            .unwrap();
         assert_eq!(credentials.database.as_deref(), Some("bills"));
     }
 
@@ -198,7 +212,8 @@ mod tests {
             &["W=s@fe", r#"/n.conf={"users": [{"password": "x", "user": "sys"}, {"password": $W, "user": "app"}]}"#],
         ] {
             let found = credential_sets(&Given::from_items(Relation::Caller, items));
-            let mut pairs = found.iter().map(|found| (found.credentials.user.as_deref(), found.credentials.password.as_deref()));
+            let mut pairs =
+                found.iter().map(|found| (found.credentials.user.as_deref(), found.credentials.password.as_deref()));
             assert!(pairs.any(|pair| pair == (Some("app"), Some("s@fe"))), "{items:?}");
         }
     }

@@ -10,8 +10,8 @@ use gauntlet_cluster::ready;
 use gauntlet_core::Error;
 use gauntlet_core::connections::declared;
 use gauntlet_core::contract::store::Store;
-use gauntlet_core::error::WithContext;
 use gauntlet_core::credentials::{Candidates, Credentials};
+use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, list, replacement};
@@ -72,12 +72,15 @@ impl<'a> Sources<'a> {
         let manifests = Manifests::new(&objects);
         let pods = newest_pods(ctx);
         let mut all: Vec<_> = pods.iter().filter_map(|(name, pod)| Some((*name, Workload::from_pod(pod)?))).collect();
-        let idle = declared::workloads(&manifests).into_iter().filter(|workload| pods.iter().all(|pod| pod.0 != workload.name));
+        let idle = declared::workloads(&manifests)
+            .into_iter()
+            .filter(|workload| pods.iter().all(|pod| pod.0 != workload.name));
         all.extend(idle.map(|workload| (workload.name, workload)));
         let own = all.iter().filter(|(name, _)| *name == workload);
         let services: Vec<&Manifest> = own.flat_map(|(_, workload)| manifests.services(workload)).collect();
         let replaced: Vec<String> = services.iter().flat_map(|service| replacement::hosts(&service.object)).collect();
-        let hosts: Vec<&str> = services.iter().map(|service| service.name()).chain(replaced.iter().map(String::as_str)).collect();
+        let hosts: Vec<&str> =
+            services.iter().map(|service| service.name()).chain(replaced.iter().map(String::as_str)).collect();
         for (name, template) in &all {
             for spec in template.all_containers() {
                 let found = Container { manifests: &manifests, workload: template, spec };
@@ -121,7 +124,8 @@ impl<'a> Sources<'a> {
         let all: Vec<Given> = self.containers.iter().map(|(given, _)| given.clone()).collect();
         let found = candidates::find(self.rules, &self.first, &all);
         let passwords = found.credential_sets.iter().filter_map(|credentials| credentials.password.clone());
-        let secrets: BTreeSet<String> = passwords.chain(found.identities.iter().map(|identity| identity.key.clone())).collect();
+        let secrets: BTreeSet<String> =
+            passwords.chain(found.identities.iter().map(|identity| identity.key.clone())).collect();
         self.ctx.redactor.learn_values(secrets);
         found
     }
@@ -138,10 +142,12 @@ impl Running {
         let pod = container.workload;
         let is_filled_later = |mount: &&Value| {
             let mut volumes = list(pod.spec(), "volumes").filter(|volume| volume["name"] == mount["name"]);
-            volumes.any(|volume| ["emptyDir", "csi", "persistentVolumeClaim"].iter().any(|kind| volume[*kind].is_object()))
+            volumes
+                .any(|volume| ["emptyDir", "csi", "persistentVolumeClaim"].iter().any(|kind| volume[*kind].is_object()))
         };
         let mounts = list(container.spec, "volumeMounts").filter(is_filled_later);
-        let mut paths: BTreeSet<String> = mounts.filter_map(|mount| mount["mountPath"].as_str()).map(str::to_owned).collect();
+        let mut paths: BTreeSet<String> =
+            mounts.filter_map(|mount| mount["mountPath"].as_str()).map(str::to_owned).collect();
         for (_, text) in given.texts() {
             let words = text.split(|character: char| !character.is_ascii_alphanumeric() && !"/._-".contains(character));
             let is_file = |word: &&str| word.starts_with('/') && !word.starts_with("//") && word.contains('.');
@@ -178,14 +184,17 @@ fn newest_pods(ctx: &ResultContext) -> Vec<(&str, Manifest)> {
 async fn live_objects(ctx: &ResultContext) -> Result<Vec<Manifest>, Error> {
     let mut objects = ctx.deployed_objects().to_vec();
     objects.retain(|object| object["kind"] != "Secret" && object["kind"] != "ConfigMap");
-    let namespaces: BTreeSet<&str> = ctx.overlay_contract().workloads().map(|workload| workload.namespace.as_str()).collect();
+    let namespaces: BTreeSet<&str> =
+        ctx.overlay_contract().workloads().map(|workload| workload.namespace.as_str()).collect();
     let without_releases = ListParams::default().fields("type!=helm.sh/release.v1");
     for namespace in namespaces {
         let doing = || format!("cannot read the settings in {namespace}");
         let secrets = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
         let maps = Api::<ConfigMap>::namespaced(ctx.access().client.clone(), namespace);
         objects.extend(secrets.list(&without_releases).await.with_context(doing)?.iter().map(|secret| json!(secret)));
-        objects.extend(maps.list(&ListParams::default()).await.with_context(doing)?.iter().map(|config_map| json!(config_map)));
+        objects.extend(
+            maps.list(&ListParams::default()).await.with_context(doing)?.iter().map(|config_map| json!(config_map)),
+        );
     }
     Ok(Manifest::rendered(&objects))
 }

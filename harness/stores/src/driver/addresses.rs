@@ -25,7 +25,8 @@ pub fn leads_to(address: &str, pod: &Pod, services: &[Service]) -> bool {
 /// Whether an address can only mean pods in the namespace of this one. A Service without a selector may lead anywhere.
 pub fn is_local(address: &str, pod: &Pod, services: &[Service]) -> bool {
     dns::service_of(host(address)).is_some_and(|(name, namespace)| {
-        let mut named = services.iter().filter(|service| service.name_any() == name && service.namespace() == pod.namespace());
+        let mut named =
+            services.iter().filter(|service| service.name_any() == name && service.namespace() == pod.namespace());
         dns::is_label(name)
             && namespace.is_none_or(|namespace| pod.namespace().as_deref() == Some(namespace))
             && named.all(|service| service.spec.as_ref().is_some_and(|spec| spec.selector.is_some()))
@@ -78,11 +79,11 @@ pub fn by_name(pod: &Pod, port: u16, services: &[Service]) -> Option<String> {
 /// `host:port` of the Service, if it leads to this port of the pod.
 pub fn by_service(pod: &Pod, port: u16, service: &Service) -> Option<String> {
     let port = i32::from(port);
-    let declared = || pod.spec.iter().flat_map(|spec| &spec.containers).flat_map(|container| container.ports.iter().flatten());
+    let declared =
+        || pod.spec.iter().flat_map(|spec| &spec.containers).flat_map(|container| container.ports.iter().flatten());
     let is_sent = |sent: &&ServicePort| match &sent.target_port {
-        Some(IntOrString::String(name)) => {
-            declared().any(|container_port| container_port.name.as_ref() == Some(name) && container_port.container_port == port)
-        }
+        Some(IntOrString::String(name)) => declared()
+            .any(|container_port| container_port.name.as_ref() == Some(name) && container_port.container_port == port),
         Some(IntOrString::Int(number)) => *number == port,
         None => sent.port == port,
     };

@@ -28,8 +28,8 @@ pub trait CredentialRules: Sync {
     }
 }
 
-/// Shell commands that pass their arguments on to a store's own client. They find the credentials in `$user`, `$password`
-/// and `$database`, and the paths of its files in `$certificate` and `$key`.
+/// Shell commands that pass their arguments on to a store's own client. They find the credentials in `$user`,
+/// `$password` and `$database`, and the paths of its files in `$certificate` and `$key`.
 pub struct CliScripts {
     /// The best first.
     pub commands: Vec<String>,

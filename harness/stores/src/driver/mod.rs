@@ -31,12 +31,12 @@ pub mod watch;
 pub use members::Members;
 
 use client::{ClientSpec, Connection};
+use gauntlet_core::built_in_check;
 use gauntlet_core::checks::input::Model;
 use gauntlet_core::checks::judge::{DurableConsumer, Tolerance};
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::contract::store::{Store, StoreKind};
-use gauntlet_core::built_in_check;
 use gauntlet_core::manifests::container::Container;
 use replicated::Replicated;
 use setting::Setting;

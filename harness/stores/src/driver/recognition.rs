@@ -78,7 +78,8 @@ fn service(server: &Container<'_>, port: u16) -> Option<String> {
         spec["type"] != "ExternalName" && !others.any(|other| other.is_serving() && other.initial_replicas() > 0)
     };
     let address = |service: &Manifest| {
-        let sent = list(&service.object["spec"], "ports").find(|service_port| workload.port(target_port(service_port)) == Some(port));
+        let sent = list(&service.object["spec"], "ports")
+            .find(|service_port| workload.port(target_port(service_port)) == Some(port));
         let outside = if is_headless(service) { u64::from(port) } else { sent?["port"].as_u64()? };
         Some((is_headless(service), format!("{}.{}.svc:{outside}", service.name(), service.namespace())))
     };
@@ -90,7 +91,10 @@ fn service(server: &Container<'_>, port: u16) -> Option<String> {
 pub fn members(server: &Container<'_>, port: u16) -> Option<Vec<String>> {
     let workload = server.workload;
     let spec = &server.workload.manifest.object["spec"];
-    let service = server.manifests.services(workload).find(|service| is_headless(service) && spec["serviceName"] == service.name())?;
+    let service = server
+        .manifests
+        .services(workload)
+        .find(|service| is_headless(service) && spec["serviceName"] == service.name())?;
     let ordinals = (0..workload.replicas().min(MOST_MEMBERS))
         .map(|n| n.saturating_add(spec["ordinals"]["start"].as_u64().unwrap_or(0)));
     Some(

@@ -35,7 +35,9 @@ pub trait Replicated: Sync {
     /// How long clients may have to wait, given the settings of the running servers.
     fn budget(&self, deployment: OverlayContract<'_>, store: &Store, _settings: &Settings) -> Budget {
         Budget::of_failover(
-            deployment.failover(&store.name).map_or(tolerance::FAILS_OVER_WITHIN, |objective| objective.budget.at_most.0),
+            deployment
+                .failover(&store.name)
+                .map_or(tolerance::FAILS_OVER_WITHIN, |objective| objective.budget.at_most.0),
         )
     }
 

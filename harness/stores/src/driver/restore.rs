@@ -33,7 +33,9 @@ impl Dump {
     /// A dump for each of the files that fit, in which that file has this name.
     pub fn of_each(files: &Files, name: &str, fits: impl Fn(&[u8]) -> bool) -> Vec<Self> {
         let found = files.iter().filter(|(_, bytes)| fits(bytes));
-        found.map(|(path, content)| Self { path: path.clone(), files: [(name.to_owned(), content.clone())].into() }).collect()
+        found
+            .map(|(path, content)| Self { path: path.clone(), files: [(name.to_owned(), content.clone())].into() })
+            .collect()
     }
 }
 

@@ -56,11 +56,17 @@ impl Stated {
 fn files<'a>(server: &Container<'a>) -> Vec<(&'a str, &'a str)> {
     let pod = server.workload.spec();
     let mut files = Vec::new();
-    for mount in list(pod, "initContainers").chain([server.spec]).flat_map(|container| list(container, "volumeMounts")) {
+    for mount in list(pod, "initContainers").chain([server.spec]).flat_map(|container| list(container, "volumeMounts"))
+    {
         let volume = list(pod, "volumes").filter(|volume| volume["name"] == mount["name"]);
-        for source in volume.flat_map(|volume| list(&volume["projected"], "sources").chain([volume])).map(|source| &source["configMap"]) {
+        for source in volume
+            .flat_map(|volume| list(&volume["projected"], "sources").chain([volume]))
+            .map(|source| &source["configMap"])
+        {
             let mut maps = server.manifests.by_kind("ConfigMap");
-            let map = maps.find(|config_map| config_map.namespace() == server.workload.namespace && source["name"] == config_map.name());
+            let map = maps.find(|config_map| {
+                config_map.namespace() == server.workload.namespace && source["name"] == config_map.name()
+            });
             for (key, text) in map.and_then(|config_map| config_map.object["data"].as_object()).into_iter().flatten() {
                 let item = list(source, "items").find(|item| item["key"] == *key);
                 let name = item.map_or(source["items"].is_null().then_some(key.as_str()), |item| item["path"].as_str());
@@ -79,7 +85,10 @@ fn files<'a>(server: &Container<'a>) -> Vec<(&'a str, &'a str)> {
 /// The data directory of a server's image: that of the official one, unless a volume is mounted for Bitnami's.
 pub fn usual_directory<'a>(server: &Container<'_>, official: &'a str, of_bitnami: &[&'a str]) -> &'a str {
     let mounts = || list(server.spec, "volumeMounts").filter_map(|mount| mount["mountPath"].as_str());
-    of_bitnami.iter().find(|directory| mounts().any(|mount| Path::new(directory).starts_with(mount))).unwrap_or(&official)
+    of_bitnami
+        .iter()
+        .find(|directory| mounts().any(|mount| Path::new(directory).starts_with(mount)))
+        .unwrap_or(&official)
 }
 
 /// The port at the end of an address, or a port alone.

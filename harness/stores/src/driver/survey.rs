@@ -132,7 +132,8 @@ impl<'a> Group<'a> {
     /// A name in DNS for each of these servers, or else their Service, or else a Service for each.
     /// Empty if there is none of these.
     pub fn endpoints(&self, servers: &[&Server]) -> Vec<String> {
-        let named = servers.iter().map(|server| addresses::by_name(&server.pod, server.store.port.value, self.services));
+        let named =
+            servers.iter().map(|server| addresses::by_name(&server.pod, server.store.port.value, self.services));
         let named: Option<Vec<String>> = named.collect();
         let common = || Some(vec![self.service(servers)?]);
         let separate = || servers.iter().map(|server| self.service(&[server])).collect();
@@ -164,7 +165,9 @@ impl<'a> Group<'a> {
             return Ok(self.with_one_primary(kind));
         }
         let own = |server: &&Server| {
-            self.endpoints(&[server]).pop().filter(|endpoint| endpoint.starts_with(&format!("{}.", server.pod.name_any())))
+            self.endpoints(&[server])
+                .pop()
+                .filter(|endpoint| endpoint.starts_with(&format!("{}.", server.pod.name_any())))
         };
         let endpoints: Option<Vec<String>> = self.servers.iter().map(own).collect();
         let endpoints = endpoints.filter(|_| pods >= 3).ok_or_else(|| untestable(TOO_FEW_VOTERS))?;
@@ -190,5 +193,6 @@ pub fn may_be_replicated(deployment: OverlayContract<'_>, protocol: Option<&str>
         let may_follow_listed = deployment.listed_stores().filter(speaks_protocol).any(|store| members(store) == 1);
         candidates().filter(speaks_protocol).map(members).sum::<u64>() + u64::from(may_follow_listed) > 1
     };
-    may_appear(deployment) || candidates().any(|candidate| has_several(protocol.unwrap_or(super::for_store(candidate).protocol())))
+    may_appear(deployment)
+        || candidates().any(|candidate| has_several(protocol.unwrap_or(super::for_store(candidate).protocol())))
 }

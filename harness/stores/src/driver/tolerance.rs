@@ -20,7 +20,8 @@ pub fn without_replicas(store: &Store) -> Tolerance {
 
 /// A store that acknowledges a write once most of so many `voters` have it.
 pub fn with_consensus(deployment: OverlayContract<'_>, store: &Store, voters: u32) -> Tolerance {
-    let within = deployment.consensus(&store.name.value).map_or(FAILS_OVER_WITHIN, |objective| objective.resume.at_most.0);
+    let within =
+        deployment.consensus(&store.name.value).map_or(FAILS_OVER_WITHIN, |objective| objective.resume.at_most.0);
     let failover = Failover { spare: voters.saturating_sub(1) as usize / 2, within };
     let replicas = Replicas { failover, detects_after: Duration::ZERO, acknowledges_alone_for: Some(Duration::ZERO) };
     Tolerance { replicas: (voters > 1).then_some(replicas), ..without_replicas(store) }
@@ -28,7 +29,8 @@ pub fn with_consensus(deployment: OverlayContract<'_>, store: &Store, voters: u3
 
 /// A database with one primary. Replicas may lack its last writes, unless the contract promises otherwise.
 pub fn with_primary(deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
-    let keeps_all = store.durability().map(|promise| Share { allowance: Allowance::NONE, promise: promise.value.clone() });
+    let keeps_all =
+        store.durability().map(|promise| Share { allowance: Allowance::NONE, promise: promise.value.clone() });
     // Where no manager was seen and no operator can be one, the primary must return with all its data.
     let is_fixed = store.has_observed_members()
         && deployment.failover(&store.name).is_none()
@@ -88,7 +90,11 @@ mod tests {
             let deployment = contract.for_overlay(Some(overlay)).unwrap();
             let store = deployment.store(store).unwrap();
             let Tolerance { persistence, replicas, share } = driver::for_store(store).tolerance(deployment, store);
-            let found = (persistence, replicas.map(|replicas| replicas.failover.spare), share.map(|share| share.allowance.plain_percent));
+            let found = (
+                persistence,
+                replicas.map(|replicas| replicas.failover.spare),
+                share.map(|share| share.allowance.plain_percent),
+            );
             assert_eq!(found, expected, "{system} {overlay}");
         }
     }

@@ -1,10 +1,11 @@
-//! Finds the credentials with which clients use a candidate's servers, by trying those of the deployment's own programs.
+//! Finds the credentials with which clients use a candidate's servers, by trying those of the deployment's own
+//! programs.
 
 use super::candidates::{ANSWERS_WITHIN, STARTS_WITHIN, is_manager};
 use crate::clients::inferred;
 use crate::clients::tool::ToolPod;
-use crate::driver::{self, Members, addresses};
 use crate::credentials::{Sources, section};
+use crate::driver::{self, Members, addresses};
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::credentials::{Candidates, Granted};
 use gauntlet_core::{Error, Finding, findings};

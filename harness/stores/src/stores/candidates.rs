@@ -54,7 +54,8 @@ pub(super) fn all(ctx: &ResultContext) -> Result<Contract, Error> {
     let mut found = recognised(ctx, &manifests)?;
     found.sort_by_key(is_manager);
     for candidate in found {
-        let Some(workload) = manifests.workloads.iter().find(|workload| workload.name == candidate.workload.value) else {
+        let Some(workload) = manifests.workloads.iter().find(|workload| workload.name == candidate.workload.value)
+        else {
             continue;
         };
         let is_new = match is_manager(&candidate) {
@@ -111,7 +112,8 @@ pub(super) fn remark_on_transient(ctx: &ResultContext) {
     let namespaces = &ctx.overlay_contract().contract.prerequisites.namespaces;
     let is_server = |pod: &Pod| {
         let object = json!(pod);
-        let is_own = !ctx.access().is_shared || namespaces.iter().any(|namespace| object["metadata"]["namespace"] == namespace.value);
+        let is_own = !ctx.access().is_shared
+            || namespaces.iter().any(|namespace| object["metadata"]["namespace"] == namespace.value);
         is_own
             && custom::has_custom_owner(&object)
             && custom::is_transient(&object)
@@ -150,7 +152,8 @@ async fn is_replaced(ctx: &ResultContext, store: &Store) -> Result<bool, Error> 
 async fn with_live_settings(ctx: &ResultContext, planned: &Store) -> Result<Option<Store>, Error> {
     let all = inferred::live_manifests(ctx, planned).await?;
     // During an upgrade, the planned store is that of the next release.
-    let stays = |endpoint: &str| ctx.next_release().is_err() || planned.endpoints.iter().any(|listed| listed.value == endpoint);
+    let stays =
+        |endpoint: &str| ctx.next_release().is_err() || planned.endpoints.iter().any(|listed| listed.value == endpoint);
     let is_same = |store: &Store| {
         store.workload.value == planned.workload.value
             && is_manager(store) == is_manager(planned)

@@ -68,7 +68,8 @@ pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error
                     store.inferred.get_or_insert_default().stated_primary =
                         warnings::stated_primary(ctx, &store, &services);
                     store.inferred.get_or_insert_default().proxies = proxies::of_store(&reached, group, &store);
-                    let added = redundancy.map(|redundancy| add_default_objective(&mut contract, &store.name, &redundancy));
+                    let added =
+                        redundancy.map(|redundancy| add_default_objective(&mut contract, &store.name, &redundancy));
                     added.transpose().map_err(|problems| Error::harness(problems.to_string()))?;
                     contract.stores.push(store);
                 }
@@ -173,7 +174,8 @@ async fn logged_in(ctx: &InspectionContext, candidate: Store) -> Result<Result<S
     let survey = driver::for_store(&candidate).survey();
     let members = Members::new(ctx, &candidate)?;
     for pod in inferred::pods(ctx, &candidate) {
-        if !survey.replicas_share_credentials() || !survey.ask(members, &pod).await.is_ok_and(|answer| answer.role == Role::Replica)
+        if !survey.replicas_share_credentials()
+            || !survey.ask(members, &pod).await.is_ok_and(|answer| answer.role == Role::Replica)
         {
             return Ok(Err(Unusable::Untestable(why)));
         }

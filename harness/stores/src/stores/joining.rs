@@ -29,7 +29,9 @@ pub(super) fn groups(mut servers: Vec<Server>, services: &[Service]) -> Vec<Vec<
     let mut groups = Vec::new();
     while !servers.is_empty() {
         let mut group = vec![servers.remove(0)];
-        while let Some(next) = servers.iter().position(|server| group.iter().any(|known| belong_together(known, server))) {
+        while let Some(next) =
+            servers.iter().position(|server| group.iter().any(|known| belong_together(known, server)))
+        {
             group.push(servers.remove(next));
         }
         groups.push(group);
@@ -87,7 +89,8 @@ pub(super) fn own_services(group: &[Server], pods: &[Arc<Pod>], services: &[Serv
         }
         Some(own)
     };
-    let near = services.iter().filter(|service| group.iter().any(|server| server.pod.namespace() == service.namespace()));
+    let near =
+        services.iter().filter(|service| group.iter().any(|server| server.pod.namespace() == service.namespace()));
     near.filter_map(own).collect()
 }
 
@@ -180,9 +183,11 @@ mod tests {
         ];
         let pods: Vec<Arc<Pod>> = servers.iter().map(|server| server.pod.clone()).collect();
         let text = |group: Vec<Server>| match describe(&group, &own_services(&group, &pods, &services)) {
-            Ok((store, _)) => {
-                store.workloads().chain(store.endpoints.iter().map(|endpoint| endpoint.as_str())).collect::<Vec<_>>().join(" ")
-            }
+            Ok((store, _)) => store
+                .workloads()
+                .chain(store.endpoints.iter().map(|endpoint| endpoint.as_str()))
+                .collect::<Vec<_>>()
+                .join(" "),
             Err(why) => why.to_string(),
         };
         with_strays(groups(servers, &services), &pods, &services).into_iter().map(text).collect()

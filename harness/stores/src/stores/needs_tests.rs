@@ -25,8 +25,10 @@ fn configured(container: &str, file: &str) -> String {
 /// One value of each finding with this code.
 fn found(text: &str, code: &str, value: &str) -> String {
     let manifests = Manifest::rendered(&yaml::parse_all("m", text).unwrap());
-    let all = gauntlet_lint::check(&manifests, &[], super::needs).findings.into_iter().map(|finding| finding.problem.kind);
-    let values = all.filter(|finding| finding.code == code).map(|finding| finding.values[value].to_string().replace('"', ""));
+    let all =
+        gauntlet_lint::check(&manifests, &[], super::needs).findings.into_iter().map(|finding| finding.problem.kind);
+    let values =
+        all.filter(|finding| finding.code == code).map(|finding| finding.values[value].to_string().replace('"', ""));
     values.collect::<Vec<_>>().join(" ")
 }
 

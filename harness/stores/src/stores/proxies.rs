@@ -114,7 +114,9 @@ pub(super) async fn find(
 }
 
 fn check(ctx: &InspectionContext, proxy: &Proxy) -> Check {
-    ctx.check(SERVICE_ANSWERS, built_in_check::SERVES.id).when(Situation::NoFault).about(Subject::client(&proxy.service))
+    ctx.check(SERVICE_ANSWERS, built_in_check::SERVES.id)
+        .when(Situation::NoFault)
+        .about(Subject::client(&proxy.service))
 }
 
 /// The result for a proxy whose ports all gave these `answers` in place of a server's. It is only a warning if the

@@ -77,8 +77,7 @@ fn a_failover_may_take_as_long_as_its_node_timeout_needs() {
 
 /// A single server with the given environment and, maybe, a PVC.
 fn single(image: &str, args: &str, env: &str, has_pvc: bool) -> String {
-    let pvc =
-        "  volumeClaimTemplates: [{metadata: {name: data}, spec: {resources: {requests: {storage: 1Gi}}}}]\n---";
+    let pvc = "  volumeClaimTemplates: [{metadata: {name: data}, spec: {resources: {requests: {storage: 1Gi}}}}]\n---";
     let text = store("db", image, 1, args, "").replace("name: main,", &format!("name: main, env: [{env}],"));
     if has_pvc { text.replacen("---", pvc, 1) } else { text }
 }
@@ -160,7 +159,8 @@ fn clients_of_a_replicated_database_connect_to_its_primary() {
         let (proposal, contract) = proposed(&text);
         let run = inferred(&text);
         for contract in [&contract, &run] {
-            let found = contract.stores.first().and_then(|store| store.endpoints.first()).map(|endpoint| endpoint.as_str());
+            let found =
+                contract.stores.first().and_then(|store| store.endpoints.first()).map(|endpoint| endpoint.as_str());
             assert_eq!(found, endpoint, "{image}, {selector}, {pooled_host}\n{proposal}");
         }
         assert_eq!(contract.objectives.failover.len(), usize::from(endpoint.is_some()), "{proposal}");
@@ -186,7 +186,11 @@ fn a_port_or_a_program_makes_a_candidate_whatever_the_image_is_called() {
         ("[]", "8080", None),
     ] {
         let contract = inferred(&single("example.com/own:1", args, "", true).replace("6379", port));
-        assert_eq!(contract.stores.first().map(|store| driver::for_store(store).protocol()), expected, "{args} on {port}");
+        assert_eq!(
+            contract.stores.first().map(|store| driver::for_store(store).protocol()),
+            expected,
+            "{args} on {port}"
+        );
     }
 }
 

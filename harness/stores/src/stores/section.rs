@@ -43,7 +43,9 @@ fn validate(validation: &mut Validation<'_>) {
         let name = &store.name.value;
         sizes(store, validation);
         driver.validate(store, validation);
-        for objective in contract.objectives.consensus.iter().filter(|objective| objective.store.value == *name && !driver.votes()) {
+        for objective in
+            contract.objectives.consensus.iter().filter(|objective| objective.store.value == *name && !driver.votes())
+        {
             validation.add(&objective.store, format!("store `{name}` does not use consensus"));
         }
     }

@@ -57,7 +57,10 @@ fn must_replicate(ctx: &InspectionContext, store: &Store) -> bool {
     let primary = store.inferred.as_ref().and_then(|inferred| inferred.stated_primary.as_deref());
     let has_managers = |other: &Store| other.inferred.as_ref().is_some_and(|inferred| !inferred.managers.is_empty());
     let is_managed = ctx.overlay_contract().failover(&store.name.value).is_some()
-        || ctx.overlay_contract().stores().any(|other| candidates::is_same_protocol(other, store) && has_managers(other));
+        || ctx
+            .overlay_contract()
+            .stores()
+            .any(|other| candidates::is_same_protocol(other, store) && has_managers(other));
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
     let is_promoted =

@@ -28,7 +28,9 @@ pub fn is_scheduled(pod: &Pod) -> Result<bool, String> {
         return Ok(true);
     }
     let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
-    let message = conditions.find(|condition| condition.type_ == "PodScheduled").and_then(|condition| condition.message.as_deref());
+    let message = conditions
+        .find(|condition| condition.type_ == "PodScheduled")
+        .and_then(|condition| condition.message.as_deref());
     match message {
         Some(message) if CONFLICTS.iter().any(|conflict| message.contains(conflict)) => Ok(false),
         message => Err(message.unwrap_or("it is pending").to_owned()),

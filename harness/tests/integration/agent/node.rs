@@ -192,7 +192,9 @@ fn traffic_is_partitioned_counted_and_restored() {
     assert_eq!(node.ask(&Request::Restore { id: "partition".into() }), Response::NotInEffect);
     assert!(!has_rules(&b));
     assert!(matches!(node.ask(&Request::Count { id: "partition".into() }), Response::Failed(_)));
-    assert!(matches!(node.ask(&node.partition("missing", "192.0.2.1")), Response::Failed(why) if why.contains("missing")));
+    assert!(
+        matches!(node.ask(&node.partition("missing", "192.0.2.1")), Response::Failed(why) if why.contains("missing"))
+    );
 }
 
 fn restarted_container_is_stopped_until_released() {

@@ -38,7 +38,8 @@ fn plain_stores_respond_while_running() {
     });
     let history = client.verified_history();
     let failed = |attempt: &&Attempt| !attempt.is_ok();
-    let errors: Vec<&str> = history.attempts.iter().filter(failed).filter_map(|attempt| attempt.error.as_deref()).collect();
+    let errors: Vec<&str> =
+        history.attempts.iter().filter(failed).filter_map(|attempt| attempt.error.as_deref()).collect();
     assert!(errors.iter().any(|error| error.contains("refused")), "{errors:?}");
     let is_of_nats =
         |attempt: &&Attempt| attempt.group.as_ref().is_some_and(|group| group.to_string().contains("nats"));

@@ -127,7 +127,8 @@ impl<'a> Reference<'a> {
             return format!("[`{path}`](#{})", path.replace('.', "").to_lowercase());
         }
         if let Some(values) = schema["enum"].as_array() {
-            let values: Vec<String> = values.iter().filter_map(Value::as_str).map(|value| format!("`{value}`")).collect();
+            let values: Vec<String> =
+                values.iter().filter_map(Value::as_str).map(|value| format!("`{value}`")).collect();
             return values.join(" or ");
         }
         let values = &schema["additionalProperties"];

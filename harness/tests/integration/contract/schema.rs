@@ -30,7 +30,8 @@ pub(super) fn schema() -> Value {
     let settings = SchemaSettings::draft07().with_transform(RecursiveTransform(for_editors));
     let mut generator = settings.into_generator();
     let sections = registry::sections();
-    let sections: Vec<_> = sections.iter().filter_map(|section| Some((section.key, (section.schema)(&mut generator)?))).collect();
+    let sections: Vec<_> =
+        sections.iter().filter_map(|section| Some((section.key, (section.schema)(&mut generator)?))).collect();
     let mut root = generator.into_root_schema_for::<Contract>().to_value();
     for (key, schema) in sections {
         root["properties"][key] = schema.to_value();

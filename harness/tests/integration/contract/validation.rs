@@ -93,7 +93,11 @@ fn mistakes_are_located_and_explained() {
             "runs: {stub: gateway}\n    jobs: {do: DATABASE_URL}",
             "`jobs` is for images that run a listener",
         ),
-        ("{of: nats, window: 15s}", "{of: nats, window: 15s, interruptedAtMost: 0}", "`interruptedAtMost` is for pipelines"),
+        (
+            "{of: nats, window: 15s}",
+            "{of: nats, window: 15s, interruptedAtMost: 0}",
+            "`interruptedAtMost` is for pipelines",
+        ),
         ("plainLossPercent: 1", "plainLossPercent: 101", "is not between 0 and 100"),
         ("    - store: nats\n      resume", "    - store: redis\n      resume", "store `redis` does not use consensus"),
         ("resume: {elections: 2", "resume: {elections: 0", "`elections` must be at least 1"),

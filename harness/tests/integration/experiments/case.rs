@@ -65,7 +65,8 @@ impl Case {
     /// The command line that repeats the run.
     pub fn rerun_command(&self) -> RerunCommand {
         let mutant = self.mutant.as_ref().map(|mutant| format!(" --mutant {}", mutant.id())).unwrap_or_default();
-        let command = format!("gauntlet run {} --overlay {}{mutant}", self.system, self.overlay_contract().overlay_name);
+        let command =
+            format!("gauntlet run {} --overlay {}{mutant}", self.system, self.overlay_contract().overlay_name);
         RerunCommand { command, ..RerunCommand::default() }
     }
 }

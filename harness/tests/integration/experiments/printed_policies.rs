@@ -30,7 +30,8 @@ fn blocks_only(system: &str, expected: &[(&str, u16)]) -> Result<(), Failed> {
     let judged = run(&case, "network.matrix", Embedded::default())?;
     judged.expect(judged.verdict == Verdict::Failed, "a failure")?;
     let mut blocked = BTreeSet::new();
-    for result in judged.observations.checks.iter().filter(|check| check.is_failed() && check.check.id.name() == "reachability")
+    for result in
+        judged.observations.checks.iter().filter(|check| check.is_failed() && check.check.id.name() == "reachability")
     {
         if let Some(Reached { unexpected, .. }) = result.finding.read() {
             blocked.extend(unexpected.into_iter().map(|cell| (cell.from, cell.port)));

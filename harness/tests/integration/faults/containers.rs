@@ -1,9 +1,9 @@
 //! Stress and clock skew in a container with limits, also across its restarts.
 
 use super::support::{DEADLINE, Outcome, check, cluster_test, shown, text};
+use gauntlet_chaos::crash::{CrashContainer, status_of};
 use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::followed::Followed;
-use gauntlet_chaos::crash::{CrashContainer, status_of};
 use gauntlet_chaos::inject;
 use gauntlet_chaos::skew::{SkewClock, TimeRead};
 use gauntlet_chaos::stress::{LimitExceeded, StressContainer};

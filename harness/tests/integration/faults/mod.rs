@@ -1,7 +1,6 @@
 //! Faults on an embedded cluster, with their proofs: needs root, `runc`, `nft` and `redis-server`.
 
 mod containers;
-mod truncate_file;
 mod kill;
 mod kind;
 mod node_agents;
@@ -9,6 +8,7 @@ mod outage;
 mod overlap;
 mod support;
 mod traffic;
+mod truncate_file;
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::concat([

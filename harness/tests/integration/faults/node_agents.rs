@@ -2,8 +2,8 @@
 
 use super::support::{Outcome, check, cluster_test, reaches, run_pods, shown, text};
 use super::{containers, overlap, traffic};
-use gauntlet_chaos::fault::{Fault, FaultContext};
 use gauntlet_chaos::crash::CrashContainer;
+use gauntlet_chaos::fault::{Fault, FaultContext};
 use gauntlet_chaos::inject;
 use gauntlet_chaos::traffic::NetworkPartition;
 use gauntlet_cluster::Provider;

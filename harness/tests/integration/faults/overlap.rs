@@ -1,8 +1,8 @@
 //! Pauses and crashes, also when another fault takes their pod or its node away.
 
 use super::support::{Outcome, check, cluster_test, run_pods, shown, text};
-use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::crash::CrashContainer;
+use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::inject;
 use gauntlet_chaos::pause::PauseProcess;
 use gauntlet_chaos::replace::{KillPods, KilledAndGone, PodId};

@@ -5,7 +5,7 @@ use gauntlet_chaos::fault::FaultContext;
 use gauntlet_chaos::inject;
 use gauntlet_chaos::open_faults::heal_all;
 use gauntlet_chaos::paths::NoAnswerBefore;
-use gauntlet_chaos::traffic::{NetworkPartition, DisturbTraffic};
+use gauntlet_chaos::traffic::{DisturbTraffic, NetworkPartition};
 use gauntlet_cluster::traffic::{Effect, Party, TrafficFault};
 use gauntlet_core::Proof;
 
@@ -23,7 +23,8 @@ fn pod(name: &str) -> Party {
 }
 
 pub async fn a_partition_is_proven_and_healed(fault_context: &FaultContext) -> Outcome {
-    let partition = inject(fault_context, NetworkPartition::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
+    let partition =
+        inject(fault_context, NetworkPartition::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
     shown(partition.effect())?;
     check(!reaches(fault_context, "a", "b").await?, "a still reaches b")?;
     check(
@@ -37,8 +38,13 @@ pub async fn a_partition_is_proven_and_healed(fault_context: &FaultContext) -> O
 /// A second partition of a path that is already partitioned: without a response beforehand, a timeout proves nothing.
 async fn a_partition_of_an_unreachable_path_proves_nothing(fault_context: &FaultContext) -> Outcome {
     let first = inject(fault_context, NetworkPartition::between(vec![pod("a")], vec![pod("b")])).await.map_err(text)?;
-    let one_way =
-        TrafficFault { from: vec![pod("a")], to: vec![pod("b")], both_ways: false, ports: vec![], effect: Effect::Partition };
+    let one_way = TrafficFault {
+        from: vec![pod("a")],
+        to: vec![pod("b")],
+        both_ways: false,
+        ports: vec![],
+        effect: Effect::Partition,
+    };
     let second = inject(fault_context, DisturbTraffic::new(one_way)).await.map_err(text)?;
     let vacuous = matches!(second.effect(), Proof::Missing(why) if why.is::<NoAnswerBefore>());
     check(vacuous, format!("a vacuous partition has a proof: {:?}", second.effect()))?;

@@ -40,7 +40,9 @@ fn add_fields(path: &str, value: &Value, fields: &mut Fields) {
     if children.is_empty() {
         fields.insert(format!("{path} = {value}"));
     }
-    for (key, child) in children.iter().filter(|(key, _)| !TRACKING.iter().chain(&OF_CLUSTER).any(|ignored| ignored == key)) {
+    for (key, child) in
+        children.iter().filter(|(key, _)| !TRACKING.iter().chain(&OF_CLUSTER).any(|ignored| ignored == key))
+    {
         add_fields(&format!("{path}/{key}"), child, fields);
     }
 }
@@ -56,7 +58,10 @@ fn is_of_repository(object: &Value) -> bool {
 
 fn fields(objects: &[Value]) -> Fields {
     let mut fields = Fields::new();
-    objects.iter().filter(|object| is_of_repository(object)).for_each(|object| add_fields(&name_of(object), object, &mut fields));
+    objects
+        .iter()
+        .filter(|object| is_of_repository(object))
+        .for_each(|object| add_fields(&name_of(object), object, &mut fields));
     fields
 }
 

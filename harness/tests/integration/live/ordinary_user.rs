@@ -12,8 +12,8 @@ spec:
     - {name: tool, image: busybox, command: [sleep, infinity], resources: {limits: {memory: 64Mi}}}
 ";
 
-/// The scenarios that demand most of a cluster: policies, crashed containers, network partitions, drains, lost volumes and
-/// restores.
+/// The scenarios that demand most of a cluster: policies, crashed containers, network partitions, drains, lost volumes
+/// and restores.
 const DEMANDING: [&str; 9] = [
     "network.matrix",
     "redis.failover",

@@ -9,8 +9,8 @@ use gauntlet_core::{Finding, Observations, Outcome, Verdict};
 use gauntlet_report::{RunModel, html};
 use serde_json::Value;
 
-/// Loads the HTML report of these records and returns the value of `script`. Asserts that the console is empty and that every
-/// link within the HTML report resolves.
+/// Loads the HTML report of these records and returns the value of `script`. Asserts that the console is empty and that
+/// every link within the HTML report resolves.
 fn seen(records: &[Record], options: &[&str], script: &str) -> Value {
     let browser = Browser::find();
     let page = html::render(&RunModel::from_records(records)).unwrap();

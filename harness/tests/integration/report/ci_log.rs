@@ -117,7 +117,8 @@ fn log(failures: &[String]) -> Vec<String> {
     let contract = gauntlet_systems::load("cordum", &gauntlet_scenarios::registry::sections()).unwrap().contract;
     let deployment = contract.for_overlay(Some("production")).unwrap();
     // Long optional scenarios are in a run only if they judge a promise.
-    let judges = |scenario: &dyn Scenario| scenario.plan(deployment).iter().flatten().any(|plan| !plan.promises.is_empty());
+    let judges =
+        |scenario: &dyn Scenario| scenario.plan(deployment).iter().flatten().any(|plan| !plan.promises.is_empty());
     let mut all = registry::all();
     all.retain(|scenario| !(scenario.info().is_optional && scenario.info().takes_long) || judges(*scenario));
     let names: Vec<&str> = all.iter().map(|scenario| scenario.info().name).collect();

@@ -43,7 +43,9 @@ impl Crate {
                 if tokens[at] == "use" && ["pub", ")"].contains(&tokens[at - 1].as_str()) {
                     for (path, name) in tree(&mut &tokens[at + 1..], &[]) {
                         let origin = resolved(module, &path);
-                        if origin.starts_with(module) && origin.get(..=module.len()).is_some_and(|prefix| self.has(prefix)) {
+                        if origin.starts_with(module)
+                            && origin.get(..=module.len()).is_some_and(|prefix| self.has(prefix))
+                        {
                             origins.insert([module.as_slice(), &[name]].concat(), origin);
                         }
                     }

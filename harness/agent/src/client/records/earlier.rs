@@ -41,7 +41,8 @@ impl RecordsClient {
     /// Reads the sample. Records that are no longer intact leave it: an earlier session has answered for them.
     pub(super) async fn intact_earlier_records(&self) -> Vec<Record> {
         let sample = self.earlier.0.lock().clone();
-        let reads = sample.into_iter().map(|record| async move { (self.read(&record, ConnectionMode::New).await, record) });
+        let reads =
+            sample.into_iter().map(|record| async move { (self.read(&record, ConnectionMode::New).await, record) });
         let mut reads = stream::iter(Vec::from_iter(reads)).buffered(CONCURRENCY);
         let mut intact = Vec::new();
         while let Some((read, record)) = reads.next().await {

@@ -88,7 +88,11 @@ impl RecordsClient {
             let Some(found) = found else { continue };
             recorder.observe(Observation::EarlierRecord { id, value, seen_us, found })?;
         }
-        self.earlier.add(all.iter().filter(|pending| pending.is_acknowledged && pending.is_settled()).map(|pending| pending.record.clone()));
+        self.earlier.add(
+            all.iter()
+                .filter(|pending| pending.is_acknowledged && pending.is_settled())
+                .map(|pending| pending.record.clone()),
+        );
         for Pending { record, found, missed, .. } in all {
             // Another pod may have answered the next attempt, which does not take the first answer back.
             if let Some(missed) = missed.filter(|missed| Some(missed) != found.as_ref()) {
@@ -116,8 +120,10 @@ impl RecordsClient {
         let mut last_error = "no response".to_owned();
         loop {
             let open: Vec<&mut Pending> = all.iter_mut().filter(|pending| !pending.is_settled()).collect();
-            let reads: Vec<_> =
-                open.into_iter().map(|pending| async { (self.read(&pending.record, ConnectionMode::New).await, pending) }).collect();
+            let reads: Vec<_> = open
+                .into_iter()
+                .map(|pending| async { (self.read(&pending.record, ConnectionMode::New).await, pending) })
+                .collect();
             let mut reads = stream::iter(reads).buffer_unordered(CONCURRENCY);
             let mut answered = changed;
             while let Ok(Some((read, pending))) = timeout_at(answered + self.verify_timeout, reads.next()).await {
@@ -249,7 +255,10 @@ impl RecordsClient {
         let found: Vec<(u32, String)> = stream::iter(searches).buffered(CONCURRENCY).try_collect().await?;
         let last = found.last().map(|(_, exchange)| exchange.clone()).unwrap_or_default();
         let listed = records.iter().zip(found).filter(|(_, (mentions, _))| *mentions > echoes);
-        Ok(Listed { mentions: listed.map(|(record, (mentions, _))| (record.value.clone(), mentions - echoes)).collect(), last })
+        Ok(Listed {
+            mentions: listed.map(|(record, (mentions, _))| (record.value.clone(), mentions - echoes)).collect(),
+            last,
+        })
     }
 
     async fn search_one(&self, list: &Request, record: Record) -> Result<(u32, String), Failure> {

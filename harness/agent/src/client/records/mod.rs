@@ -165,8 +165,10 @@ impl RecordsClient {
         let operation = Operation::ReadRecord { value: record.value.clone() };
         let number = recorder.invoke(READER, &OperationGroup::reads(&self.config.name), operation)?;
         let read = self.read(&record, ConnectionMode::New).await;
-        recorder
-            .complete(number, read.map_or_else(|failure| failure.completion, |found| Completion::ok(Reply::ReadRecord { found })))
+        recorder.complete(
+            number,
+            read.map_or_else(|failure| failure.completion, |found| Completion::ok(Reply::ReadRecord { found })),
+        )
     }
 }
 

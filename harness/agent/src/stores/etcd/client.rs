@@ -44,7 +44,8 @@ impl EtcdClient {
     }
 
     async fn values(&self) -> Result<Values> {
-        let value = |pair: KeyValue| (pair.key, (String::from_utf8_lossy(&pair.value).into_owned(), Some(pair.modified)));
+        let value =
+            |pair: KeyValue| (pair.key, (String::from_utf8_lossy(&pair.value).into_owned(), Some(pair.modified)));
         Ok(self.link.list(&self.prefix).await?.into_iter().map(value).collect())
     }
 }

@@ -159,7 +159,8 @@ impl EtcdLink {
     /// `ETCD_ENDPOINTS` is unset or invalid.
     pub fn from_env(timeout: Duration) -> Result<Self> {
         let endpoints = required("ETCD_ENDPOINTS")?;
-        let endpoints: Vec<String> = endpoints.split(',').map(|endpoint| endpoint.trim_end_matches('/').to_owned()).collect();
+        let endpoints: Vec<String> =
+            endpoints.split(',').map(|endpoint| endpoint.trim_end_matches('/').to_owned()).collect();
         ensure!(
             endpoints.iter().all(|endpoint| endpoint.starts_with("http://")),
             "ETCD_ENDPOINTS must be URLs such as http://etcd-0:2379"

@@ -25,7 +25,8 @@ pub async fn seed(cycle: u32) -> Result<()> {
     for (name, cycle) in databases.iter().zip(cycle..) {
         connection.query_drop(format!("USE {}", quoted(name))).await?;
         match fill_database(&mut connection, cycle).await {
-            Err(error) if matches!(error.downcast_ref(), Some(Error::Server(refusal)) if DENIED.contains(&refusal.code)) => {}
+            Err(error) if matches!(error.downcast_ref(), Some(Error::Server(refusal)) if DENIED.contains(&refusal.code)) =>
+                {}
             written => written.with_context(|| format!("{name} cannot be written"))?,
         }
     }
@@ -40,7 +41,9 @@ pub async fn print() -> Result<()> {
     for database in databases {
         connection.query_drop(format!("USE {}", quoted(&database))).await?;
         let mut relations = BTreeMap::new();
-        for TableEntry { name, .. } in tables(&mut connection).await?.into_iter().filter(|table| table.name.starts_with(OWN)) {
+        for TableEntry { name, .. } in
+            tables(&mut connection).await?.into_iter().filter(|table| table.name.starts_with(OWN))
+        {
             let (_, contents) = read(&mut connection, &name).await.with_context(|| format!("{name} cannot be read"))?;
             let schema = database.clone();
             relations.insert(name, Relation { schema, definition: String::new(), contents });

@@ -50,7 +50,9 @@ pub fn quoted(name: &str) -> String {
 }
 
 async fn drop_all(connection: &mut Conn, prefix: &str) -> Result<()> {
-    for TableEntry { name, is_view } in tables(connection).await?.into_iter().filter(|table| table.name.starts_with(prefix)) {
+    for TableEntry { name, is_view } in
+        tables(connection).await?.into_iter().filter(|table| table.name.starts_with(prefix))
+    {
         let drop = format!("DROP {} IF EXISTS {}", if is_view { "VIEW" } else { "TABLE" }, quoted(&name));
         connection.query_drop(drop).await.with_context(|| format!("{name} cannot be dropped"))?;
     }

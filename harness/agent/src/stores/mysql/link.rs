@@ -67,7 +67,8 @@ fn verified(files: TlsFiles) -> SslOpts {
 }
 
 fn unverified(tls: Tls) -> SslOpts {
-    let identity =
-        tls.identity.map(|identity| ClientIdentity::new(identity.certificate.into_bytes().into(), identity.key.into_bytes().into()));
+    let identity = tls.identity.map(|identity| {
+        ClientIdentity::new(identity.certificate.into_bytes().into(), identity.key.into_bytes().into())
+    });
     SslOpts::default().with_danger_accept_invalid_certs(true).with_client_identity(identity)
 }

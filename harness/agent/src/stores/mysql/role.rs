@@ -31,7 +31,9 @@ pub async fn describe(address: &str) -> Result<Value> {
 
 /// The hosts that it replicates from; `None` if the user may not see them. Releases differ in their words.
 async fn sources(connection: &mut Conn) -> Result<Option<Vec<String>>> {
-    let host = |row: &Row| ["Source_Host", "Master_Host"].into_iter().find_map(|column| row.get_opt::<String, _>(column)?.ok());
+    let host = |row: &Row| {
+        ["Source_Host", "Master_Host"].into_iter().find_map(|column| row.get_opt::<String, _>(column)?.ok())
+    };
     for statement in ["SHOW REPLICA STATUS", "SHOW SLAVE STATUS"] {
         match connection.query::<Row, _>(statement).await {
             Err(Error::Server(_)) => {}

@@ -141,7 +141,8 @@ pub(super) async fn ensure_stream(js: &jetstream::Context, config: Config) -> Re
 pub(super) fn options(credentials: &Credentials) -> Result<ConnectOptions> {
     let mut options = match credentials.clone() {
         Credentials { password: Some(file), .. } if file.contains("BEGIN NATS USER JWT") => {
-            ConnectOptions::with_credentials(&file).with_context(|| format!("{} has no credentials", credentials.origin))?
+            ConnectOptions::with_credentials(&file)
+                .with_context(|| format!("{} has no credentials", credentials.origin))?
         }
         Credentials { password: Some(seed), .. } if is_nkey_seed(&seed) => ConnectOptions::with_nkey(seed),
         Credentials { user: Some(user), password, .. } => {

@@ -17,12 +17,22 @@ pub struct CredentialsTrial;
 
 #[async_trait]
 impl Trial for CredentialsTrial {
-    async fn attempt(&self, server: SocketAddr, mut credentials: Credentials, prefixes: &[String]) -> Result<Rights, Refusal> {
+    async fn attempt(
+        &self,
+        server: SocketAddr,
+        mut credentials: Credentials,
+        prefixes: &[String],
+    ) -> Result<Rights, Refusal> {
         let settings = NatsSettings { servers: vec![format!("nats://{server}")], tls: None, replicas: 1 };
         let (inboxes, subjects): (Vec<String>, Vec<String>) =
             prefixes.iter().cloned().partition(|prefix| prefix.to_uppercase().contains("INBOX"));
         let mut all = vec![None];
-        all.extend(inboxes.iter().filter(|inbox| *inbox != "_INBOX.").map(|inbox| Some(inbox.trim_end_matches('.').to_owned())));
+        all.extend(
+            inboxes
+                .iter()
+                .filter(|inbox| *inbox != "_INBOX.")
+                .map(|inbox| Some(inbox.trim_end_matches('.').to_owned())),
+        );
         let mut writes = Ok(());
         for inbox in all {
             credentials.inbox = inbox;

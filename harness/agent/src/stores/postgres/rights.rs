@@ -22,7 +22,9 @@ impl Trial for CredentialsTrial {
     async fn attempt(&self, server: SocketAddr, credentials: Credentials, _: &[String]) -> Result<Rights, Refusal> {
         let mut config = Config::new();
         config.host(server.ip().to_string()).port(server.port()).connect_timeout(ANSWERS_WITHIN);
-        let client = connect_with(&with_credentials(config, &credentials), Rustls(Some(credentials.clone()))).await.map_err(refusal)?;
+        let client = connect_with(&with_credentials(config, &credentials), Rustls(Some(credentials.clone())))
+            .await
+            .map_err(refusal)?;
         let writes = rows(&client, MAY_CREATE).await?.pop().map(drop).context("the user may not create a table");
         Ok(Rights::new(credentials, writes))
     }

@@ -32,7 +32,8 @@ impl MakeTlsConnect<Socket> for Rustls {
 
     fn make_tls_connect(&mut self, host: &str) -> anyhow::Result<Handshake> {
         let credentials = self.0.clone().map_or_else(credentials::client, Ok)?;
-        let config = credentials::tls(&credentials, TlsFiles::from_env("PG", env)?.as_ref())?.context("PG_TLS_CA is not set")?;
+        let config =
+            credentials::tls(&credentials, TlsFiles::from_env("PG", env)?.as_ref())?.context("PG_TLS_CA is not set")?;
         Ok(Handshake(Arc::new(config).into(), host.to_owned().try_into()?))
     }
 }

@@ -80,9 +80,17 @@ impl Server {
 
     /// The databases with keys, in ascending order.
     fn databases(&self) -> Vec<Keyspace> {
-        let database =
-            |(name, value): (&str, &str)| Some(Keyspace { number: name.strip_prefix("db")?.parse().ok()?, has_expiries: !value.contains("expires=0,") });
-        if self.0.is_empty() { vec![Keyspace { number: 0, has_expiries: true }] } else { self.fields().filter_map(database).collect() }
+        let database = |(name, value): (&str, &str)| {
+            Some(Keyspace {
+                number: name.strip_prefix("db")?.parse().ok()?,
+                has_expiries: !value.contains("expires=0,"),
+            })
+        };
+        if self.0.is_empty() {
+            vec![Keyspace { number: 0, has_expiries: true }]
+        } else {
+            self.fields().filter_map(database).collect()
+        }
     }
 
     /// Whether it evicts keys without a TTL when its memory is full.

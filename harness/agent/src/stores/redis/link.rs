@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
-use gauntlet_core::credentials::{Credentials, ClientCredentials};
+use gauntlet_core::credentials::{ClientCredentials, Credentials};
 use redis::aio::{ConnectionLike, ConnectionManager, ConnectionManagerConfig, MultiplexedConnection};
 use redis::cluster::ClusterClientBuilder;
 use redis::cluster_async::ClusterConnection;
@@ -132,7 +132,12 @@ impl RedisSettings {
     ///
     /// # Errors
     /// Connecting failed or timed out, or the credentials were refused.
-    pub async fn open(&self, node: &str, credentials: &Credentials, timeouts: Timeouts) -> Result<MultiplexedConnection> {
+    pub async fn open(
+        &self,
+        node: &str,
+        credentials: &Credentials,
+        timeouts: Timeouts,
+    ) -> Result<MultiplexedConnection> {
         let config = AsyncConnectionConfig::new()
             .set_connection_timeout(Some(timeouts.connect))
             .set_response_timeout(Some(timeouts.response));
@@ -143,7 +148,12 @@ impl RedisSettings {
             .with_context(|| format!("{node} cannot be connected to"))
     }
 
-    async fn log_in(&self, node: &str, credentials: &Credentials, config: AsyncConnectionConfig) -> Result<MultiplexedConnection> {
+    async fn log_in(
+        &self,
+        node: &str,
+        credentials: &Credentials,
+        config: AsyncConnectionConfig,
+    ) -> Result<MultiplexedConnection> {
         let info = self.node(node)?;
         let mut user = info.redis_settings().clone();
         if let Some(name) = &credentials.user {

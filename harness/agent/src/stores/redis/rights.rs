@@ -1,5 +1,5 @@
-//! What credentials may do on a Redis or a Sentinel. Rights are checked before anything else, so a replica and a node that
-//! does not own the key tell them too.
+//! What credentials may do on a Redis or a Sentinel. Rights are checked before anything else, so a replica and a node
+//! that does not own the key tell them too.
 
 use std::net::SocketAddr;
 
@@ -16,7 +16,12 @@ pub struct CredentialsTrial;
 
 #[async_trait]
 impl Trial for CredentialsTrial {
-    async fn attempt(&self, server: SocketAddr, mut credentials: Credentials, prefixes: &[String]) -> Result<Rights, Refusal> {
+    async fn attempt(
+        &self,
+        server: SocketAddr,
+        mut credentials: Credentials,
+        prefixes: &[String],
+    ) -> Result<Rights, Refusal> {
         let timeouts = Timeouts { connect: ANSWERS_WITHIN, response: ANSWERS_WITHIN };
         let settings = RedisSettings::from_env(|_| None)?;
         let connection = &mut settings.open(&server.to_string(), &credentials, timeouts).await.map_err(refusal)?;

@@ -130,7 +130,8 @@ impl Router {
     /// The single server, or the one that Sentinels have chosen last.
     /// A server that has since become a replica is refused.
     async fn only_primary(&self) -> Result<String> {
-        let Some(Watched { primary, .. }) = self.watched().await?.into_iter().max_by_key(|primary| primary.epoch) else {
+        let Some(Watched { primary, .. }) = self.watched().await?.into_iter().max_by_key(|primary| primary.epoch)
+        else {
             return single_address(&self.settings.url);
         };
         ensure!(

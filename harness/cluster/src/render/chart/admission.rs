@@ -39,7 +39,8 @@ pub(super) async fn admitted(
         {
             return Err(refused("whose namespace is not this run's"));
         }
-        let is_confirmed = chart.objects.iter().chain(&chart.later_hooks).any(|rendered| name_of(rendered) == name_of(&object));
+        let is_confirmed =
+            chart.objects.iter().chain(&chart.later_hooks).any(|rendered| name_of(rendered) == name_of(&object));
         if access.is_shared && !is_namespaced && !is_confirmed {
             return Err(refused("which was not confirmed, since `helm template` does not show it")
                 .hint("turn it off in the values, or use a cluster of the run's own"));

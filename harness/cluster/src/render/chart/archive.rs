@@ -109,9 +109,12 @@ fn lock(chart: &Path) -> Result<Value, Error> {
 /// The dependencies with these comma-separated names, each once, in the versions that the lock has for them.
 fn wanted(metadata: &Value, lock: &Value, names: &str) -> Vec<Value> {
     let mut wanted = Vec::new();
-    for declared in list(metadata, "dependencies").filter(|dependency| names.split(',').any(|name| dependency["name"] == name.trim())) {
-        let version =
-            &list(lock, "dependencies").find(|dependency| dependency["name"] == declared["name"]).unwrap_or(declared)["version"];
+    for declared in list(metadata, "dependencies")
+        .filter(|dependency| names.split(',').any(|name| dependency["name"] == name.trim()))
+    {
+        let version = &list(lock, "dependencies")
+            .find(|dependency| dependency["name"] == declared["name"])
+            .unwrap_or(declared)["version"];
         let dependency = json!({"name": declared["name"], "repository": declared["repository"], "version": version});
         if !wanted.contains(&dependency) {
             wanted.push(dependency);

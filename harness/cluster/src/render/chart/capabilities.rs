@@ -84,7 +84,8 @@ async fn lacking<'a>(access: &Access, api_versions: &'a [String]) -> Result<Lack
 
 /// The group, version and kind of `[GROUP/]VERSION[/KIND]`. What is absent is empty.
 pub(super) fn parts(api: &str) -> [&str; 3] {
-    let (rest, kind) = api.rsplit_once('/').filter(|(_, kind)| kind.starts_with(char::is_uppercase)).unwrap_or((api, ""));
+    let (rest, kind) =
+        api.rsplit_once('/').filter(|(_, kind)| kind.starts_with(char::is_uppercase)).unwrap_or((api, ""));
     let (group, version) = rest.split_once('/').unwrap_or(("", rest));
     [group, version, kind]
 }

@@ -167,12 +167,19 @@ impl Package {
     /// Records the objects of the documents, and leaves in those only the ones that are installed.
     fn sort(&mut self, documents: &mut [Document]) {
         let selected_objects = |is_template: bool| -> Vec<Value> {
-            documents.iter().filter(|document| document.is_template() == is_template).flat_map(|document| document.objects.clone()).collect()
+            documents
+                .iter()
+                .filter(|document| document.is_template() == is_template)
+                .flat_map(|document| document.objects.clone())
+                .collect()
         };
         self.definitions = selected_objects(false);
         let objects = self.placed(selected_objects(true)).into_iter().filter(|object| object["kind"] != "Namespace");
         (self.objects, self.later_hooks) = objects.partition(hooks::is_installed);
-        documents.iter_mut().filter(|document| document.is_template()).for_each(|document| document.objects.retain(hooks::is_installed));
+        documents
+            .iter_mut()
+            .filter(|document| document.is_template())
+            .for_each(|document| document.objects.retain(hooks::is_installed));
     }
 }
 

@@ -39,8 +39,13 @@ pub(super) async fn changed_documents(all: Vec<Document>, kustomizations: &[Valu
     let (templates, mut documents): (Vec<Document>, Vec<Document>) = all.into_iter().partition(Document::is_template);
     let objects = templates.iter().flat_map(|template| template.objects.clone()).collect();
     for object in changed(objects, kustomizations).await? {
-        let is_same_object = |rendered: &Value| rendered["kind"] == object["kind"] && rendered["metadata"]["name"] == object["metadata"]["name"];
-        let template = templates.iter().find(|template| template.objects.iter().any(is_same_object)).map(|template| template.template.clone());
+        let is_same_object = |rendered: &Value| {
+            rendered["kind"] == object["kind"] && rendered["metadata"]["name"] == object["metadata"]["name"]
+        };
+        let template = templates
+            .iter()
+            .find(|template| template.objects.iter().any(is_same_object))
+            .map(|template| template.template.clone());
         documents.push(Document { template: template.unwrap_or_default(), objects: vec![object] });
     }
     Ok(documents)

@@ -1,7 +1,7 @@
 //! Whether requests were served within their limits, whenever no outage was tolerated.
 
 use super::Judgement;
-use super::outages::{ToleratedOutage, PAUSE_US, StoreOutages, Tolerable, is_lost_together};
+use super::outages::{PAUSE_US, StoreOutages, Tolerable, ToleratedOutage, is_lost_together};
 use crate::checks::input::{Failures, Latency, Unavailability};
 use crate::words::seconds;
 use crate::{Check, CheckResult, Finding, Metric, Outcome, check_kinds, findings, names};
@@ -102,13 +102,20 @@ impl Demand {
         results
     }
 
-    fn tolerated_outages<'j>(&self, judgement: &'j Judgement, outages: &StoreOutages, tolerable: Tolerable) -> Vec<ToleratedOutage<'j>> {
+    fn tolerated_outages<'j>(
+        &self,
+        judgement: &'j Judgement,
+        outages: &StoreOutages,
+        tolerable: Tolerable,
+    ) -> Vec<ToleratedOutage<'j>> {
         let is_own_defect = |tolerated_outage: &ToleratedOutage<'_>| {
             let mut own = tolerated_outage.fault.targets.iter().filter(|target| self.servers.contains(&target.key()));
             self.needs_spread && own.any(is_lost_together)
         };
         let mut tolerated_outages = judgement.tolerated_outages(&self.servers, tolerable, outages);
-        tolerated_outages.retain(|tolerated_outage| tolerated_outage.window.overlaps(self.window) && !is_own_defect(tolerated_outage));
+        tolerated_outages.retain(|tolerated_outage| {
+            tolerated_outage.window.overlaps(self.window) && !is_own_defect(tolerated_outage)
+        });
         tolerated_outages
     }
 
@@ -157,7 +164,8 @@ impl Demand {
         let gaps = gaps.map(|(_, gap)| TimeWindow { from_us: gap.from_us, to_us: gap.to_us });
         let outage = gaps.filter(|gap| gap.length_us() > PAUSE_US || has_failure(gap)).max_by_key(tolerated_us)?;
         let reasons = tolerated_outages.iter().filter(|tolerated_outage| tolerated_outage.window.overlaps(outage));
-        let closest = reasons.min_by_key(|tolerated_outage| tolerated_outage.window.from_us.abs_diff(outage.from_us))?;
+        let closest =
+            reasons.min_by_key(|tolerated_outage| tolerated_outage.window.from_us.abs_diff(outage.from_us))?;
         Some((tolerated_us(&outage), closest.reason()))
     }
 }

@@ -1,5 +1,5 @@
-//! Whether accepted jobs succeed while pods are only shut down gracefully. A job that ends as failed is not lost, and its
-//! submission is no failed request, so no other check sees it.
+//! Whether accepted jobs succeed while pods are only shut down gracefully. A job that ends as failed is not lost, and
+//! its submission is no failed request, so no other check sees it.
 
 use super::outages::{StoreOutages, Tolerable};
 use super::{Judgement, SETTLES_WITHIN_US};
@@ -59,8 +59,11 @@ impl Completion {
     fn untolerated(&self, judgement: &Judgement) -> Vec<TimeWindow> {
         let targets = || judgement.faults.iter().flat_map(|fault| &fault.targets);
         let settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);
-        let downtimes =
-            judgement.tolerated_outages(&targets().map(Target::key).collect(), Tolerable::Failover, &StoreOutages::new());
+        let downtimes = judgement.tolerated_outages(
+            &targets().map(Target::key).collect(),
+            Tolerable::Failover,
+            &StoreOutages::new(),
+        );
         let abrupt = targets().filter(|target| target.impact != Impact::Stopped).map(settled);
         let tolerated = downtimes.iter().map(|tolerated_outage| tolerated_outage.window).chain(abrupt);
         let tolerated: Vec<TimeWindow> = tolerated.map(|window| window.widened(micros(self.done_within), 0)).collect();

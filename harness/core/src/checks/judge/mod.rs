@@ -67,7 +67,10 @@ impl Judgement {
         let data = data.map(|result| self.attributed(result));
         let outages = self.store_outages(&histories);
         let availability = self.demands.iter().flat_map(|demand| demand.check(self, &outages, &histories));
-        let jobs = self.completions.iter().filter_map(|completion| completion.check(self, &final_states(histories(&completion.client)?)));
+        let jobs = self
+            .completions
+            .iter()
+            .filter_map(|completion| completion.check(self, &final_states(histories(&completion.client)?)));
         let is_undisturbed = self.faults.is_empty() && self.situations.is_empty();
         data.chain(availability).chain(jobs).filter(|result| result.is_failed() || !is_undisturbed).collect()
     }

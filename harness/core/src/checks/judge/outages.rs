@@ -108,7 +108,11 @@ impl Judgement {
                 let is_last = !has_others && leaves_no_replica(&hit);
                 let followed = is_callee.then(|| outages.get(workload).map_or(&[][..], Vec::as_slice));
                 let windows = downtimes(&hit, tolerable, *failover, followed, is_last).into_iter();
-                tolerated_outages.extend(windows.map(|window| ToleratedOutage { window, fault: hit.fault, target: hit.target }));
+                tolerated_outages.extend(windows.map(|window| ToleratedOutage {
+                    window,
+                    fault: hit.fault,
+                    target: hit.target,
+                }));
             }
         }
         tolerated_outages

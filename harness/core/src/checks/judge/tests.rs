@@ -254,7 +254,11 @@ fn the_members_of_a_store_stub_for_each_other_across_workloads() {
             ..Judgement::default()
         };
         let tolerated_outages = judgement.tolerated_outages(&servers, Tolerable::Failover, &Default::default());
-        assert_eq!(tolerated_outages.iter().any(|excuse| excuse.window.contains(150 * SECOND)), expected, "{lost:?} {servers:?}");
+        assert_eq!(
+            tolerated_outages.iter().any(|excuse| excuse.window.contains(150 * SECOND)),
+            expected,
+            "{lost:?} {servers:?}"
+        );
     }
 }
 

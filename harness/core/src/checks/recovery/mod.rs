@@ -91,7 +91,7 @@ impl Recovery {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Outcome::{Failed, Passed, Inconclusive};
+    use crate::Outcome::{Failed, Inconclusive, Passed};
 
     fn service(name: &str) -> OperationGroup {
         OperationGroup::Service(name.to_owned())

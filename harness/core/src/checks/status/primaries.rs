@@ -38,7 +38,9 @@ impl StatusCheck {
         let Some(by) = successors(status) else {
             let has_survivor = |group: &Group| group.members.iter().any(|member| !lost.contains(&member.pod));
             return match status.silence() {
-                Some(why) if status.groups.is_empty() || status.groups.iter().any(has_survivor) => self.inconclusive(why),
+                Some(why) if status.groups.is_empty() || status.groups.iter().any(has_survivor) => {
+                    self.inconclusive(why)
+                }
                 _ => self.late("no other member is a primary"),
             };
         };

@@ -39,7 +39,9 @@ impl StatusCheck {
 
     pub(super) fn sentinels_to_spare(&self, status: &Status) -> Decision {
         let decision = self.sentinels_agree(status);
-        let Some(needed) = needed(status) else { return problem(status).map_or(decision, |why| self.inconclusive(why)) };
+        let Some(needed) = needed(status) else {
+            return problem(status).map_or(decision, |why| self.inconclusive(why));
+        };
         let of = status.sentinels.len();
         if decision.state != State::Met || needed < of {
             return decision;

@@ -70,9 +70,9 @@ impl PromisedValue {
         let mut members = status.groups.iter().flat_map(|group| &group.members);
         Some(match members.find(|member| !values.contains_key(&member.pod)) {
             _ if !differences.is_empty() => self.check.failed(Compared { properties, differences }),
-            Some(member) => {
-                self.check.inconclusive(StatusUnknown { why: format!("{} did not return its {}", member.pod, self.name) })
-            }
+            Some(member) => self
+                .check
+                .inconclusive(StatusUnknown { why: format!("{} did not return its {}", member.pod, self.name) }),
             None => self.check.passed(Compared { properties, differences }),
         })
     }
@@ -96,7 +96,8 @@ impl StatusCheck {
             _ => None,
         };
         let Some(own) = status.groups.iter().find(|group| group.holds == Holds::TestStream) else {
-            return self.inconclusive(status.silence().unwrap_or("the stream of Gauntlet's client is missing".to_owned()));
+            return self
+                .inconclusive(status.silence().unwrap_or("the stream of Gauntlet's client is missing".to_owned()));
         };
         let (streams, others): (BTreeMap<String, usize>, BTreeMap<String, usize>) =
             status.groups.iter().filter_map(size_of).partition(|(name, _)| promised.contains(name));

@@ -1,7 +1,7 @@
 //! Each condition on short recordings: when it is met, and what the results are if the wait ends.
 
 use super::*;
-use crate::Outcome::{self, Failed, Passed, Inconclusive, Warning};
+use crate::Outcome::{self, Failed, Inconclusive, Passed, Warning};
 use crate::status::{Agreement, Confirmation, Group, Health, Holds, Member, Position, Role, Sentinel};
 
 const SECOND_US: u64 = 1_000_000;
@@ -97,7 +97,10 @@ fn a_stream_that_is_not_healthy_before_a_fault_is_no_failure() {
 #[test]
 fn a_store_must_have_had_its_copies_at_some_time() {
     let condition = Condition::Copies([("the data".to_owned(), 3)].into());
-    assert_outcomes(&condition, &[("P r l", Passed), ("P r r|P r d", Passed), ("P P r", Failed), ("P r s|P d r", Failed)]);
+    assert_outcomes(
+        &condition,
+        &[("P r l", Passed), ("P r r|P r d", Passed), ("P P r", Failed), ("P r s|P d r", Failed)],
+    );
 }
 
 #[test]

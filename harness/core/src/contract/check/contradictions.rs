@@ -173,7 +173,8 @@ fn pipelines(validation: &mut Validation<'_>) {
     let limits = validation.contract.objectives.drain.iter().flat_map(|drain| &drain.unavailable_at_most);
     for limit in limits.filter(|limit| limit.interrupted_at_most.is_some()) {
         if validation.contract.stores.iter().any(|store| store.name.value == limit.of.value) {
-            validation.add(&limit.of, format!("`interruptedAtMost` is for pipelines, and `{}` is a store", limit.of.value));
+            validation
+                .add(&limit.of, format!("`interruptedAtMost` is for pipelines, and `{}` is a store", limit.of.value));
         }
     }
 }

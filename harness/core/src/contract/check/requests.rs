@@ -167,7 +167,8 @@ mod tests {
         ] {
             let text =
                 format!("name: a\noverlays: {{a: {{path: a}}}}\npromises: []\nrecords: [{{name: notes, {entry}}}]");
-            let problems = Contract::parse("system.yaml", &text).err().map(|error| error.to_string()).unwrap_or_default();
+            let problems =
+                Contract::parse("system.yaml", &text).err().map(|error| error.to_string()).unwrap_or_default();
             assert!(problems.contains(expected) && problems.is_empty() == expected.is_empty(), "{entry}: {problems}");
         }
     }

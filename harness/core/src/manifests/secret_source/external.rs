@@ -68,7 +68,8 @@ fn namespaces<'a>(manifests: &Manifests<'a>, spec: &Value) -> BTreeSet<&'a str> 
         let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
         let labels: BTreeMap<&str, &str> = labels.chain([("kubernetes.io/metadata.name", *name)]).collect();
         let mut selectors = list(spec, "namespaceSelectors").chain([&spec["namespaceSelector"]]);
-        list(spec, "namespaces").any(|listed| listed == *name) || selectors.any(|selector| selector.is_object() && selects(selector, &labels))
+        list(spec, "namespaces").any(|listed| listed == *name)
+            || selectors.any(|selector| selector.is_object() && selects(selector, &labels))
     };
     manifests.namespaces().into_iter().filter(is_meant).collect()
 }
@@ -83,7 +84,8 @@ pub(super) fn is_self_contained(manifests: &Manifests<'_>, manifest: &Manifest) 
         }
         let named = entry["sourceRef"].get("storeRef").unwrap_or(&spec["secretStoreRef"]);
         let stores = manifests.by_kind(text(&named["kind"]).unwrap_or("SecretStore"));
-        let mut providers = stores.filter(|store| named["name"] == store.name()).map(|store| &store.object["spec"]["provider"]);
+        let mut providers =
+            stores.filter(|store| named["name"] == store.name()).map(|store| &store.object["spec"]["provider"]);
         providers.any(|provider| provider["fake"].is_object())
     };
     manifest.kind() == "ExternalSecret"

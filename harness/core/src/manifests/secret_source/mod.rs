@@ -76,7 +76,9 @@ pub fn sources<'a>(manifests: &Manifests<'a>) -> Vec<SecretSource<'a>> {
             source.merge(SecretSource::from_secret(secret));
         }
     }
-    all.into_values().map(|source| SecretSource { is_complete: source.is_complete && !source.is_addition, ..source }).collect()
+    all.into_values()
+        .map(|source| SecretSource { is_complete: source.is_complete && !source.is_addition, ..source })
+        .collect()
 }
 
 impl<'a> SecretSource<'a> {

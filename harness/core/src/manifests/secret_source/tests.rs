@@ -16,7 +16,9 @@ fn listed(text: &str) -> String {
     let mut words = Vec::new();
     for source in sources(&Manifests::new(&all)) {
         words.push(format!("{}/{}", source.namespace, source.name));
-        words.extend(source.keys.iter().map(|(key, parts)| format!("{key}={}", String::from_iter(parts.iter().map(part)))));
+        words.extend(
+            source.keys.iter().map(|(key, parts)| format!("{key}={}", String::from_iter(parts.iter().map(part)))),
+        );
         words.extend((!source.is_complete).then(|| "…".to_owned()));
     }
     words.join(" ")

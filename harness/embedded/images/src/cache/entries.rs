@@ -62,7 +62,9 @@ impl Entry {
     }
 
     pub fn link_target(&self) -> Option<PathBuf> {
-        self.record("linkpath").or(self.header.link_name_bytes().as_deref()).map(|target| OsStr::from_bytes(target).into())
+        self.record("linkpath")
+            .or(self.header.link_name_bytes().as_deref())
+            .map(|target| OsStr::from_bytes(target).into())
     }
 
     pub fn kind(&self) -> EntryType {
@@ -90,7 +92,11 @@ impl Entry {
     }
 
     fn record(&self, key: &str) -> Option<&[u8]> {
-        self.records.iter().rfind(|record| record.0 == key).map(|record| &record.1[..]).filter(|value| !value.is_empty())
+        self.records
+            .iter()
+            .rfind(|record| record.0 == key)
+            .map(|record| &record.1[..])
+            .filter(|value| !value.is_empty())
     }
 }
 

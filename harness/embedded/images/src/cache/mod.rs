@@ -168,7 +168,9 @@ impl Cache {
     /// layers stay. Returns the bytes that were removed and that remain.
     pub fn shrink(&self, limit: u64) -> io::Result<(u64, u64)> {
         let locks = fs::read_dir(self.directory.join("index"))?.flatten().map(|entry| entry.path());
-        let entry = |path: PathBuf| Some((path.metadata().and_then(|metadata| metadata.modified()).ok()?, size_of(&path), path));
+        let entry = |path: PathBuf| {
+            Some((path.metadata().and_then(|metadata| metadata.modified()).ok()?, size_of(&path), path))
+        };
         let mut entries: Vec<_> = locks.filter(|path| path.extension().is_none()).filter_map(entry).collect();
         entries.sort();
         let before: u64 = entries.iter().filter_map(|(_, size, _)| *size).sum();

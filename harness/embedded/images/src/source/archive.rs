@@ -163,7 +163,9 @@ impl Archive {
 /// Podman gives images that it has built the registry `localhost`, which manifests leave out.
 fn is_name_of(name: &str, wanted: &Reference) -> bool {
     let spellings = [name, name.strip_prefix("localhost/").unwrap_or(name)];
-    spellings.iter().any(|name| name.contains([':', '/']) && name.parse::<Reference>().is_ok_and(|reference| reference == *wanted))
+    spellings
+        .iter()
+        .any(|name| name.contains([':', '/']) && name.parse::<Reference>().is_ok_and(|reference| reference == *wanted))
 }
 
 #[async_trait]

@@ -117,7 +117,8 @@ struct Root {
 fn offer(digest: String, origin: Origin, config: &[u8], blobs: Vec<Blob>) -> Result<AvailableImage, Failure> {
     let file: ConfigFile = serde_json::from_slice(config).map_err(Failure::unusable("its configuration is invalid"))?;
     let os = file.os.filter(|os| !os.to_string().is_empty()).unwrap_or(Os::Linux);
-    let architecture = file.architecture.filter(|architecture| !architecture.to_string().is_empty()).unwrap_or_default();
+    let architecture =
+        file.architecture.filter(|architecture| !architecture.to_string().is_empty()).unwrap_or_default();
     if !is_this_machine(&os, &architecture) {
         return Err(other_platform(&format!("{os}/{architecture}")));
     }
@@ -136,13 +137,17 @@ fn offer(digest: String, origin: Origin, config: &[u8], blobs: Vec<Blob>) -> Res
 
 /// The digest of the entry for this machine's platform. One without a variant runs on every processor of its kind.
 fn for_this_machine(entries: &[ImageIndexEntry]) -> Result<&str, Failure> {
-    let fits =
-        |entry: &&ImageIndexEntry| entry.platform.as_ref().is_none_or(|platform| is_this_machine(&platform.os, &platform.architecture));
-    let rank =
-        |entry: &&ImageIndexEntry| entry.platform.as_ref().map_or((true, None), |platform| (false, platform.variant.clone()));
+    let fits = |entry: &&ImageIndexEntry| {
+        entry.platform.as_ref().is_none_or(|platform| is_this_machine(&platform.os, &platform.architecture))
+    };
+    let rank = |entry: &&ImageIndexEntry| {
+        entry.platform.as_ref().map_or((true, None), |platform| (false, platform.variant.clone()))
+    };
     let found = entries.iter().filter(fits).min_by_key(rank).map(|entry| entry.digest.as_str());
     let platforms = entries.iter().filter_map(|entry| entry.platform.as_ref());
-    let others = || platforms.map(|platform| format!("{}/{}", platform.os, platform.architecture)).collect::<Vec<_>>().join(", ");
+    let others = || {
+        platforms.map(|platform| format!("{}/{}", platform.os, platform.architecture)).collect::<Vec<_>>().join(", ")
+    };
     found.ok_or_else(|| other_platform(&others()))
 }
 

@@ -88,9 +88,13 @@ pub async fn find(
             Err(denial) => return Err(repository.failure(&denial)),
         }
     }
-    let tried =
-        if candidates.all.len() > 1 { "refuses the credentials" } else { "wants credentials, or has no such repository" };
-    let problem = candidates.problem.map(|problem| format!(" (the credentials of this user: {problem})")).unwrap_or_default();
+    let tried = if candidates.all.len() > 1 {
+        "refuses the credentials"
+    } else {
+        "wants credentials, or has no such repository"
+    };
+    let problem =
+        candidates.problem.map(|problem| format!(" (the credentials of this user: {problem})")).unwrap_or_default();
     Err(Failure::Unavailable(format!("{host} {tried}: {}{problem}", refusal.unwrap_or_default())))
 }
 
@@ -111,7 +115,9 @@ fn failed(host: &str) -> impl Fn(embedded_transfer::Failure) -> Failure {
 async fn client(host: &str, authorities: &[PathBuf], notify: Notify) -> Result<Client, Failure> {
     let directories =
         AUTHORITIES.iter().flat_map(|directory| Path::new(directory).join(host).read_dir()).flatten().flatten();
-    let installed = directories.map(|entry| entry.path()).filter(|path| path.extension().is_some_and(|extension| extension == "crt"));
+    let installed = directories
+        .map(|entry| entry.path())
+        .filter(|path| path.extension().is_some_and(|extension| extension == "crt"));
     let mut trusted = Vec::new();
     for path in installed.chain(authorities.iter().cloned()) {
         let doing = format!("cannot read {}", path.display());
@@ -169,7 +175,8 @@ impl Repository {
             let errors = serde_json::from_slice::<OciEnvelope>(&document).map_or(vec![], |envelope| envelope.errors);
             return Ok(Err(Denial { status, errors }));
         }
-        let stated = stated.as_ref().and_then(|header| header.to_str().ok()).filter(|stated| digest::digits(stated).is_ok());
+        let stated =
+            stated.as_ref().and_then(|header| header.to_str().ok()).filter(|stated| digest::digits(stated).is_ok());
         if let Some(expected) = Some(version).filter(|version| version.contains(':')).or(stated) {
             let checked = digest::check(expected, &digest::sha256(&document));
             checked.map_err(Failure::unusable(format!("{host} sent a wrong manifest")))?;

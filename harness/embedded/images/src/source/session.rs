@@ -21,7 +21,8 @@ impl Challenge {
     /// That of the answer to a request for `url`. A server to which a registry redirects gets no credentials.
     pub fn from_response(url: &str, response: &Response) -> Option<Self> {
         Url::parse(url).ok().filter(|url| url.origin() == response.url().origin())?;
-        let headers = response.headers().get_all(WWW_AUTHENTICATE).into_iter().filter_map(|header| header.to_str().ok());
+        let headers =
+            response.headers().get_all(WWW_AUTHENTICATE).into_iter().filter_map(|header| header.to_str().ok());
         let headers: Vec<&str> = headers.collect();
         // Otherwise a registry could name a cloud's metadata service, and would be sent the token in its answer.
         let is_as_secure = |service: &Url| service.scheme() == "https" || response.url().scheme() == "http";
@@ -33,7 +34,9 @@ impl Challenge {
 fn token_service(header: &str) -> Option<Url> {
     let mut challenges = http_auth::ChallengeParser::new(header).map_while(Result::ok);
     let bearer = challenges.find(|challenge| challenge.scheme.eq_ignore_ascii_case("bearer"))?;
-    let value = |name| bearer.params.iter().find(|param| param.0.eq_ignore_ascii_case(name)).map(|param| param.1.to_unescaped());
+    let value = |name| {
+        bearer.params.iter().find(|param| param.0.eq_ignore_ascii_case(name)).map(|param| param.1.to_unescaped())
+    };
     Url::parse_with_params(&value("realm")?, value("service").map(|service| ("service", service))).ok()
 }
 

@@ -226,7 +226,11 @@ mod tests {
         store.add(&SERVICES, "ns", json!({"metadata": {"name": "db"}, "spec": alias}));
         for (name, expected) in [("db.example", true), ("a.db.example", true), (NAME, true), ("adb.example", false)] {
             let (answer, _) = answers.lookup("10.244.1.2".parse().unwrap(), name, RecordType::A);
-            assert_eq!(answer.answers.iter().any(|answer| answer.data == Data::A([10, 96, 0, 20].into())), expected, "{name}");
+            assert_eq!(
+                answer.answers.iter().any(|answer| answer.data == Data::A([10, 96, 0, 20].into())),
+                expected,
+                "{name}"
+            );
         }
     }
 

@@ -126,19 +126,32 @@ mod tests {
             (late * 2, true, false, false, Duration::MAX),
         ] {
             let now = start + after;
-            assert_eq!(newcomers.update([PodStart { template: "web-", address: POD, has_started }].into_iter(), now), has_changed, "{after:?}");
+            assert_eq!(
+                newcomers.update([PodStart { template: "web-", address: POD, has_started }].into_iter(), now),
+                has_changed,
+                "{after:?}"
+            );
             assert_eq!(newcomers.addresses().contains(&POD), is_new, "{after:?}");
             assert_eq!(newcomers.next_within(now), next, "{after:?}");
             assert_eq!(newcomers.drawn_delay(POD), (after == late).then_some(delay), "{after:?}");
         }
         assert!(!newcomers.update(std::iter::empty(), start + late * 3));
-        assert!(newcomers.update([PodStart { template: "other", address: POD, has_started: true }].into_iter(), start + late * 3), "the address has a new owner");
+        assert!(
+            newcomers.update(
+                [PodStart { template: "other", address: POD, has_started: true }].into_iter(),
+                start + late * 3
+            ),
+            "the address has a new owner"
+        );
     }
 
     #[test]
     fn without_a_delay_there_are_no_newcomers() {
         let mut newcomers = newcomers(Duration::ZERO);
-        assert!(!newcomers.update([PodStart { template: "web-", address: POD, has_started: false }].into_iter(), Instant::now()));
+        assert!(
+            !newcomers
+                .update([PodStart { template: "web-", address: POD, has_started: false }].into_iter(), Instant::now())
+        );
         assert!(newcomers.addresses().is_empty());
         assert_eq!(newcomers.next_within(Instant::now()), Duration::MAX);
     }

@@ -49,8 +49,8 @@ impl AttachedPods {
     pub fn addresses(&self) -> PodAddresses {
         let placed = self.attached.iter().map(|(uid, pod)| {
             let owner = self.objects.get(uid).and_then(|object| list_at(object, "/metadata/ownerReferences").first());
-            let workload =
-                owner.map(|owner| workload_of(object::str_at(owner, "/kind"), object::str_at(owner, "/name"), &pod.labels));
+            let workload = owner
+                .map(|owner| workload_of(object::str_at(owner, "/kind"), object::str_at(owner, "/name"), &pod.labels));
             let namespace = pod.namespace.clone();
             (PodIdentity { namespace, name: pod.name.clone(), uid: uid.clone(), workload }, pod.address)
         });

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use chrono::{DateTime, Utc};
-use embedded_apimachinery::pvcs::pvc_names;
 use embedded_apimachinery::object;
+use embedded_apimachinery::pvcs::pvc_names;
 use embedded_apimachinery::quantity::Quantity;
 use serde_json::Value;
 use tokio_util::task::AbortOnDropHandle;

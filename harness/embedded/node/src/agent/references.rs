@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use embedded_apimachinery::pvcs::pvc_names;
 use embedded_apimachinery::object::{list_at, str_at};
+use embedded_apimachinery::pvcs::pvc_names;
 use embedded_apimachinery::resource::{CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, SECRETS};
 use embedded_apimachinery::{GroupResource, Store};
 use serde_json::Value;

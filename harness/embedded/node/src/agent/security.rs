@@ -37,8 +37,9 @@ pub fn user(pod: &Value, container: &Value, image_user: &str, accounts: &Account
             None => format!("container has runAsNonRoot and image will run as root {who}"),
         });
     }
-    let uid =
-        number.or(account.map(|account| account.uid)).ok_or_else(|| format!("the image has no user {user} in /etc/passwd"))?;
+    let uid = number
+        .or(account.map(|account| account.uid))
+        .ok_or_else(|| format!("the image has no user {user} in /etc/passwd"))?;
     let of_image =
         group.map(|group| accounts.group(group).ok_or_else(|| format!("the image has no group {group} in /etc/group")));
     let gid = id("runAsGroup").map(Ok).or(of_image).transpose()?.or(account.map(|account| account.gid)).unwrap_or(0);

@@ -9,9 +9,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use chrono::{DateTime, Utc};
-use embedded_apimachinery::pvcs::pvc_names;
 use embedded_apimachinery::delays::{Delay, DelayKind};
 use embedded_apimachinery::object::{self, Object};
+use embedded_apimachinery::pvcs::pvc_names;
 use embedded_apimachinery::resource::PODS;
 use embedded_apimachinery::timestamp;
 use tokio::sync::{mpsc, oneshot};

@@ -37,7 +37,9 @@ impl Exit {
     /// How much of the time for which it `waited` was left over from faults that had hindered its run.
     fn tolerated_us(&self, waited: TimeWindow, hindrances: &[TimeWindow]) -> u64 {
         // The API has whole seconds.
-        let met = hindrances.iter().filter(|hindrance| hindrance.from_us < self.ended_us + SECOND_US && self.started_us <= hindrance.to_us);
+        let met = hindrances
+            .iter()
+            .filter(|hindrance| hindrance.from_us < self.ended_us + SECOND_US && self.started_us <= hindrance.to_us);
         let Some(free_us) = met.map(|hindrance| hindrance.to_us).max() else { return 0 };
         waited.to_us.saturating_sub(waited.from_us.max(free_us)).min(LONGEST_US)
     }

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 impl InspectionContext {
-    /// Changes the outcome to inconclusive if the check fails only because these pods' probes timed out on an overloaded
-    /// machine since the scenario began, or after a minute of extreme pressure.
+    /// Changes the outcome to inconclusive if the check fails only because these pods' probes timed out on an
+    /// overloaded machine since the scenario began, or after a minute of extreme pressure.
     /// Otherwise adds why a container was killed.
     pub async fn unless_overloaded(
         &self,
@@ -25,7 +25,8 @@ impl InspectionContext {
             return result;
         }
         let snapshot = self.view().snapshot();
-        let is_named_pod = |pod: &&Arc<Pod>| pod.namespace().as_deref() == Some(namespace) && pods.contains(&pod.name_any());
+        let is_named_pod =
+            |pod: &&Arc<Pod>| pod.namespace().as_deref() == Some(namespace) && pods.contains(&pod.name_any());
         let present: Vec<Arc<Pod>> = snapshot.pods.iter().filter(is_named_pod).cloned().collect();
         // The cause cannot be determined for a deleted pod.
         if present.len() < pods.len() {
@@ -49,8 +50,9 @@ impl InspectionContext {
         if result.is_failed() { self.grading.processors.unless_pods_starved(result) } else { result }
     }
 
-    /// The result for a Job that has not succeeded `within` its time: failed, with its cause and log. It is inconclusive
-    /// if the Job might succeed elsewhere: with its real image and Secrets, or with hosts outside of the cluster.
+    /// The result for a Job that has not succeeded `within` its time: failed, with its cause and log. It is
+    /// inconclusive if the Job might succeed elsewhere: with its real image and Secrets, or with hosts outside of the
+    /// cluster.
     pub async fn judge_failed_job(&self, check: &Check, job: &WorkloadRef, within: Duration) -> CheckResult {
         let namespaces = BTreeSet::from([job.namespace.clone()]);
         let start = Start { workloads: std::slice::from_ref(job), ..self.start(&self.release, &namespaces) };

@@ -6,8 +6,8 @@
 //! - `inconclusive`: causes of a failure that are not the system's
 
 mod back_off;
-mod inconclusive;
 mod faults;
+mod inconclusive;
 mod intervals;
 pub(crate) mod noticed;
 mod steady_state;

@@ -33,7 +33,10 @@ impl ResultContext {
     fn workloads_behind(&self, subject: &Subject) -> Vec<Peer> {
         let absent = &self.release.system.absent_operators;
         let snapshot = self.view().snapshot();
-        let of_manifests = absent.dependents().keys().map(|dependent| WorkloadRef::new(&dependent.kind, &dependent.namespace, &dependent.name));
+        let of_manifests = absent
+            .dependents()
+            .keys()
+            .map(|dependent| WorkloadRef::new(&dependent.kind, &dependent.namespace, &dependent.name));
         let all = self.workloads.iter().cloned().chain(of_manifests);
         let peer = |WorkloadRef { kind, namespace, name, .. }| Peer { kind, namespace, name };
         match subject {

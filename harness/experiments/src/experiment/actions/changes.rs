@@ -20,7 +20,11 @@ use std::time::Duration;
 type Refusal = Option<String>;
 
 /// Changes each object in turn.
-pub(super) async fn change(experiment: &RunningExperiment<'_>, action: &Action, change: &Change) -> Result<Ending, Error> {
+pub(super) async fn change(
+    experiment: &RunningExperiment<'_>,
+    action: &Action,
+    change: &Change,
+) -> Result<Ending, Error> {
     for written in action.objects() {
         let selection = Selection::new(experiment.ctx, written).await?;
         let what = description(&selection.object);
@@ -107,7 +111,11 @@ async fn patch(
     Ok(None)
 }
 
-async fn delete(experiment: &RunningExperiment<'_>, selection: &Selection, found: &[DynamicObject]) -> Result<Refusal, Error> {
+async fn delete(
+    experiment: &RunningExperiment<'_>,
+    selection: &Selection,
+    found: &[DynamicObject],
+) -> Result<Refusal, Error> {
     for before in found {
         match selection.api.delete(&before.name_any(), &DeleteParams::background()).await {
             Err(kube::Error::Api(status)) if status.code == 404 => {}
@@ -122,7 +130,12 @@ async fn delete(experiment: &RunningExperiment<'_>, selection: &Selection, found
 }
 
 /// A replacement with the same name is another object.
-async fn await_gone(experiment: &RunningExperiment<'_>, selection: &Selection, deleted: &[DynamicObject], within: Duration) -> Ending {
+async fn await_gone(
+    experiment: &RunningExperiment<'_>,
+    selection: &Selection,
+    deleted: &[DynamicObject],
+    within: Duration,
+) -> Ending {
     let are_gone = async || {
         let now = selection.list().await.map_err(|error| error.message)?;
         let left = now.iter().find(|object| deleted.iter().any(|before| before.uid() == object.uid()));

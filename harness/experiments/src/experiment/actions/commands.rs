@@ -37,7 +37,11 @@ const LOG: &str = "commands.log";
 const SHOWN_LINES: usize = 20;
 const SHOWN_LETTERS: usize = 400;
 
-pub(super) async fn exec(experiment: &RunningExperiment<'_>, exec: &Exec, patience: RetryLimits) -> Result<Ending, Error> {
+pub(super) async fn exec(
+    experiment: &RunningExperiment<'_>,
+    exec: &Exec,
+    patience: RetryLimits,
+) -> Result<Ending, Error> {
     let attempt = async || {
         for target in &exec.pods.0 {
             let look = || pods(experiment, target);
@@ -85,7 +89,12 @@ async fn pods(experiment: &RunningExperiment<'_>, target: &Target) -> Result<Vec
     if running.is_empty() { Err("it does not exist, or no container of it runs".to_owned()) } else { Ok(running) }
 }
 
-async fn exec_in(experiment: &RunningExperiment<'_>, exec: &Exec, victim: &Victim, within: Duration) -> Result<Ending, Error> {
+async fn exec_in(
+    experiment: &RunningExperiment<'_>,
+    exec: &Exec,
+    victim: &Victim,
+    within: Duration,
+) -> Result<Ending, Error> {
     let container = exec.container.clone().unwrap_or_else(|| main_container(experiment.ctx, victim));
     let own =
         victim.pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));

@@ -80,7 +80,8 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
     moments.injected().await?;
     let began = Instant::now();
     if let Some(procedure) = procedure
-        && !(follow(ctx, procedure, &check).await? && ctx.check_steady_state(&check, turn.settings.recovers_within).await)
+        && !(follow(ctx, procedure, &check).await?
+            && ctx.check_steady_state(&check, turn.settings.recovers_within).await)
     {
         moments.require(false);
         return Ok(());

@@ -25,10 +25,15 @@ pub(super) async fn quorum_kept(experiment: &RunningExperiment<'_>, moments: Mom
 }
 
 /// The other limits of the objective are among the settings of each drain.
-pub(super) async fn requests_not_interrupted(experiment: &RunningExperiment<'_>, moments: Moments<'_>) -> Result<(), Stop> {
+pub(super) async fn requests_not_interrupted(
+    experiment: &RunningExperiment<'_>,
+    moments: Moments<'_>,
+) -> Result<(), Stop> {
     let ctx = experiment.ctx;
     moments.recovered().await?;
-    let Some((drain, window)) = objective(ctx.overlay_contract()).zip(experiment.fleet.window_of(&DRAINED)) else { return Ok(()) };
+    let Some((drain, window)) = objective(ctx.overlay_contract()).zip(experiment.fleet.window_of(&DRAINED)) else {
+        return Ok(());
+    };
     for allowed in &drain.unavailable_at_most {
         let Some(limit) = allowed.interrupted_at_most else { continue };
         let client = allowed.of.value.clone();

@@ -42,7 +42,8 @@ async fn test(ctx: &ScenarioContext, chart: &Package) -> Result<(), Error> {
         ctx.note(format!("the chart {} has no tests", chart.name));
         return Ok(());
     }
-    let replaced = all().flat_map(images::names).find(|image| images::has_stub(image, &ctx.overlay_contract().contract.images));
+    let replaced =
+        all().flat_map(images::names).find(|image| images::has_stub(image, &ctx.overlay_contract().contract.images));
     let Some(image) = replaced else { return ctx.check_helm(Step::Test, chart).await };
     let check =
         ctx.check(HELM_SUCCEEDS, built_in_check::HELM.id).about(Subject::object(format!("helm test {}", chart.name)));

@@ -5,13 +5,13 @@
 mod api;
 mod autoscalers;
 pub mod certificates;
-pub(crate) mod pvcs;
 pub(crate) mod disk;
 mod dns;
 pub mod drains;
 pub mod helm;
 pub(crate) mod outages;
 pub mod power_loss;
+pub(crate) mod pvcs;
 pub(crate) mod reapply;
 mod rollouts;
 pub(crate) mod slow;

@@ -2,8 +2,8 @@
 //! have its unsynced data; here no member does.
 //!
 //! Unsynced writes also reach the disk eventually. A harness pod reports how much unsynced data was lost. If that is
-//! less than a store may lose, the nodes are powered off again, since a store that never syncs would be indistinguishable from
-//! one that does.
+//! less than a store may lose, the nodes are powered off again, since a store that never syncs would be
+//! indistinguishable from one that does.
 
 use crate::experiment::moments::{Moments, Stop};
 use crate::experiment::turn::Turn;
@@ -167,7 +167,9 @@ fn record_absent_volumes(ctx: &ScenarioContext) {
         };
         let pods = ready::pods_of(workload, &snapshot);
         let mut volumes = pods.iter().flat_map(|pod| pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten()));
-        if !pods.is_empty() && volumes.all(|volume| volume.persistent_volume_claim.is_none() && volume.host_path.is_none()) {
+        if !pods.is_empty()
+            && volumes.all(|volume| volume.persistent_volume_claim.is_none() && volume.host_path.is_none())
+        {
             let check = ctx.check(ACKNOWLEDGED_WRITES, promise.as_str()).about(Subject::store(&store.name.value));
             ctx.record_absent(check, NoDurableStoreVolumes);
         }

@@ -2,9 +2,9 @@
 
 use crate::experiment::moments::{Moments, Stop};
 use gauntlet_cluster::{images, ready};
+use gauntlet_core::built_in_check::USES_PVCS;
 use gauntlet_core::checks::kinds::PVC_USED;
 use gauntlet_core::coverage::ContainerFile;
-use gauntlet_core::built_in_check::USES_PVCS;
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Check, CheckResult, Subject, findings};
 use gauntlet_engine::ScenarioContext;
@@ -58,9 +58,12 @@ impl Pvcs {
     /// Adds the files that ready pods have now.
     async fn look(&mut self, ctx: &ScenarioContext) {
         let snapshot = ctx.view().snapshot();
-        let workloads = ctx.workloads.iter().filter(|workload| workload.is_serving() && !has_driver(ctx, &workload.name));
+        let workloads =
+            ctx.workloads.iter().filter(|workload| workload.is_serving() && !has_driver(ctx, &workload.name));
         let pods: Vec<_> = workloads
-            .flat_map(|workload| workload.pods(&snapshot).filter(|pod| ready::is_ready(pod)).map(move |pod| (workload, pod)))
+            .flat_map(|workload| {
+                workload.pods(&snapshot).filter(|pod| ready::is_ready(pod)).map(move |pod| (workload, pod))
+            })
             .collect();
         for (workload, pod) in pods {
             let spec = json!(pod.spec);
@@ -95,8 +98,9 @@ fn has_driver(ctx: &ScenarioContext, workload: &str) -> bool {
 /// Where a container of this pod may write to PVCs.
 fn pvc_paths<'a>(pod: &Value, container: &'a Value) -> Vec<&'a str> {
     let is_writable = |pvc: &Value| pvc.is_object() && pvc["readOnly"] != true;
-    let is_pvc =
-        |name: &Value| list(pod, "volumes").any(|volume| volume["name"] == *name && is_writable(&volume["persistentVolumeClaim"]));
+    let is_pvc = |name: &Value| {
+        list(pod, "volumes").any(|volume| volume["name"] == *name && is_writable(&volume["persistentVolumeClaim"]))
+    };
     let mounts = list(container, "volumeMounts").filter(|mount| mount["readOnly"] != true && is_pvc(&mount["name"]));
     mounts.filter_map(|mount| mount["mountPath"].as_str()).collect()
 }
@@ -115,7 +119,8 @@ impl Usage {
         for pvc in pvcs {
             *self.pvcs.entry((*pvc).to_owned()).or_default() |= files.iter().any(|file| file.mount == *pvc);
         }
-        for file in files.iter().filter(|file| file.is_new && !pvcs.contains(&file.mount.as_str()) && !is_scratch(&file.path))
+        for file in
+            files.iter().filter(|file| file.is_new && !pvcs.contains(&file.mount.as_str()) && !is_scratch(&file.path))
         {
             let directory = Path::new(&file.path).parent().unwrap_or(Path::new("/"));
             self.elsewhere.entry(directory.display().to_string()).or_default().insert(file.path.clone());
@@ -124,8 +129,9 @@ impl Usage {
 
     /// `None` if the program has written nothing, so that it is not known where it would.
     fn judge(&self, check: &Check) -> Option<CheckResult> {
-        let pvc =
-            |has_files: bool| self.pvcs.iter().find(|(_, is_used)| **is_used == has_files).map(|(path, _)| path.clone());
+        let pvc = |has_files: bool| {
+            self.pvcs.iter().find(|(_, is_used)| **is_used == has_files).map(|(path, _)| path.clone())
+        };
         let directory = self.elsewhere.iter().rev().max_by_key(|(_, files)| files.len()).map(|(path, _)| path.clone());
         match pvc(false).zip(directory) {
             Some((mounted, directory)) => {
@@ -169,7 +175,11 @@ mod tests {
             let mut usage = Usage::default();
             usage.add(&["/claim"], &files.iter().map(file).collect::<Vec<_>>());
             usage.add(&["/claim"], &[]);
-            assert_eq!(usage.judge(&Check::new("a", PVC_USED, "p")).map(|result| result.outcome), expected, "{files:?}");
+            assert_eq!(
+                usage.judge(&Check::new("a", PVC_USED, "p")).map(|result| result.outcome),
+                expected,
+                "{files:?}"
+            );
         }
     }
 }

@@ -88,7 +88,8 @@ async fn check_immutable_fields(turn: &Turn<'_>, previous: &[Value]) -> Result<(
     let updated = release.objects.iter().filter(|object| !sync::is_hook(object));
     let updated: Vec<Value> = updated.cloned().collect();
     let refusals = apply::refusals(ctx.access(), &ctx.run, updated).await?;
-    let explained = |refusal: &Refusal| Some((refusal.object.clone(), immutable::explained(refusal, previous, &release.objects)?));
+    let explained =
+        |refusal: &Refusal| Some((refusal.object.clone(), immutable::explained(refusal, previous, &release.objects)?));
     let messages: BTreeMap<String, String> = refusals.iter().filter_map(explained).collect();
     if !messages.is_empty() {
         ctx.check_step(&turn.check(MANIFESTS_ACCEPTED), Err(NotAccepted { messages }.into()));

@@ -33,8 +33,11 @@ pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) ->
     let ctx = turn.experiment.ctx;
     let workloads = turn.workloads()?;
     let is_hit = |name: &str| workloads.iter().any(|workload| workload.name == name);
-    let pipelines: Vec<&Pipeline> =
-        ctx.overlay_contract().pipelines().filter(|pipeline| pipeline.workers.iter().any(|name| is_hit(name))).collect();
+    let pipelines: Vec<&Pipeline> = ctx
+        .overlay_contract()
+        .pipelines()
+        .filter(|pipeline| pipeline.workers.iter().any(|name| is_hit(name)))
+        .collect();
     if pipelines.is_empty() {
         ctx.record(turn.check(INTERRUPTED_RUNS_REPEATED).inconclusive(NoWorkerHit));
     }

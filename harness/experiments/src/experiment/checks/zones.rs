@@ -7,7 +7,7 @@ use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::finding::{AsExpected, NoReadyPod};
-use gauntlet_core::{Check, CheckResult, Error, Subject, check_kinds, built_in_check, findings};
+use gauntlet_core::{Check, CheckResult, Error, Subject, built_in_check, check_kinds, findings};
 use gauntlet_engine::ScenarioContext;
 use k8s_openapi::api::core::v1::Pod;
 use serde::{Deserialize, Serialize};
@@ -164,8 +164,12 @@ fn wants_zones(pod: &Pod) -> bool {
     let Some(spec) = &pod.spec else { return false };
     let mut constraints = spec.topology_spread_constraints.iter().flatten();
     let apart = spec.affinity.as_ref().and_then(|affinity| affinity.pod_anti_affinity.as_ref());
-    let firmly = apart.iter().flat_map(|anti_affinity| anti_affinity.required_during_scheduling_ignored_during_execution.iter().flatten());
-    let rather = apart.iter().flat_map(|anti_affinity| anti_affinity.preferred_during_scheduling_ignored_during_execution.iter().flatten());
+    let firmly = apart
+        .iter()
+        .flat_map(|anti_affinity| anti_affinity.required_during_scheduling_ignored_during_execution.iter().flatten());
+    let rather = apart
+        .iter()
+        .flat_map(|anti_affinity| anti_affinity.preferred_during_scheduling_ignored_during_execution.iter().flatten());
     let mut settings = firmly.chain(rather.map(|weighted| &weighted.pod_affinity_term));
     constraints.any(|constraint| constraint.topology_key == ZONE) || settings.any(|term| term.topology_key == ZONE)
 }
@@ -188,8 +192,8 @@ mod tests {
             (&[("a", "1"), ("b", "2")], None),
             (&[], None),
         ] {
-            let expected =
-                expected.map(|all| all.into_iter().map(|names| names.into_iter().map(str::to_owned).collect()).collect());
+            let expected = expected
+                .map(|all| all.into_iter().map(|names| names.into_iter().map(str::to_owned).collect()).collect());
             assert_eq!(groups(&zones_of(nodes)), expected, "{nodes:?}");
         }
     }

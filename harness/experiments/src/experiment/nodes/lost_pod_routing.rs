@@ -65,15 +65,19 @@ impl AfterNotice {
 
     /// Checks that hardly any request failed to Services that had a ready pod all the time.
     pub fn check(&self, ctx: &ScenarioContext, histories: &Histories, situation: &Situation) {
-        let kept_a_pod = |endpoint| ctx.longest_without_pods(endpoint, self.window).is_some_and(|gap| gap.to_us == gap.from_us);
+        let kept_a_pod =
+            |endpoint| ctx.longest_without_pods(endpoint, self.window).is_some_and(|gap| gap.to_us == gap.from_us);
         for endpoint in self.endpoints.iter().filter(|endpoint| kept_a_pod(endpoint)) {
             let objective = ctx.overlay_contract().serving(endpoint);
-            let may_be_away =
-                objective.and_then(|objective| objective.unavailable_at_most).is_some_and(|limit| limit.0 >= NOTICED_AFTER);
+            let may_be_away = objective
+                .and_then(|objective| objective.unavailable_at_most)
+                .is_some_and(|limit| limit.0 >= NOTICED_AFTER);
             if may_be_away {
                 continue;
             }
-            let promise = objective.and_then(|objective| objective.promise.as_ref()).map_or(built_in_check::SERVES.id, |promise| promise.as_str());
+            let promise = objective
+                .and_then(|objective| objective.promise.as_ref())
+                .map_or(built_in_check::SERVES.id, |promise| promise.as_str());
             let check =
                 ctx.check(FEW_REQUESTS_FAIL, promise).when(situation.clone()).about(Subject::client(&endpoint.name));
             let rate = endpoint.requests_per_second;
@@ -135,7 +139,9 @@ fn spread(endpoints: &[Endpoint], objects: &[Value], snapshot: &Snapshot, nodes:
     let is_lost = |pod: &Pod| node_of(pod).is_some_and(|node| nodes.contains(node));
     let is_headless = |endpoint: &Endpoint| {
         let mut services = objects.iter().filter(|object| object["kind"] == "Service");
-        services.any(|service| service["metadata"]["name"] == endpoint.service.as_str() && service["spec"]["clusterIP"] == "None")
+        services.any(|service| {
+            service["metadata"]["name"] == endpoint.service.as_str() && service["spec"]["clusterIP"] == "None"
+        })
     };
     let is_spread = |endpoint: &&Endpoint| {
         let pods = || snapshot.pods.iter().filter(|pod| is_behind(endpoint, pod));

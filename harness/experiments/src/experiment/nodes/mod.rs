@@ -18,13 +18,13 @@ use super::moments::{Moments, Stop};
 use super::running::RunningExperiment;
 use super::unjudged::noted;
 use crate::schedule::{Fault, Loss, Step, StepCheck, Target};
-use lost_pod_routing::AfterNotice;
 use futures::future::join_all;
 use gauntlet_cluster::node_loss;
 use gauntlet_cluster::view::Snapshot;
 use gauntlet_core::{Check, CheckKind, Error, Situation};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::placement::{self, Placement};
+use lost_pod_routing::AfterNotice;
 use replacement::{NONE_LEFT_OVER, REPLACED_ELSEWHERE, left_over, replace_elsewhere};
 use std::time::Duration;
 

@@ -5,7 +5,7 @@ use crate::placement::pods::node_of;
 use futures::future::try_join_all;
 use gauntlet_cluster::nodes::{self, Eviction};
 use gauntlet_cluster::ready::{is_finished, is_ready, pods_of};
-use gauntlet_core::contract::object::{Pdb, Disruption};
+use gauntlet_core::contract::object::{Disruption, Pdb};
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::{Check, CheckResult, Error, Finding, Situation, Subject, check_kinds};
 use gauntlet_engine::ScenarioContext;

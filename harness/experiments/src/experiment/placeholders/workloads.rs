@@ -40,8 +40,8 @@ fn turns(ctx: &ScenarioContext, step: &Step, groups: Vec<Vec<WorkloadRef>>, none
     if turns.is_empty() { Err(none.into()) } else { Ok(turns) }
 }
 
-/// The long-running workloads that have a ready pod. The loss of an only replica comes last, since it allows an outage of its
-/// callers.
+/// The long-running workloads that have a ready pod. The loss of an only replica comes last, since it allows an outage
+/// of its callers.
 fn up(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
     let snapshot = ctx.view().snapshot();
     let is_up = |workload: &&WorkloadRef| workload.is_serving() && workload.pods(&snapshot).any(|pod| is_ready(pod));
@@ -95,19 +95,19 @@ pub fn rolling(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> Turns {
     turns(ctx, step, groups, NothingRolls)
 }
 
-/// Those that are restarted first, and those afterwards. The restart of a store allows an outage of the real requests of its
-/// callers, and would hide what their own rollout costs.
+/// Those that are restarted first, and those afterwards. The restart of a store allows an outage of the real requests
+/// of its callers, and would hide what their own rollout costs.
 fn in_order(ctx: &ScenarioContext, workloads: Vec<WorkloadRef>, snapshot: &Snapshot) -> [Vec<WorkloadRef>; 2] {
     let deployment = ctx.overlay_contract();
     let has_real_requests = !Client::for_application(deployment).is_empty()
         || deployment.endpoints().any(|endpoint| endpoint.url.as_ref().is_some_and(|url| url.starts_with("http")));
     let may_be_down = |workload: &WorkloadRef| {
-        let object = snapshot
-            .deployments
-            .iter()
-            .find(|deployment| deployment.namespace().as_ref() == Some(&workload.namespace) && deployment.name_any() == workload.name);
+        let object = snapshot.deployments.iter().find(|deployment| {
+            deployment.namespace().as_ref() == Some(&workload.namespace) && deployment.name_any() == workload.name
+        });
         workload.kind == "StatefulSet"
-            || object.and_then(|deployment| deployment.spec.as_ref()?.strategy.as_ref()?.type_.as_deref()) == Some("Recreate")
+            || object.and_then(|deployment| deployment.spec.as_ref()?.strategy.as_ref()?.type_.as_deref())
+                == Some("Recreate")
             || deployment.stores().any(|store| store.involves(&workload.name))
     };
     let (later, first) = workloads.into_iter().partition(|workload| has_real_requests && may_be_down(workload));

@@ -56,7 +56,9 @@ impl StoreChecks<'_> {
         for check in turn.checks.clone() {
             is_whole &= match check {
                 StepCheck::PrimaryRejoins if !turn.lacks_successor => self.check_rejoins(experiment, turn).await,
-                StepCheck::OnePrimary if turn.targets.loss != Loss::Member => self.check_one_primary(experiment, turn).await,
+                StepCheck::OnePrimary if turn.targets.loss != Loss::Member => {
+                    self.check_one_primary(experiment, turn).await
+                }
                 StepCheck::PrimaryReturns => self.await_primary(experiment, turn).await,
                 StepCheck::SentinelQuorum => self.check_sentinels(experiment, turn, Condition::SentinelsAgree).await,
                 StepCheck::MembersCatchUp => self.check_catch_up(experiment, turn).await,
@@ -67,7 +69,12 @@ impl StoreChecks<'_> {
     }
 
     /// The checks of the status after the recovery. Returns whether they were met, and the store has recovered.
-    pub(super) async fn check_end(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>, has_recovered: bool) -> bool {
+    pub(super) async fn check_end(
+        &self,
+        experiment: &RunningExperiment<'_>,
+        turn: &Turn<'_>,
+        has_recovered: bool,
+    ) -> bool {
         let is_due = turn.has(StepCheck::OnePrimary) && turn.targets.loss == Loss::Member;
         let has_one_primary = !is_due || self.check_one_primary(experiment, turn).await;
         let expected = expect(self.check(REPLICAS_IN_SYNC, turn), Condition::WritesArrive, IN_SYNC_WITHIN);
@@ -82,7 +89,8 @@ impl StoreChecks<'_> {
         turn: &Turn<'_>,
         samples: &mut Vec<Sample>,
     ) -> Infallible {
-        let can_show = turn.targets.before.loaded().flat_map(|group| &group.members).any(|member| member.started.is_some());
+        let can_show =
+            turn.targets.before.loaded().flat_map(|group| &group.members).any(|member| member.started.is_some());
         while can_show && turn.has(StepCheck::OnePrimary) {
             samples.push(self.question(experiment).without(turn.targets.silent()).sample().await);
             tokio::time::sleep(SAMPLE_INTERVAL).await;
@@ -96,7 +104,12 @@ impl StoreChecks<'_> {
     }
 
     /// Waits until the groups that have lost their primary have another one.
-    async fn await_successor(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>, patience: Duration) -> StatusCheck {
+    async fn await_successor(
+        &self,
+        experiment: &RunningExperiment<'_>,
+        turn: &mut Turn<'_>,
+        patience: Duration,
+    ) -> StatusCheck {
         let lost = turn.targets.lost.clone();
         let is_hit = |group: &&Group| group.primaries().iter().any(|primary| lost.contains(primary));
         let groups = turn.targets.before.loaded().filter(is_hit).map(|group| group.name.clone()).collect();

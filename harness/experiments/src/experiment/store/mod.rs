@@ -7,12 +7,12 @@
 //! - `members`: the checks of the store's status; `survivors`: of the containers that no fault hits
 //! - `service`: the checks of its clients' histories
 
-mod targets;
 mod members;
 mod preconditions;
 mod service;
 mod subject;
 mod survivors;
+mod targets;
 
 pub(super) use subject::{bound_steps, is_selected, pinned_to, promise, promises, without_experiment};
 
@@ -20,7 +20,6 @@ use super::moments::{Moments, Stop, Times};
 use super::running::RunningExperiment;
 use super::step_settings::StepSettings;
 use crate::schedule::{Loss, Schedule, Step, StepCheck, Target};
-use targets::TargetMembers;
 use gauntlet_clients::{Histories, now_us};
 use gauntlet_core::checks::restarts::SURVIVORS_KEEP_RUNNING;
 use gauntlet_core::duration::HumanDuration;
@@ -30,6 +29,7 @@ use gauntlet_engine::InspectionContext;
 use gauntlet_stores::driver::Members;
 use gauntlet_stores::driver::replicated::{self, Budget, Question};
 use survivors::Survivors;
+use targets::TargetMembers;
 
 /// The checks of one store in one experiment.
 pub(super) struct StoreChecks<'a> {
@@ -103,9 +103,16 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Chooses the victims of a step, and returns whether it can be taken.
-    pub async fn resolve_targets(&mut self, experiment: &RunningExperiment<'_>, step: (usize, &Step), settings: &mut StepSettings) -> Result<bool, Error> {
+    pub async fn resolve_targets(
+        &mut self,
+        experiment: &RunningExperiment<'_>,
+        step: (usize, &Step),
+        settings: &mut StepSettings,
+    ) -> Result<bool, Error> {
         let is_first = self.taken.is_empty();
-        let Some(targets) = TargetMembers::take(experiment, self.members, step, is_first).await? else { return Ok(false) };
+        let Some(targets) = TargetMembers::take(experiment, self.members, step, is_first).await? else {
+            return Ok(false);
+        };
         settings.situation = targets.situation.clone();
         // The injector finds a named pod by itself, and Sentinels with their containers.
         let is_by_role = |target: &Target| !matches!(target, Target::Pod(_) | Target::MostSentinels(_));

@@ -42,7 +42,12 @@ impl StoreChecks<'_> {
     }
 
     /// A wrong setting does not keep the fault from being judged.
-    async fn is_met(&mut self, experiment: &RunningExperiment<'_>, precondition: Precondition, status: &Status) -> bool {
+    async fn is_met(
+        &mut self,
+        experiment: &RunningExperiment<'_>,
+        precondition: Precondition,
+        status: &Status,
+    ) -> bool {
         let question = Question::new(self.members).through(&experiment.fleet);
         match precondition {
             Precondition::ReplicasInSync => {

@@ -40,7 +40,8 @@ impl<'a> StoreChecks<'a> {
     fn dependents(&self) -> Vec<(&'a str, Duration)> {
         let deployment = self.ctx().overlay_contract();
         let clients = Client::for_data(deployment);
-        let limits = deployment.consensus(self.client()).into_iter().flat_map(|objective| &objective.unavailable_at_most);
+        let limits =
+            deployment.consensus(self.client()).into_iter().flat_map(|objective| &objective.unavailable_at_most);
         let present = limits.filter(|limit| clients.iter().any(|client| client.name() == limit.of.value));
         present.map(|limit| (limit.of.as_str(), limit.window.0)).collect()
     }
@@ -76,7 +77,11 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Waits until clients are served once the quorum is back.
-    pub(super) async fn await_restoration(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> Result<(), Error> {
+    pub(super) async fn await_restoration(
+        &self,
+        experiment: &RunningExperiment<'_>,
+        turn: &Turn<'_>,
+    ) -> Result<(), Error> {
         if !turn.lacks_quorum() || !turn.has(StepCheck::ServedAgain) {
             return Ok(());
         }
@@ -100,7 +105,8 @@ impl<'a> StoreChecks<'a> {
         let driver = driver::for_store(self.members.store);
         let window = in_effect(turn);
         if driver.model() == Model::Messages {
-            let client = if turn.targets.loss == Loss::Quorum { self.client() } else { &turn.targets.victims.join(", ") };
+            let client =
+                if turn.targets.loss == Loss::Quorum { self.client() } else { &turn.targets.victims.join(", ") };
             return checks::refusals(ctx, histories, client, self.check(NOTHING_ACKNOWLEDGED, turn), window);
         }
         let writes = OperationGroup::writes(driver.protocol());
@@ -194,7 +200,12 @@ fn in_effect(turn: &Turn<'_>) -> TimeWindow {
 /// The operations on the shards whose primary was lost; `None` if there are none. A client knows a shard by the
 /// `host:port` of its first primary.
 fn lost_shards(histories: &Histories, client: &str, turn: &Turn<'_>) -> Option<Vec<OperationGroup>> {
-    let hit = turn.targets.before.groups.iter().filter(|group| group.primaries().iter().any(|pod| turn.targets.lost.contains(pod)));
+    let hit = turn
+        .targets
+        .before
+        .groups
+        .iter()
+        .filter(|group| group.primaries().iter().any(|pod| turn.targets.lost.contains(pod)));
     let hosts = hit.flat_map(|group| if let Holds::Shard { hosts, .. } = &group.holds { &hosts[..] } else { &[] });
     let hosts: Vec<&String> = hosts.collect();
     let is_lost =

@@ -37,7 +37,8 @@ impl<'a> Survivors<'a> {
         let pods = self.members.workloads().into_iter().flat_map(|workload| ready::pods_of(workload, snapshot));
         let instances = pods.filter_map(|pod| {
             let container = self.members.container(&pod.name_any());
-            let status = pod.status.as_ref()?.container_statuses.as_ref()?.iter().find(|status| status.name == container)?;
+            let status =
+                pod.status.as_ref()?.container_statuses.as_ref()?.iter().find(|status| status.name == container)?;
             Some((pod.name_any(), running::instance(status)))
         });
         instances.filter(|(pod, _)| self.pods.contains(pod)).collect()

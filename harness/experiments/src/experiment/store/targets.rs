@@ -62,8 +62,12 @@ impl TargetMembers {
             }
         };
         let is_free = |victim: &Victim| eligible.as_ref().is_none_or(|pods| pods.contains(&victim.pod.name_any()));
-        let search =
-            Search { experiment, seed: ctx.seed.derive(&format!("victim {number}")), earlier: vec![], is_free: &is_free };
+        let search = Search {
+            experiment,
+            seed: ctx.seed.derive(&format!("victim {number}")),
+            earlier: vec![],
+            is_free: &is_free,
+        };
         let within = ctx.overlay_contract().contract.steady_state.within.0;
         let found = ctx.poll_until("the target of the fault", within, || search.find(target)).await;
         let found = found.map_err(|late| Error::harness(late.to_string()))?;

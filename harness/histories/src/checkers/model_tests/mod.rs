@@ -103,7 +103,8 @@ impl<State: Default> Model<'_, State> {
     /// Whether some order explains the history. It has every success, any of the operations with an unknown outcome,
     /// and nothing before a success that had ended when it began.
     fn explains(&self, history: &History) -> bool {
-        let possible = history.attempts.iter().filter(|attempt| matches!(attempt.outcome, Outcome::Ok | Outcome::Unknown));
+        let possible =
+            history.attempts.iter().filter(|attempt| matches!(attempt.outcome, Outcome::Ok | Outcome::Unknown));
         self.search(&State::default(), &possible.collect::<Vec<_>>())
     }
 

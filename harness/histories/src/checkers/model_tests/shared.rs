@@ -35,7 +35,9 @@ fn is_explained(history: &History, last: &str) -> bool {
         let Operation::Shared { step, .. } = &attempt.op else { return None };
         match (step, &attempt.reply) {
             (Step::Read, Some(Reply::Values { values })) => Some(values.concat()).filter(|found| found == state),
-            (Step::Append { value }, _) => Some("abc".matches(|letter| state.contains(letter) || value.contains(letter)).collect()),
+            (Step::Append { value }, _) => {
+                Some("abc".matches(|letter| state.contains(letter) || value.contains(letter)).collect())
+            }
             (Step::Replace { previous, .. }, _) if previous != state => None,
             _ => Some(step.value().cloned().unwrap_or_default()),
         }

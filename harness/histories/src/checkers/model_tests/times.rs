@@ -75,7 +75,8 @@ fn each_request_that_ended_has_its_latency() {
         let mut expected = Vec::new();
         for took in seconds(0, 4 * SECOND) {
             for from in seconds(window.from_us, window.to_us + SECOND) {
-                let such = history.attempts.iter().filter(|attempt| begin(attempt) == from && end(attempt) == from + took);
+                let such =
+                    history.attempts.iter().filter(|attempt| begin(attempt) == from && end(attempt) == from + took);
                 expected.extend(such.map(|_| took));
             }
         }
@@ -96,7 +97,8 @@ fn an_acknowledgement_needs_an_instant_with_a_quorum_at_which_its_message_was_on
         let history = History { attempts: (0..3).map(|_| publish(dice)).collect(), observations: vec![] };
         let is_explained = |ack: &Attempt| {
             let is_duplicate = matches!(ack.reply, Some(Reply::Publish { duplicate: true, .. }));
-            let sent = history.attempts.iter().filter(|attempt| matches!(attempt.outcome, Outcome::Ok | Outcome::Unknown));
+            let sent =
+                history.attempts.iter().filter(|attempt| matches!(attempt.outcome, Outcome::Ok | Outcome::Unknown));
             let mut sources = sent.filter(|source| is_duplicate || *source == ack);
             sources.any(|source| seconds(begin(source), end(ack) + SECOND).any(|now| !window.contains(now)))
         };

@@ -117,7 +117,8 @@ impl<'a> RecordHistory<'a> {
 
     /// A value of the read that no change can have written by then.
     pub fn unwritten(&self, read: &Event<'a>) -> Option<&'a String> {
-        let is_written = |value| self.changes.iter().any(|change| change.step.value() == Some(value) && !read.precedes(change));
+        let is_written =
+            |value| self.changes.iter().any(|change| change.step.value() == Some(value) && !read.precedes(change));
         read.found.iter().find(|value| !is_written(*value))
     }
 

@@ -77,7 +77,8 @@ fn each_anomaly_has_its_name_and_a_delay_explains_only_what_the_final_state_mend
         ("delete:, read:", "a", Some(Undeleted), Some(Undeleted)),
         ("delete:, read:a", "", Some(Undeleted), None),
     ] {
-        let found = [Consistency::Current, Consistency::Eventual].map(|consistency| kinds(&history(stages, last), consistency));
+        let found =
+            [Consistency::Current, Consistency::Eventual].map(|consistency| kinds(&history(stages, last), consistency));
         assert_eq!(found, [current, eventual].map(Vec::from_iter), "{stages}; {last}");
     }
 }

@@ -60,7 +60,8 @@ impl Instance {
         if !self.knows(route) {
             return Err(format!("this release of Traefik does not read objects of {FIRST_GROUP}"));
         }
-        let mut named = list(&route.object["spec"], "entryPoints").filter_map(|entry_point| entry_point.as_str()).peekable();
+        let mut named =
+            list(&route.object["spec"], "entryPoints").filter_map(|entry_point| entry_point.as_str()).peekable();
         let is_known = |name: &str| self.entry_points.contains(&name.to_lowercase());
         if self.entry_points.is_empty() || named.peek().is_none() || named.any(is_known) {
             return Ok(());

@@ -17,10 +17,10 @@ use super::settings::{answers_preflights, limits};
 use super::table::{Owner, Route, subject};
 use super::{cors, rate::Limit};
 use gauntlet_clients::component_pod::PodIdentity;
+use gauntlet_core::built_in_check::BuiltInCheck;
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::object::ObjectFields;
 use gauntlet_core::event::Phase;
-use gauntlet_core::built_in_check::BuiltInCheck;
 use gauntlet_core::finding::{AsExpected, RequestFailed};
 use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
@@ -133,7 +133,8 @@ fn object_check(
     name: CheckKind,
     usual: BuiltInCheck,
 ) -> Check {
-    let promise = promised(ctx.overlay_contract(), kind, Some(object)).first().map_or(usual.id, |entry| entry.promise.as_str());
+    let promise =
+        promised(ctx.overlay_contract(), kind, Some(object)).first().map_or(usual.id, |entry| entry.promise.as_str());
     ctx.check(name, promise).when(Situation::NoFault).about(subject.clone())
 }
 
@@ -198,7 +199,13 @@ impl IngressRoute<'_> {
         let deployed = self.manifests.find(MIDDLEWARE, namespace, name);
         let deployed = deployed.map_or(&Value::Null, |manifest| &manifest.object["spec"]);
         let check = |check: CheckKind| {
-            object_check(self.ctx, (MIDDLEWARE, (namespace, name)), &self.subject, check, built_in_check::INGRESS_SETTINGS)
+            object_check(
+                self.ctx,
+                (MIDDLEWARE, (namespace, name)),
+                &self.subject,
+                check,
+                built_in_check::INGRESS_SETTINGS,
+            )
         };
         let wanted = intended::cors(promised, deployed);
         let preflights = cors::preflights(&wanted);

@@ -186,7 +186,9 @@ impl Reader<'_> {
     fn middleware(&mut self, from: &str, reference: &Value, depth: u8) -> Result<Vec<String>, RuleStatus> {
         let name = reference["name"].as_str().unwrap_or_default();
         let namespace = self.namespace(from, reference)?;
-        let is_named_object = |manifest: &&Manifest| (manifest.namespace(), manifest.name()) == (namespace, name) && self.instance.knows(manifest);
+        let is_named_object = |manifest: &&Manifest| {
+            (manifest.namespace(), manifest.name()) == (namespace, name) && self.instance.knows(manifest)
+        };
         let found = self.manifests.by_kind("Middleware").find(is_named_object).filter(|_| depth < MAX_DEPTH);
         let found =
             found.ok_or_else(|| RuleStatus::Refused(format!("there is no Middleware {name} in {namespace}")))?;
@@ -241,7 +243,8 @@ impl Reader<'_> {
         let missing = || RuleStatus::Refused(format!("there is no Service {name} in {namespace}"));
         let service = service_of(self.manifests, namespace, reference).ok_or_else(missing)?;
         let wanted = &reference["port"];
-        let port = list(&service.object["spec"], "ports").find(|port| port["port"] == *wanted || port["name"] == *wanted);
+        let port =
+            list(&service.object["spec"], "ports").find(|port| port["port"] == *wanted || port["name"] == *wanted);
         let port = port.and_then(|port| port["port"].as_u64());
         let port =
             port.ok_or_else(|| RuleStatus::Refused(format!("the Service {name} in {namespace} has no port {wanted}")))?;
@@ -255,7 +258,9 @@ impl Reader<'_> {
     }
 
     fn traefik_service(&mut self, namespace: &str, name: &str, depth: u8) -> Result<(String, String), RuleStatus> {
-        let is_named_object = |manifest: &&Manifest| (manifest.namespace(), manifest.name()) == (namespace, name) && self.instance.knows(manifest);
+        let is_named_object = |manifest: &&Manifest| {
+            (manifest.namespace(), manifest.name()) == (namespace, name) && self.instance.knows(manifest)
+        };
         let found = self.manifests.by_kind("TraefikService").find(is_named_object).filter(|_| depth < MAX_DEPTH);
         let found =
             found.ok_or_else(|| RuleStatus::Refused(format!("there is no TraefikService {name} in {namespace}")))?;

@@ -47,7 +47,9 @@ impl<'a> IdlePod<'a> {
         let namespace = workload.namespace.value.as_str();
         let all = Manifest::rendered(ctx.deployed_objects());
         let mut deployed = all.iter().filter_map(manifests::workload::Workload::from_manifest);
-        let job = deployed.find(|deployed| (deployed.kind, deployed.namespace, deployed.name) == (workload.kind.as_str(), namespace, name))?;
+        let job = deployed.find(|deployed| {
+            (deployed.kind, deployed.namespace, deployed.name) == (workload.kind.as_str(), namespace, name)
+        })?;
         let name = ownership::name(&ctx.run, &format!("{}-{name}", ctx.slug()));
         let metadata = json!({"name": name, "namespace": namespace, "labels": {AGENT_LABEL: "security"}});
         let spec = idle(job.spec(), ctx.cluster().agent_image());

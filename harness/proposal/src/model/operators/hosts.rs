@@ -24,7 +24,9 @@ pub(super) fn in_settings(
     }
     for used in workload.secrets() {
         let own = sources.iter().filter(|source| (source.namespace, source.name) == (workload.namespace, used.name));
-        for (key, parts) in own.flat_map(|source| &source.keys).filter(|(key, _)| used.key.is_none_or(|wanted| wanted == *key)) {
+        for (key, parts) in
+            own.flat_map(|source| &source.keys).filter(|(key, _)| used.key.is_none_or(|wanted| wanted == *key))
+        {
             let plain = parts.iter().map(|part| if let Part::Plain(text) = part { text.as_str() } else { "_" });
             texts.push(format!("{key}={}", String::from_iter(plain)));
         }

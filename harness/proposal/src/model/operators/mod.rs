@@ -63,19 +63,21 @@ impl AbsentOperators {
         let is_run = |manifest: &Manifest| {
             written.contract.origin.lists_prerequisites && pod_template::spec_path(&manifest.object).is_some()
         };
-        let resources = absent::resources(known).into_iter().filter(|resource| !is_run(resource)).filter_map(Resource::new);
+        let resources =
+            absent::resources(known).into_iter().filter(|resource| !is_run(resource)).filter_map(Resource::new);
         let mut absent = Self { resources: resources.collect(), ..Self::default() };
         if absent.is_empty() {
             return absent;
         }
         absent.manifests = known.all.iter().copied().cloned().collect();
         let sources = secret_source::sources(known);
-        let mut given: BTreeSet<[&str; 3]> = sources.iter().map(|source| ["Secret", source.namespace, source.name]).collect();
+        let mut given: BTreeSet<[&str; 3]> =
+            sources.iter().map(|source| ["Secret", source.namespace, source.name]).collect();
         given.extend(known.all.iter().map(|manifest| [manifest.kind(), manifest.namespace(), manifest.name()]));
         let requests = known.by_kind("Certificate");
-        given.extend(
-            requests.filter_map(|request| Some(["Secret", request.namespace(), request.object["spec"]["secretName"].as_str()?])),
-        );
+        given.extend(requests.filter_map(|request| {
+            Some(["Secret", request.namespace(), request.object["spec"]["secretName"].as_str()?])
+        }));
         for workload in declared::workloads(known) {
             let peer = Peer::from_manifest(workload.manifest);
             let hosts = hosts::in_settings(known, &sources, &workload);
@@ -178,7 +180,8 @@ fn services<'a>(known: &Manifests<'_>, from: &'a Peer, to: &'a Peer) -> Vec<Serv
     };
     let exists = |namespace: &str| known.all.iter().any(|manifest| manifest.namespace() == namespace);
     // In `web.shop`, the second label is a namespace rather than a Service.
-    let is_namespace = |name: &ServiceName<'_>| to.name.ends_with(name.service) && name.pod.is_some() && exists(name.service);
+    let is_namespace =
+        |name: &ServiceName<'_>| to.name.ends_with(name.service) && name.pod.is_some() && exists(name.service);
     names.retain(|name| address::is_qualified(&to.name) || (exists(name.namespace) && !is_namespace(name)));
     names
 }

@@ -1,5 +1,5 @@
-//! What an operator may create for a custom resource. Since this makes failures inconclusive, the names must fit more closely than
-//! for a reference that `lint` leaves unchecked.
+//! What an operator may create for a custom resource. Since this makes failures inconclusive, the names must fit more
+//! closely than for a reference that `lint` leaves unchecked.
 
 use super::OperatorAbsent;
 use gauntlet_core::connections::Peer;
@@ -67,7 +67,9 @@ fn states(value: &Value, field: &str, name: &str) -> bool {
     const ENDINGS: [&str; 4] = ["name", "secret", "service", "configmap"];
     match value {
         Value::Array(items) => items.iter().any(|item| states(item, field, name)),
-        Value::Object(fields) => !fields.contains_key("key") && fields.iter().any(|(key, child)| states(child, key, name)),
+        Value::Object(fields) => {
+            !fields.contains_key("key") && fields.iter().any(|(key, child)| states(child, key, name))
+        }
         text => *text == *name && ENDINGS.iter().any(|ending| field.to_lowercase().ends_with(ending)),
     }
 }

@@ -115,7 +115,7 @@ fn each(rows: &[Row]) -> BTreeSet<Need> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use Capability::{DrainNodes, EnterPods, CrashContainer, MakeVolumes, RestoreData, ShapeNetwork};
+    use Capability::{CrashContainer, DrainNodes, EnterPods, MakeVolumes, RestoreData, ShapeNetwork};
 
     #[test]
     fn verbs_are_those_of_the_api() {

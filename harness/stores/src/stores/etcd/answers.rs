@@ -38,14 +38,15 @@ impl Member {
 
     /// Its role and health, given the leader that a majority follows.
     fn beside(&self, elected: Option<&Self>) -> status::Member {
-        let health = match (&self.error, elected.filter(|leader| leader.cluster == self.cluster && leader.id == self.leader)) {
-            (Some(why), _) => return status::Member::silent(self.pod(), why),
-            (None, None) => Health::Detached("it follows no leader that has a majority".to_owned()),
-            (None, Some(leader)) if self.revision + IN_FLIGHT < leader.revision => {
-                Health::Detached(format!("it has revision {} of {}", self.revision, leader.revision))
-            }
-            (None, Some(_)) => Health::InSync,
-        };
+        let health =
+            match (&self.error, elected.filter(|leader| leader.cluster == self.cluster && leader.id == self.leader)) {
+                (Some(why), _) => return status::Member::silent(self.pod(), why),
+                (None, None) => Health::Detached("it follows no leader that has a majority".to_owned()),
+                (None, Some(leader)) if self.revision + IN_FLIGHT < leader.revision => {
+                    Health::Detached(format!("it has revision {} of {}", self.revision, leader.revision))
+                }
+                (None, Some(_)) => Health::InSync,
+            };
         let role = if elected.is_some_and(|leader| leader.id == self.id) { Role::Primary } else { Role::Replica };
         let position = Some(Position { log: self.cluster.clone(), offset: self.revision });
         status::Member { health, position, ..status::Member::new(self.pod(), role) }

@@ -103,7 +103,8 @@ impl Driver for Mysql {
     }
 
     fn validate(&self, store: &Store, validation: &mut Validation<'_>) {
-        for objective in validation.contract.objectives.failover.iter().filter(|objective| objective.store.value == store.name.value)
+        for objective in
+            validation.contract.objectives.failover.iter().filter(|objective| objective.store.value == store.name.value)
         {
             validation.add(&objective.store, "no scenario tests the failover of a MySQL");
         }

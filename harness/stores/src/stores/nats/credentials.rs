@@ -17,7 +17,9 @@ impl CredentialRules for Rules {
         let credential_sets = words().filter_map(token).chain(seeds);
         let patterns = words().filter(|word| word.ends_with(".>") && !word.starts_with('$'));
         Candidates {
-            credential_sets: credential_sets.map(|token| Credentials { password: Some(token.to_owned()), ..Credentials::default() }).collect(),
+            credential_sets: credential_sets
+                .map(|token| Credentials { password: Some(token.to_owned()), ..Credentials::default() })
+                .collect(),
             prefixes: patterns.map(|pattern| pattern.trim_end_matches('>').replace('*', "gauntlet")).collect(),
             identities: vec![],
         }
@@ -43,7 +45,9 @@ mod tests {
         let seed = format!("SU{}", "A".repeat(56));
         let file = format!("-----BEGIN NATS USER JWT-----\ney\n{seed}\n");
         for [text, expected] in [["nats://a:b@bus,tls://word@bus", "word"], [seed.as_str(); 2], [file.as_str(); 2]] {
-            let passwords = Vec::from_iter(Rules.stated(text).credential_sets.into_iter().filter_map(|credentials| credentials.password));
+            let passwords = Vec::from_iter(
+                Rules.stated(text).credential_sets.into_iter().filter_map(|credentials| credentials.password),
+            );
             assert_eq!(passwords, [expected]);
         }
     }

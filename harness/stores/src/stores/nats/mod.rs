@@ -5,8 +5,8 @@
 //! - `status`: the same as the status of a store
 
 mod core;
-mod driver;
 mod credentials;
+mod driver;
 mod needs;
 mod peers;
 mod recognition;

@@ -25,7 +25,8 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
         candidate.doubt = Some("its settings have tls: add `clientTls`, then uncomment this entry".to_owned());
     }
     if ["user", "username", "auth", "token", "nkey", "operator"].iter().any(|name| server.option(name).is_some()) {
-        candidate.doubt = Some("clients must log in: add an entry to `credentials`, then uncomment this entry".to_owned());
+        candidate.doubt =
+            Some("clients must log in: add an entry to `credentials`, then uncomment this entry".to_owned());
     }
     if settings.is_jetstream() || server.mentions("jetstream") {
         return Some(candidate);

@@ -61,7 +61,9 @@ impl Restores for Snapshots {
 
 /// The settings and the state of a stream, which lie beside its archive.
 fn description(bytes: &[u8]) -> Option<Value> {
-    serde_json::from_slice(bytes).ok().filter(|info: &Value| info["config"]["name"].is_string() && info["state"].is_object())
+    serde_json::from_slice(bytes)
+        .ok()
+        .filter(|info: &Value| info["config"]["name"].is_string() && info["state"].is_object())
 }
 
 /// Resets the settings that need the stream's cluster or disk, or would remove messages before they are read.

@@ -79,8 +79,11 @@ fn answer(printed: &str, pod: &Pod) -> Answer {
     let hosts = printed.lines().filter_map(|line| line.strip_prefix("follows "));
     let mut peers: Vec<String> = hosts.flat_map(|host| host.split(',')).map(str::to_owned).collect();
     if peers.is_empty() {
-        let variables = pod.spec.iter().flat_map(|spec| &spec.containers).flat_map(|container| container.env.iter().flatten());
-        peers.extend(variables.filter(|variable| variable.name.ends_with("HOST")).filter_map(|variable| variable.value.clone()));
+        let variables =
+            pod.spec.iter().flat_map(|spec| &spec.containers).flat_map(|container| container.env.iter().flatten());
+        peers.extend(
+            variables.filter(|variable| variable.name.ends_with("HOST")).filter_map(|variable| variable.value.clone()),
+        );
     }
     Answer { role: Role::Replica, peers, links: None, facts }
 }

@@ -23,7 +23,9 @@ impl CredentialRules for Rules {
         for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
             add_line(line, &mut found);
         }
-        found.credential_sets.retain(|credentials| !credentials.password.as_ref().is_some_and(|password| password.is_empty() || password.starts_with('$')));
+        found.credential_sets.retain(|credentials| {
+            !credentials.password.as_ref().is_some_and(|password| password.is_empty() || password.starts_with('$'))
+        });
         found
     }
 
@@ -67,11 +69,15 @@ fn add_line(line: &str, found: &mut Candidates) {
                 found.credential_sets.push(credentials(None, Some(word)))
             }
             // The name of the primary comes first, except in `SENTINEL SET`.
-            "auth-pass" => found.credential_sets.push(credentials(None, Some(words.get(place + 2).copied().unwrap_or(word)))),
+            "auth-pass" => {
+                found.credential_sets.push(credentials(None, Some(words.get(place + 2).copied().unwrap_or(word))))
+            }
             "-a" if line.contains("-cli ") => found.credential_sets.push(credentials(user, Some(word))),
             _ if user.is_none() => {}
             _ if word == "nopass" || word.starts_with('#') => found.credential_sets.push(credentials(user, None)),
-            _ if word.starts_with('>') => found.credential_sets.push(credentials(user, Some(word.trim_start_matches('>')))),
+            _ if word.starts_with('>') => {
+                found.credential_sets.push(credentials(user, Some(word.trim_start_matches('>'))))
+            }
             _ => found.prefixes.extend(prefix(word)),
         }
     }
@@ -99,7 +105,11 @@ mod tests {
             ("redis-cli sentinel set orders auth-pass word", None, Some("word"), &[]),
         ] {
             let found = Rules.stated(text);
-            let credential_sets: Vec<_> = found.credential_sets.iter().map(|credentials| (credentials.user.as_deref(), credentials.password.as_deref())).collect();
+            let credential_sets: Vec<_> = found
+                .credential_sets
+                .iter()
+                .map(|credentials| (credentials.user.as_deref(), credentials.password.as_deref()))
+                .collect();
             assert_eq!(credential_sets, [(user, password)], "{text}");
             assert_eq!(found.prefixes, prefixes, "{text}");
         }

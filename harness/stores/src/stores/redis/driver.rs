@@ -111,8 +111,15 @@ impl Driver for Cluster {
     }
 
     fn validate(&self, store: &Store, validation: &mut Validation<'_>) {
-        let objectives = validation.contract.objectives.failover.iter().filter(|objective| objective.store.value == store.name.value);
-        for objective in objectives.filter(|objective| objective.budget.for_node_timeout(Duration::from_secs(1)).is_zero()) {
+        let objectives = validation
+            .contract
+            .objectives
+            .failover
+            .iter()
+            .filter(|objective| objective.store.value == store.name.value);
+        for objective in
+            objectives.filter(|objective| objective.budget.for_node_timeout(Duration::from_secs(1)).is_zero())
+        {
             validation.add(&objective.store, "the budget of a Redis Cluster needs `nodeTimeoutFactor` or `plus`");
         }
     }
@@ -146,7 +153,9 @@ impl Driver for Single {
             own.persistence = Persistence::AtStop;
         }
         // The limit of drains covers every fault if it is for the promise of this server.
-        let covers = |share: &Share| self.append_only && store.durability().is_some_and(|promise| promise.value == share.promise);
+        let covers = |share: &Share| {
+            self.append_only && store.durability().is_some_and(|promise| promise.value == share.promise)
+        };
         let share = tolerance::failover_share(deployment, store).or(tolerance::drain_share(deployment).filter(covers));
         Tolerance { share, ..own }
     }

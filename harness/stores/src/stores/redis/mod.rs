@@ -8,9 +8,9 @@
 //! - `settings`: the promised settings
 
 mod cluster_status;
+mod credentials;
 mod driver;
 mod live;
-mod credentials;
 mod needs;
 mod recognition;
 mod restore;
@@ -81,5 +81,6 @@ pub struct Sentinel {
 /// Whether the servers of an inferred store say that they are several primaries, and not each has a replica.
 pub(super) fn has_lone_primaries(store: &Store) -> bool {
     let is_lone = |cluster: &Cluster| cluster.primaries > 1 && cluster.replicas_per_primary == 0 && store.is_inferred();
-    downcast(store).is_some_and(is_lone) || downcast(store).is_some_and(|single: &Single| single.is_sharded && single.replicas == 0)
+    downcast(store).is_some_and(is_lone)
+        || downcast(store).is_some_and(|single: &Single| single.is_sharded && single.replicas == 0)
 }

@@ -39,9 +39,12 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let sentinel = sentinel_of(server);
     let is_read = Stated::from_server(server).has("cluster-enabled");
     if (is("cluster-enabled", "yes") && is_read) || server.variable(&["REDIS_NODES", "VALKEY_NODES"]).is_some() {
-        let timeout_ms = directive("cluster-node-timeout").and_then(|timeout| timeout.parse().ok()).unwrap_or(NODE_TIMEOUT_MS);
+        let timeout_ms =
+            directive("cluster-node-timeout").and_then(|timeout| timeout.parse().ok()).unwrap_or(NODE_TIMEOUT_MS);
         as_cluster(server, &mut candidate, append_only, timeout_ms);
-    } else if let Some(sentinel) = sentinel.filter(|sentinel| pods > 1 || sentinel.workload.name != server.workload.name) {
+    } else if let Some(sentinel) =
+        sentinel.filter(|sentinel| pods > 1 || sentinel.workload.name != server.workload.name)
+    {
         with_sentinel(&sentinel, &mut candidate, append_only, pods.saturating_sub(1));
     } else if pods > 1 {
         // Nothing changes the roles, and by convention the first pod is the primary.
@@ -106,7 +109,8 @@ pub(super) fn cluster_failover(timeout_ms: u64) -> Redundancy {
 }
 
 fn with_sentinel(sentinel: &Container<'_>, candidate: &mut Candidate, append_only: bool, replicas: u64) {
-    let endpoints = SENTINEL.candidate(sentinel).map(|candidate| members(sentinel, candidate.port).unwrap_or(candidate.endpoints));
+    let endpoints =
+        SENTINEL.candidate(sentinel).map(|candidate| members(sentinel, candidate.port).unwrap_or(candidate.endpoints));
     candidate.kind = json!({"redis-sentinel": {"replicas": replicas, "appendOnly": append_only}});
     candidate.endpoints = endpoints.unwrap_or_default();
     candidate.is_indirect = true;
@@ -135,8 +139,10 @@ pub(super) fn sentinel_of<'a>(server: &Container<'a>) -> Option<Container<'a>> {
     let Container { manifests, workload, .. } = *server;
     let hosts: Vec<&str> = manifests.services(workload).map(|service| service.name()).collect();
     let others = manifests.workloads.iter().filter(|other| {
-        let has_server =
-            || Container::all(manifests, other).any(|container| !is_sentinel(&container) && SERVER.candidate(&container).is_some());
+        let has_server = || {
+            Container::all(manifests, other)
+                .any(|container| !is_sentinel(&container) && SERVER.candidate(&container).is_some())
+        };
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && c != '-';
         let names_host =
             || Settings::from_workload(manifests, other).text.split(is_separator).any(|word| hosts.contains(&word));
@@ -155,7 +161,8 @@ fn cli(server: &Container<'_>, candidate: &Candidate) -> Vec<String> {
     let is_valkey = server.starts(&["valkey-server"]) || server.image() == "valkey";
     let program = if is_valkey { "valkey-cli" } else { "redis-cli" };
     let port = candidate.port.to_string();
-    let script = candidate.password.as_ref().map(|password| format!(r#"REDISCLI_AUTH={} exec "$0" "$@""#, password.shell));
+    let script =
+        candidate.password.as_ref().map(|password| format!(r#"REDISCLI_AUTH={} exec "$0" "$@""#, password.shell));
     let shell = script.iter().flat_map(|script| ["sh", "-c", script.as_str()]);
     shell.chain([program, "-p", &port]).map(str::to_owned).collect()
 }

@@ -9,7 +9,8 @@ pub struct Snapshots;
 impl Restores for Snapshots {
     /// A copy of a data directory with append-only files is one dump, since those have the later writes.
     fn dumps(&self, files: &Files) -> Vec<Dump> {
-        let manifests = files.iter().filter(|(path, content)| path.ends_with(".manifest") && content.starts_with(b"file "));
+        let manifests =
+            files.iter().filter(|(path, content)| path.ends_with(".manifest") && content.starts_with(b"file "));
         let logs: Vec<Dump> = manifests.map(|(path, _)| append_only(files, path)).collect();
         if logs.is_empty() { Dump::of_each(files, "dump.rdb", is_snapshot) } else { logs }
     }

@@ -1,5 +1,6 @@
 //! Clusters on which faults have no effect: containers are not held, nodes and the API server not stopped,
-//! the network is not partitioned, policies are not kept, there is no node to drain, and neither data nor volumes are lost.
+//! the network is not partitioned, policies are not kept, there is no node to drain, and neither data nor volumes are
+//! lost.
 
 use super::unenforced;
 use async_trait::async_trait;

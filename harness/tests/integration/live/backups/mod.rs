@@ -18,7 +18,11 @@ fn assert_ends(manifests: &[&str], code: i32, expected: &[(Outcome, &str)]) {
     };
     let found: Vec<(Outcome, String)> = ended.stdout.lines().filter_map(result).collect();
     for (outcome, text) in expected {
-        assert!(found.iter().any(|result| result.0 == *outcome && result.1.contains(text)), "{text}: {found:#?}{}", ended.stderr);
+        assert!(
+            found.iter().any(|result| result.0 == *outcome && result.1.contains(text)),
+            "{text}: {found:#?}{}",
+            ended.stderr
+        );
     }
     assert_eq!(ended.code, code, "{found:#?}");
 }

@@ -83,7 +83,8 @@ impl Image {
             let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::none());
             encoder.write_all(&layer.0).and_then(|()| encoder.finish()).unwrap()
         };
-        let root = json!({"type": "layers", "diff_ids": layers.iter().map(|layer| digest(&layer.0)).collect::<Vec<_>>()});
+        let root =
+            json!({"type": "layers", "diff_ids": layers.iter().map(|layer| digest(&layer.0)).collect::<Vec<_>>()});
         let config = json!({"architecture": ARCHITECTURE, "os": "linux", "config": config, "rootfs": root});
         let blobs: Vec<_> =
             [config.to_string().into_bytes()].into_iter().chain(layers.iter().map(compressed)).collect();

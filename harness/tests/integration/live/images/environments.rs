@@ -16,7 +16,8 @@ fn sleeper() -> Image {
     Image::from_layers(&[Layer::busybox()], json!({"Cmd": ["sleep", "600"]}))
 }
 
-/// The value of a variable for a proxy that leads to the registry and refuses tunnels, and the requests with its credentials.
+/// The value of a variable for a proxy that leads to the registry and refuses tunnels, and the requests with its
+/// credentials.
 fn proxy(registry: &Registry) -> (String, mpsc::Receiver<String>) {
     let (seen, requests) = mpsc::channel();
     let host = registry.front(move |head, response, client| {

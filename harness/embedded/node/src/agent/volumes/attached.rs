@@ -14,8 +14,8 @@ use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::sync::mpsc;
 
-use super::pvc::persistent_volume;
 use super::host_path::HostPaths;
+use super::pvc::persistent_volume;
 use crate::agent::message::Message;
 
 /// How long an unready node keeps the volume of a deleted pod, since it may still write to it

@@ -9,14 +9,14 @@
 //!   `processes`: files that change without a system call
 
 pub mod attached;
-mod safe_paths;
 pub mod binds;
-mod pvc;
 mod coalesced;
 pub mod host_path;
 mod ownership;
 pub mod payload;
 mod processes;
+mod pvc;
+mod safe_paths;
 pub mod synced;
 mod write;
 
@@ -36,11 +36,11 @@ use nix::mount::{MntFlags, MsFlags, mount, umount2};
 use nix::sys::stat::Mode;
 use serde_json::{Value, json};
 
-use safe_paths::Links;
 use binds::Binds;
-pub use pvc::await_binding;
 use host_path::HostPaths;
 use payload::{Payload, Sources};
+pub use pvc::await_binding;
+use safe_paths::Links;
 use synced::SyncedFiles;
 
 /// The volumes of one pod.

@@ -1,8 +1,8 @@
 //! PVCs: which volume a pod gets for one.
 
 use embedded_apimachinery::Store;
-use embedded_apimachinery::pvcs::{check_owner, pvc_name, pvc_names};
 use embedded_apimachinery::object::{self, Object};
+use embedded_apimachinery::pvcs::{check_owner, pvc_name, pvc_names};
 use embedded_apimachinery::resource::{PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES};
 use serde_json::Value;
 

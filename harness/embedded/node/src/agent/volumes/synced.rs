@@ -17,9 +17,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use parking_lot::Mutex;
 
-use super::safe_paths::{self, Links};
 use super::coalesced::Coalesced;
 use super::processes::{self, Mappings};
+use super::safe_paths::{self, Links};
 use crate::runtime::SyncObserver;
 
 /// After this time Linux writes back unsynced data (`vm.dirty_expire_centisecs`).

@@ -79,7 +79,10 @@ mod tests {
 
     #[test]
     fn lines_are_cut_at_newlines_and_at_the_limit() {
-        assert_eq!(split(b"one\ntwo\nthr"), (vec![LinePart { range: 0..3, ends_line: true }, LinePart { range: 4..7, ends_line: true }], 8));
+        assert_eq!(
+            split(b"one\ntwo\nthr"),
+            (vec![LinePart { range: 0..3, ends_line: true }, LinePart { range: 4..7, ends_line: true }], 8)
+        );
         let long = vec![b'x'; PART_LIMIT + 2];
         assert_eq!(split(&long), (vec![LinePart { range: 0..PART_LIMIT, ends_line: false }], PART_LIMIT));
     }

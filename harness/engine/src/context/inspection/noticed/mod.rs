@@ -3,9 +3,9 @@
 //! Service serve, and their addresses.
 
 mod addresses;
-mod untargeted_pods;
 mod pods;
 mod serving;
+mod untargeted_pods;
 mod warnings;
 
 pub(crate) use warnings::Warnings;
@@ -21,7 +21,9 @@ use gauntlet_core::checks::findings::NoLongerReady;
 use gauntlet_core::checks::kinds::STAYS_READY;
 use gauntlet_core::finding::AsExpected;
 use gauntlet_core::words::list;
-use gauntlet_core::{Check, CheckKind, CheckResult, Finding, Situation, Subject, check_kinds, built_in_check, findings};
+use gauntlet_core::{
+    Check, CheckKind, CheckResult, Finding, Situation, Subject, built_in_check, check_kinds, findings,
+};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;

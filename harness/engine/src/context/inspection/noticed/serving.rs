@@ -30,7 +30,8 @@ impl ServingPods {
     /// The longest part of the window without a serving pod, which may be empty; `None` if nothing was recorded by its
     /// end.
     fn longest_without(&self, endpoint: &str, window: TimeWindow) -> Option<TimeWindow> {
-        let moments = self.0.get(endpoint).filter(|moments| moments.first().is_some_and(|moment| moment.0 <= window.to_us))?;
+        let moments =
+            self.0.get(endpoint).filter(|moments| moments.first().is_some_and(|moment| moment.0 <= window.to_us))?;
         let ends = moments.iter().skip(1).map(|(at, _)| *at).chain([u64::MAX]);
         let without = moments.iter().zip(ends).filter(|((_, serving), _)| *serving == 0);
         let inside = |from: u64, to: u64| {

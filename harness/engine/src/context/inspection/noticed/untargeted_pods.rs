@@ -35,7 +35,8 @@ impl InspectionContext {
             };
             let Some(ended) = first_end(workload, &snapshot, self.noticed.begun, is_untargeted) else { continue };
             let Some(pod) = workload.pods(&snapshot).find(|pod| pod.name_any() == ended.pod) else { continue };
-            let exited = UntargetedPodExited { pod: ended.pod, exit_code: ended.exit_code, scenario: self.name.clone() };
+            let exited =
+                UntargetedPodExited { pod: ended.pod, exit_code: ended.exit_code, scenario: self.name.clone() };
             self.remark(killed::with_cause(exited.into(), killed::why(self.access(), pod, None).await));
         }
     }

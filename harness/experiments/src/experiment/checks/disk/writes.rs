@@ -16,8 +16,9 @@ impl Failures {
     pub fn from_history(history: &History, since_us: u64, error_within_us: u64) -> Self {
         let attempts =
             history.attempts.iter().filter(|attempt| attempt.op.is_write() && attempt.invoked.wall_us >= since_us);
-        let failed =
-            attempts.filter(|attempt| !attempt.is_ok()).filter_map(|attempt| Some((attempt.completed?.mono_us - attempt.invoked.mono_us, attempt)));
+        let failed = attempts
+            .filter(|attempt| !attempt.is_ok())
+            .filter_map(|attempt| Some((attempt.completed?.mono_us - attempt.invoked.mono_us, attempt)));
         let (errors, timeouts): (Vec<_>, Vec<_>) = failed.partition(|(took_us, _)| *took_us < error_within_us);
         let frequent = if timeouts.len() > errors.len() { &timeouts } else { &errors };
         Self {

@@ -21,7 +21,8 @@ const SIGNALLED: [i32; 2] = [137, 143];
 /// The time from `now` after which every liveness and readiness probe of the pod has given up,
 /// if all its attempts fail.
 pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
-    let seconds = |number: Option<i32>, default| Duration::from_secs(number.map_or(default, |number| number.max(0) as u64));
+    let seconds =
+        |number: Option<i32>, default| Duration::from_secs(number.map_or(default, |number| number.max(0) as u64));
     let probe_time = |container: &Container, probe: &Probe| {
         let status = status_of(pod, &container.name);
         let started = status.and_then(|status| status.state.as_ref()?.running.as_ref()?.started_at.as_ref());
@@ -33,8 +34,12 @@ pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
         seconds(probe.initial_delay_seconds, 0).saturating_sub(age) + period.max(timeout) * attempts + timeout
     };
     let containers = pod.spec.iter().flat_map(containers_and_sidecars);
-    let probes = containers
-        .flat_map(|container| [&container.liveness_probe, &container.readiness_probe].into_iter().flatten().map(move |probe| (container, probe)));
+    let probes = containers.flat_map(|container| {
+        [&container.liveness_probe, &container.readiness_probe]
+            .into_iter()
+            .flatten()
+            .map(move |probe| (container, probe))
+    });
     probes.map(|(container, probe)| probe_time(container, probe)).max().unwrap_or_default()
 }
 
@@ -102,7 +107,9 @@ pub fn ended(before: &History, now: &History) -> [Vec<String>; 2] {
 /// Whether a liveness probe has got an error status between the two histories.
 /// An overloaded machine does not explain that.
 pub fn has_error_status(before: &History, now: &History) -> bool {
-    now.iter().any(|(container, now)| before.get(container).is_some_and(|earlier| now.error_statuses > earlier.error_statuses))
+    now.iter().any(|(container, now)| {
+        before.get(container).is_some_and(|earlier| now.error_statuses > earlier.error_statuses)
+    })
 }
 
 #[cfg(test)]

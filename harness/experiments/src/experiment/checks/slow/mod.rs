@@ -47,7 +47,10 @@ const SAMPLED: Duration = Duration::from_secs(4);
 const RETURNS_WITHIN: Duration = Duration::from_secs(60);
 
 /// The samples of requests to Services and for records that began in the window.
-async fn sampled(experiment: &RunningExperiment<'_>, window: TimeWindow) -> Result<BTreeMap<OperationGroup, Sample>, Error> {
+async fn sampled(
+    experiment: &RunningExperiment<'_>,
+    window: TimeWindow,
+) -> Result<BTreeMap<OperationGroup, Sample>, Error> {
     let mut histories = experiment.fleet.peek().await?;
     // The other clients wait for each response, and not for long.
     histories.retain(|name, _| {

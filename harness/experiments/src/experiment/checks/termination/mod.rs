@@ -75,7 +75,8 @@ impl<'a> Member<'a> {
         let members = endpoint::members(ctx.deployed_objects(), std::slice::from_ref(service)).pop()?;
         let ready =
             snapshot.pods.iter().filter(|pod| is_ready(pod) && pod.namespace().as_ref() == Some(&service.namespace));
-        let pod = ready.filter(|pod| selector::carries(pod.labels(), &service.labels)).max_by_key(|pod| pod.name_any())?;
+        let pod =
+            ready.filter(|pod| selector::carries(pod.labels(), &service.labels)).max_by_key(|pod| pod.name_any())?;
         let address = pod.status.as_ref()?.pod_ip.clone()?;
         let socket = SocketAddr::new(address.parse().ok()?, port_of(pod, &members.port)?.try_into().ok()?);
         let (scheme, rest) = service.url.split_once("://")?;
@@ -108,7 +109,9 @@ async fn check_requests(
     moments.recovered().await?;
     let histories = fleet.finish_without_series().await?;
     for Member { service, pod, direct } in members {
-        let Some(begun_us) = terminations.borrow().for_pod(&pod).map(|termination| termination.begun_us) else { continue };
+        let Some(begun_us) = terminations.borrow().for_pod(&pod).map(|termination| termination.begun_us) else {
+            continue;
+        };
         let check = ctx.check(SERVES_WHILE_TERMINATING, allowance::promise(ctx, service, &Situation::Restarted));
         let check = check.about(Subject::client(&service.name)).when(Situation::Restarted);
         let input =

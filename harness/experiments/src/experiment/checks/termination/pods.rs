@@ -77,7 +77,8 @@ impl Termination {
 
     fn was_killed(&self, container: &Container) -> bool {
         let status = running::statuses(&self.pod).iter().find(|status| status.name == container.name);
-        let killed_at = status.and_then(end).filter(|end| end.exit_code == KILLED).and_then(|end| end.finished_at.as_ref());
+        let killed_at =
+            status.and_then(end).filter(|end| end.exit_code == KILLED).and_then(|end| end.finished_at.as_ref());
         self.grace_seconds == 0 || killed_at.is_some_and(|at| at.0.as_second() >= self.deadline - 1)
     }
 }
@@ -114,7 +115,11 @@ impl Shutdowns {
 fn judge(check: &Check, pods: &[Termination]) -> Option<CheckResult> {
     let killed = pods.iter().find_map(|ending| {
         let container = ending.pod.spec.as_ref()?.containers.iter().find(|own| ending.was_killed(own))?;
-        Some(KilledAfterGrace { pod: ending.pod.name_any(), container: container.name.clone(), seconds: ending.grace_seconds })
+        Some(KilledAfterGrace {
+            pod: ending.pod.name_any(),
+            container: container.name.clone(),
+            seconds: ending.grace_seconds,
+        })
     });
     Some(match killed {
         Some(killed) => check.warning(Finding::from(killed).hint(HANDLE_SIGTERM)),
