@@ -50,7 +50,7 @@ fn inputs() -> [SavedInput; 2] {
     let control = LoadControl { clients, pause_us: 1_000_000, stream: "S".into(), consumer: "c".into() };
     let allowance = Allowance { plain_percent: 1.0, replicated: 0 };
     let check = Check::new(SCENARIO, "writes", "redis.failover").about(Subject::client("redis"));
-    let writes = Writes { check, client, has_replicas: true, allowance, tolerated: vec![], tolerated: vec![] };
+    let writes = Writes { check, client, has_replicas: true, allowance, allowance_windows: vec![], tolerated: vec![] };
     [SavedInput::new(Default::default(), &control), SavedInput::new(Default::default(), &writes)]
 }
 

@@ -36,7 +36,7 @@ pub struct Writes {
     pub allowance: Allowance,
     /// The allowance covers only writes that were acknowledged in these windows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub tolerated: Vec<TimeWindow>,
+    pub allowance_windows: Vec<TimeWindow>,
     /// Writes acknowledged in these windows may be lost in addition to the allowance.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tolerated: Vec<TimeWindow>,

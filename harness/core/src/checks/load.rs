@@ -146,7 +146,7 @@ impl Writes {
 
     /// Whether the allowance applies to these losses: a fault explains every one.
     fn is_tolerated(&self, lost: &[Anomaly]) -> bool {
-        !self.tolerated.is_empty() && lost.iter().all(|anomaly| anomaly.is_loss_of(&self.tolerated))
+        !self.allowance_windows.is_empty() && lost.iter().all(|anomaly| anomaly.is_loss_of(&self.allowance_windows))
     }
 
     fn replicated(&self, report: &writes::Report) -> CheckResult {
@@ -164,9 +164,10 @@ impl Writes {
         let percent = report.plain.share_lost().unwrap_or(0.0) * 100.0;
         let is_tolerated = self.is_tolerated(&report.lost_plain);
         let limit = if is_tolerated { self.allowance.plain_percent } else { 0.0 };
-        let is_by_share = self.tolerated.is_empty() || (is_tolerated && limit < 100.0);
+        let is_by_share = self.allowance_windows.is_empty() || (is_tolerated && limit < 100.0);
         let allowed = if is_by_share { Allowed::Percent(limit) } else { Allowed::AroundFault };
-        let shown = report.lost_plain.iter().filter(|anomaly| is_tolerated || !anomaly.is_loss_of(&self.tolerated));
+        let shown =
+            report.lost_plain.iter().filter(|anomaly| is_tolerated || !anomaly.is_loss_of(&self.allowance_windows));
         let examples = Anomalies::new(&shown.cloned().collect::<Vec<_>>());
         let acknowledged = report.plain.acked;
         let losses = Losses { lost: report.plain.lost, acknowledged, allowed, examples, by_replica: false };

@@ -40,7 +40,7 @@ fn writes() -> Writes {
         client,
         has_replicas: true,
         allowance,
-        tolerated: vec![TimeWindow { from_us: 0, to_us: u64::MAX }],
+        allowance_windows: vec![TimeWindow { from_us: 0, to_us: u64::MAX }],
         tolerated,
     }
 }

@@ -136,7 +136,7 @@ impl Turn<'_> {
             ctx.phase(Phase::Observe);
             self.observe(checks, &timeline).await.map(|()| effective_us)
         };
-        let ended = try_join(timeline.inject_and_heal(), Box::pin(observe)).await;
+        let ended = try_join(timeline.play(), Box::pin(observe)).await;
         if let Err(error) = &ended {
             ctx.suspect(error.message.clone());
         }

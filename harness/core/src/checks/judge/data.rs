@@ -144,7 +144,7 @@ impl StoreData {
             client: client.clone(),
             has_replicas: self.confirms_by_replica,
             allowance: share.map_or(Allowance::ONLY_UNCONFIRMED, |share| share.allowance),
-            tolerated: windows.tolerated,
+            allowance_windows: windows.tolerated,
             tolerated: windows.unsynced,
         };
         let mut results = writes.check(history);

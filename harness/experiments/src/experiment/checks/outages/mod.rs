@@ -6,7 +6,7 @@ mod restarts;
 
 use crate::calls::edges::Dependency;
 use crate::experiment::moments::{Moments, Stop};
-use crate::experiment::settings;
+use crate::experiment::step_settings;
 use crate::experiment::turn::Turn;
 use crate::fault::victims;
 use crate::schedule::{Calls, CallsAre, without_namespace};
