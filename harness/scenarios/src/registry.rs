@@ -145,7 +145,7 @@ mod tests {
     #[test]
     fn every_bundled_system_has_the_name_of_its_directory() {
         let names = systems::names().unwrap();
-        assert!(names.iter().any(|name| name == systems::DEFAULT), "{names:?}");
+        assert!(!names.is_empty());
         for name in names {
             assert_eq!(systems::load(&name).unwrap().contract.name.value, name);
         }

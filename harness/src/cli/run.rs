@@ -18,7 +18,7 @@ pub struct RunArgs {
     ///
     /// Several without a contract are deployed in their order, each when those before are up: an operator,
     /// then what needs it.
-    #[arg(value_name = "DEPLOYMENT")]
+    #[arg(default_value = ".", hide_default_value = true, value_name = "DEPLOYMENT")]
     pub deployments: Vec<String>,
 
     /// Application of a repository, with what it needs

@@ -5,14 +5,12 @@ use crate::cli::ClusterCommand;
 use crate::console::print_line;
 use crate::interrupt;
 use gauntlet_cluster::Provider;
-use gauntlet_cluster::host::{self, programs::Tool};
-use gauntlet_cluster::notice::notice;
+use gauntlet_cluster::host;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::directory::RunRecord;
 use gauntlet_engine::retained;
 use gauntlet_provider_embedded::{ControlPlane, Embedded, RequiredImages};
-use gauntlet_systems as systems;
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -28,16 +26,12 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
                 ideal,
                 ..provider
             };
-            let contract = systems::load(systems::DEFAULT, &gauntlet_scenarios::registry::sections())?.contract;
             let settings = images.settings(false)?;
             host::ensure_cluster(no_install).await?;
-            match host::ensure(&contract, &[], &Tool::ALL, &[], no_install).await {
-                Ok(()) => host::ensure_busybox(no_install).await,
-                Err(error) => notice(format!("{error}: only real images can run in their place")),
-            }
+            host::ensure_busybox(no_install).await;
             provider.check().await?;
             provider.pull(RequiredImages::default(), settings).await?;
-            let wanted = ClusterSpec { images: contract.images, detached: true, ..ClusterSpec::bare(name, nodes) };
+            let wanted = ClusterSpec { detached: true, ..ClusterSpec::bare(name, nodes) };
             up(&provider, wanted).await
         }
         ClusterCommand::Down { name, forget } => {

@@ -4,24 +4,21 @@ use super::providers::{self, Details};
 use super::run_id;
 use crate::cli::DoctorArgs;
 use crate::console::print_line;
-use gauntlet_cluster::host::programs::{self, Program, Tool};
+use gauntlet_cluster::host::programs::{self, Program};
 use gauntlet_cluster::progress::Logged;
 use gauntlet_cluster::provider::ClusterSpec;
 use gauntlet_cluster::self_test::{self, Volume};
 use gauntlet_cluster::view::View;
 use gauntlet_cluster::{Cluster, Provider, host, render};
-use gauntlet_core::{Contract, Error, ExitCode};
+use gauntlet_core::{Error, ExitCode};
 use gauntlet_provider_embedded::{ControlPlane, Embedded};
-use gauntlet_systems as systems;
 use std::fmt::Display;
 
 /// Only the embedded cluster decides the exit code. What some runs need besides is a note.
 ///
 /// # Errors
-/// The default system cannot be read.
+/// The kind provider cannot be set up.
 pub async fn doctor(arguments: &DoctorArgs) -> Result<ExitCode, Error> {
-    let system = systems::DEFAULT;
-    let contract = systems::load(system, &gauntlet_scenarios::registry::sections())?.contract;
     let works = check_programs() && check_cluster(arguments.no_install).await;
     match render::find_renderer().await {
         Ok(renderer) => print("ok", "renderer", renderer),
@@ -31,7 +28,6 @@ pub async fn doctor(arguments: &DoctorArgs) -> Result<ExitCode, Error> {
         Ok(()) => print("ok", "kind", "kind and Docker answer; no cluster was tried"),
         Err(error) => print("note", "kind", error),
     }
-    note_packages(system, &contract);
     Ok(if works { ExitCode::Passed } else { ExitCode::Inconclusive })
 }
 
@@ -82,16 +78,6 @@ async fn try_pod(cluster: &dyn Cluster) -> Result<(), Error> {
         print("note", "limits", "cgroups cannot be written, so pods have no limits of CPU and memory");
     }
     Ok(())
-}
-
-/// Names the packaged programs that only this system uses, and that the machine lacks.
-fn note_packages(system: &str, contract: &Contract) {
-    let mut missing = programs::missing(&programs::needed(contract, &[], &Tool::ALL, &[]));
-    missing.retain(|program| !programs::cluster_programs().contains(program));
-    if !missing.is_empty() {
-        let names: Vec<&str> = missing.iter().map(|program| program.name).collect();
-        print("note", system, format!("a run of it installs these, or uses their images: {}", names.join(", ")));
-    }
 }
 
 fn print_install_command(missing: &[Program]) {

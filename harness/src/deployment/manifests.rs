@@ -183,7 +183,7 @@ fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let files: Vec<PathBuf> = found.iter().filter(is_manifest).cloned().collect();
     match files.is_empty() {
         true => Err(Error::input(format!("{} has no kustomization.yaml and no manifests", directory.display()))
-            .hint("name the directory of an overlay, or render it into a file and name that")),
+            .hint("give the path of a kustomization, a Helm chart or manifests, such as deploy/production")),
         false => Ok(files),
     }
 }

@@ -110,8 +110,8 @@ fn is_found(input: &str) -> bool {
 
 async fn named(arguments: &RunArgs) -> Result<System, Error> {
     let known = arguments.deployments.iter().find(|named| systems::is_known(named));
-    let named = known.or(arguments.deployments.first()).map_or(systems::DEFAULT, String::as_str);
-    if arguments.deployments.is_empty() || known.is_some() {
+    let named = known.or(arguments.deployments.first()).map_or(".", String::as_str);
+    if known.is_some() {
         if arguments.deployments.len() > 1 {
             return Err(Error::input(format!("{named} is a system with a contract, which is deployed alone"))
                 .hint("add the other manifests to its overlay"));

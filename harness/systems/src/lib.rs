@@ -20,9 +20,6 @@ pub const CONTRACT: &str = "system.yaml";
 /// The JSON schema of a contract, with which editors complete and check it.
 pub const SCHEMA: &str = include_str!("../../../scenarios/systems/system.schema.json");
 
-/// The bundled system that commands use if none is named.
-pub const DEFAULT: &str = include_str!("../../../scenarios/systems/default.txt").trim_ascii();
-
 /// A system under test and its directory.
 #[derive(Debug)]
 pub struct Found {

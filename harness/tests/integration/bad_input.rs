@@ -31,9 +31,17 @@ fn an_unknown_system_gets_the_likely_name() {
     refused(&["list", "--system", "cordun"], &["error: no system is called `cordun`", "hint: did you mean `cordum`?"]);
 }
 
+fn a_run_without_an_argument_tests_the_current_directory() {
+    for command in ["run", "search"] {
+        refused(&[command], &["has no kustomization.yaml and no manifests", "hint: give the path of"]);
+    }
+    let place = Place::with_files(&[("settings.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}")]);
+    place.gauntlet(&["run", "--list"]).assert_stdout(0, &["deployment.manifests"]);
+}
+
 fn an_unknown_scenario_gets_the_likely_name() {
     refused(
-        &["run", "--only", "redis.failovr"],
+        &["run", "cordum", "--only", "redis.failovr"],
         &["error: no scenario matches `redis.failovr`", "hint: did you mean `redis.failover`?"],
     );
 }
@@ -59,51 +67,57 @@ fn a_namespace_is_for_manifests_alone_and_has_a_name_that_kubernetes_takes() {
 }
 
 fn a_filter_must_be_the_whole_name_when_exact() {
-    refused(&["run", "--exact", "--only", "redis"], &["no scenario matches `redis`"]);
+    refused(&["run", "cordum", "--exact", "--only", "redis"], &["no scenario matches `redis`"]);
 }
 
 fn an_unknown_overlay_gets_the_likely_name() {
-    refused(&["run", "--overlay", "prodction"], &["no overlay called `prodction`", "hint: did you mean `production`?"]);
+    refused(
+        &["run", "cordum", "--overlay", "prodction"],
+        &["no overlay called `prodction`", "hint: did you mean `production`?"],
+    );
 }
 
 fn an_unknown_mutant_gets_the_likely_name() {
     let says = ["no mutant is called `redis.failover/no-replica`", "hint: did you mean `redis.failover/no-replicas`?"];
-    refused(&["run", "--mutant", "redis.failover/no-replica"], &says);
+    refused(&["run", "cordum", "--mutant", "redis.failover/no-replica"], &says);
 }
 
 fn an_unknown_flag_gets_the_likely_one() {
-    refused(&["run", "--sede", "1"], &["no option `--sede`", "--seed"]);
+    refused(&["run", "cordum", "--sede", "1"], &["no option `--sede`", "--seed"]);
 }
 
 fn an_expected_digest_must_be_a_digest() {
-    refused(&["run", "--expect-digest", "system=xyz"], &["is not a digest"]);
+    refused(&["run", "cordum", "--expect-digest", "system=xyz"], &["is not a digest"]);
 }
 
 fn a_provider_that_cannot_be_used_says_why() {
     refused(
-        &["run", "--cluster", "kubeconfig"],
+        &["run", "cordum", "--cluster", "kubeconfig"],
         &["--cluster kubeconfig requires --context", "hint: add --context NAME"],
     );
-    refused(&["run", "--context", "prod"], &["--context requires --cluster kubeconfig"]);
+    refused(&["run", "cordum", "--context", "prod"], &["--context requires --cluster kubeconfig"]);
     refused(
-        &["run", "--cluster", "kubeconfig", "--context", "prod", "--kubeconfig", "nowhere"],
+        &["run", "cordum", "--cluster", "kubeconfig", "--context", "prod", "--kubeconfig", "nowhere"],
         &["cannot use the kubeconfig nowhere"],
     );
-    refused(&["run", "--cluster", "embeded"], &["unknown cluster provider `embeded`", "did you mean `embedded`?"]);
-    let existing = ["run", "--cluster", "kubeconfig", "--context", "prod", "--parallel", "2"];
+    refused(
+        &["run", "cordum", "--cluster", "embeded"],
+        &["unknown cluster provider `embeded`", "did you mean `embedded`?"],
+    );
+    let existing = ["run", "cordum", "--cluster", "kubeconfig", "--context", "prod", "--parallel", "2"];
     refused(&existing, &["--parallel must be 1 with --cluster kubeconfig"]);
 }
 
 fn an_option_that_would_have_no_effect_is_refused() {
-    let existing = ["run", "--cluster", "kubeconfig", "--context", "prod"];
+    let existing = ["run", "cordum", "--cluster", "kubeconfig", "--context", "prod"];
     for (arguments, says) in [
         ([&existing[..], &["--kubernetes", "1.31"]].concat(), "--kubernetes requires --cluster embedded or kind"),
-        (vec!["run", "--agent-image", "a"], "--agent-image requires --cluster kind or kubeconfig"),
-        (vec!["run", "--cluster", "kind", "--ideal"], "--ideal requires --cluster embedded"),
+        (vec!["run", "cordum", "--agent-image", "a"], "--agent-image requires --cluster kind or kubeconfig"),
+        (vec!["run", "cordum", "--cluster", "kind", "--ideal"], "--ideal requires --cluster embedded"),
         ([&existing[..], &["--nodes", "2"]].concat(), "--nodes requires --cluster embedded or kind"),
         (vec!["clean", "--kubeconfig", "file"], "--kubeconfig requires --cluster kubeconfig"),
-        (vec!["run", "--from", "base", "--smoke"], "--from has no effect"),
-        (vec!["run", "--exact"], "--exact requires --only or --skip"),
+        (vec!["run", "cordum", "--from", "base", "--smoke"], "--from has no effect"),
+        (vec!["run", "cordum", "--exact"], "--exact requires --only or --skip"),
     ] {
         refused(&arguments, &[says]);
     }
@@ -121,7 +135,8 @@ fn a_silent_api_server_is_reported_within_ten_seconds() {
     );
     std::fs::write(place.path("kubeconfig"), config).expect("a file");
     let first = std::thread::spawn(move || (silent.accept(), std::time::Instant::now(), silent));
-    let ended = place.gauntlet(&["run", "--cluster", "kubeconfig", "--context", "c", "--kubeconfig", "kubeconfig"]);
+    let ended =
+        place.gauntlet(&["run", "cordum", "--cluster", "kubeconfig", "--context", "c", "--kubeconfig", "kubeconfig"]);
     assert_refused(&place, &ended, &[&address.to_string(), "does not answer within 10 s", "hint:"]);
     // Counted from the connection, since the manifests are rendered first.
     let waited = first.join().expect("a connection").1.elapsed();
@@ -151,7 +166,7 @@ fn a_cluster_that_is_not_there_cannot_be_stopped() {
 
 fn listing_runs_nothing() {
     let place = Place::new();
-    let ended = place.gauntlet(&["run", "--list", "--exact", "--only", "redis.failover"]);
+    let ended = place.gauntlet(&["run", "cordum", "--list", "--exact", "--only", "redis.failover"]);
     assert_eq!((ended.code, ended.stdout.as_str()), (0, "redis.failover: test\n"));
     assert!(!place.path("reports").exists());
 }
@@ -167,6 +182,7 @@ fn a_closed_pipe_is_not_an_error() {
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         an_unknown_system_gets_the_likely_name,
+        a_run_without_an_argument_tests_the_current_directory,
         an_unknown_scenario_gets_the_likely_name,
         a_scenario_in_the_place_of_the_deployment_gets_the_option_for_scenarios,
         manifests_without_a_contract_have_no_overlays_and_must_be_objects,

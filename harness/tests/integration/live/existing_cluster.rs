@@ -10,7 +10,7 @@ fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(cluster: &El
     let kinds = cluster.names("crd");
     let namespaces = cluster.names("namespaces");
 
-    let refused = cluster.run("run", &["--only", "redis.failover"]);
+    let refused = cluster.run("run", &["cordum", "--only", "redis.failover"]);
     refused.assert_stderr(2, &["create   namespaces cordum", "hint: add --yes"]);
 
     let objects = |plan: &str| {
@@ -18,12 +18,12 @@ fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(cluster: &El
         count.unwrap_or_else(|| panic!("the plan counts no objects: {plan}"))
     };
     let alone: usize = objects(&refused.stderr);
-    let upgrade = cluster.run("run", &["--from", "base", "--only", "release.upgrade"]);
+    let upgrade = cluster.run("run", &["cordum", "--from", "base", "--only", "release.upgrade"]);
     assert!(alone < objects(&upgrade.stderr), "the previous release: {}", upgrade.stderr);
 
     cluster.kubectl(&["create", "namespace", "cordum"]);
     cluster.kubectl(&["-n", "cordum", "create", "configmap", "precious"]);
-    let refused = cluster.run("run", &["--yes", "--only", "redis.failover"]);
+    let refused = cluster.run("run", &["cordum", "--yes", "--only", "redis.failover"]);
     refused.assert_stdout(2, &["cordum (not created by Gauntlet)"]);
     cluster.run("clean", &["--yes"]);
     cluster.kubectl(&["-n", "cordum", "get", "configmap", "precious"]);

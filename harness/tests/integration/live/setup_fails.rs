@@ -98,7 +98,7 @@ fn a_user_without_subordinate_ids_gets_a_hint() {
 fn an_unwritable_report_directory_is_invalid_input() {
     live_test::require_root();
     let place = Place::new();
-    let ended = place.gauntlet(&["run", "--report", "/proc/nowhere"]);
+    let ended = place.gauntlet(&["run", "cordum", "--report", "/proc/nowhere"]);
     assert_failed(
         &place,
         &ended,
@@ -114,7 +114,7 @@ fn a_full_disk_is_reported() {
     std::fs::create_dir(&small).expect("a directory");
     let mount = |arguments: &[&str]| std::process::Command::new("mount").args(arguments).arg(&small).status();
     assert!(mount(&["-t", "tmpfs", "-o", "size=1m", "none"]).expect("mount runs").success());
-    let ended = place.gauntlet(&["run"]);
+    let ended = place.gauntlet(&["run", "cordum"]);
     let unmounted = std::process::Command::new("umount").arg(&small).status();
     assert!(unmounted.expect("umount runs").success());
     ended.assert_stderr(3, &["the disk of", "hint: free some space"]);

@@ -1,6 +1,6 @@
 //! A cluster that exists already: the embedded Kubernetes, reached by its kubeconfig like any other.
 
-use super::{Ended, Place, ended, releases};
+use super::{Ended, Place, ended, machine, releases};
 use serde_json::{Value, json};
 use std::io::Write;
 use std::path::PathBuf;
@@ -21,6 +21,7 @@ impl Elsewhere {
     pub fn start() -> Self {
         live_test::require_root();
         let kubectl = releases::kubectl();
+        tokio::runtime::Runtime::new().expect("a runtime").block_on(machine::require_stores());
         let place = Place::new();
         let up = place.gauntlet(&["cluster", "up", CLUSTER]);
         assert_eq!(up.code, 0, "{}{}", up.stdout, up.stderr);

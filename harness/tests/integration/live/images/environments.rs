@@ -54,7 +54,8 @@ fn an_existing_cluster_is_reached_through_the_proxy_unless_it_is_local() {
         let contexts = json!([{"name": "c", "context": {"cluster": "c"}}]);
         let file = json!({"clusters": [{"name": "c", "cluster": cluster}], "contexts": contexts});
         std::fs::write(place.path("file"), file.to_string()).unwrap();
-        let mut command = place.command(&["run", "--cluster", "kubeconfig", "--context", "c", "--kubeconfig", "file"]);
+        let mut command =
+            place.command(&["run", "cordum", "--cluster", "kubeconfig", "--context", "c", "--kubeconfig", "file"]);
         let ended = ended(command.env("HTTPS_PROXY", &proxy).output().unwrap());
         assert_says(&ended, 2, &[if expected.is_some() { "went to the proxy 127.0.0.1" } else { "refused" }]);
         assert_eq!(requests.try_iter().last().as_deref(), expected);
