@@ -1,13 +1,14 @@
 //! Audit results: which check killed each mutant, and whether the healthy deployment passed. Rendered as a text matrix,
 //! as JUnit and as an HTML report.
 
+use crate::junit::serialize;
 use crate::table::fitting;
 use askama::Template;
 use gauntlet_core::ExitCode;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::shard::{Inputs, Shard};
 use gauntlet_core::words::plural;
-use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
+use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -164,9 +165,7 @@ pub fn junit(system: &str, all: &[Audited]) -> Result<String, String> {
         case.set_time(one.took);
         suite.add_test_case(case);
     }
-    let mut report = Report::new("gauntlet");
-    report.add_test_suite(suite);
-    report.to_string().map_err(|error| format!("cannot write JUnit: {error}"))
+    serialize([suite])
 }
 
 /// What a shard of an audit leaves for `gauntlet merge`.

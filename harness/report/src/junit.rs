@@ -21,22 +21,49 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// Writes `junit.xml` when the run has finished.
+/// The diagnostics files that every test case links, if they were collected.
+const OVERVIEWS: [&str; 2] = ["summary.txt", "events.txt"];
+
+/// The most logs that a test case links. The HTML report links all of them.
+const ATTACHED_LOGS: usize = 5;
+
+/// Writes a JUnit file when the run has finished.
 pub struct Writer {
     path: PathBuf,
+    /// The run's directory, which has the attachments.
+    directory: PathBuf,
 }
 
 impl Writer {
-    pub fn new(path: PathBuf) -> Self {
-        Self { path }
+    pub fn new(path: PathBuf, directory: PathBuf) -> Self {
+        Self { path, directory }
     }
 }
 
 impl Reporter for Writer {
     fn finish(&mut self, run: &RunModel) -> Result<(), String> {
-        let text = render(run, self.path.parent().unwrap_or(Path::new("")))?;
+        let text = render(run, &self.directory)?;
         std::fs::write(&self.path, text).map_err(|error| format!("cannot write {}: {error}", self.path.display()))
     }
+}
+
+/// Serializes test suites as XML that is valid for Jenkins. Every JUnit file of Gauntlet is made here.
+pub(crate) fn serialize(suites: impl IntoIterator<Item = TestSuite>) -> Result<String, String> {
+    let mut report = Report::new("gauntlet");
+    report.add_test_suites(suites);
+    let text = report.to_string().map_err(|error| format!("cannot write JUnit: {error}"))?;
+    Ok(as_jenkins_allows(&text))
+}
+
+/// Renders a file with a single error, for a command that has no result yet.
+///
+/// # Errors
+/// XML serialization failed.
+pub fn unfinished() -> Result<String, String> {
+    let verdict = Verdict::error("Gauntlet ended before it had a result; see its output for the reason");
+    let mut suite = TestSuite::new("gauntlet");
+    suite.add_test_case(test_case("command", "gauntlet", &verdict, Duration::ZERO));
+    serialize([suite])
 }
 
 /// Renders the XML. `directory` is the run's directory.
@@ -70,11 +97,7 @@ pub fn render(run: &RunModel, directory: &Path) -> Result<String, String> {
         let verdict = Verdict::error("the run ended before anything was judged");
         suite.add_test_case(test_case(system, "run", &verdict, Duration::ZERO));
     }
-    let mut report = Report::new("gauntlet");
-    report.add_test_suite(suite);
-    report.add_test_suites(promises(run));
-    let text = report.to_string().map_err(|error| format!("cannot write JUnit: {error}"))?;
-    Ok(as_jenkins_allows(&text))
+    serialize(std::iter::once(suite).chain(promises(run)))
 }
 
 /// The directory as attachments name it: relative to the project if it is inside, as GitLab requires and Jenkins
@@ -206,13 +229,26 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> TestCase
     });
     let faults = observations.faults.iter().map(fault);
     // Jenkins and GitLab turn attachments into links. Each needs its own line.
-    let files = run.timeline(&outcome.scenario).into_iter().flat_map(|timeline| &timeline.diagnostics);
-    let attached = files.map(|file| file.path.as_str());
-    let page = std::iter::once("index.html");
-    let attached = page.chain(attached).map(|file| format!("[[ATTACHMENT|{}]]", directory.join(file).display()));
+    let files = attachments(run, outcome).into_iter();
+    let attached = files.map(|file| format!("[[ATTACHMENT|{}]]", directory.join(file).display()));
     let out: Vec<String> = faults.chain(checks).chain(attached).collect();
     case.set_system_out(out.join("\n"));
     case
+}
+
+/// The files that a test case links, relative to the run's directory: the HTML report, the schedule that a search has
+/// found, the cluster's state and events, and the logs that the explanations of the failures name.
+fn attachments<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<&'a str> {
+    let observations = &outcome.observations;
+    let schedule = observations.found.iter().map(|found| found.file.as_str());
+    let collected = run.timeline(&outcome.scenario).into_iter().flat_map(|timeline| &timeline.diagnostics);
+    let overviews = collected
+        .map(|file| file.path.as_str())
+        .filter(|path| OVERVIEWS.iter().any(|name| Path::new(path).ends_with(name)));
+    let mut seen = BTreeSet::new();
+    let logs = observations.explanations.iter().flat_map(|explanation| &explanation.logs).map(String::as_str);
+    let logs = logs.filter(|log| seen.insert(*log)).take(ATTACHED_LOGS);
+    std::iter::once("index.html").chain(schedule).chain(overviews).chain(logs).collect()
 }
 
 fn fault(fault: &FaultRecord) -> String {
@@ -252,8 +288,11 @@ fn status(verdict: &Verdict, reasons: &[String]) -> TestCaseStatus {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::tests::{every_verdict, header, model};
+    use crate::model::tests::{every_verdict, finished, header, model, observations};
+    use gauntlet_core::Outcome;
+    use gauntlet_core::cause::Explanation;
     use gauntlet_core::event::{Event, Stage};
+    use gauntlet_core::timeline::DiagnosticsFile;
 
     fn render_events(events: Vec<Event>) -> String {
         render(&model(events), Path::new("r")).unwrap()
@@ -305,6 +344,24 @@ mod tests {
         let page = directory.path().canonicalize().unwrap().join("r/index.html");
         let line = format!("[[ATTACHMENT|{}]]", page.display());
         assert!(xml.lines().any(|text| text.trim_end_matches("</system-out>") == line), "{line} is not in\n{xml}");
+    }
+
+    #[test]
+    fn a_case_links_the_overviews_and_only_the_logs_that_explain_its_failure() {
+        let collected = ["d/summary.txt", "d/events.txt", "d/logs/web.log", "d/logs/db.log", "d/versions.txt"];
+        let collected = collected.map(|path| Event::DiagnosticsCollected {
+            scenario: Some("a".into()),
+            file: DiagnosticsFile { path: path.into(), bytes: 1, excerpt: String::new(), truncated: false },
+        });
+        let mut seen = observations(Outcome::Failed);
+        let check = seen.checks[0].check.clone();
+        seen.explanations =
+            vec![Explanation { check, lost: None, causes: vec![], logs: vec!["d/logs/db.log".into()] }; 2];
+        let run = model(collected.into_iter().chain([finished("a", Verdict::Failed, seen)]));
+        assert_eq!(
+            attachments(&run, &run.outcomes[0]),
+            ["index.html", "d/summary.txt", "d/events.txt", "d/logs/db.log"]
+        );
     }
 
     #[test]

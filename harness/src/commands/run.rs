@@ -146,7 +146,7 @@ fn reporters(
     let style = Style { live: console::is_watched(), colour: console::wants_colour(), verbose };
     let terminal = Terminal::new(style, directory.path().to_owned(), streams);
     let mut reporters: Vec<Box<dyn Reporter>> = vec![
-        Box::new(junit::Writer::new(directory.junit())),
+        Box::new(junit::Writer::new(directory.junit(), directory.path().to_owned())),
         Box::new(html::Writer::new(directory.html_report())),
         Box::new(terminal),
     ];

@@ -1,8 +1,11 @@
 //! The result of `lint` as JUnit XML.
 
 use super::{Gap, Located, Report};
+use crate::junit::serialize;
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 use std::collections::BTreeMap;
+
+const SUITE: &str = "gauntlet.lint";
 
 impl Report {
     /// A test case for each object with findings, for each thing that was not checked, and for each application that
@@ -11,7 +14,7 @@ impl Report {
     /// # Errors
     /// XML serialization failed.
     pub fn junit(&self) -> Result<String, String> {
-        let mut suite = TestSuite::new("gauntlet.lint");
+        let mut suite = TestSuite::new(SUITE);
         let mut objects: BTreeMap<[&str; 2], Vec<&Located>> = BTreeMap::new();
         for located in &self.found {
             objects.entry([&located.file, &located.object]).or_default().push(located);
@@ -19,16 +22,14 @@ impl Report {
         suite.add_test_cases(objects.into_iter().map(|(object, findings)| self.object_case(object, &findings)));
         suite.add_test_cases(self.gaps.iter().map(gap_case));
         let unchecked = self.unchecked.iter().map(|open| format!("not checked: {}", self.message(open)));
-        suite.add_test_cases(unchecked.map(|name| TestCase::new(name, TestCaseStatus::skipped())));
+        suite.add_test_cases(unchecked.map(|name| case_without_file(&name, TestCaseStatus::skipped())));
         let is_clean = |name: &&String| {
             self.found.iter().all(|located| !located.applications.contains(name))
                 && self.gaps.iter().all(|gap| gap.application != **name)
         };
         let clean = self.applications.iter().map(|application| &application.name).filter(is_clean);
-        suite.add_test_cases(clean.map(|name| TestCase::new(name.as_str(), TestCaseStatus::success())));
-        let mut report = quick_junit::Report::new("gauntlet");
-        report.add_test_suite(suite);
-        report.to_string().map_err(|error| format!("cannot write JUnit: {error}"))
+        suite.add_test_cases(clean.map(|name| case_without_file(name, TestCaseStatus::success())));
+        serialize([suite])
     }
 
     /// Findings that do not fail the command are the output of a test case that passes.
@@ -48,6 +49,13 @@ impl Report {
         case.set_classname(file);
         case
     }
+}
+
+/// CI systems group test cases by their class, which for other test cases is the file.
+fn case_without_file(name: &str, status: TestCaseStatus) -> TestCase {
+    let mut case = TestCase::new(name, status);
+    case.set_classname(SUITE);
+    case
 }
 
 fn gap_case(gap: &Gap) -> TestCase {

@@ -3,18 +3,22 @@
 
 use super::python;
 use super::records;
-use crate::support::in_harness;
+use crate::support::{Place, in_harness};
 use gauntlet_core::event::{Event, Record};
-use gauntlet_report::{RunModel, junit, promises};
+use gauntlet_report::{RunModel, audit, junit, promises};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// Renders these records as JUnit and returns the parsers' result.
 fn junit_of(records: &[Record]) -> Value {
+    parsed(&junit::render(&RunModel::from_records(records), Path::new("reports/r")).unwrap())
+}
+
+fn parsed(xml: &str) -> Value {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("junit.xml");
-    std::fs::write(&file, junit::render(&RunModel::from_records(records), Path::new("reports/r")).unwrap()).unwrap();
+    std::fs::write(&file, xml).unwrap();
     python::read(&[Path::new("junit"), &in_harness("tests/integration/report/readers/junit-10.xsd"), &file])
 }
 
@@ -62,6 +66,18 @@ fn a_run_that_died_in_its_set_up_is_an_accepted_file_with_an_error() {
     let names: BTreeSet<&str> = cases.filter_map(|case| case["name"].as_str()).collect();
     assert_eq!(names, BTreeSet::from(["redis.failover", "run: bring up the cluster (1)"]));
     assert!(seen["cases"][1]["results"][0]["text"].as_str().unwrap().contains("not root\nuse sudo"), "{seen}");
+}
+
+fn jenkins_accepts_the_files_of_lint_of_an_audit_and_of_a_command_without_a_result() {
+    let pod = "{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: \
+               [{name: web, image: 'busybox:1', envFrom: [{configMapRef: {name: absent}}]}]}}";
+    let place = Place::with_files(&[("pod.yaml", pod)]);
+    place.gauntlet(&["lint", "pod.yaml", "--rules-only", "--junit", "results/lint.xml"]);
+    let of_lint = std::fs::read_to_string(place.path("results/lint.xml")).unwrap();
+    assert!(of_lint.contains("absent"), "{of_lint}");
+    for xml in [of_lint, audit::junit("shop", &[]).unwrap(), junit::unfinished().unwrap()] {
+        assert_eq!(parsed(&xml)["problems"], serde_json::json!([]), "{xml}");
+    }
 }
 
 /// Path of the published schema for the current event version.
@@ -112,6 +128,7 @@ pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         jenkins_accepts_the_file_and_parsers_find_the_whole_failure,
         a_run_that_died_in_its_set_up_is_an_accepted_file_with_an_error,
+        jenkins_accepts_the_files_of_lint_of_an_audit_and_of_a_command_without_a_result,
         the_schema_names_every_kind_of_event,
         a_recorded_run_matches_the_published_schema,
         invalid_events_do_not_match_the_schema,
