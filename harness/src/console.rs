@@ -1,13 +1,31 @@
 //! Console output and logging.
+//!
+//! A command prints its result twice: as text with [`print_line`], and as a document with [`print_json`]. The option
+//! `--output` decides which of the two reaches standard output.
 
+use crate::cli::Format;
 use gauntlet_cluster::notice::notice;
 use gauntlet_core::event::{Event, Record, Stage};
 use gauntlet_core::terminal::printable;
 use gauntlet_core::{Error, Redactor};
 use gauntlet_engine::bus::now_ms;
+use serde_json::{Value, json};
 use std::fmt::Display;
 use std::io::{ErrorKind, IsTerminal, Write};
-use std::sync::OnceLock;
+use std::sync::{Once, OnceLock};
+
+static FORMAT: OnceLock<Format> = OnceLock::new();
+
+/// Selects the format of standard output. Until this is called, the format is text.
+pub fn set_format(format: Format) {
+    // There is one command in a process.
+    let _ = FORMAT.set(format);
+}
+
+/// Whether standard output is reserved for a JSON document.
+pub fn is_json() -> bool {
+    FORMAT.get() == Some(&Format::Json)
+}
 
 /// Redacts the secrets of the current run.
 static RUN_REDACTOR: OnceLock<Redactor> = OnceLock::new();
@@ -22,13 +40,42 @@ fn redactor() -> Redactor {
     RUN_REDACTOR.get().cloned().unwrap_or_default()
 }
 
-/// Prints a line on standard output, with its control characters escaped.
+/// Prints a line of the text result, with its control characters escaped. Prints nothing with `--output json`.
 pub fn print_line(line: impl Display) {
     print_coloured(&printable(&line.to_string()));
 }
 
-/// Prints text that is [`printable`] except for its colours. A closed pipe is not an error, e.g. when piped to `head`.
+/// As [`print_line`], for text that is [`printable`] except for its colours.
 pub fn print_coloured(line: &str) {
+    if !is_json() {
+        write_line(line);
+    }
+}
+
+/// Prints a line that shows the progress of a long command. With `--output json`, the line goes to standard error.
+pub fn print_progress(line: String) {
+    if is_json() { notice(line) } else { print_line(line) }
+}
+
+/// Prints the result for `--output json`. Only the first document is printed, so an error that follows a result does
+/// not add a second one.
+pub fn print_json(document: impl FnOnce() -> Value) {
+    static PRINTED: Once = Once::new();
+    if is_json() {
+        // The escapes of `printable` are valid in JSON strings.
+        PRINTED.call_once(|| write_line(&printable(&format!("{:#}", document()))));
+    }
+}
+
+/// Prints an error as the result for `--output json`.
+pub fn print_json_error(error: &Error) {
+    let redactor = redactor();
+    let hints: Vec<String> = error.hints.iter().map(|hint| redactor.text(hint)).collect();
+    print_json(|| json!({"error": {"message": redactor.text(&error.message), "hints": hints}}));
+}
+
+/// Writes to standard output. A closed pipe is not an error, e.g. when piped to `head`.
+fn write_line(line: &str) {
     match writeln!(std::io::stdout(), "{line}") {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => {
             notice(format!("error: cannot write the output: {error}"))
@@ -44,6 +91,7 @@ pub fn report(error: &Error) {
     for hint in &error.hints {
         notice(format!("hint: {}", redactor.text(hint)));
     }
+    print_json_error(error);
 }
 
 /// Writes an error as an event, for programs that read the events of a run that could not start or finish.

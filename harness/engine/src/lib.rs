@@ -34,7 +34,7 @@
 //! - `containers`: ends and restarts of containers; `killed`: why one was killed
 //! - [`confirmed`]: the inferred stores that clients can use; `untested`: subjects that cannot be tested
 //! - `coverage`: what a scenario has tested of each workload
-//! - `options`: the configuration of a run
+//! - `options`: the configuration of a run; `timeout`: its time limit
 //! - `shared`: what the workers of a run share
 
 pub mod bus;
@@ -84,6 +84,7 @@ mod stages;
 pub mod startup;
 mod subjects;
 pub mod system;
+mod timeout;
 pub mod trials;
 mod untested;
 mod updates;
@@ -95,5 +96,6 @@ pub use options::{Options, Schedule};
 pub use rerun::RerunCommand;
 pub use run::run;
 pub use scenario::{Plan, Scenario, any_of};
+pub use timeout::Timeout;
 
 gauntlet_core::check_inputs! {}

@@ -7,6 +7,7 @@ use crate::rerun::RerunCommand;
 use crate::retained::Keep;
 use crate::scenario::{ConfirmStores, Scenario};
 use crate::system::System;
+use crate::timeout::Timeout;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::validation::Validator;
 use gauntlet_core::digest::Expected;
@@ -38,6 +39,7 @@ pub struct Options {
     pub keep: Keep,
     /// After the first failure, the scenarios that run are broken off, and the others are skipped.
     pub fail_fast: bool,
+    pub timeout: Timeout,
     /// Smoke test: scenarios run only their most important part.
     pub is_smoke_test: bool,
     /// Exit successfully even if every scenario was skipped.

@@ -49,7 +49,7 @@ findings! {
     };
 }
 
-/// Executes a run. Cancelling `interrupted` stops it early; it is still cleaned up and reported.
+/// Executes a run. If `interrupted` is cancelled or the timeout expires, the run stops early, cleans up and reports.
 ///
 /// # Errors
 /// Recording the run could not be started, or a report could not be written.
@@ -66,8 +66,13 @@ pub async fn run(
     let bus = Bus::start(&options.directory.events(), consumers, options.redactor.clone())?;
     let emitter = bus.emitter();
     emitter.emit(Event::RunStarted(header(&options)));
-    let exit = execute(options, &emitter, journal, interrupted.clone()).await;
-    if interrupted.is_cancelled() {
+    let timeout = options.timeout;
+    let stop = interrupted.child_token();
+    let exit = tokio::select! {
+        exit = Box::pin(execute(options, &emitter, journal, stop.clone())) => exit,
+        never = timeout.enforce(&emitter, &stop) => match never {},
+    };
+    if exit == ExitCode::Interrupted {
         emitter.emit(Event::Interrupted);
     }
     if let Err(error) = record.close() {

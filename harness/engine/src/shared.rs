@@ -39,6 +39,7 @@ pub(crate) struct Shared {
     pub emitter: Emitter,
     pub collector: Collector,
     pub journal: Arc<Journal>,
+    /// Cancelled by a signal, or when the timeout of the run expires.
     pub interrupted: CancellationToken,
     /// Cancelled at the first failure, if the run is to stop there.
     pub stopped: CancellationToken,
@@ -115,10 +116,15 @@ impl Shared {
         explanations
     }
 
+    /// Why `interrupted` was cancelled, as the verdict of a scenario says it.
+    pub fn interruption(&self) -> &'static str {
+        if self.options.timeout.has_expired() { "the run timed out" } else { "interrupted" }
+    }
+
     /// The verdict for all remaining scenarios if the run was interrupted or aborted.
     pub fn stop_verdict(&self) -> Option<Verdict> {
         if self.interrupted.is_cancelled() {
-            return Some(Verdict::error("interrupted before it started"));
+            return Some(Verdict::error(format!("{} before it started", self.interruption())));
         }
         self.state.lock().given_up.as_ref().map(|why| match why {
             AbortReason::Error(_) => Verdict::error("not run: the system could not be set up for an earlier scenario"),
@@ -130,7 +136,7 @@ impl Shared {
     /// Why the run cannot go on, if it cannot.
     pub fn why_ended(&self) -> Option<String> {
         if self.interrupted.is_cancelled() {
-            return Some("interrupted".to_owned());
+            return Some(self.interruption().to_owned());
         }
         self.state.lock().given_up.as_ref().map(|why| match why {
             AbortReason::Error(error) => format!("the system could not be set up: {error}"),
@@ -230,7 +236,9 @@ impl Shared {
     pub fn exit(&self) -> ExitCode {
         let state = self.state.lock();
         let open = state.left_something || is_disallowed_empty_run(&state.verdicts, self.options.allow_empty);
-        let exit = ExitCode::from_verdicts(&state.verdicts, open, self.interrupted.is_cancelled());
+        let is_cut_short = self.interrupted.is_cancelled();
+        let is_signalled = is_cut_short && !self.options.timeout.has_expired();
+        let exit = ExitCode::from_verdicts(&state.verdicts, open || is_cut_short, is_signalled);
         match (&state.given_up, exit) {
             (Some(AbortReason::Error(error)), ExitCode::Inconclusive) => error.exit_code(),
             _ => exit,

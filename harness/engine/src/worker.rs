@@ -789,7 +789,7 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
             Err(error) => Err(off(format!("the scenario panicked: {}", panic_message(error)))),
         },
         () = overdue => off(format!("the scenario did not end within its deadline of {deadline}")),
-        () = shared.interrupted.cancelled() => off("interrupted".to_owned()),
+        () = shared.interrupted.cancelled() => off(shared.interruption().to_owned()),
         () = shared.stopped.cancelled() => off("another scenario has failed".to_owned()),
         error = ctx.cluster().ended(&progress) => Broken::Cluster(error),
     };

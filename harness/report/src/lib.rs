@@ -15,6 +15,7 @@
 //! - [`coverage`]: what was tested of each workload; [`conclusion`]: the verdict of a run in one line
 //! - `exposure`: the faults and pairs that each workload has met in a search
 //! - [`junit`]: JUnit XML for CI systems; [`markdown`]: CI job summaries
+//! - [`json`]: the documents of `--output json`
 //! - [`lint`]: lint findings
 //! - [`audit`]: which checks killed a system's mutants
 //! - [`stream`]: events as they happen, for other programs
@@ -30,6 +31,7 @@ mod exposure;
 pub mod failed_promise;
 pub mod history;
 pub mod html;
+pub mod json;
 pub mod junit;
 pub mod lint;
 pub mod markdown;

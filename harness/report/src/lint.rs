@@ -1,5 +1,6 @@
-//! The result of `gauntlet lint`, and its formats: `text` and `junit`.
+//! The result of `gauntlet lint`, and its formats: `text`, `json` and `junit`.
 
+mod json;
 mod junit;
 #[cfg(test)]
 mod tests;

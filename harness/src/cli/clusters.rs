@@ -1,6 +1,6 @@
 //! Arguments that select a cluster provider, and those of `gauntlet cluster`.
 
-use super::ImageArgs;
+use super::{ImageArgs, OutputArgs};
 use clap::{Args, Subcommand};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::Error;
@@ -25,7 +25,7 @@ pub struct ClusterArgs {
     /// Kubeconfig context to use (required)
     ///
     /// The current context is never used.
-    #[arg(long, help_heading = EXISTING, value_name = "NAME")]
+    #[arg(long, help_heading = EXISTING, value_name = "NAME", hide_short_help = true)]
     pub context: Option<String>,
 
     /// Path to the kubeconfig file (default: as for kubectl)
@@ -119,5 +119,5 @@ pub enum ClusterCommand {
         forget: bool,
     },
     /// List clusters
-    List,
+    List(OutputArgs),
 }

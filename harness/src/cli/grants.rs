@@ -40,7 +40,6 @@ impl RunArgs {
 impl LintArgs {
     fn grant(&self) -> Result<(), Error> {
         self.manifests.iter().map(Path::new).for_each(allow_input);
-        self.junit.iter().try_for_each(|path| check_output(path))?;
         grant_options(&self.chart, &self.render)
     }
 }

@@ -5,12 +5,14 @@
 //! - [`clusters`]: provider selection and `gauntlet cluster`
 //! - `grants`: which paths of a command line its input may read
 //! - [`images`]: sources of images
+//! - [`output`]: `--output json` and `--junit`
 //! - [`runs`]: arguments of commands that read finished runs
 
 mod charts;
 mod clusters;
 mod grants;
 mod images;
+mod output;
 mod run;
 mod runs;
 mod search;
@@ -18,6 +20,7 @@ mod search;
 pub use charts::ChartArgs;
 pub use clusters::{ClusterArgs, ClusterCommand, KindArgs};
 pub use images::ImageArgs;
+pub use output::{Format, JunitArgs, OutputArgs};
 pub use run::{KeepClusters, RunArgs};
 pub use runs::{CheckArgs, DiffArgs, HistoryArgs, MergeArgs, ReportArgs};
 pub use search::SearchArgs;
@@ -145,6 +148,8 @@ pub enum Command {
     ///
     /// Exits with 1 if a result changes, and with 2 if the run cannot be read.
     Check(CheckArgs),
+    /// Print the version of Gauntlet
+    Version(OutputArgs),
 }
 
 /// The options of every command that renders.
@@ -247,10 +252,6 @@ pub struct LintArgs {
     #[arg(long, value_name = "ID=REASON")]
     pub expect_failure: Vec<String>,
 
-    /// Also write the findings to FILE as JUnit XML
-    #[arg(long, value_name = "FILE")]
-    pub junit: Option<PathBuf>,
-
     /// Version of the API server that says whether it accepts the objects, e.g. 1.32
     #[arg(long, default_value_t, value_name = "VERSION")]
     pub kubernetes: gauntlet_cluster::Kubernetes,
@@ -262,6 +263,12 @@ pub struct LintArgs {
     /// Do not fetch a missing kubectl, helm or API server; say what to download
     #[arg(long)]
     pub no_install: bool,
+
+    #[command(flatten)]
+    pub junit: JunitArgs,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
 }
 
 const INIT_EXAMPLES: &str =
@@ -295,6 +302,9 @@ pub struct DoctorArgs {
     /// Do not fetch Kubernetes and etcd if they are missing
     #[arg(long)]
     pub no_install: bool,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
 }
 
 #[derive(Debug, Args)]
@@ -326,6 +336,12 @@ pub struct AuditArgs {
     /// Directory in which the runs create the directories of their reports
     #[arg(long, default_value = "reports", value_name = "DIR")]
     pub report: PathBuf,
+
+    #[command(flatten)]
+    pub junit: JunitArgs,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
 }
 
 #[derive(Debug, Args)]
@@ -333,6 +349,9 @@ pub struct ExplainArgs {
     /// The name of a scenario, such as redis.failover
     #[arg(value_name = "SCENARIO")]
     pub scenario: String,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
 }
 
 #[derive(Debug, Args)]
@@ -344,6 +363,9 @@ pub struct ListArgs {
     /// Show what is expected of every deployment, and why; --expect-failure takes these ids
     #[arg(long, conflicts_with = "system")]
     pub built_in_checks: bool,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
 }
 
 #[cfg(test)]

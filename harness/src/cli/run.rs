@@ -1,10 +1,11 @@
 //! Arguments of `gauntlet run`.
 
-use super::clusters::{CLUSTER, EMBEDDED, EXISTING};
+use super::clusters::{CLUSTER, EMBEDDED, EXISTING, span};
 use super::images::{IMAGES, replacement};
-use super::{ChartArgs, ClusterArgs, ImageArgs, KindArgs, RenderArgs};
+use super::{ChartArgs, ClusterArgs, ImageArgs, JunitArgs, KindArgs, OutputArgs, RenderArgs};
 use clap::{Args, ValueEnum};
 use gauntlet_core::digest::Expected;
+use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::shard::Shard;
 use std::path::PathBuf;
 
@@ -107,7 +108,7 @@ pub struct RunArgs {
     pub exact: bool,
 
     /// List the selected scenarios without running them
-    #[arg(long, hide_short_help = true)]
+    #[arg(long, conflicts_with_all = ["junit", "timeout"], hide_short_help = true)]
     pub list: bool,
 
     /// Run each scenario N times and report its pass rate with a confidence interval
@@ -118,6 +119,13 @@ pub struct RunArgs {
         hide_short_help = true
     )]
     pub repeat: Option<u32>,
+
+    /// Stop the run after this time, such as 30m
+    ///
+    /// The run stops as it does on Ctrl-C: it heals its faults, cleans up and writes its reports, which takes some more
+    /// time. The exit code is 1 if a scenario has failed, and otherwise 3 (inconclusive).
+    #[arg(long, value_parser = span, value_name = "DURATION")]
+    pub timeout: Option<HumanDuration>,
 
     /// End the run at the first scenario that fails
     #[arg(long, hide_short_help = true)]
@@ -148,8 +156,14 @@ pub struct RunArgs {
     #[arg(long, hide_short_help = true)]
     pub allow_empty: bool,
 
+    #[command(flatten)]
+    pub junit: JunitArgs,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
+
     /// Overlay to deploy (default: set by the contract)
-    #[arg(long, value_name = "NAME", help_heading = SYSTEM)]
+    #[arg(long, value_name = "NAME", hide_short_help = true, help_heading = SYSTEM)]
     pub overlay: Option<String>,
 
     /// Deploy a mutant, a deliberately broken variant of the overlay: a directory in the system's mutants/
@@ -277,6 +291,7 @@ pub struct RunArgs {
     /// Write events to standard output as JSON lines; the only value is `-`.
     /// The table of verdicts goes to standard error, and reports/schema/ describes the events
     #[arg(long, value_name = "-", value_parser = ["-"], hide_short_help = true, help_heading = REPORTS)]
+    #[arg(conflicts_with = "output")]
     pub events: Option<String>,
 }
 

@@ -1,5 +1,6 @@
 //! Arguments of commands that read finished runs.
 
+use super::{JunitArgs, OutputArgs};
 use clap::Args;
 use std::path::PathBuf;
 
@@ -8,6 +9,12 @@ pub struct ReportArgs {
     /// Directory of the run, or its ID in reports/
     #[arg(value_name = "RUN")]
     pub run: PathBuf,
+
+    #[command(flatten)]
+    pub junit: JunitArgs,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
 }
 
 #[derive(Debug, Args)]
@@ -21,6 +28,12 @@ pub struct MergeArgs {
     /// Append the verdicts to FILE as Markdown, e.g. $GITHUB_STEP_SUMMARY
     #[arg(long, value_name = "FILE")]
     pub summary: Option<PathBuf>,
+
+    #[command(flatten)]
+    pub junit: JunitArgs,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
 }
 
 #[derive(Debug, Args)]
@@ -42,6 +55,9 @@ pub struct HistoryArgs {
     /// Also append the Markdown to FILE, e.g. $GITHUB_STEP_SUMMARY
     #[arg(long, value_name = "FILE")]
     pub summary: Option<PathBuf>,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
 }
 
 #[derive(Debug, Args)]
@@ -53,6 +69,9 @@ pub struct CheckArgs {
     /// Also show unchanged results, and results that cannot be rechecked
     #[arg(long)]
     pub all: bool,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
 }
 
 #[derive(Debug, Args)]
@@ -64,4 +83,7 @@ pub struct DiffArgs {
     /// Directory of the later run, or its ID in reports/
     #[arg(value_name = "AFTER")]
     pub after: PathBuf,
+
+    #[command(flatten)]
+    pub output: OutputArgs,
 }

@@ -13,7 +13,7 @@ mod tries;
 
 use super::write;
 use crate::cli::AuditArgs;
-use crate::console::print_line;
+use crate::console::{print_json, print_line, print_progress};
 use crate::deployment::revision;
 use crate::interrupt;
 use attempt::events_of;
@@ -26,8 +26,8 @@ use gauntlet_core::{Error, ExitCode, digest};
 use gauntlet_engine::directory::Directory;
 use gauntlet_engine::{Scenario, listing, plan};
 use gauntlet_provider_embedded::clusters_at_once;
-use gauntlet_report::RunModel;
 use gauntlet_report::audit::{AuditShard, Audited, exit_code, junit, matrix};
+use gauntlet_report::{RunModel, json};
 use gauntlet_scenarios::registry;
 use gauntlet_systems::{self as systems, Found};
 use std::path::Path;
@@ -76,12 +76,16 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     }
     // There may be more shards than runs.
     let exit = if tries.is_empty() { ExitCode::Passed } else { exit_code(&all) };
+    let exit = if interrupted.is_cancelled() { ExitCode::Interrupted } else { exit };
+    let lacking: Vec<Audited> = tries.iter().flat_map(|one| missing(one, &all)).collect();
+    all.extend(lacking);
+    let system = found.contract.name.value.clone();
+    arguments.junit.write(|| junit(&system, &all))?;
+    print_json(|| json::audit(&system, &all, exit));
     if let Some((shard, inputs)) = arguments.shard.zip(inputs) {
-        let lacking: Vec<Audited> = tries.iter().flat_map(|one| missing(one, &all)).collect();
-        all.extend(lacking);
-        save(&AuditShard { system: found.contract.name.value.clone(), shard, inputs, results: all }, arguments)?;
+        save(&AuditShard { system, shard, inputs, results: all }, arguments)?;
     }
-    Ok(if interrupted.is_cancelled() { ExitCode::Interrupted } else { exit })
+    Ok(exit)
 }
 
 /// How long a run usually takes.
@@ -167,7 +171,7 @@ async fn results(
         }
         let Some(ended) = running.join_next().await else { return Ok(all) };
         let audited = ended.map_err(|error| Error::harness(format!("an audit run ended unexpectedly: {error}")))??;
-        audited.iter().for_each(|one| print_line(one.log_entry(&arguments.report)));
+        audited.iter().for_each(|one| print_progress(one.log_entry(&arguments.report)));
         all.extend(audited);
     }
 }

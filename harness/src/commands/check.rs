@@ -1,15 +1,15 @@
 //! `gauntlet check RUN`: rechecks recorded histories and other saved inputs with the current checkers.
 
 use crate::cli::CheckArgs;
-use crate::console::print_line;
+use crate::console::{print_json, print_line};
 use gauntlet_core::checks::Checked;
 use gauntlet_core::checks::recheck::{Recheck, recheck};
 use gauntlet_core::{Error, ExitCode, Verdict};
 use gauntlet_engine::directory::Directory;
 use gauntlet_engine::{bus, histories};
-use gauntlet_report::RunModel;
 use gauntlet_report::model::ScenarioOutcome;
 use gauntlet_report::recheck as report;
+use gauntlet_report::{RunModel, json};
 
 /// # Errors
 /// The run cannot be read, has no saved inputs, or a scenario's inputs cannot be read. The other scenarios are still
@@ -23,7 +23,7 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let judged = judged.filter(|outcome| outcome.observations.searched.is_none());
     let mut saved = false;
     let mut rechecked = Vec::<Recheck>::new();
-    let mut unreadable = Vec::new();
+    let mut unreadable = Vec::<Error>::new();
     for outcome in judged {
         match recheck_inputs(&directory, outcome) {
             Ok(checked) => {
@@ -40,6 +40,7 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
         return Err(Error::input(error).hint(hint));
     }
     print_line(report::render(&rechecked, arguments.all).trim_end());
+    print_json(|| json::recheck(&rechecked, &Vec::from_iter(unreadable.iter().map(Error::to_string))));
     let differ = rechecked.iter().filter(|recheck| recheck.differs()).count();
     match (differ, rechecked.len()) {
         (_, 0) => {}

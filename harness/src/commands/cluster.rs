@@ -2,7 +2,7 @@
 
 use super::providers::{self, Details};
 use crate::cli::ClusterCommand;
-use crate::console::print_line;
+use crate::console::{print_json, print_line};
 use crate::interrupt;
 use gauntlet_cluster::Provider;
 use gauntlet_cluster::host;
@@ -11,6 +11,7 @@ use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::directory::RunRecord;
 use gauntlet_engine::retained;
 use gauntlet_provider_embedded::{ControlPlane, Embedded, RequiredImages};
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -49,12 +50,13 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
             print_line(format!("cluster {name} is deleted"));
             Ok(ExitCode::Passed)
         }
-        ClusterCommand::List => {
-            let lines = list(&provider, providers::kind(&Details::default())?.ids()?)?;
-            lines.iter().for_each(print_line);
-            if lines.is_empty() {
+        ClusterCommand::List(_) => {
+            let rows = list(&provider, providers::kind(&Details::default())?.ids()?)?;
+            rows.iter().map(Row::line).for_each(print_line);
+            if rows.is_empty() {
                 print_line("no clusters");
             }
+            print_json(|| json!({"clusters": Vec::from_iter(rows.iter().map(Row::json))}));
             Ok(ExitCode::Passed)
         }
     }
@@ -72,21 +74,44 @@ fn elsewhere(state_dir: &Path, name: &str, forget: bool, why: &str) -> Result<Ex
     Ok(ExitCode::Passed)
 }
 
-/// One line for each cluster on this machine and for each deployment retained on another cluster.
-fn list(provider: &Embedded, of_kind: Vec<String>) -> Result<Vec<String>, Error> {
+/// A cluster in the output of `gauntlet cluster list`.
+struct Row {
+    name: String,
+    state: &'static str,
+    kubeconfig: Option<String>,
+    /// Why the cluster exists, and what to do about it.
+    note: String,
+}
+
+impl Row {
+    fn line(&self) -> String {
+        let kubeconfig = self.kubeconfig.as_ref().map(|path| format!("KUBECONFIG={path} ")).unwrap_or_default();
+        format!("{:40} {:10} {kubeconfig}{}", self.name, self.state, self.note)
+    }
+
+    fn json(&self) -> Value {
+        json!({"name": self.name, "state": self.state, "kubeconfig": self.kubeconfig, "note": self.note})
+    }
+}
+
+/// One row for each cluster on this machine and for each deployment retained on another cluster.
+fn list(provider: &Embedded, of_kind: Vec<String>) -> Result<Vec<Row>, Error> {
     let alive = RunRecord::alive(&provider.state_dir)?;
     let why = |id: &str| why(&provider.state_dir, id, &alive);
-    let mut lines = BTreeMap::new();
+    let mut rows = BTreeMap::new();
     for cluster in provider.list()? {
-        lines.insert(cluster.id.clone(), format!("{:40} {:10} {}", cluster.id, cluster.state, why(&cluster.id)));
+        let kubeconfig = cluster.kubeconfig.map(|path| path.display().to_string());
+        let note = Vec::from_iter(cluster.note.into_iter().chain([why(&cluster.id)])).join("; ");
+        rows.insert(cluster.id.clone(), Row { name: cluster.id, state: cluster.state, kubeconfig, note });
     }
-    for id in of_kind {
-        lines.insert(id.clone(), format!("{id:40} {:10} {}", "kind", why(&id)));
+    for name in of_kind {
+        let note = why(&name);
+        rows.insert(name.clone(), Row { name, state: "kind", kubeconfig: None, note });
     }
-    for (id, why) in retained::all(&provider.state_dir)? {
-        lines.entry(id.clone()).or_insert_with(|| format!("{id:40} {:10} {why}", "elsewhere"));
+    for (name, note) in retained::all(&provider.state_dir)? {
+        rows.entry(name.clone()).or_insert(Row { name, state: "elsewhere", kubeconfig: None, note });
     }
-    Ok(lines.into_values().collect())
+    Ok(rows.into_values().collect())
 }
 
 /// Explains why a cluster exists. `alive` are the runs in progress.
@@ -127,7 +152,8 @@ mod tests {
             retained::note(state.path(), id, why).unwrap();
         }
         let lines = list(&provider, vec!["r1-1-1".to_owned(), "r3-1-1".to_owned()]).unwrap();
-        let rows: Vec<String> = lines.iter().map(|l| l.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
+        let rows: Vec<String> =
+            lines.iter().map(|row| row.line().split_whitespace().collect::<Vec<_>>().join(" ")).collect();
         assert_eq!(rows[0], "r1-1-1 kind kept: drain.quorum failed");
         assert_eq!(rows[1], "r2-1-1 elsewhere kept on staging");
         assert!(rows[2].starts_with("r3-1-1 kind unused:"), "{rows:?}");

@@ -1,10 +1,10 @@
 //! `gauntlet diff RUN RUN`: compares two runs, using only their events.
 
 use crate::cli::DiffArgs;
-use crate::console::print_line;
+use crate::console::{print_json, print_line};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::bus;
-use gauntlet_report::{RunModel, diff};
+use gauntlet_report::{RunModel, diff, json};
 
 /// # Errors
 /// One of the runs does not exist, or its events cannot be read.
@@ -16,5 +16,6 @@ pub fn diff(arguments: &DiffArgs) -> Result<ExitCode, Error> {
     let before = read(&arguments.before)?;
     let after = read(&arguments.after)?;
     print_line(diff::render(&before, &after).trim_end());
+    print_json(|| json::diff(&before, &after));
     Ok(if diff::is_worse(&before, &after) { ExitCode::Failed } else { ExitCode::Passed })
 }

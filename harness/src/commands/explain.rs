@@ -1,11 +1,12 @@
 //! `gauntlet explain NAME`: prints the file of a built-in experiment.
 
 use crate::cli::ExplainArgs;
-use crate::console::print_line;
+use crate::console::{print_json, print_line};
 use gauntlet_core::{Error, ExitCode, suggest};
 use gauntlet_engine::Scenario;
 use gauntlet_experiments::built_in;
 use gauntlet_scenarios::registry;
+use serde_json::json;
 
 /// # Errors
 /// No scenario has the name, or that scenario is not a file.
@@ -13,6 +14,7 @@ pub fn explain(arguments: &ExplainArgs) -> Result<ExitCode, Error> {
     let name = arguments.scenario.as_str();
     if let Some(scenario) = built_in::all().iter().find(|scenario| scenario.info().name == name) {
         print_line(scenario.text.trim_end());
+        print_json(|| json!({"name": name, "summary": scenario.info().summary, "yaml": scenario.text}));
         return Ok(ExitCode::Passed);
     }
     let all: Vec<_> = registry::all().into_iter().map(Scenario::info).collect();

@@ -2,7 +2,7 @@
 
 use super::{directories_with, write};
 use crate::cli::HistoryArgs;
-use crate::console::print_line;
+use crate::console::{print_json, print_line};
 use crate::deployment::manifests::relative;
 use gauntlet_cluster::notice::notice;
 use gauntlet_core::words::plural;
@@ -29,6 +29,7 @@ pub fn history(arguments: &HistoryArgs) -> Result<ExitCode, Error> {
     write(&into.join("history.md"), Ok(text))?;
     write(&into.join("history.json"), serde_json::to_string_pretty(&histories).map_err(|error| error.to_string()))?;
     write(&into.join("history.html"), history::html::render(&histories))?;
+    print_json(|| serde_json::json!({"histories": histories}));
     histories.iter().map(history::markdown::plain).for_each(print_line);
     print_line(format!(
         "HTML report: {}; history.md and history.json are beside it",

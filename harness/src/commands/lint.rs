@@ -19,7 +19,7 @@ mod unread;
 mod validation;
 
 use crate::cli::LintArgs;
-use crate::console::print_line;
+use crate::console::{print_json, print_line};
 use crate::deployment::namespace;
 use crate::deployment::repository::NotRead;
 use gauntlet_core::error::WithContext;
@@ -30,7 +30,6 @@ use gauntlet_report::lint::{Report, Summary};
 use inputs::Entry;
 use lines::Lines;
 use std::collections::BTreeMap;
-use std::path::Path;
 
 /// # Errors
 /// An option is invalid, the only input cannot be read, or a file cannot be written.
@@ -48,9 +47,8 @@ pub async fn lint(mut arguments: LintArgs) -> Result<ExitCode, Error> {
     report.remarks.extend(advice.map(|advice| format!("hint: {advice}")));
     redaction::apply(&entries, &mut report);
     report.lines().iter().for_each(print_line);
-    if let Some(path) = &arguments.junit {
-        write(path, &report.junit().map_err(Error::harness)?)?;
-    }
+    print_json(|| report.json());
+    arguments.junit.write(|| report.junit())?;
     Ok(match report.exit_code() {
         ExitCode::Inconclusive if is_all_of_other_tools(&entries) => ExitCode::BadInput,
         code => code,
@@ -113,8 +111,4 @@ fn is_all_of_other_tools(entries: &[Entry]) -> bool {
     let selected = || entries.iter().filter(|entry| entry.is_selected);
     selected().any(|entry| matches!(entry.application.content, Err(NotRead::OtherTool(_))))
         && selected().flat_map(Entry::manifests).all(gauntlet_gitops::is_of_controller)
-}
-
-fn write(path: &Path, text: &str) -> Result<(), Error> {
-    std::fs::write(path, text).map_err(|error| Error::input(format!("cannot write {}: {error}", path.display())))
 }

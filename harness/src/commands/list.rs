@@ -2,7 +2,7 @@
 //! bundled systems. With `--built-in-checks`, lists what is expected of every deployment.
 
 use crate::cli::ListArgs;
-use crate::console::print_line;
+use crate::console::{print_json, print_line};
 use crate::deployment;
 use gauntlet_core::built_in_check::{self, BuiltInCheck};
 use gauntlet_core::{Error, ExitCode};
@@ -10,28 +10,44 @@ use gauntlet_engine::plan;
 use gauntlet_engine::system::System;
 use gauntlet_scenarios::registry;
 use gauntlet_systems as systems;
+use serde_json::{Value, json};
 
 /// # Errors
 /// The system does not exist.
 pub async fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
     if arguments.built_in_checks {
         built_in_check::ALL.into_iter().map(explained).for_each(print_line);
+        print_json(|| json!({"built_in_checks": Vec::from_iter(built_in_check::ALL.into_iter().map(described))}));
         return Ok(ExitCode::Passed);
     }
-    match &arguments.system {
+    let scenarios = match &arguments.system {
         Some(system) => list_system(system).await?,
         None => list_all()?,
-    }
+    };
     print_line("\nsystems:");
-    for name in systems::names()? {
-        let overlays = match systems::load(&name, &gauntlet_scenarios::registry::sections()) {
-            Ok(found) => found.contract.overlays.keys().cloned().collect::<Vec<_>>().join(", "),
-            Err(error) => error.message,
-        };
-        print_line(format!("  {name:20} overlays: {overlays}"));
-    }
-    print_line("\nwhat is expected of every deployment: gauntlet list --built-in-checks");
+    let systems: Vec<Value> = systems::names()?.iter().map(|name| list_overlays(name)).collect();
+    print_line("\nto list the checks that apply to every deployment: gauntlet list --built-in-checks");
+    print_json(|| json!({"scenarios": scenarios, "systems": systems}));
     Ok(ExitCode::Passed)
+}
+
+/// Prints a bundled system with its overlays, and returns the same as JSON.
+fn list_overlays(name: &str) -> Value {
+    match systems::load(name, &registry::sections()) {
+        Ok(found) => {
+            let overlays: Vec<&str> = found.contract.overlays.keys().map(String::as_str).collect();
+            print_line(format!("  {name:20} overlays: {}", overlays.join(", ")));
+            json!({"name": name, "overlays": overlays})
+        }
+        Err(error) => {
+            print_line(format!("  {name:20} {}", error.message));
+            json!({"name": name, "overlays": [], "error": error.message})
+        }
+    }
+}
+
+fn described(check: BuiltInCheck) -> Value {
+    json!({"id": check.id, "summary": check.says, "reason": check.reason, "url": check.url()})
 }
 
 /// Formats a built-in check with its reason and documentation link.
@@ -39,7 +55,8 @@ fn explained(expected: BuiltInCheck) -> String {
     format!("{}: {}\n  why: {}\n  {}", expected.id, expected.says, expected.reason, expected.url())
 }
 
-async fn list_system(system: &str) -> Result<(), Error> {
+/// Prints each scenario and why it is skipped for this system, and returns the same as JSON.
+async fn list_system(system: &str) -> Result<Vec<Value>, Error> {
     let found = systems::load(system, &gauntlet_scenarios::registry::sections())?;
     let scenarios = registry::of_system(&found.directory)?;
     let overlay = deployment::overlay(&found.contract, None)?.overlay_name;
@@ -47,27 +64,31 @@ async fn list_system(system: &str) -> Result<(), Error> {
     let system = deployment::overlays::renderable(system, true).await?.modelled(true, &registry::sections()).await?;
     let deployment = deployment::overlay(&system.contract, Some(overlay))?;
     print_line(format!("scenarios for {} {}:", found.contract.name.value, deployment.overlay_name));
+    let mut listed = Vec::new();
     for scenario in scenarios {
         let info = scenario.info();
         print_line(format!("  {:22} {}", info.name, info.summary));
-        if let Err(cause) = plan::applies(scenario, deployment) {
-            print_line(format!("  {:22} skipped: {}", "", cause));
+        let skipped_because = plan::applies(scenario, deployment).err().map(|cause| cause.to_string());
+        if let Some(cause) = &skipped_because {
+            print_line(format!("  {:22} skipped: {cause}", ""));
         }
+        listed.push(json!({"name": info.name, "summary": info.summary, "skipped_because": skipped_because}));
     }
     let unconfirmed: Vec<&str> = found.contract.unconfirmed_promises().collect();
     if !unconfirmed.is_empty() {
         print_line(format!("\nunconfirmed promises, which decide no verdict: {}", unconfirmed.join(", ")));
     }
-    Ok(())
+    Ok(listed)
 }
 
-/// Prints each scenario with the bundled systems that have an overlay it applies to.
-fn list_all() -> Result<(), Error> {
+/// Prints each scenario with the bundled systems that have an overlay it applies to, and returns the same as JSON.
+fn list_all() -> Result<Vec<Value>, Error> {
     let systems: Vec<_> = systems::names()?
         .into_iter()
         .filter_map(|name| Some((systems::load(&name, &gauntlet_scenarios::registry::sections()).ok()?, name)))
         .collect();
     print_line("scenarios:");
+    let mut listed = Vec::new();
     for scenario in registry::all() {
         let info = scenario.info();
         let applies = |found: &systems::Found| {
@@ -83,6 +104,12 @@ fn list_all() -> Result<(), Error> {
             (_, false) => format!("{}, and every deployment that it applies to", names.join(", ")),
         };
         print_line(format!("  {:22} {}\n  {:22} for {whose}", info.name, info.summary, ""));
+        listed.push(json!({
+            "name": info.name,
+            "summary": info.summary,
+            "needs_contract": info.needs_contract,
+            "systems": names,
+        }));
     }
-    Ok(())
+    Ok(listed)
 }

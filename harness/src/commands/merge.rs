@@ -2,7 +2,7 @@
 
 use super::{directories_with, report, run_id, write};
 use crate::cli::MergeArgs;
-use crate::console::{self, print_line};
+use crate::console::{self, print_json, print_line};
 use gauntlet_core::error::WithContext;
 use gauntlet_core::event::{Event, Record, RunHeader};
 use gauntlet_core::{Error, ExitCode, shard};
@@ -10,7 +10,7 @@ use gauntlet_engine::bus;
 use gauntlet_engine::directory::Directory;
 use gauntlet_report::audit::{self, AuditShard, Audited};
 use gauntlet_report::merge::{self, Part};
-use gauntlet_report::{markdown, table};
+use gauntlet_report::{json, junit, markdown, table};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -96,6 +96,8 @@ fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Dir
     }
     let run = report::write_all(directory.path())?;
     summary.map(|mut summary| summary.append(&markdown::render(&run))).transpose().map_err(Error::harness)?;
+    arguments.junit.write(|| junit::render(&run, directory.path()))?;
+    print_json(|| json::run(&run, directory.path()));
     console::print_coloured(table::render(&run, directory.path(), console::wants_colour()).trim_end());
     Ok((run.finished.map_or(ExitCode::Inconclusive, |finished| finished.exit), directory))
 }
@@ -144,6 +146,9 @@ fn merge_audit(directories: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCo
     write(&directory.html_report(), audit::html(&system, &all))?;
     let text = format!("## Gauntlet: audit of {system}\n\n```\n{}\n```\n", audit::matrix(&all));
     summary.map(|mut summary| summary.append(&text)).transpose().map_err(Error::harness)?;
+    arguments.junit.write(|| audit::junit(&system, &all))?;
+    let exit = audit::exit_code(&all);
     print_line(audit::matrix(&all));
-    Ok((audit::exit_code(&all), directory))
+    print_json(|| json::audit(&system, &all, exit));
+    Ok((exit, directory))
 }

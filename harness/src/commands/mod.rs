@@ -24,8 +24,10 @@ mod run;
 mod run_id;
 mod schedule;
 mod search;
+mod version;
 
-use crate::cli::{Cli, Command};
+use crate::cli::{Cli, Command, JunitArgs};
+use crate::console;
 use gauntlet_core::{Error, ExitCode};
 use std::path::{Path, PathBuf};
 
@@ -34,7 +36,9 @@ use std::path::{Path, PathBuf};
 /// # Errors
 /// The subcommand failed.
 pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
+    console::set_format(cli.command.format());
     cli.command.grant()?;
+    cli.command.junit().map(JunitArgs::create).transpose()?;
     match cli.command {
         Command::Run(arguments) => run::run(*arguments, None, cli.verbose).await,
         Command::Search(arguments) => search::search(*arguments, cli.verbose).await,
@@ -52,6 +56,7 @@ pub async fn dispatch(cli: Cli) -> Result<ExitCode, Error> {
         Command::History(arguments) => history::history(&arguments),
         Command::Diff(arguments) => diff::diff(&arguments),
         Command::Check(arguments) => check::check(&arguments),
+        Command::Version(_) => Ok(version::version()),
     }
 }
 

@@ -2,10 +2,10 @@
 
 use super::write;
 use crate::cli::ReportArgs;
-use crate::console::{self, print_line};
+use crate::console::{self, print_json, print_line};
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_engine::bus;
-use gauntlet_report::{RunModel, html, junit, table};
+use gauntlet_report::{RunModel, html, json, junit, table};
 use std::path::Path;
 
 /// With `verbose`, every promise is listed with its result.
@@ -15,6 +15,8 @@ use std::path::Path;
 pub fn report(arguments: &ReportArgs, verbose: bool) -> Result<ExitCode, Error> {
     let directory = &super::run_directory(&arguments.run)?;
     let run = write_all(directory)?;
+    arguments.junit.write(|| junit::render(&run, directory))?;
+    print_json(|| json::run(&run, directory));
     if verbose {
         print_line(table::promises(&run));
     }

@@ -5,7 +5,7 @@ use super::providers::{self, CommandLineProvider, Details, PreparedRun};
 use super::rerun::{redact, rerun_command, search_options, unsharded_command};
 use super::schedule;
 use crate::cli::{KeepClusters, RunArgs};
-use crate::console::print_line;
+use crate::console::{print_json, print_line};
 use crate::{console, deployment, interrupt};
 use gauntlet_cluster::Kubernetes;
 use gauntlet_core::shard::Whole;
@@ -13,14 +13,15 @@ use gauntlet_core::{Error, ExitCode, Seed};
 use gauntlet_engine::directory::Directory;
 use gauntlet_engine::retained::Keep;
 use gauntlet_engine::system::System;
-use gauntlet_engine::{Options, RerunCommand, run as engine_run};
+use gauntlet_engine::{Options, RerunCommand, Timeout, run as engine_run};
 use gauntlet_experiments::search::Settings;
 use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::stream::Stream;
 use gauntlet_report::terminal::{Style, Terminal};
-use gauntlet_report::{Reporter, Reporters, html, junit, markdown};
+use gauntlet_report::{Reporter, Reporters, RunModel, html, json, junit, markdown};
 use gauntlet_scenarios::registry;
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// Executes the run, or the `search` in place of its scenarios.
@@ -38,10 +39,13 @@ pub async fn run(arguments: RunArgs, search: Option<Settings>, verbose: bool) ->
 }
 
 async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: bool) -> Result<ExitCode, Error> {
+    let timeout = Timeout::new(arguments.timeout);
     let wanted_versions = arguments.kind.versions()?;
     arguments.chart.kube_version = wanted_versions.first().map(Kubernetes::to_string);
     if arguments.list {
-        list(&arguments).await?.iter().for_each(|name| print_line(format!("{name}: test")));
+        let names = list(&arguments).await?;
+        names.iter().for_each(|name| print_line(format!("{name}: test")));
+        print_json(|| serde_json::json!({"scenarios": names}));
         return Ok(ExitCode::Passed);
     }
     let details = Details {
@@ -63,7 +67,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         arguments.chart.kube_version = Some(version.clone());
     }
     let summary = arguments.summary.clone().map(markdown::Writer::open).transpose().map_err(Error::input)?;
-    let plan = RunPlan::new(&arguments, search, provider.pulls_images()).await?;
+    let plan = timeout.limit(Box::pin(RunPlan::new(&arguments, search, provider.pulls_images()))).await?;
     plan.check_host_commands(&arguments)?;
     let RunPlan { mut system, scenarios: planned, of_all_shards, tests } = plan;
     let schedule = schedule::schedule(&arguments, provider.as_ref(), &planned, &system)?;
@@ -77,8 +81,11 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         versions(&system, provider.as_ref()).await
     };
     let versions = tokio::select! {
-        versions = prepare => versions?,
-        () = interrupted.cancelled() => return Ok(ExitCode::Interrupted),
+        versions = timeout.limit(Box::pin(prepare)) => versions?,
+        () = interrupted.cancelled() => {
+            console::print_json_error(&Error::harness("interrupted before a cluster was started"));
+            return Ok(ExitCode::Interrupted);
+        }
     };
     if arguments.stubs {
         system = deployment::images::with_stubs(system, &provider.resolved_images().await).await;
@@ -117,6 +124,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         part_of,
         explain: gauntlet_scenarios::causes::explain,
         fail_fast: arguments.fail_fast,
+        timeout,
         provider,
         validator,
         expected_placement: arguments.expect_placement.clone(),
@@ -144,17 +152,33 @@ fn reporters(
 ) -> Vec<Box<dyn Reporter>> {
     let streams = arguments.events.is_some();
     let style = Style { live: console::is_watched(), colour: console::wants_colour(), verbose };
-    let terminal = Terminal::new(style, directory.path().to_owned(), streams);
+    let terminal = Terminal::new(style, directory.path().to_owned(), streams || console::is_json());
     let mut reporters: Vec<Box<dyn Reporter>> = vec![
         Box::new(junit::Writer::new(directory.junit(), directory.path().to_owned())),
         Box::new(html::Writer::new(directory.html_report())),
         Box::new(terminal),
+        Box::new(JsonResult { directory: directory.path().to_owned() }),
     ];
+    if let Some(file) = &arguments.junit.file {
+        reporters.push(Box::new(junit::Writer::new(file.clone(), directory.path().to_owned())));
+    }
     reporters.extend(summary.map(|writer| Box::new(writer) as Box<dyn Reporter>));
     if streams {
         reporters.push(Box::new(Stream::new(std::io::stdout())));
     }
     reporters
+}
+
+/// Prints the document of `--output json` when the run has finished.
+struct JsonResult {
+    directory: PathBuf,
+}
+
+impl Reporter for JsonResult {
+    fn finish(&mut self, run: &RunModel) -> Result<(), String> {
+        print_json(|| json::run(run, &self.directory));
+        Ok(())
+    }
 }
 
 fn keep(arguments: &RunArgs) -> Keep {

@@ -18,6 +18,7 @@ mod kind;
 mod lint;
 mod live;
 mod manifests;
+mod output;
 mod programs;
 mod recheck;
 mod renderers;
@@ -53,6 +54,7 @@ fn main() -> std::process::ExitCode {
         renderers::tests(),
         gitops::tests(),
         diff::tests(),
+        output::tests(),
         installed::tests(),
         recheck::tests(),
         experiment_files::tests(),

@@ -286,7 +286,12 @@ fn on_pod_network(mut object: Value) -> Value {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Listed {
     pub id: String,
-    pub state: String,
+    /// `running`, `starting`, `dead` or `unknown`.
+    pub state: &'static str,
+    /// Set while the cluster is running.
+    pub kubeconfig: Option<PathBuf>,
+    /// Explains a state other than `running`, where that needs an explanation.
+    pub note: Option<String>,
 }
 
 impl Embedded {
@@ -315,16 +320,19 @@ impl Embedded {
     /// The state directory cannot be read.
     pub fn list(&self) -> Result<Vec<Listed>, Error> {
         let clusters = gauntlet_embedded::list(&self.state_dir).map_err(convert_error)?;
-        let state = |status: ClusterStatus, log: &Path| match status {
-            ClusterStatus::Running(Some(info)) => format!("running  KUBECONFIG={}", info.kubeconfig.display()),
-            ClusterStatus::Running(None) => "starting".to_owned(),
-            ClusterStatus::Hidden => "unknown  it belongs to another user".to_owned(),
-            ClusterStatus::Dead => format!("dead     see {}; remove it with `gauntlet cluster down`", log.display()),
-        };
-        Ok(clusters
-            .into_iter()
-            .map(|cluster| Listed { id: cluster.id, state: state(cluster.status, &cluster.log) })
-            .collect())
+        let listed = clusters.into_iter().map(|cluster| {
+            let (state, kubeconfig, note) = match cluster.status {
+                ClusterStatus::Running(Some(info)) => ("running", Some(info.kubeconfig.clone()), None),
+                ClusterStatus::Running(None) => ("starting", None, None),
+                ClusterStatus::Hidden => ("unknown", None, Some("it belongs to another user".to_owned())),
+                ClusterStatus::Dead => {
+                    let note = format!("see {}; remove it with `gauntlet cluster down`", cluster.log.display());
+                    ("dead", None, Some(note))
+                }
+            };
+            Listed { id: cluster.id, state, kubeconfig, note }
+        });
+        Ok(listed.collect())
     }
 
     /// Removes what dead clusters left behind, continuing after errors. Returns their ids and the errors.

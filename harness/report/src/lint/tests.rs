@@ -30,6 +30,8 @@ fn a_warning_is_shown_everywhere_and_fails_only_when_strict() {
         let mut report = Report { is_strict, ..report() };
         report.found[0].problem.is_warning = true;
         assert!(report.lines()[0].starts_with("deploy/web.yaml:7: warning: Service"));
+        assert_eq!(report.json()["findings"][0]["severity"], "warning");
+        assert_eq!(report.json()["findings"][0]["fails"], is_strict);
         let xml = report.junit().unwrap();
         assert_eq!((xml.contains("<failure"), xml.contains("selects no pods")), (is_strict, true), "{xml}");
     }

@@ -81,6 +81,7 @@ fn options(
         part_of: None,
         explain: gauntlet_scenarios::causes::explain,
         fail_fast: false,
+        timeout: gauntlet_engine::Timeout::default(),
         workers: None,
         keep: Keep::Never,
         is_smoke_test: false,
