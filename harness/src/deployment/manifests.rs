@@ -199,11 +199,13 @@ pub fn is_contract(file: &Path) -> bool {
 /// form cycles.
 pub(super) fn files_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
+    // By default, the reports of earlier runs are below the current directory, and they contain manifests.
+    let is_of_gauntlet = |path: &Path| path.ends_with(TESTS) || path.join("events.jsonl").exists();
     let mut files = Vec::new();
     for path in gauntlet_confinement::entries(directory)?.into_iter().filter(|path| !is_hidden(path)) {
         if path.is_file() {
             files.push(path);
-        } else if path.is_dir() && !path.is_symlink() && !path.ends_with(TESTS) {
+        } else if path.is_dir() && !path.is_symlink() && !is_of_gauntlet(&path) {
             files.extend(files_in(&path)?);
         }
     }

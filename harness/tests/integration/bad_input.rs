@@ -35,7 +35,11 @@ fn a_run_without_an_argument_tests_the_current_directory() {
     for command in ["run", "search"] {
         refused(&[command], &["has no kustomization.yaml and no manifests", "hint: give the path of"]);
     }
-    let place = Place::with_files(&[("settings.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}")]);
+    let place = Place::with_files(&[
+        ("deploy/settings.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}"),
+        ("reports/earlier/events.jsonl", ""),
+        ("reports/earlier/schedule-a.yaml", "steps: []"),
+    ]);
     place.gauntlet(&["run", "--list"]).assert_stdout(0, &["deployment.manifests"]);
 }
 
