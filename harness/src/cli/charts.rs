@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 pub struct ChartArgs {
     /// Values file for a Helm chart (can be repeated)
     ///
-    /// The last one wins.
+    /// If several files set the same value, the last file takes precedence.
     #[arg(long, short = 'f', value_name = "FILE")]
     pub values: Vec<PathBuf>,
 
@@ -21,11 +21,11 @@ pub struct ChartArgs {
     #[arg(long, value_name = "VERSION", hide_short_help = true)]
     pub version: Option<String>,
 
-    /// Name of the release of a Helm chart (default: the name of the chart)
+    /// Helm release name (default: the name of the chart)
     #[arg(long, value_name = "NAME", value_parser = release_name, hide_short_help = true)]
     pub release_name: Option<String>,
 
-    /// API that charts see besides those of Kubernetes, as with `helm template` (can be repeated)
+    /// Add an API to .Capabilities.APIVersions, as with `helm template --api-versions` (can be repeated)
     #[arg(long, value_name = "GROUP/VERSION[/KIND]", value_delimiter = ',', value_parser = api, hide_short_help = true)]
     pub api_versions: Vec<String>,
 

@@ -18,13 +18,14 @@ const KIND: &str = "Kind clusters (--cluster kind)";
 pub struct ClusterArgs {
     /// Cluster provider: embedded, kind or kubeconfig
     ///
-    /// kind starts clusters in Docker, and kubeconfig uses an existing one.
+    /// `embedded` is Gauntlet's own temporary cluster, which needs no Docker. `kind` starts a cluster in Docker.
+    /// `kubeconfig` uses an existing cluster, which you select with --context.
     #[arg(long, help_heading = CLUSTER, default_value = "embedded", value_name = "PROVIDER")]
     pub cluster: String,
 
-    /// Kubeconfig context to use (required)
+    /// Kubeconfig context of the cluster (required)
     ///
-    /// The current context is never used.
+    /// Gauntlet never uses the current context, so that it cannot inject faults into a cluster by accident.
     #[arg(long, help_heading = EXISTING, value_name = "NAME", hide_short_help = true)]
     pub context: Option<String>,
 
@@ -32,8 +33,10 @@ pub struct ClusterArgs {
     #[arg(long, help_heading = EXISTING, value_name = "FILE", hide_short_help = true)]
     pub kubeconfig: Option<PathBuf>,
 
-    /// Do not ask for confirmation. With `gauntlet clean --cluster kind`, also delete clusters that are named like
-    /// Gauntlet's but were not recorded on this machine
+    /// Do not ask for confirmation
+    ///
+    /// With `gauntlet clean --cluster kind`, this also deletes kind clusters that are named like Gauntlet's, even if
+    /// Gauntlet has no record of creating them.
     #[arg(long, help_heading = CLUSTER, hide_short_help = true)]
     pub yes: bool,
 }
@@ -41,19 +44,19 @@ pub struct ClusterArgs {
 /// Options for kind clusters.
 #[derive(Debug, Default, Args)]
 pub struct KindArgs {
-    /// A kind configuration of your own, which also sets the number of nodes
+    /// Your own kind configuration file, which also sets the number of nodes
     #[arg(long, hide_short_help = true, help_heading = KIND, value_name = "FILE")]
     pub kind_config: Option<String>,
 
-    /// Kubernetes version, e.g. 1.32; for embedded clusters also several, separated by commas,
-    /// to run all scenarios on each
+    /// Kubernetes version, such as 1.32
     ///
-    /// Embedded clusters run 1.29 and later. For kind, kind/images.yaml lists the versions,
-    /// and this overrides images in the file of --kind-config.
+    /// Embedded clusters support 1.29 and later. Separate several versions with commas to run every scenario on each.
+    ///
+    /// kind takes one of the versions in Gauntlet's kind/images.yaml, which overrides the images in --kind-config.
     #[arg(long, hide_short_help = true, help_heading = CLUSTER, value_delimiter = ',', value_name = "VERSION")]
     pub kubernetes: Vec<String>,
 
-    /// Node image, e.g. from `kind build node-image`. Overrides images in the file of --kind-config
+    /// Node image, such as one from `kind build node-image`. Overrides the images in --kind-config
     #[arg(
         long,
         hide_short_help = true,
@@ -64,8 +67,8 @@ pub struct KindArgs {
     )]
     pub node_image: Option<String>,
 
-    /// Timeout for nodes to become ready, and then for the agents on them, e.g. 10m (default: 5m)
-    #[arg(long, hide_short_help = true, help_heading = KIND, value_parser = span, value_name = "TIME")]
+    /// How long to wait for the nodes to become ready, and then for Gauntlet's agents on them (default: 5m)
+    #[arg(long, hide_short_help = true, help_heading = KIND, value_parser = span, value_name = "DURATION")]
     pub ready_within: Option<HumanDuration>,
 }
 
@@ -90,9 +93,9 @@ pub(super) fn span(text: &str) -> Result<HumanDuration, String> {
 
 #[derive(Debug, Subcommand)]
 pub enum ClusterCommand {
-    /// Start a cluster that outlives this command
+    /// Start an embedded cluster to use with kubectl
     ///
-    /// It is an embedded cluster. Its nodes get images as those of a run do.
+    /// The cluster runs until you stop it with `gauntlet cluster down`.
     Up {
         /// Name of the cluster
         #[arg(default_value = "gauntlet")]
@@ -102,10 +105,10 @@ pub enum ClusterCommand {
         nodes: u8,
         #[command(flatten)]
         images: Box<ImageArgs>,
-        /// Simulate no delays of real clusters
+        /// Do not simulate the delays of real clusters
         #[arg(long)]
         ideal: bool,
-        /// Do not install missing programs; print the command that would
+        /// Do not install missing programs; print the command that installs them
         #[arg(long)]
         no_install: bool,
     },
@@ -114,10 +117,10 @@ pub enum ClusterCommand {
         /// Name of the cluster
         #[arg(default_value = "gauntlet")]
         name: String,
-        /// Only remove the record of a retained deployment on an existing cluster, if that cluster no longer has it
+        /// For a deployment that was kept on an existing cluster and is gone: remove it from `gauntlet cluster list`
         #[arg(long)]
         forget: bool,
     },
-    /// List clusters
+    /// List the clusters that Gauntlet has started or kept
     List(OutputArgs),
 }

@@ -18,20 +18,20 @@ const DOCKER_SETTINGS: &str = "/etc/docker/daemon.json";
 
 #[derive(Debug, Default, Args)]
 pub struct ImageArgs {
-    /// Images from `docker save`, or an OCI layout
+    /// Load images from a `docker save` archive
     ///
-    /// Can be repeated. A file may be compressed with gzip, zstd, xz or bzip2.
+    /// An OCI layout works too. The archive may be compressed with gzip, zstd, xz or bzip2. Can be repeated.
     #[arg(long, help_heading = IMAGES, value_name = "PATH")]
     pub image_archive: Vec<PathBuf>,
 
-    /// When to ask registries: missing (default), always, never
+    /// When to pull images from registries: missing (default), always or never
     ///
-    /// GAUNTLET_PULL sets the default. Unless it is `always`, images of the local Docker or Podman and of
-    /// the cache come first.
+    /// Unless the value is `always`, Gauntlet first looks in the local Docker or Podman and in its own cache. The
+    /// environment variable GAUNTLET_PULL sets the default.
     #[arg(long, help_heading = IMAGES, value_name = "WHEN", hide_short_help = true)]
     pub pull: Option<Policy>,
 
-    /// Ask a mirror before its registry (can be repeated)
+    /// Pull from a mirror first, and from REGISTRY only if that fails (can be repeated)
     #[arg(long, help_heading = IMAGES, value_name = "REGISTRY=HOST[/PATH]", hide_short_help = true)]
     pub registry_mirror: Vec<Mirror>,
 
@@ -43,9 +43,9 @@ pub struct ImageArgs {
     #[arg(long, help_heading = IMAGES, value_name = "HOST[:PORT]", hide_short_help = true)]
     pub insecure_registry: Vec<String>,
 
-    /// Let pods reach a TCP port of a host outside of the cluster (can be repeated)
+    /// Allow pods to connect to a TCP port outside the cluster (can be repeated)
     ///
-    /// With HOST:PORT=OTHER:PORT another server answers for it, such as one on this machine.
+    /// HOST:PORT=OTHER:PORT redirects these connections to another server, such as a mock on this machine.
     #[arg(long, help_heading = IMAGES, value_name = "HOST:PORT", hide_short_help = true)]
     pub allow_host: Vec<AllowedHost>,
 }

@@ -32,17 +32,19 @@ use gauntlet_core::Error;
 use gauntlet_core::contract::model::LoadRestrictor;
 use std::path::{Path, PathBuf};
 
-/// Conformance and chaos tests for Kubernetes deployments
+/// Chaos and conformance tests for Kubernetes deployments
 ///
-/// Exit codes: 0 everything passed (skips allowed), 1 a check failed, 2 invalid input,
-/// 3 inconclusive or an error of Gauntlet, 130 interrupted (after cleaning up).
+/// Gauntlet deploys your manifests to a temporary cluster, injects faults such as pod crashes, node drains and network
+/// partitions, and checks that requests succeed and that no data is lost.
+///
+/// Exit codes: 0 passed, 1 a check failed, 2 invalid input, 3 inconclusive or an error in Gauntlet, 130 interrupted.
 #[derive(Debug, Parser)]
 #[command(name = "gauntlet", version, after_help = EXAMPLES, subcommand_required = true, arg_required_else_help = true)]
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
 
-    /// Show wait progress and debug logs
+    /// Show detailed progress and debug logs
     #[arg(long, short, global = true)]
     pub verbose: bool,
 }
@@ -89,64 +91,71 @@ fn namespace(text: &str) -> Result<String, String> {
 }
 
 const EXAMPLES: &str = "Examples:
-  gauntlet run deploy/overlays/production   check that this deployment comes up and stays up; needs no contract
-  gauntlet run SYSTEM --only redis          a system of `list`: the scenarios whose name contains `redis`
-  gauntlet lint deploy/overlays/production  find errors without a cluster, for pull requests
-  gauntlet init deploy/overlays/production  propose a contract, so that what the deployment promises is judged too
-  gauntlet run ./gauntlet                   a system of your own: the directory with its system.yaml
-  gauntlet cluster up                       only a cluster, to use with kubectl
-  gauntlet doctor                           show what this machine lacks, and how to install it";
+  gauntlet doctor                    check that this machine can run clusters
+  gauntlet lint deploy/production    find errors without a cluster
+  gauntlet run deploy/production     deploy, inject faults and check
+  gauntlet search deploy/production  try random combinations of faults
+  gauntlet init deploy/production    propose a contract with your own limits";
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Deploy a system, run scenarios against it and report verdicts
+    /// Deploy to a temporary cluster, inject faults and check the results
     Run(Box<RunArgs>),
-    /// Search for failures that take several faults, and shrink them to a schedule that can be replayed
+    /// Try random combinations of faults to find a failure
     ///
-    /// It has the inputs, reports and exit codes of `run`.
+    /// When a combination fails, Gauntlet shrinks it to fewer faults and writes it to a file, which `gauntlet run
+    /// --schedule FILE` replays. The inputs, reports and exit codes are the same as for `gauntlet run`.
     Search(Box<SearchArgs>),
-    /// Propose a contract for a deployment
+    /// Propose a contract (system.yaml) for a deployment
+    ///
+    /// A contract lists what the deployment promises, such as a time limit for a failover. A contract is optional:
+    /// without one, `gauntlet run` applies its built-in checks.
     Init(InitArgs),
     /// Check manifests for errors without a cluster
     ///
-    /// Finds what the API server would refuse and references to objects that do not exist.
-    /// Exits with 1 if there are errors, and otherwise with 3 if an application could not be read.
+    /// Finds objects that the API server would reject, and references to objects that do not exist. The exit code is 1
+    /// if there are errors. Otherwise it is 3 if some manifests could not be read or validated.
     Lint(LintArgs),
-    /// List scenarios and systems
+    /// List the scenarios, the built-in checks or the bundled example systems
     List(ListArgs),
-    /// Print the file of a built-in experiment
+    /// Print the YAML definition of a built-in scenario
     ///
-    /// You can change a copy, and run it with `gauntlet run --schedule FILE`.
+    /// You can edit a copy and run it with `gauntlet run --schedule FILE`. Some scenarios are written in Rust and have
+    /// no YAML definition.
     Explain(ExplainArgs),
-    /// Test whether the checks of a system detect its mutants
+    /// Verify that the checks detect deliberately broken deployments
     ///
-    /// A mutant is the deployment, deliberately broken in one way. Exits with 1 if a mutant is not detected or
-    /// the healthy deployment does not pass.
+    /// This is mutation testing. A mutant is a copy of the deployment with one deliberate defect, kept in mutants/
+    /// beside the contract. The exit code is 1 if a mutant is not detected, or if the unchanged deployment fails.
     Audit(AuditArgs),
     /// Start, stop and list clusters
     #[command(subcommand)]
     Cluster(ClusterCommand),
-    /// Build the image of Gauntlet's agent with Docker, for runs on an existing cluster
+    /// Build the agent image, which is needed to test on an existing cluster
+    ///
+    /// The agent runs the test clients inside the cluster. Building the image requires Docker.
     AgentImage(AgentImageArgs),
-    /// Remove clusters, objects and faults left behind by runs that were killed
+    /// Remove the clusters, objects and faults that killed runs left behind
     Clean(CleanArgs),
-    /// Try a cluster and a pod on this machine, and say what is missing
+    /// Check that this machine can run a cluster, and say what is missing
     Doctor(DoctorArgs),
-    /// Show the results of a run and regenerate its reports
+    /// Show the results of an earlier run and regenerate its reports
     Report(ReportArgs),
-    /// Make one report and one exit code of the shards of a run or an audit
+    /// Combine the results of several shards into one report
     ///
-    /// Exits as the whole would have, and with 2 if a shard is missing or the shards had different inputs.
+    /// The exit code is the one that an unsharded run or audit would have had. It is 2 if a shard is missing, or if the
+    /// shards had different inputs.
     Merge(MergeArgs),
-    /// Show many runs side by side: first bad runs, what changed then, flaky scenarios and trends
+    /// Show trends, flaky scenarios and the first failing run across many runs
     History(HistoryArgs),
-    /// Compare the verdicts, checks, metrics and timings of two runs
+    /// Compare the results, metrics and timings of two runs
     ///
-    /// Exits with 1 if a scenario passed in the first run and did not in the second.
+    /// The exit code is 1 if a scenario passed in the first run and did not pass in the second.
     Diff(DiffArgs),
-    /// Recheck a recorded run with the current checkers
+    /// Repeat the checks of an earlier run on its recorded data
     ///
-    /// Exits with 1 if a result changes, and with 2 if the run cannot be read.
+    /// This needs no cluster, and shows whether this version of Gauntlet comes to the same results. The exit code is 1
+    /// if a result changes, and 2 if the run cannot be read.
     Check(CheckArgs),
     /// Print the version of Gauntlet
     Version(OutputArgs),
@@ -155,8 +164,8 @@ pub enum Command {
 /// The options of every command that renders.
 #[derive(Debug, Args)]
 pub struct RenderArgs {
-    /// Let kustomizations read any file of the repository, as with `kubectl kustomize`; the only value is
-    /// LoadRestrictionsNone (default: only files in or below their directory, as with `kubectl apply -k`)
+    /// Let a kustomization read files outside its own directory, as `kubectl kustomize` does with this option. The only
+    /// value is LoadRestrictionsNone
     #[arg(
         long,
         value_name = "VALUE",
@@ -166,11 +175,11 @@ pub struct RenderArgs {
     )]
     pub load_restrictor: Option<String>,
 
-    /// File or directory that the input may read besides its own repository (can be repeated)
+    /// Let the manifests refer to this file or directory outside their repository (can be repeated)
     #[arg(long, value_name = "PATH", hide_short_help = true)]
     pub allow_read: Vec<PathBuf>,
 
-    /// Fail if the kernel cannot confine kustomize and Helm to the repository (default: warn)
+    /// Fail instead of warning if the kernel cannot restrict kustomize and Helm to the files of the repository
     #[arg(long, hide_short_help = true)]
     pub require_confinement: bool,
 }
@@ -195,12 +204,11 @@ impl RenderArgs {
 #[derive(Debug, Args)]
 #[command(after_help = INIT_EXAMPLES)]
 pub struct InitArgs {
-    /// Kustomization, Helm chart, or directory or file of manifests; with --accept, the directory of the proposed
-    /// contract
+    /// Kustomization, Helm chart, or directory or file of manifests. With --accept, the directory of the contract
     #[arg(value_name = "PATH", required_unless_present = "accept")]
     pub manifests: Option<PathBuf>,
 
-    /// Confirm all promises of a proposed contract, after you have read it
+    /// Confirm all promises in a proposed contract, after you have reviewed it
     #[arg(long, conflicts_with_all = ["values", "set", "version", "load_restrictor"])]
     #[arg(conflicts_with_all = ["release_name", "api_versions"])]
     pub accept: bool,
@@ -211,7 +219,7 @@ pub struct InitArgs {
     #[command(flatten)]
     pub render: RenderArgs,
 
-    /// Do not install a missing kubectl or helm; print the command that would
+    /// Do not install missing programs; print the command that installs them
     #[arg(long)]
     pub no_install: bool,
 
@@ -222,15 +230,15 @@ pub struct InitArgs {
 
 #[derive(Debug, Args)]
 pub struct LintArgs {
-    /// Top of a repository, kustomization, Helm chart, directory or file of manifests, or `-` for standard input
+    /// Repository root, kustomization, Helm chart, directory or file of manifests, or `-` for standard input
     #[arg(value_name = "PATH", required = true)]
     pub manifests: Vec<String>,
 
-    /// Report only this application or overlay of a repository, and those that it declares (can be repeated)
+    /// In a repository, check only this application or overlay, and the applications that it declares (can be repeated)
     #[arg(long = "app", value_name = "NAME", value_delimiter = ',')]
     pub apps: Vec<String>,
 
-    /// Overlay to read, if PATH is the directory of a contract (default: its default one)
+    /// Overlay to check, if PATH has a contract (default: set by the contract)
     #[arg(long, value_name = "NAME", hide_short_help = true)]
     pub overlay: Option<String>,
 
@@ -248,19 +256,20 @@ pub struct LintArgs {
     #[arg(long)]
     pub strict: bool,
 
-    /// Expect one finding, or all against a built-in check: they are reported, but do not fail (can be repeated)
+    /// Report a known lint finding without failing. ID is the id of one finding, or of a built-in check to cover all of
+    /// its findings (can be repeated)
     #[arg(long, value_name = "ID=REASON")]
     pub expect_failure: Vec<String>,
 
-    /// Version of the API server that says whether it accepts the objects, e.g. 1.32
+    /// Kubernetes version of the local API server that validates the objects, such as 1.32
     #[arg(long, default_value_t, value_name = "VERSION")]
     pub kubernetes: gauntlet_cluster::Kubernetes,
 
-    /// Check only Gauntlet's own rules, which needs no API server
+    /// Apply only Gauntlet's own rules, and do not start an API server
     #[arg(long, conflicts_with = "kubernetes")]
     pub rules_only: bool,
 
-    /// Do not fetch a missing kubectl, helm or API server; say what to download
+    /// Do not download a missing kubectl, helm or API server; print what to download
     #[arg(long)]
     pub no_install: bool,
 
@@ -271,9 +280,8 @@ pub struct LintArgs {
     pub output: OutputArgs,
 }
 
-const INIT_EXAMPLES: &str =
-    "Every proposed promise is unconfirmed, and the file says so. A run reports the results of unconfirmed promises
-and judges none of them. Delete `unconfirmed: true` to confirm what is written there.
+const INIT_EXAMPLES: &str = "Each proposed promise is marked `unconfirmed: true`, and cannot fail a run yet.
+To confirm a promise, review it and delete that line. --accept confirms all of them.
 
 Examples:
   gauntlet init deploy/overlays/production
@@ -292,7 +300,7 @@ pub struct CleanArgs {
     #[command(flatten)]
     pub cluster: ClusterArgs,
 
-    /// Also empty the cache of images, apart from those that a cluster uses
+    /// Also delete the cached images that no cluster is using
     #[arg(long)]
     pub images: bool,
 }
@@ -309,7 +317,7 @@ pub struct DoctorArgs {
 
 #[derive(Debug, Args)]
 pub struct AuditArgs {
-    /// Name of a bundled system, or a directory with a system.yaml and mutants/
+    /// Directory with a contract (system.yaml) and mutants/, or the name of a bundled system
     #[arg(value_name = "NAME|DIR")]
     pub system: String,
 
@@ -317,23 +325,23 @@ pub struct AuditArgs {
     #[arg(long, value_name = "FILTER", value_delimiter = ',')]
     pub only: Vec<String>,
 
-    /// Run only shard I of N, for one of several jobs; `gauntlet merge` joins them
+    /// Split the audit across N CI jobs and run part I; combine the results with `gauntlet merge`
     #[arg(long, value_name = "I/N")]
     pub shard: Option<gauntlet_core::shard::Shard>,
 
-    /// Number of runs on the healthy deployment, to find false alarms
+    /// Number of runs on the unchanged deployment, which must pass
     #[arg(long, default_value_t = 1, value_parser = |text: &str| whole::<u16>(text, 0, 1000), value_name = "N")]
     pub healthy: u16,
 
-    /// Number of parallel runs (default: one per processor, or per two processors if there are faults)
+    /// Number of parallel runs (default: one per CPU, or one per two CPUs for runs with faults)
     #[arg(long, value_parser = |text: &str| whole::<u16>(text, 1, 16), value_name = "N")]
     pub parallel: Option<u16>,
 
-    /// Let the `run` steps of the system's tests execute commands on this machine
+    /// Allow the `run` steps of your own tests to execute commands on this machine
     #[arg(long)]
     pub allow_run: bool,
 
-    /// Directory in which the runs create the directories of their reports
+    /// Directory for reports; each run creates a subdirectory
     #[arg(long, default_value = "reports", value_name = "DIR")]
     pub report: PathBuf,
 
@@ -356,11 +364,11 @@ pub struct ExplainArgs {
 
 #[derive(Debug, Args)]
 pub struct ListArgs {
-    /// Show which scenarios apply to a system, and why others do not
+    /// Show which scenarios apply to a system with a contract, and why the others are skipped
     #[arg(long, value_name = "NAME|DIR")]
     pub system: Option<String>,
 
-    /// Show what is expected of every deployment, and why; --expect-failure takes these ids
+    /// List the checks that apply to every deployment, with the ids that --expect-failure takes
     #[arg(long, conflicts_with = "system")]
     pub built_in_checks: bool,
 

@@ -12,19 +12,20 @@ use std::path::PathBuf;
 #[derive(Debug, Args)]
 #[command(after_help = RUN_EXAMPLES)]
 pub struct RunArgs {
-    /// Repository, kustomization, Helm chart, manifests, or a system with a contract (a directory, or a bundled name)
+    /// Kustomization, Helm chart, manifests or repository to test (default: the current directory)
     ///
-    /// `-` reads manifests from standard input. The directory of a system has a system.yaml. A chart may also be
-    /// REPOSITORY/CHART, oci://... or the URL of its archive.
+    /// This can also be a directory with a contract (system.yaml), the name of a bundled system (see `gauntlet list`),
+    /// or `-` for manifests on standard input. A remote chart is REPOSITORY/CHART, oci://... or the URL of its archive.
     ///
-    /// Several without a contract are deployed in their order, each when those before are up: an operator,
-    /// then what needs it.
+    /// If you give several, they are deployed in order, and each waits until the previous ones are ready. For example,
+    /// give an operator first and then the application that uses it. A deployment with a contract must be given alone.
     #[arg(default_value = ".", hide_default_value = true, value_name = "DEPLOYMENT")]
     pub deployments: Vec<String>,
 
-    /// Application of a repository, with what it needs
+    /// Application to test, if a repository has several
     ///
-    /// Several are separated by commas. Without this option, a repository that has several lists them.
+    /// The applications that it depends on are deployed too. Separate several names with commas. To see the names,
+    /// leave this option out.
     #[arg(long = "app", value_name = "NAME", value_delimiter = ',')]
     pub apps: Vec<String>,
 
@@ -40,18 +41,18 @@ pub struct RunArgs {
     #[arg(long, short, value_parser = super::namespace, value_name = "NAME")]
     pub namespace: Option<String>,
 
-    /// Previous release, to be upgraded to DEPLOYMENT
+    /// Previous release, to test an upgrade from
     ///
-    /// It is named as DEPLOYMENT is, or is an overlay of the same system. release.upgrade deploys it first,
-    /// then upgrades it to DEPLOYMENT.
+    /// The scenario release.upgrade deploys the previous release and then upgrades it. Give a path or a chart, an
+    /// overlay of the same contract, or a git revision.
     ///
-    /// A git revision, such as origin/main, stands for DEPLOYMENT and its files of values at that revision.
+    /// For example, `--from origin/main` takes the deployment and its values files as they are on origin/main.
     #[arg(long, value_name = "DEPLOYMENT")]
     pub from: Option<String>,
 
     /// Run only scenarios whose name contains FILTER
     ///
-    /// Several are separated by commas.
+    /// Separate several filters with commas.
     #[arg(
         long,
         value_name = "FILTER",
@@ -61,21 +62,21 @@ pub struct RunArgs {
     )]
     pub only: Vec<String>,
 
-    /// Run only the test in FILE, such as a schedule-*.yaml of a report
+    /// Run only the test in FILE, such as a found-1.yaml that `gauntlet search` wrote
     ///
-    /// It takes the place of the tests in gauntlet-tests/ and in the contract.
+    /// The tests in gauntlet-tests/ and in the contract do not run.
     #[arg(long, value_name = "FILE", conflicts_with = "smoke", hide_short_help = true)]
     pub schedule: Option<PathBuf>,
 
-    /// Let the `run` steps of tests execute commands on this machine
+    /// Allow the `run` steps of your own tests to execute commands on this machine
     ///
-    /// They are not confined, and have your permissions and your environment.
+    /// The commands are not sandboxed. They run with your permissions and your environment variables.
     #[arg(long, hide_short_help = true)]
     pub allow_run: bool,
 
     /// Skip scenarios whose name contains FILTER
     ///
-    /// Several are separated by commas.
+    /// Separate several filters with commas.
     #[arg(
         long,
         value_name = "FILTER",
@@ -84,22 +85,22 @@ pub struct RunArgs {
     )]
     pub skip: Vec<String>,
 
-    /// Check only that it starts and stays ready
+    /// Check only that the pods start and stay ready
     ///
-    /// The manifests are checked, too. Takes about a minute. Waits only for the Jobs that a contract's
-    /// steady state names.
+    /// A smoke test also lints the manifests, and takes about a minute. It does not wait for Jobs to complete, unless
+    /// the contract lists them in its steady state.
     #[arg(long, conflicts_with = "only")]
     pub smoke: bool,
 
-    /// Let clients request URL, such as http://web/cart, in place of the path of a probe (can be repeated)
+    /// Send test requests to URL, such as http://web/cart, instead of the path of a probe (can be repeated)
     ///
-    /// Its host is a Service of the deployment, and a response other than 200 counts as failed.
+    /// The host must be a Service of the deployment. A response other than 200 counts as a failed request.
     #[arg(long, value_name = "URL", hide_short_help = true)]
     pub get: Vec<String>,
 
     /// Fail on warnings too
     ///
-    /// A warning is probably a defect, but a correct deployment may look the same.
+    /// A warning is a probable defect that Gauntlet cannot prove.
     #[arg(long, hide_short_help = true)]
     pub strict: bool,
 
@@ -127,17 +128,17 @@ pub struct RunArgs {
     #[arg(long, value_parser = span, value_name = "DURATION")]
     pub timeout: Option<HumanDuration>,
 
-    /// End the run at the first scenario that fails
+    /// Stop the run when the first scenario fails
     #[arg(long, hide_short_help = true)]
     pub fail_fast: bool,
 
-    /// Run only shard I of N, for one of several jobs; `gauntlet merge` joins them
+    /// Split the run across N CI jobs and run part I; combine the results with `gauntlet merge`
     ///
-    /// The scenarios are split by their usual time. All shards need the same other options.
+    /// Scenarios are distributed by their usual duration. Give every shard the same other options.
     #[arg(long, value_name = "I/N", hide_short_help = true)]
     pub shard: Option<Shard>,
 
-    /// Seed for random choices; use that of an earlier run to repeat it
+    /// Seed for random choices; give the seed of an earlier run to repeat its choices
     #[arg(
         long,
         value_parser = |text: &str| super::whole::<u64>(text, 0, u64::MAX),
@@ -146,13 +147,14 @@ pub struct RunArgs {
     )]
     pub seed: Option<u64>,
 
-    /// Expect a promise to fail: its failures are reported, but do not fail the run (can be repeated).
-    /// Reports show the ids, also those of built-in checks such as kubernetes.drains and of single findings in
-    /// manifests
-    #[arg(long, value_name = "PROMISE=REASON", hide_short_help = true)]
+    /// Report a known failure without failing the run (can be repeated)
+    ///
+    /// ID is the id of a built-in check such as kubernetes.drains, of a promise in the contract, or of one lint
+    /// finding. Reports show the id beside each failure.
+    #[arg(long, value_name = "ID=REASON", hide_short_help = true)]
     pub expect_failure: Vec<String>,
 
-    /// Exit with 0 instead of 3 if all scenarios are skipped, or one that --only names in full
+    /// Exit with 0 instead of 3 if every scenario is skipped, or if a scenario that --only names in full is skipped
     #[arg(long, hide_short_help = true)]
     pub allow_empty: bool,
 
@@ -166,25 +168,29 @@ pub struct RunArgs {
     #[arg(long, value_name = "NAME", hide_short_help = true, help_heading = SYSTEM)]
     pub overlay: Option<String>,
 
-    /// Deploy a mutant, a deliberately broken variant of the overlay: a directory in the system's mutants/
+    /// Deploy a deliberately broken variant of the overlay, from mutants/ beside the contract
     #[arg(long, value_name = "NAME", hide_short_help = true, help_heading = SYSTEM)]
     pub mutant: Option<String>,
 
-    /// Digests of an earlier run, as its rerun command contains them: system=DIGEST,overlay=DIGEST.
-    /// Differences are reported and change no verdict
+    /// Report if the files differ from those of an earlier run; this does not affect the result
+    ///
+    /// The "run again" command in a report sets this option, as system=DIGEST,overlay=DIGEST.
     #[arg(long, value_name = "DIGESTS", hide_short_help = true, help_heading = SYSTEM)]
     pub expect_digest: Option<Expected>,
 
-    /// Placement of an earlier run's pods, as its rerun command contains it.
-    /// Differences are reported and change no verdict
+    /// Report if pods run on other nodes than in an earlier run; this does not affect the result
+    ///
+    /// The "run again" command in a report sets this option.
     #[arg(long, value_name = "NODES", hide_short_help = true, help_heading = CLUSTER)]
     pub expect_placement: Option<String>,
 
-    /// Run IMAGE wherever the manifests have the image NAME, with any tag (can be repeated)
+    /// Replace the image NAME in the manifests, whatever its tag, with IMAGE (can be repeated)
     #[arg(long, value_parser = replacement, value_name = "NAME=IMAGE", hide_short_help = true, help_heading = IMAGES)]
     pub image: Vec<(String, String)>,
 
-    /// Run a listener for each image that cannot be had, which tests only its manifests
+    /// Replace each image that is not available with a stub that only listens on its ports
+    ///
+    /// The manifests of such a workload are tested, but its program is not.
     #[arg(long, hide_short_help = true, help_heading = IMAGES)]
     pub stubs: bool,
 
@@ -194,8 +200,7 @@ pub struct RunArgs {
     #[command(flatten)]
     pub cluster: ClusterArgs,
 
-    /// Number of worker nodes of each cluster (default: the overlay's `nodes`, or else 3,
-    /// or more if pods must not share a node)
+    /// Number of worker nodes (default: 3, or more if pods need separate nodes, unless the contract sets `nodes`)
     #[arg(
         long,
         value_parser = |text: &str| super::whole::<u8>(text, 1, 50),
@@ -205,8 +210,8 @@ pub struct RunArgs {
     )]
     pub nodes: Option<u8>,
 
-    /// Number of clusters to run at the same time (default: as many embedded clusters as this machine is seen to have
-    /// room for, at most 8; otherwise 1)
+    /// Number of clusters to run at the same time (default: up to 8 embedded clusters, depending on the load of this
+    /// machine; 1 with other providers)
     #[arg(
         long,
         value_parser = |text: &str| super::whole::<u16>(text, 1, 16),
@@ -216,9 +221,10 @@ pub struct RunArgs {
     )]
     pub parallel: Option<u16>,
 
-    /// Keep the clusters
+    /// Keep the clusters after the run
     ///
-    /// All, or with --keep=failed only those on which a scenario did not pass. `gauntlet cluster list` shows them.
+    /// With --keep=failed, a cluster is kept only if a scenario did not pass on it. `gauntlet cluster list` shows the
+    /// kept clusters.
     #[arg(
         long,
         value_enum,
@@ -230,10 +236,10 @@ pub struct RunArgs {
     )]
     pub keep: Option<KeepClusters>,
 
-    /// Use the cluster that the last run with --reuse has left, and roll out only what has changed
+    /// Keep the cluster for the next run with --reuse, which then rolls out only what has changed
     ///
-    /// One cluster stays running for each deployment and working directory, with the data of earlier runs. If it cannot
-    /// be used, the run says why and replaces it.
+    /// There is one such cluster for each deployment and working directory, and it keeps the data of earlier runs. If
+    /// the cluster cannot be reused, Gauntlet says why and starts a new one.
     #[arg(long, conflicts_with_all = ["keep", "parallel"], hide_short_help = true, help_heading = EMBEDDED)]
     pub reuse: bool,
 
@@ -241,18 +247,19 @@ pub struct RunArgs {
     #[arg(long, hide_short_help = true, help_heading = EXISTING)]
     pub allow_node_faults: bool,
 
-    /// Give hostPath volumes and privileged pods access to this machine's files, devices and processes (default:
-    /// each node has a disk of its own)
+    /// Give hostPath volumes and privileged pods access to this machine's files, devices and processes (default: each
+    /// node has its own simulated disk)
     #[arg(long, hide_short_help = true, help_heading = EMBEDDED)]
     pub allow_host_access: bool,
 
-    /// Leave out the delays of real clusters. By default Services are updated at most once a second and may
-    /// send connections to pods that have just ended, policies admit new pods late, DNS answers are cached,
-    /// and the first container of a node waits for its image
+    /// Do not simulate the delays of real clusters
+    ///
+    /// By default, Service endpoints are updated at most once a second, so a connection may reach a pod that has just
+    /// terminated. NetworkPolicies admit new pods late, DNS answers are cached, and image pulls take time.
     #[arg(long, hide_short_help = true, help_heading = EMBEDDED)]
     pub ideal: bool,
 
-    /// How long DNS caches its answers (default: 5 to 30, drawn from the seed, or 0 with --ideal)
+    /// How long DNS answers are cached (default: a random value from 5 to 30, or 0 with --ideal)
     #[arg(
         long,
         value_parser = |text: &str| super::whole::<u32>(text, 0, 30),
@@ -262,8 +269,10 @@ pub struct RunArgs {
     )]
     pub dns_ttl: Option<u32>,
 
-    /// Image of Gauntlet's agent, which runs clients and stubs. Required with --cluster kubeconfig:
-    /// `gauntlet agent-image` builds it. With --cluster kind it is built from this program by default
+    /// Image of Gauntlet's agent, which runs the test clients and stubs inside the cluster
+    ///
+    /// Required with --cluster kubeconfig; build it with `gauntlet agent-image`. With --cluster kind, Gauntlet builds
+    /// it for you.
     #[arg(
         long,
         value_parser = clap::builder::NonEmptyStringValueParser::new(),
@@ -273,29 +282,33 @@ pub struct RunArgs {
     )]
     pub agent_image: Option<String>,
 
-    /// Do not install missing programs; print the command that would
+    /// Do not install missing programs; print the command that installs them
     #[arg(long, hide_short_help = true, help_heading = CLUSTER)]
     pub no_install: bool,
 
     #[command(flatten)]
     pub kind: KindArgs,
 
-    /// Directory for the directories of reports
+    /// Directory for reports
+    ///
+    /// Each run creates a subdirectory with an HTML report, a JUnit file, logs and events.
     #[arg(long, default_value = "reports", value_name = "DIR", help_heading = REPORTS)]
     pub report: PathBuf,
 
-    /// Append the verdicts to FILE as Markdown, e.g. $GITHUB_STEP_SUMMARY
+    /// Append the results to FILE as Markdown, such as $GITHUB_STEP_SUMMARY
     #[arg(long, value_name = "FILE", hide_short_help = true, help_heading = REPORTS)]
     pub summary: Option<PathBuf>,
 
-    /// Write events to standard output as JSON lines; the only value is `-`.
-    /// The table of verdicts goes to standard error, and reports/schema/ describes the events
+    /// Stream events to standard output as JSON lines; the only value is `-`
+    ///
+    /// The summary then goes to standard error. The schema of the events is in reports/schema/ of Gauntlet's
+    /// repository.
     #[arg(long, value_name = "-", value_parser = ["-"], hide_short_help = true, help_heading = REPORTS)]
     #[arg(conflicts_with = "output")]
     pub events: Option<String>,
 }
 
-const SYSTEM: &str = "A system with a contract";
+const SYSTEM: &str = "Deployments with a contract (system.yaml)";
 const REPORTS: &str = "Reports";
 
 /// Which clusters to retain.
@@ -307,6 +320,6 @@ pub enum KeepClusters {
 }
 
 const RUN_EXAMPLES: &str = "Examples:
-  gauntlet run deploy/overlays/production    manifests, without a contract
-  gauntlet run SYSTEM --only drain --keep    one scenario; its cluster stays
-  gauntlet run ./gauntlet --cluster kind     your own system, on real nodes";
+  gauntlet run                               test the current directory
+  gauntlet run deploy --only drain --keep    test drains, and keep the cluster
+  gauntlet run chart -f prod.yaml --smoke    check that a Helm chart starts";

@@ -19,13 +19,13 @@ pub struct ReportArgs {
 
 #[derive(Debug, Args)]
 pub struct MergeArgs {
-    /// Directories of shards, or directories that have them at any depth
+    /// Directories to search, at any depth, for the reports of the shards
     #[arg(value_name = "PATH", required = true)]
     pub paths: Vec<PathBuf>,
-    /// Directory in which the directory of the whole is created
+    /// Directory for reports; the combined report becomes a new subdirectory
     #[arg(long, default_value = "reports", value_name = "DIR")]
     pub report: PathBuf,
-    /// Append the verdicts to FILE as Markdown, e.g. $GITHUB_STEP_SUMMARY
+    /// Append the results to FILE as Markdown, such as $GITHUB_STEP_SUMMARY
     #[arg(long, value_name = "FILE")]
     pub summary: Option<PathBuf>,
 
@@ -38,13 +38,13 @@ pub struct MergeArgs {
 
 #[derive(Debug, Args)]
 pub struct HistoryArgs {
-    /// Directory that has the directories of runs at any depth; only their events.jsonl is needed
+    /// Directory to search, at any depth, for the reports of runs. Only the events.jsonl of each run is needed
     #[arg(default_value = "reports", value_name = "DIR")]
     pub reports: PathBuf,
-    /// Directory for history.html, history.md and history.json (default: that of the runs)
+    /// Directory to write history.html, history.md and history.json to (default: the directory that is searched)
     #[arg(long, value_name = "DIR")]
     pub into: Option<PathBuf>,
-    /// Number of the latest runs of each overlay that are shown
+    /// Show the latest N runs of each overlay
     #[arg(
         long,
         default_value_t = 30,
@@ -52,7 +52,7 @@ pub struct HistoryArgs {
         value_name = "N"
     )]
     pub last: usize,
-    /// Also append the Markdown to FILE, e.g. $GITHUB_STEP_SUMMARY
+    /// Append the history to FILE as Markdown, such as $GITHUB_STEP_SUMMARY
     #[arg(long, value_name = "FILE")]
     pub summary: Option<PathBuf>,
 

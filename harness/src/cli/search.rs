@@ -30,11 +30,14 @@ const OF_RUNS: [&str; 13] = [
     mut_arg("shard", |option| option.help(SHARD).long_help(SHARD))
 )]
 pub struct SearchArgs {
-    /// How long to search; a round that has begun and the inquiry into a finding go on beyond that
-    #[arg(long = "for", default_value = "10m", value_parser = span, value_name = "TIME")]
+    /// How long to try new combinations of faults
+    ///
+    /// The search then finishes its current round, and confirms and shrinks any failure, which takes more time. For a
+    /// hard limit, use --timeout.
+    #[arg(long = "for", default_value = "10m", value_parser = span, value_name = "DURATION")]
     pub length: HumanDuration,
 
-    /// End at the first confirmed failure
+    /// Stop at the first confirmed failure, without shrinking it
     #[arg(long)]
     pub no_shrink: bool,
 
@@ -75,8 +78,8 @@ impl SearchArgs {
     }
 }
 
-const SHARD: &str = "Be shard I of N, which draws other schedules than the rest; `gauntlet merge` joins them";
+const SHARD: &str = "Run as job I of N, which each try different faults; combine the results with `gauntlet merge`";
 
 const SEARCH_EXAMPLES: &str = "Examples:
-  gauntlet search deploy/production --for 20m                         search, and shrink what is found
-  gauntlet run deploy/production --schedule reports/RUN/found-1.yaml  replay a finding";
+  gauntlet search deploy --for 20m                         search for 20 minutes
+  gauntlet run deploy --schedule reports/RUN/found-1.yaml  replay a failure";
