@@ -111,7 +111,6 @@ pub fn diff(before: &RunModel, after: &RunModel) -> Value {
 }
 
 fn compared(name: &str, before: Option<&ScenarioOutcome>, after: Option<&ScenarioOutcome>) -> Value {
-    let side = |outcome: &ScenarioOutcome| json!({"status": outcome.verdict.word(), "duration_ms": outcome.took_ms, "metrics": outcome.metrics});
     let [old, new] = [before, after]
         .map(|outcome| outcome.map(|outcome| outcome.observations.checks.as_slice()).unwrap_or_default());
     let changed = pairs(old, new).into_iter().filter(|(old, new)| old.map(check_status) != new.map(check_status));
@@ -121,6 +120,11 @@ fn compared(name: &str, before: Option<&ScenarioOutcome>, after: Option<&Scenari
         "after": after.map(side),
         "changed_checks": Vec::from_iter(changed.map(|(old, new)| change(old, new))),
     })
+}
+
+/// A scenario in one of the two compared runs.
+fn side(outcome: &ScenarioOutcome) -> Value {
+    json!({"status": outcome.verdict.word(), "duration_ms": outcome.took_ms, "metrics": outcome.metrics})
 }
 
 fn change(before: Option<&CheckResult>, after: Option<&CheckResult>) -> Value {
