@@ -72,7 +72,7 @@ impl Disturbance for NodeCordoned {
     }
 
     fn description(&self) -> String {
-        format!("cordon {}", self.node)
+        format!("drain {}", self.node)
     }
 
     async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {

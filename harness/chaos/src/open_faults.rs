@@ -109,7 +109,7 @@ mod tests {
         drop(journal);
         let open = still_open(&Journal::open(&path).unwrap()).unwrap();
         let left: Vec<String> = open.iter().map(|open| open.disturbance.description()).collect();
-        assert_eq!(left, ["cordon c", "cordon a"]);
+        assert_eq!(left, ["drain c", "drain a"]);
     }
 
     #[test]
