@@ -21,7 +21,7 @@ pub struct Explanation {
     pub logs: Vec<String>,
 }
 
-/// An observation that points to the cause of a failure.
+/// What points to the cause of a failure.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Cause {
@@ -34,15 +34,23 @@ pub struct Cause {
     /// Where that field is written.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub line: Option<Line>,
+    /// Whether the cause was inferred from the manifests, and not observed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_guess: bool,
 }
 
 impl Cause {
     pub fn new(finding: impl Into<Finding>, field: impl Into<Option<Field>>) -> Self {
-        Self { finding: Some(finding.into()), field: field.into(), line: None }
+        Self { finding: Some(finding.into()), field: field.into(), line: None, is_guess: false }
+    }
+
+    /// A cause that the manifests suggest, but that was not observed.
+    pub fn guess(finding: impl Into<Finding>, field: impl Into<Option<Field>>) -> Self {
+        Self { is_guess: true, ..Self::new(finding, field) }
     }
 
     /// The field of a failure whose own finding names the cause.
     pub fn at(field: Field) -> Self {
-        Self { finding: None, field: Some(field), line: None }
+        Self { finding: None, field: Some(field), line: None, is_guess: false }
     }
 }

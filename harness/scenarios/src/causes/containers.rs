@@ -99,7 +99,7 @@ pub(super) fn unwritable(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
             let volume =
                 mount.filter(|mount| is_denied && outlasts_pod(workload, &mount["name"]))?["name"].as_str()?.to_owned();
             let field = Field::new(workload.manifest, "template.spec.securityContext");
-            Some(Cause::new(VolumeNotWritable { container, volume, line: line.to_owned() }, field))
+            Some(Cause::guess(VolumeNotWritable { container, volume, line: line.to_owned() }, field))
         })
     })
 }

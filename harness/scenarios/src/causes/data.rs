@@ -73,7 +73,7 @@ fn application_cause(failed_check: &FailedCheck<'_>, target: &Target) -> Option<
     let empty_dirs = list(workload.spec(), "volumes").filter(|volume| !volume["emptyDir"].is_null());
     let volumes = empty_dirs.filter_map(|volume| Some(volume["name"].as_str()?.to_owned())).collect();
     let finding = LastWritesOfPod { workload: target.workload.clone(), volumes };
-    Some(Cause::new(finding, Field::new(workload.manifest, "volumes")))
+    Some(Cause::guess(finding, Field::new(workload.manifest, "volumes")))
 }
 
 fn store_cause(failed_check: &FailedCheck<'_>, store: &Store, is_named: bool) -> Option<Cause> {

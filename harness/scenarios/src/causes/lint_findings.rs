@@ -89,7 +89,7 @@ pub(super) fn matching(failed_check: &FailedCheck<'_>, accepts: impl Fn(&LintFin
     let cause = |LintFinding { manifest, problem, .. }: LintFinding<'_>| {
         let object = format!("{} {}", manifest.kind(), manifest.name());
         let field = field_of(manifest, &problem.kind);
-        Cause::new(LintFindingIn { object, finding: problem.kind }, field)
+        Cause::guess(LintFindingIn { object, finding: problem.kind }, field)
     };
     let found = gauntlet_lint::check(failed_check.failure.manifests, &[], gauntlet_stores::stores::needs);
     found.findings.into_iter().filter(accepts).map(cause).collect()

@@ -1,4 +1,5 @@
 //! What led to a failure. Each rule reads what was observed, and says nothing unless that points to a cause. Pure.
+//! A rule that infers the cause from the manifests returns a guess, which reports call a possible cause.
 //!
 //! - `suspects`: the workloads and pods that a failed check is about
 //! - `fields`: finds a field by its value

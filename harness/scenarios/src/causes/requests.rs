@@ -39,8 +39,9 @@ pub(super) fn without_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
         let replicas = server.replicas();
         if is_rollout {
             let stops_all = server.rollout_limits(replicas)?.unavailable >= replicas;
-            return stops_all
-                .then(|| Cause::new(StopsAllPods { workload, replicas }, spec_field(server.manifest, &["strategy"])));
+            return stops_all.then(|| {
+                Cause::guess(StopsAllPods { workload, replicas }, spec_field(server.manifest, &["strategy"]))
+            });
         }
         let nodes =
             pods_of(server, &failed_check.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
@@ -63,7 +64,7 @@ pub(super) fn to_unready_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let service = failed_check.service.filter(publishes).filter(|_| failed_check.result.check.is(FEW_REQUESTS_FAIL));
     let cause = |service: &Manifest| {
         let finding = PublishesUnreadyPods { service: service.name().to_owned() };
-        Cause::new(finding, spec_field(service, &["publishNotReadyAddresses"]))
+        Cause::guess(finding, spec_field(service, &["publishNotReadyAddresses"]))
     };
     service.map(cause).into_iter().collect()
 }
@@ -85,7 +86,9 @@ pub(super) fn to_terminating_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> 
         let container = serving["name"].as_str()?.to_owned();
         let workload = format!("{} {}", server.kind, server.name);
         let field = container_field(server, serving, "lifecycle.preStop");
-        serving["lifecycle"]["preStop"].is_null().then(|| Cause::new(NoPauseBeforeStop { container, workload }, field))
+        serving["lifecycle"]["preStop"]
+            .is_null()
+            .then(|| Cause::guess(NoPauseBeforeStop { container, workload }, field))
     };
     failed_check.workloads.iter().filter_map(cause_for).collect()
 }
