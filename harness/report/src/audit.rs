@@ -2,7 +2,7 @@
 //! as JUnit and as an HTML report.
 
 use crate::junit::serialize;
-use crate::table::fitting;
+use crate::wrap::fitting;
 use askama::Template;
 use gauntlet_core::ExitCode;
 use gauntlet_core::duration::HumanDuration;
@@ -81,7 +81,7 @@ impl Audited {
     /// One line for logs. Unless the result is the expected one, a second line names the run's directory in `reports`.
     pub fn log_entry(&self, reports: &Path) -> String {
         let took = HumanDuration(Duration::from_secs(self.took.as_secs()));
-        let line = fitting(format!("{:11} {}  {took}  {}", self.grade.word(), self.name(), self.why).trim_end(), 0);
+        let line = fitting(format!("{:11} {}  {took}  {}", self.grade.word(), self.name(), self.why).trim_end());
         match self.run.as_ref().filter(|_| self.grade.exit() != ExitCode::Passed) {
             Some(run) => format!("{line}\n{:11} report: {}", "", reports.join(run).display()),
             None => line,
@@ -223,7 +223,10 @@ mod tests {
             let entry =
                 Audited { why, run, ..audited("pod.kill", Some("lock"), grade) }.log_entry(Path::new("reports"));
             let lines: Vec<&str> = entry.lines().collect();
-            assert!(lines[0].contains("pod.kill/lock") && lines[0].chars().count() <= crate::table::WIDTH, "{entry}");
+            assert!(
+                lines[0].contains("pod.kill/lock") && lines[0].chars().count() <= crate::wrap::LOG_WIDTH,
+                "{entry}"
+            );
             assert_eq!(&lines[1..], further);
         }
     }

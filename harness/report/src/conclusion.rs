@@ -5,7 +5,7 @@ use crate::model::RunModel;
 use gauntlet_core::words::plural;
 use gauntlet_core::{ExitCode, Outcome};
 
-/// `PASSED: 5 passed, 1 expected failure, 2 gaps`
+/// `PASSED: 5 passed, 1 expected failure, 2 parts not tested`
 pub fn line(run: &RunModel) -> String {
     let of_scenarios = ["passed", "failed", "inconclusive", "skipped"].map(|word| {
         let suffix = if word == "passed" { run.passed_suffix() } else { "" };
@@ -13,12 +13,13 @@ pub fn line(run: &RunModel) -> String {
     });
     let checks = run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
     let unjudged = run.unjudged().len();
+    let untested = coverage::gaps(run).len();
     let counted = |count: usize, noun: &str| (count, plural(count, noun));
     let others = [
         (unjudged, format!("{unjudged} without a verdict")),
         counted(checks.filter(|check| check.outcome == Outcome::ExpectedFailure).count(), "expected failure"),
         counted(run.warnings().len(), "warning"),
-        counted(coverage::gaps(run).len(), "gap"),
+        (untested, format!("{} not tested", plural(untested, "part"))),
     ];
     let counts: Vec<String> =
         of_scenarios.into_iter().chain(others).filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();

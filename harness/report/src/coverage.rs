@@ -1,11 +1,11 @@
-//! The table of what was tested of each workload, and the gaps below it.
+//! The table of what was tested of each workload, and the list of what was not tested.
 
 use crate::model::RunModel;
 use gauntlet_core::coverage::{self, Coverage, Data, Gap, Program, Requests};
 use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
-pub const COLUMNS: [&str; 5] = ["workload", "program", "requests", "data", "faults"];
+pub const COLUMNS: [&str; 5] = ["workload", "ran as", "requests", "data", "faults"];
 
 /// A row for each workload; none if no scenario has run on a cluster.
 pub fn rows(run: &RunModel) -> Vec<[String; 5]> {
@@ -13,9 +13,9 @@ pub fn rows(run: &RunModel) -> Vec<[String; 5]> {
         [
             name,
             listed(coverage.programs.iter().copied().map(program)),
-            listed(coverage.requests.iter().copied().map(requests)),
+            requests(&coverage.requests).to_owned(),
             data(&coverage.data).to_owned(),
-            listed(coverage.faults.iter().map(String::as_str)),
+            listed(coverage.faults.iter().map(String::as_str).map(fault)),
         ]
     };
     workloads(run).into_iter().map(row).collect()
@@ -57,30 +57,27 @@ fn listed<'a>(words: impl Iterator<Item = &'a str>) -> String {
 
 fn program(program: Program) -> &'static str {
     match program {
-        Program::Real => "real",
-        Program::Packaged => "packaged",
+        Program::Real => "image",
+        Program::Packaged => "package",
         Program::Stub => "stub",
     }
 }
 
-fn requests(requests: Requests) -> &'static str {
-    match requests {
-        Requests::Records => "records",
-        Requests::Jobs => "jobs",
-        Requests::Writes => "writes",
-        Requests::Urls => "URLs",
-        Requests::Probes => "probes",
-        Requests::Connections => "connections",
+/// The kind of requests that shows most.
+fn requests(sent: &BTreeSet<Requests>) -> &'static str {
+    match sent.first() {
+        Some(Requests::Records | Requests::Jobs | Requests::Writes) => "writes",
+        Some(Requests::Urls) => "reads",
+        Some(Requests::Probes) => "health checks",
+        Some(Requests::Connections) => "TCP only",
+        None => "none",
     }
 }
 
 fn data(seen: &BTreeSet<Data>) -> &'static str {
     match seen.last() {
         None => "-",
-        Some(Data::NotVerified) => "not verified",
-        Some(Data::NoVolume) => "no volume",
-        Some(Data::FilesOnly) => "files only",
-        Some(Data::LossNotJudged) => "loss not judged",
+        Some(Data::NotVerified | Data::NoVolume | Data::FilesOnly | Data::LossNotJudged) => "not tested",
         Some(Data::Verified) if seen.contains(&Data::LossNotJudged) => "partly verified",
         Some(Data::Verified) => "verified",
         Some(Data::Wrong) => "wrong",
@@ -88,11 +85,30 @@ fn data(seen: &BTreeSet<Data>) -> &'static str {
     }
 }
 
+/// A fault's key in experiment files. A kind that several keys share is named by what they have in common.
+fn fault(kind: &str) -> &str {
+    match kind {
+        "kill-pods" => "kill",
+        "stop-pods" => "stop",
+        "crash-container" => "crash",
+        "pause-process" => "pause",
+        "rolling-restart" => "restart",
+        "cordon" => "drain",
+        "full-volumes" => "fill-volumes-of",
+        "load-pods" => "cpu-load",
+        "failing-release" => "bad-release",
+        "failing-migration" => "fail-migrations",
+        "stress-container" => "stress",
+        "traffic" => "network",
+        other => other,
+    }
+}
+
 fn gap(gap: Gap, workloads: &str) -> String {
     match gap {
         Gap::Stub => format!("stubs ran in place of the programs of {workloads}"),
-        Gap::NoDriver => format!("no driver writes to {workloads}, so a loss of data there may go unnoticed"),
-        Gap::NoRecords => format!("without `records` in a contract, nothing is written through {workloads}"),
+        Gap::NoDriver => format!("Gauntlet cannot write to {workloads}, so it may not notice data loss there"),
+        Gap::NoRecords => format!("no data was written through {workloads}, because no contract has `records`"),
     }
 }
 
@@ -131,11 +147,20 @@ mod tests {
     #[test]
     fn a_scenario_that_verifies_data_does_not_hide_what_another_found() {
         for (other, expected) in
-            [(Data::NotVerified, "verified"), (Data::LossNotJudged, "partly verified"), (Data::Lost, "lost")]
+            [(Data::FilesOnly, "verified"), (Data::LossNotJudged, "partly verified"), (Data::Lost, "lost")]
         {
-            let run = run_with([db("a", other, "kill"), db("a", Data::Verified, "partition")]);
-            assert_eq!(rows(&run), [["db", "real", "none", expected, "kill, partition"]]);
+            let run = run_with([db("a", other, "kill-pods"), db("a", Data::Verified, "cordon")]);
+            assert_eq!(rows(&run), [["db", "image", "none", expected, "drain, kill"]]);
         }
+    }
+
+    #[test]
+    fn many_faults_are_wrapped_within_their_column() {
+        let faults = ["cordon", "crash-container", "kill-pods", "node-outage", "rolling-restart", "traffic"];
+        let busy = Coverage { faults: faults.map(str::to_owned).into(), ..db("a", Data::Verified, "") };
+        let terminal = crate::table::render(&run_with([busy.clone(), busy]), std::path::Path::new("r"), false);
+        let first = "  db        image   none      verified  drain, crash, kill, node-outage,";
+        assert!(terminal.contains(first) && terminal.contains(&format!("\n{:40}restart, network\n", "")), "{terminal}");
     }
 
     #[test]
@@ -143,9 +168,9 @@ mod tests {
         let without_driver = Coverage { gaps: [Gap::NoDriver].into(), ..db("b", Data::FilesOnly, "kill") };
         let run = run_with([db("a", Data::Verified, "kill"), without_driver]);
         let terminal = crate::table::render(&run, std::path::Path::new("r"), false);
-        assert!(terminal.ends_with("FAILED: 1 passed, 1 failed, 1 inconclusive, 1 skipped, 1 gap\n"), "{terminal}");
+        assert!(terminal.ends_with("1 inconclusive, 1 skipped, 1 part not tested\n"), "{terminal}");
         for report in [terminal, crate::markdown::render(&run), crate::html::render(&run).unwrap()] {
-            for expected in ["a/db", "files only", "driver writes to b/db", "1 gap"] {
+            for expected in ["a/db", "not tested", "cannot write to b/db"] {
                 assert!(report.contains(expected), "{expected:?} is not in\n{report}");
             }
         }

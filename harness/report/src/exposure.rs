@@ -47,11 +47,14 @@ pub fn total(run: &RunModel) -> Option<String> {
     run.is_search().then(|| total.sentence())
 }
 
-/// The [`total`] of several shards, and for each workload `db met hold (2), kill (1) and 3 of 40 pairs; not pause`.
+/// The [`total`] of a search that has several shards.
+pub fn of_shards(run: &RunModel) -> Option<String> {
+    total(run).filter(|_| run.searches().count() > 1).map(|total| format!("all shards: {total}"))
+}
+
+/// For each workload `db met hold (2), kill (1) and 3 of 40 pairs; not pause`.
 pub fn lines(run: &RunModel) -> Vec<String> {
-    let of_shards = total(run).filter(|_| run.searches().count() > 1).map(|total| format!("all shards: {total}"));
-    let of_workloads = summed(run).into_iter().map(|(workload, exposure)| format!("{workload} {}", summary(&exposure)));
-    of_shards.into_iter().chain(of_workloads).collect()
+    summed(run).into_iter().map(|(workload, exposure)| format!("{workload} {}", summary(&exposure))).collect()
 }
 
 fn summary(exposure: &Exposure) -> String {
@@ -93,7 +96,7 @@ mod tests {
     #[test]
     fn shards_are_summed_with_each_finding_once() {
         let expected = "all shards: 14 proven faults in 4 rounds, 1 finding: search.trial-3";
-        assert_eq!(lines(&searches_with_one_finding()), [expected]);
+        assert_eq!(of_shards(&searches_with_one_finding()).unwrap(), expected);
     }
 
     #[test]

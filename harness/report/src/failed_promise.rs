@@ -6,6 +6,7 @@ use crate::text::check::summary;
 use gauntlet_core::cause::{Cause, Explanation};
 use gauntlet_core::startup::NotStarted;
 use gauntlet_core::{CheckResult, Finding, Outcome, Verdict};
+use std::path::Path;
 
 /// A promise that failed in a scenario.
 pub struct FailedPromise<'a> {
@@ -60,26 +61,39 @@ impl<'a> FailedPromise<'a> {
         distinct(self.explanations.iter().flat_map(|explanation| &explanation.logs))
     }
 
-    /// At most three lines: what was lost, the cause, and where to look.
-    fn explained(&self) -> Vec<String> {
+    /// A line each for what was lost, the causes, and where to look. The path of a log begins with `directory`.
+    fn explained(&self, directory: &Path) -> Vec<String> {
         let causes = self.causes();
-        let logs = self.logs();
-        let findings: Vec<String> = causes
-            .iter()
-            .filter_map(|cause| cause.finding.as_ref())
-            .map(|finding| finding.message.replace('\n', "; "))
-            .collect();
-        let mut places: Vec<String> = causes.iter().filter_map(|cause| place(cause)).collect();
-        if places.is_empty() {
-            places.extend(logs.first().map(|log| format!("log: {log}")));
-        }
-        let lost = self.lost().map(ToString::to_string).unwrap_or_default();
-        let lines = [("lost", lost), ("cause", findings.join("; ")), ("see", places.join("; "))];
+        let findings = |is_guess: bool| {
+            let findings = causes.iter().filter(|cause| cause.is_guess == is_guess).flat_map(|cause| &cause.finding);
+            findings.map(|finding| finding.message.replace('\n', "; ")).collect::<Vec<String>>().join("; ")
+        };
+        let places = distinct(causes.iter().filter_map(|cause| place(cause)));
+        let log = self.logs().first().filter(|_| places.is_empty()).map(|log| directory.join(log));
+        let lines = [
+            ("lost", self.lost().map(ToString::to_string).unwrap_or_default()),
+            ("cause", findings(false)),
+            ("possible cause", findings(true)),
+            ("where", places.join("; ")),
+            ("log", log.map(|log| log.display().to_string()).unwrap_or_default()),
+        ];
         lines
             .into_iter()
             .filter(|(_, text)| !text.is_empty())
             .map(|(label, text)| format!("  {label}: {text}"))
             .collect()
+    }
+
+    /// For the terminal: an item for each result, and last the explanation with the promise's id.
+    /// Nothing of `said` is explained again.
+    fn briefly(&self, directory: &Path, said: &[String]) -> Vec<String> {
+        let results = std::iter::once(self.lead).chain(self.others.iter().copied());
+        let mut items = distinct(results.map(item));
+        let mut explained = self.explained(directory);
+        explained.retain(|line| !said.iter().flat_map(|earlier| earlier.lines()).any(|earlier| earlier == line));
+        explained.push(format!("  check: {}", self.lead.check.promise));
+        items.push(explained.join("\n"));
+        items
     }
 
     /// The headline: the lead result's summary, or else the failed promise.
@@ -94,7 +108,7 @@ impl<'a> FailedPromise<'a> {
         let place = place.into_iter().filter(|part| !part.is_empty()).collect::<Vec<&str>>().join(", ");
         let results = std::iter::once(self.lead).chain(self.others.iter().copied());
         std::iter::once(format!("{} ({place})", self.sentence()))
-            .chain(self.explained())
+            .chain(self.explained(Path::new("")))
             .chain(results.map(|result| format!("  {}", seen(result).replace('\n', "\n    "))))
             .collect()
     }
@@ -121,7 +135,48 @@ pub fn seen(result: &CheckResult) -> String {
     format!("expected: {}; seen: {}", result.check.title(), result.finding)
 }
 
+/// A failed check as an item of a list: its summary, and the lines of its finding that add something.
+fn item(result: &CheckResult) -> String {
+    let Some(sentence) = summary(result) else { return format!("- {}", seen(result).replace('\n', "\n    ")) };
+    let finding = result.finding.to_string();
+    let news: Vec<&str> = finding.lines().skip_while(|line| is_repetition(line, &sentence)).collect();
+    match news.is_empty() {
+        true => format!("- {sentence}"),
+        false => format!("- {sentence}\n  seen: {}", news.join("\n    ").trim_start()),
+    }
+}
+
+/// Whether `said` has every number of a line, and every word except short ones such as `for`.
+fn is_repetition(line: &str, said: &str) -> bool {
+    let words = |text: &str| -> Vec<String> {
+        let words = text.split_whitespace().map(|word| word.trim_matches(|letter: char| !letter.is_alphanumeric()));
+        words.filter(|word| word.len() > 3 || word.contains(char::is_numeric)).map(str::to_lowercase).collect()
+    };
+    let known = words(said);
+    words(line).iter().all(|word| known.contains(word))
+}
+
 impl ScenarioOutcome {
+    /// The [reasons](Self::reasons) for the terminal, where each thing is said once. `directory` is the run's.
+    pub fn brief_reasons(&self, run: &RunModel, directory: &Path) -> Vec<String> {
+        if self.verdict != Verdict::Failed {
+            return distinct(self.reasons(run).into_iter());
+        }
+        let mut reasons = self.of_search();
+        let found = self.observations.found.as_ref();
+        // The finding of a search ends with the summary of its failure.
+        let is_in_finding =
+            |line: &&str| line.starts_with("- ") && found.is_some_and(|found| is_repetition(line, &found.sentence));
+        for failed in failed_promises(run, self) {
+            for text in failed.briefly(directory, &reasons) {
+                let news: Vec<&str> = text.lines().skip_while(is_in_finding).collect();
+                reasons.extend((!news.is_empty()).then(|| news.join("\n")));
+            }
+        }
+        reasons.extend(distinct(self.not_up_either().chain(text::verdict::left_open(&self.observations))));
+        reasons
+    }
+
     /// The reasons why the scenario did not pass: each failed promise, followed by its checks.
     pub fn reasons(&self, run: &RunModel) -> Vec<String> {
         let own = match self.verdict {
@@ -168,6 +223,32 @@ mod tests {
         let mut seen = observations(Outcome::Failed);
         seen.checks = checks;
         model([header(&["a"]), finished("a", seen.judge(), seen)])
+    }
+
+    #[test]
+    fn an_item_repeats_nothing_of_its_summary() {
+        for (summary, expected) in [
+            (Some("web answered after 9.1 s"), "- web answered after 9.1 s"),
+            (Some("web answered after 9 s"), "- web answered after 9 s\n  seen: after 9.1 s"),
+            (None, "- expected: served in time; seen: after 9.1 s"),
+        ] {
+            assert_eq!(item(&result("p", "served in time", summary)), expected);
+        }
+    }
+
+    #[test]
+    fn a_guess_is_a_possible_cause_and_is_stated_once_for_all_promises() {
+        let mut run = run(vec![result("p", "first", Some("late")), result("q", "second", Some("slow"))]);
+        let seen = &mut run.outcomes[0].observations;
+        let explanation = |result: &CheckResult| Explanation {
+            check: result.check.clone(),
+            lost: None,
+            causes: vec![Cause::guess(Finding::quote("no preStop hook"), None)],
+            logs: vec![],
+        };
+        seen.explanations = seen.checks.iter().map(explanation).collect();
+        let reasons = run.outcomes[0].brief_reasons(&run, Path::new("r"));
+        assert_eq!([&reasons[1], &reasons[3]], ["  possible cause: no preStop hook\n  check: p", "  check: q"]);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 //! - [`model`]: the run model, built once from events for all reports; [`timeline`]: the events of one scenario
 //! - [`reporter`]: feeds the events of a running run to reports
 //! - [`text`]: the sentences of all reports
-//! - [`table`]: the final table of verdicts; [`terminal`]: live progress
+//! - [`table`]: the summary at the end of a run; [`terminal`]: live progress; `wrap`: the width of both
 //! - [`matrix`]: the network matrix as text
 //! - [`repeats`]: pass rates of repeated scenarios
 //! - [`failed_promise`]: failed promises
@@ -50,6 +50,7 @@ pub mod terminal;
 pub mod text;
 pub mod timeline;
 pub mod times;
+mod wrap;
 
 pub use model::RunModel;
 pub use reporter::{Reporter, Reporters};

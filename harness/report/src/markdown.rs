@@ -137,8 +137,9 @@ fn workloads(run: &RunModel) -> String {
     if !text.is_empty() {
         text = format!("\n| {} |\n|---|---|---|---|---|\n{text}", coverage::COLUMNS.join(" | "));
     }
-    let gaps = coverage::gaps(run).into_iter().map(|gap| format!("gap: {gap}"));
-    text + "\n" + &items(exposure::lines(run).into_iter().chain(run.warnings()).chain(gaps))
+    let gaps = coverage::gaps(run).into_iter().map(|gap| format!("not tested: {gap}"));
+    let searched = exposure::of_shards(run).into_iter().chain(exposure::lines(run));
+    text + "\n" + &items(searched.chain(run.warnings()).chain(gaps))
 }
 
 fn notes(run: &RunModel) -> String {

@@ -70,9 +70,15 @@ pub(crate) fn model(events: impl IntoIterator<Item = Event>) -> RunModel {
     RunModel::from_records(&records)
 }
 
+/// A text with single spaces between its words, so that it does not matter where lines are wrapped.
+pub(crate) fn words(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<&str>>().join(" ")
+}
+
 /// The table, the Markdown and the HTML report.
 fn for_people(run: &RunModel) -> [String; 3] {
-    [crate::table::render(run, Path::new("r"), false), crate::markdown::render(run), crate::html::render(run).unwrap()]
+    let table = words(&crate::table::render(run, Path::new("r"), false));
+    [table, crate::markdown::render(run), crate::html::render(run).unwrap()]
 }
 
 fn junit(run: &RunModel) -> String {
@@ -266,8 +272,8 @@ fn an_expected_failure_is_in_every_report_with_its_reason_until_it_passes_again(
     let passed = run(Outcome::Passed);
     assert_eq!((failed.count("passed"), failed.caveats()), (1, vec![]));
     assert_eq!(passed.caveats(), ["expected to fail, but passed in this run: redis.failover"]);
-    let table = crate::table::render(&failed, Path::new("r"), false);
-    assert!(table.contains("  expected failure (redis.failover): the new release is late, "), "{table}");
+    let table = words(&crate::table::render(&failed, Path::new("r"), false));
+    assert!(table.contains(" expected failure (redis.failover): the new release is late, "), "{table}");
     for report in every_report(&failed) {
         for expected in ["expected failure", "the new release is late", "issues.example/7"] {
             assert!(report.contains(expected), "{expected}: {report}");

@@ -130,8 +130,8 @@ fn a_promise_of_an_absent_program_is_configured_or_failed() {
     let directory = std::path::Path::new("r");
     assert_eq!(word_and_reason(&passed), ("passed", "settings only: shop/web enforces it, but did not run".to_owned()));
     for report in [
-        crate::table::render(&passed, directory, false),
-        crate::table::promises(&passed),
+        crate::model::tests::words(&crate::table::render(&passed, directory, false)),
+        crate::table::details(&passed),
         crate::markdown::render(&passed),
         crate::html::render(&passed).unwrap(),
         crate::junit::render(&passed, directory).unwrap(),
@@ -205,7 +205,7 @@ fn every_promise_is_in_every_report_with_its_reason() {
     assert_eq!(sections, [("chapter 5", 2), ("Security", 1)]);
     let directory = std::path::Path::new("r");
     for report in [
-        crate::table::promises(&run),
+        crate::table::details(&run),
         crate::markdown::render(&run),
         crate::html::render(&run).unwrap(),
         crate::junit::render(&run, directory).unwrap(),

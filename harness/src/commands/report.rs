@@ -8,7 +8,7 @@ use gauntlet_engine::bus;
 use gauntlet_report::{RunModel, html, json, junit, table};
 use std::path::Path;
 
-/// With `verbose`, every promise is listed with its result.
+/// With `verbose`, every promise is listed with its result, and every measurement.
 ///
 /// # Errors
 /// There is no such run, or its events cannot be read.
@@ -18,7 +18,7 @@ pub fn report(arguments: &ReportArgs, verbose: bool) -> Result<ExitCode, Error> 
     arguments.junit.write(|| junit::render(&run, directory))?;
     print_json(|| json::run(&run, directory));
     if verbose {
-        print_line(table::promises(&run));
+        print_line(table::details(&run));
     }
     console::print_coloured(table::render(&run, directory, console::wants_colour()).trim_end());
     Ok(ExitCode::Passed)

@@ -36,7 +36,7 @@ impl Defect {
             command.arg("--report").arg(place.path("reports"));
         }
         let Ended { code, stdout, stderr } = ended(command.output().expect("the program starts"));
-        (code, stdout + &stderr)
+        (code, unwrapped(&stdout) + &stderr)
     }
 
     fn is_slow(&self) -> bool {
@@ -62,6 +62,20 @@ impl Defect {
         let (code, output) = self.run("after");
         assert_eq!(code, 0, "the fixed version does not pass:\n{output}");
     }
+}
+
+/// Joins each indented line to the one before if its first word did not fit there, since patterns match within a line.
+fn unwrapped(summary: &str) -> String {
+    const WIDTH: usize = 80;
+    let mut text = String::new();
+    let mut previous = 0;
+    for line in summary.lines() {
+        let first = line.split_whitespace().next().map_or(0, |word| word.chars().count());
+        let is_continued = line.starts_with(' ') && previous + first >= WIDTH;
+        text.extend(if is_continued { [" ", line.trim_start()] } else { ["\n", line] });
+        previous = line.chars().count();
+    }
+    text + "\n"
 }
 
 fn directory(collection: &str) -> PathBuf {

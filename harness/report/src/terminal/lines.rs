@@ -9,7 +9,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::{Event, RunHeader, Stage};
 use gauntlet_core::verdict::Reason;
 use gauntlet_core::words::plural;
-use gauntlet_core::{Outcome, Proof, Verdict};
+use gauntlet_core::{CheckResult, Outcome, Proof, Verdict};
 use std::time::Duration;
 
 /// Lines that are always printed, in CI and on a terminal: verdicts, and everything that keeps a scenario from passing.
@@ -29,14 +29,7 @@ pub fn essential(event: &Event) -> Option<String> {
         Event::Checked { scenario, result } if is_untested(&result.check) => {
             Some(format!("[{scenario}] {}", result.finding))
         }
-        Event::Checked { scenario, result } if matches!(result.outcome, Outcome::Failed | Outcome::Inconclusive) => {
-            let mark = if result.is_failed() { "FAILED" } else { word(result) };
-            Some(format!(
-                "[{scenario}] {mark}: {}: {}",
-                result.check.title(),
-                result.finding.to_string().replace('\n', "\n  ")
-            ))
-        }
+        Event::Checked { scenario, result } => Some(format!("[{scenario}] {}", problem(result)?)),
         // The table names them together.
         Event::ScenarioFinished { verdict: Verdict::Skipped { .. }, .. } => None,
         Event::ScenarioFinished { scenario, verdict, took_ms, observations, .. } => {
@@ -52,6 +45,17 @@ pub fn essential(event: &Event) -> Option<String> {
         Event::Interrupted => Some("interrupted: cleaned up".to_owned()),
         _ => None,
     }
+}
+
+/// A check that failed, was inconclusive or gave a warning, on one line.
+fn problem(result: &CheckResult) -> Option<String> {
+    let in_full = || format!("{}: {}", result.check.title(), result.finding);
+    let text = match result.outcome {
+        Outcome::Failed | Outcome::Inconclusive => format!("check {}: {}", word(result), in_full()),
+        Outcome::Warning => format!("warning: {}", result.failure().unwrap_or_else(in_full)),
+        _ => return None,
+    };
+    Some(text.lines().map(str::trim).collect::<Vec<&str>>().join(" | "))
 }
 
 /// The error that made a scenario inconclusive. It may affect all later scenarios.
@@ -86,6 +90,8 @@ pub fn progress(event: &Event) -> Option<String> {
             Some(format!("system startup took {}", span(*took_ms)))
         }
         Event::ScenarioStarted { scenario, summary, .. } => Some(format!("[{scenario}] {summary}")),
+        // The next trial's line shows the progress of the search.
+        Event::TrialFinished { verdict: Verdict::Passed(_), .. } => None,
         Event::TrialFinished { scenario, verdict, took_ms } => {
             let why = error(verdict).map(|message| format!(": {message}")).unwrap_or_default();
             Some(format!("[{scenario}] {} after {}{why}", verdict.word(), span(*took_ms)))
@@ -101,6 +107,9 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
         Event::StageStarted { stage, detail } => Some(format!("{}: {detail}", stage.title())),
         Event::StageFinished { stage, took_ms } => Some(format!("{} took {}", stage.title(), span(*took_ms))),
         Event::Waiting { .. } => waiting(event),
+        Event::TrialFinished { scenario, verdict, took_ms } => {
+            Some(format!("[{scenario}] {} after {}", verdict.word(), span(*took_ms)))
+        }
         Event::Note { scenario, text } => Some(format!("{}{text}", tag(scenario.as_ref()))),
         Event::Remark { remark } => Some(remark.to_string()),
         Event::Action { scenario, action } => {

@@ -7,6 +7,8 @@ mod progress;
 use crate::model::RunModel;
 use crate::reporter::Reporter;
 use crate::table;
+use crate::wrap::LOG_WIDTH;
+use gauntlet_core::Outcome;
 use gauntlet_core::duration::micros;
 use gauntlet_core::event::{Event, Record, RunHeader};
 use gauntlet_core::terminal::printable;
@@ -36,6 +38,9 @@ const FIRST_SILENCE_MS: u64 = 60_000;
 /// Some CI systems end a job that has printed nothing for ten minutes.
 const LONGEST_SILENCE_MS: u64 = 8 * 60_000;
 
+/// The longest line for a check that did not pass.
+const CHECK_WIDTH: usize = 480;
+
 /// Shows progress on standard error and the final table on standard output.
 pub struct Terminal {
     style: Style,
@@ -47,8 +52,8 @@ pub struct Terminal {
     last_line_ms: u64,
     /// Milliseconds without output before the next waiting line.
     silence_ms: u64,
-    /// Remarks that were printed: several scenarios may have the same.
-    remarks: BTreeSet<String>,
+    /// What was printed and is not printed again: see [`Self::is_repeated`].
+    said: BTreeSet<String>,
     /// The run's header, once received.
     header: Option<RunHeader>,
     progress: Arc<Mutex<Progress>>,
@@ -66,7 +71,7 @@ impl Terminal {
             progress,
             last_line_ms: 0,
             silence_ms: FIRST_SILENCE_MS,
-            remarks: BTreeSet::new(),
+            said: BTreeSet::new(),
             header: None,
         }
     }
@@ -84,14 +89,31 @@ impl Terminal {
             Event::Waiting { .. } => lines::waiting(event),
             event => lines::progress(event),
         })?;
+        let width = if matches!(event, Event::Checked { .. }) { CHECK_WIDTH } else { LOG_WIDTH };
         // The ellipsis takes one character.
-        Some(line.lines().map(|line| shortened(line, table::WIDTH - 1)).collect::<Vec<String>>().join("\n"))
+        Some(line.lines().map(|line| shortened(line, width - 1)).collect::<Vec<String>>().join("\n"))
     }
 
-    /// The text to print for the next event. Each remark is printed once, and waiting lines only after a period without
-    /// output.
+    /// Whether an earlier event has said the same. Several scenarios may have the same remark or warning, and a search
+    /// meets the same failure in each replay.
+    fn is_repeated(&mut self, event: &Event) -> bool {
+        let key = match event {
+            Event::Remark { remark } => remark.to_string(),
+            _ if self.style.verbose => return false,
+            Event::Checked { result, .. } if result.outcome == Outcome::Warning => {
+                format!("{}: {}", result.check.title(), result.finding)
+            }
+            Event::Checked { result, .. } if result.is_failed() && self.progress.lock().is_search() => {
+                format!("{} {}", result.check.id.name(), result.check.subject_name())
+            }
+            _ => return false,
+        };
+        !self.said.insert(key)
+    }
+
+    /// The text to print for the next event. Waiting lines are printed only after a period without output.
     pub fn output(&mut self, record: &Record) -> Option<String> {
-        if matches!(&record.event, Event::Remark { remark } if !self.remarks.insert(remark.to_string())) {
+        if self.is_repeated(&record.event) {
             return None;
         }
         if let Event::RunStarted(header) = &record.event {
@@ -108,7 +130,7 @@ impl Terminal {
         drop(progress);
         let line = self.line(record)?;
         let fitting =
-            so_far.map(|progress| format!("{line} ({progress})")).filter(|text| text.chars().count() < table::WIDTH);
+            so_far.map(|progress| format!("{line} ({progress})")).filter(|text| text.chars().count() < LOG_WIDTH);
         let line = fitting.unwrap_or(line);
         self.last_line_ms = record.at_ms;
         if matches!(record.event, Event::Waiting { .. }) {
@@ -133,8 +155,8 @@ impl Reporter for Terminal {
 
     fn finish(&mut self, run: &RunModel) -> Result<(), String> {
         self.live.clear();
-        let promises = if self.style.verbose { table::promises(run) + "\n" } else { String::new() };
-        let table = promises + &table::render(run, &self.directory, self.style.colour);
+        let details = if self.style.verbose { table::details(run) + "\n" } else { String::new() };
+        let table = details + &table::render(run, &self.directory, self.style.colour);
         if self.table_on_error {
             eprintln!("\n{}", table.trim_end());
             return Ok(());
@@ -218,7 +240,6 @@ impl Live {
 mod tests {
     use super::*;
     use crate::model::tests::{finished, header, observations};
-    use gauntlet_core::Outcome;
 
     const LOG: Style = Style { live: false, colour: false, verbose: false };
 
@@ -257,7 +278,7 @@ mod tests {
             lines[0].starts_with("[redis.failover] waiting for the steady state (0ms of 5m): job init"),
             "{lines:?}"
         );
-        assert!(lines.iter().all(|line| line.chars().count() <= table::WIDTH), "{lines:?}");
+        assert!(lines.iter().all(|line| line.chars().count() <= LOG_WIDTH), "{lines:?}");
     }
 
     #[test]
@@ -267,6 +288,20 @@ mod tests {
         let live = Style { live: true, ..LOG };
         for (style, expected) in [(LOG, 1), (live, 1), (Style { verbose: true, ..LOG }, 2)] {
             assert_eq!(log(style, 1, &events).len(), expected, "{style:?}");
+        }
+    }
+
+    #[test]
+    fn a_failed_check_has_a_line_in_each_scenario_and_a_warning_in_the_first() {
+        for (outcome, start, count) in
+            [(Outcome::Failed, "[a] check failed: a replica takes over", 2), (Outcome::Warning, "[a] warning: ", 1)]
+        {
+            let mut terminal = Terminal::new(LOG, PathBuf::new(), false);
+            let result = observations(outcome).checks.remove(0);
+            let records = ["a", "b"]
+                .map(|scenario| Record::new(0, Event::Checked { scenario: scenario.into(), result: result.clone() }));
+            let lines: Vec<String> = records.iter().filter_map(|record| terminal.output(record)).collect();
+            assert!(lines.len() == count && lines[0].starts_with(start), "{lines:?}");
         }
     }
 

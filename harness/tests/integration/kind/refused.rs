@@ -72,7 +72,7 @@ fn a_recent_kind_is_required_only_for_pinned_images() {
         (&["--kind-config", &file, "--node-image", "mine:2"], "mine:2"),
     ] {
         let ended = machine.run(more, &old);
-        assert!(ended.stdout.contains("no luck with kind create"), "{more:?}: {}{}", ended.stdout, ended.stderr);
+        assert!(ended.words().contains("no luck with kind create"), "{more:?}: {}{}", ended.stdout, ended.stderr);
         let config = machine.last_config();
         let nodes = config["nodes"].as_array().expect("it has nodes");
         assert!(nodes.iter().all(|node| node["image"] == image), "{more:?}: {config}");

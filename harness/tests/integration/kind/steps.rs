@@ -57,7 +57,7 @@ fn node_and_agent_timeouts_are_reported_and_nothing_is_left() {
         let machine = Machine::new(&cluster.kubeconfig);
         let ended = machine.run(more, &[]);
         ended.assert_stdout(3, &[expected]);
-        assert!(ended.stdout.contains(" of 10 nodes have joined") || !more.contains(&"9"), "{}", ended.stdout);
+        assert!(ended.words().contains(" of 10 nodes have joined") || !more.contains(&"9"), "{}", ended.stdout);
         assert!(machine.was_called("kind delete cluster --name gauntlet-"), "{more:?}: {:?}", machine.calls());
         machine.assert_nothing_is_left();
     }

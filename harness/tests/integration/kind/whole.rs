@@ -91,13 +91,13 @@ fn all_nodes_are_requested_and_awaited() {
     let arguments = ["--kubernetes", "1.34", "--nodes", "5"];
     let ended = machine.run(&[&arguments[..], &["--ready-within", "3s"]].concat(), &[]);
     let there = cluster.names("nodes").len();
-    assert!(ended.stdout.contains(&format!("{there} of 6 nodes have joined")), "{}", ended.stdout);
+    assert!(ended.words().contains(&format!("{there} of 6 nodes have joined")), "{}", ended.stdout);
     machine.assert_nothing_is_left();
     for joined in there..6 {
         cluster.join(&format!("late-{joined}"));
     }
     let ended = machine.run(&arguments, &[("FAKE_FAIL", "kind load")]);
-    assert!(ended.stdout.contains("no luck with kind load"), "not all nodes were there: {}", ended.stdout);
+    assert!(ended.words().contains("no luck with kind load"), "not all nodes were there: {}", ended.stdout);
     let config = machine.last_config();
     let nodes = config["nodes"].as_array().expect("it has nodes");
     let roles: Vec<&str> = nodes.iter().filter_map(|node| node["role"].as_str()).collect();

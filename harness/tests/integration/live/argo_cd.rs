@@ -127,7 +127,7 @@ fn argo_cd_syncs_what_gauntlet_resolves_and_that_passes_the_default_run() {
     let ended = place.gauntlet(&run);
     assert_says(&ended, 0, &says);
     let mut coverage = ended.stdout.lines().chain(ended.stderr.lines()).filter(|line| line.starts_with("  live-web "));
-    assert!(coverage.any(|line| line.contains("probes") && line.contains("kill-pods")), "{}", ended.stdout);
+    assert!(coverage.any(|line| line.contains("health checks") && line.contains("kill")), "{}", ended.stdout);
 }
 
 fn the_comparison_sees_every_field_and_object_but_those_for_tracking() {

@@ -52,7 +52,7 @@ fn a_store_that_cannot_be_tested_makes_its_scenarios_inconclusive() {
     assert_ends(&without_slots, "--only redis.failover --allow-empty", 3, &says);
 }
 
-fn the_table_tells_verified_data_from_files_and_gaps() {
+fn the_table_tells_verified_data_from_untested_data() {
     live_test::require_root();
     let manifests = [
         locked(),
@@ -61,11 +61,11 @@ fn the_table_tells_verified_data_from_files_and_gaps() {
         server("ledger", "busybox:1.36", 7000, "mkdir /books; date > /books/journal; exec httpd -f -p 7000"),
     ];
     let says = [
-        "writes, probes verified kill-pods",
-        "connections files only kill-pods",
+        "writes verified kill",
+        "TCP only not tested kill",
         "warning: ledger writes to /books, which is on no PVC, while its PVC at /claim stays empty",
-        "gap: locked is not tested (expected: later)",
-        "PASSED: 1 passed, 1 warning, 2 gaps",
+        "- locked is not tested (expected: later)",
+        "PASSED: 1 passed, 1 warning, 2 parts not tested",
     ];
     assert_ends(&manifests.concat(), "--only pod.kill --expect-failure coverage.complete=later", 0, &says);
 }
@@ -98,7 +98,7 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_store_that_cannot_be_tested_makes_its_scenarios_inconclusive,
         #[slow]
-        the_table_tells_verified_data_from_files_and_gaps,
+        the_table_tells_verified_data_from_untested_data,
         #[slow]
         a_service_that_only_answers_503_has_not_been_seen_to_serve,
         #[slow]

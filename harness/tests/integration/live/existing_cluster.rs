@@ -33,7 +33,7 @@ fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(cluster: &El
     // The API has no verb for this scenario's fault, so it is skipped, but everything is deployed before.
     let skipped = cluster.run("run", &["gorax", "--yes", "--only", "worker.loss"]);
     assert_eq!(skipped.code, 3, "a run that judged nothing: {}{}", skipped.stdout, skipped.stderr);
-    assert!(skipped.stdout.contains("do not support crash-container"), "{}", skipped.stdout);
+    assert!(skipped.words().contains("do not support crash-container"), "{}", skipped.stdout);
     assert_eq!(cluster.names("namespaces"), namespaces, "the run left a namespace");
     assert_eq!(cluster.names("crd"), kinds, "the run left kinds");
 }
@@ -54,7 +54,7 @@ fn a_backup_is_deployed_as_suspended() {
     std::fs::write(cluster.place.path("shop.yaml"), manifests).unwrap();
     let options = ["shop.yaml", "--namespace", "shop", "--yes", "--keep", "--only", "backup,deployment.ready"];
     let ended = cluster.run("run", &options);
-    assert!(ended.stdout.contains("deployed as suspended"), "{}{}", ended.stdout, ended.stderr);
+    assert!(ended.words().contains("deployed as suspended"), "{}{}", ended.stdout, ended.stderr);
     let found = cluster.kubectl(&["-n", "shop", "get", "cronjobs,jobs", "-o", "jsonpath={.items[*].spec.suspend}"]);
     assert_eq!(found, "true");
 }
@@ -141,7 +141,7 @@ fn the_listed_permissions_suffice_and_a_missing_one_skips_only_its_scenarios() {
     );
     ran.assert_stdout(0, &["1 passed (manifests only), 1 skipped"]);
     let why = "drain-nodes (the cluster does not allow you to: create pods/eviction)";
-    assert!(ran.stdout.contains(why), "{}", ran.stdout);
+    assert!(ran.words().contains(why), "{}", ran.stdout);
     // Cleanup lists objects of every kind; a kind that may not be listed was not created either.
     let before = ran.stderr.split("clean up:").next().unwrap_or_default();
     assert!(!before.contains("not allowed"), "something was done that was not listed: {before}");

@@ -161,13 +161,13 @@ fn a_failed_unconfirmed_promise_fails_only_once_confirmed() {
             "stubs ran in place of the programs of",
         ],
     );
-    assert!(!unconfirmed.stderr.contains("FAILED"), "{}", unconfirmed.stderr);
+    assert!(!unconfirmed.stderr.contains("check failed"), "{}", unconfirmed.stderr);
 
     let text = std::fs::read_to_string(&contract).unwrap();
     place.write("gauntlet/system.yaml", &text.replace("unconfirmed: true", "unconfirmed: false"));
     let confirmed = matrix(&place);
     confirmed.assert_stdout(1, &["network.matrix  failed"]);
-    assert!(confirmed.stderr.contains("FAILED"), "{}", confirmed.stderr);
+    assert!(confirmed.stderr.contains("check failed"), "{}", confirmed.stderr);
 
     place.write("shop.yaml", SHOP);
     let healthy = matrix(&place);

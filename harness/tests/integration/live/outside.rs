@@ -16,7 +16,7 @@ fn clients_are_answered_over_every_protocol() {
     let ended = ready("only");
     assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
     // Without an address no request would have been sent.
-    assert!(!ended.stdout.contains("skipped: the endpoint"), "{}", ended.stdout);
+    assert!(!ended.words().contains("skipped: the endpoint"), "{}", ended.stdout);
 }
 
 fn another_certificate_than_that_of_the_ingress_is_found() {

@@ -68,7 +68,8 @@ fn assert_example(overlay: &str, code: i32, texts: &[&str]) -> Place {
     let example = in_harness("../docs/mongodb").display().to_string();
     let schedule = format!("{example}/partition.yaml");
     let place = Place::new();
-    let run = ["run", &example, "--overlay", overlay, "--schedule", &schedule, "--image-archive", &ARCHIVE];
+    let run =
+        ["run", &example, "--overlay", overlay, "--schedule", &schedule, "--image-archive", &ARCHIVE, "--verbose"];
     assert_says(&place.gauntlet(&run), code, texts);
     place
 }

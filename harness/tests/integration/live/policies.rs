@@ -26,7 +26,7 @@ fn blocked_needs_fail_and_likely_mistakes_warn() {
     ] {
         assert!(output.contains(expected), "{expected:?} is not in the output:\n{output}");
     }
-    for wrong in ["FAILED: admin", "FAILED: cart", "cart → dns"] {
+    for wrong in ["check failed: admin", "check failed: cart", "cart → dns"] {
         assert!(!output.contains(wrong), "{wrong:?} is in the output:\n{output}");
     }
 }

@@ -167,20 +167,21 @@ fn a_run_of_all_scenarios_that_pass_takes_fewer_than_140_lines() {
     assert!(lines.iter().any(|line| line.contains("] waiting for the steady state")), "{lines:#?}");
 }
 
-fn no_line_of_a_log_is_wider_than_160_letters() {
+fn only_failed_checks_and_single_words_are_wider_than_160_letters() {
     // Cut between words, inside of one, and where a word ends with the line.
     let failures =
         ["a ".repeat(300), format!(" {}", "a ".repeat(300)), "x".repeat(600), "many words of any length ".repeat(30)];
     let lines = log(&failures);
-    let wide: Vec<&String> = lines.iter().filter(|line| line.chars().count() > WIDEST).collect();
+    let is_kept_whole = |line: &str| line.contains("] check failed: ") || !line.trim().contains(' ');
+    let wide: Vec<&String> =
+        lines.iter().filter(|line| line.chars().count() > WIDEST && !is_kept_whole(line)).collect();
     assert!(wide.is_empty(), "{wide:#?}");
     assert!(lines.iter().any(|line| line.ends_with('…')), "nothing was cut");
-    assert!(lines.iter().any(|line| line.contains("longest unavailability (endpoint")), "no metrics are shown");
 }
 
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         a_run_of_all_scenarios_that_pass_takes_fewer_than_140_lines,
-        no_line_of_a_log_is_wider_than_160_letters,
+        only_failed_checks_and_single_words_are_wider_than_160_letters,
     ]
 }

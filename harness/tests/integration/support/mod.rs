@@ -21,7 +21,7 @@ pub struct Ended {
 impl Ended {
     /// Both outputs, with single spaces between their words, so that it does not matter where lines are wrapped.
     pub fn words(&self) -> String {
-        format!("{}{}", self.stdout, self.stderr).split_whitespace().collect::<Vec<_>>().join(" ")
+        words(&format!("{}{}", self.stdout, self.stderr))
     }
 
     /// Asserts the exit code, and that standard output has each of these texts.
@@ -36,14 +36,21 @@ impl Ended {
         self.assert_in(&self.stderr, code, texts);
     }
 
-    /// Asserts the exit code, and that `output` has each of these texts.
+    /// Asserts the exit code, and that `output` has each of these texts, wherever its lines are wrapped.
     #[track_caller]
     pub fn assert_in(&self, output: &str, code: i32, texts: &[&str]) {
         assert_eq!(self.code, code, "{}{}", self.stdout, self.stderr);
+        let unwrapped = words(output);
         for text in texts {
-            assert!(output.contains(text), "{text:?} is not where it is expected:\n{}{}", self.stdout, self.stderr);
+            let is_found = output.contains(text) || unwrapped.contains(&words(text));
+            assert!(is_found, "{text:?} is not where it is expected:\n{}{}", self.stdout, self.stderr);
         }
     }
+}
+
+/// A text with single spaces between its words.
+fn words(text: &str) -> String {
+    text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// Asserts the exit code, and that the [words](Ended::words) of a command have each of these texts.

@@ -42,7 +42,7 @@ fn a_contract_that_lists_only_the_primary_keeps_its_replica_tested() {
 
 fn sentinels_in_a_workload_of_their_own_must_promote_a_replica() {
     live_test::require_root();
-    assert_ends(SENTINEL, REDIS_FAILOVER, 0, &["failover time"]);
+    assert_ends(SENTINEL, REDIS_FAILOVER, 0, &["redis.failover passed"]);
     let broken = SENTINEL.replace("--replicaof", "--replica-priority 0 --replicaof");
     assert_ends(&broken, REDIS_FAILOVER, 1, &["no replica took over"]);
 }
@@ -112,7 +112,7 @@ fn independent_mariadb_servers_behind_one_service_fail() {
 
 fn a_client_writes_through_a_connection_pooler() {
     live_test::require_root();
-    assert_ends(include_str!("pooled.yaml"), "--only pod.kill", 0, &["pooler packaged writes"]);
+    assert_ends(include_str!("pooled.yaml"), "--only pod.kill", 0, &["pooler package writes"]);
 }
 
 fn messages_cross_the_routes_of_nats_servers_that_have_only_a_service() {

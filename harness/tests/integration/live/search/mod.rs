@@ -45,12 +45,12 @@ fn the_shards_of_a_search_that_finds_nothing_pass_and_name_what_they_have_not_tr
     for shard in ["1/2", "2/2"] {
         let search = ["search", "./index", "--overlay", "fixed", "--for", "1s", "--seed", "1", "--report", "shards"];
         assert_says(
-            &place.gauntlet(&[&search[..], &["--shard", shard]].concat()),
+            &place.gauntlet(&[&search[..], &["--shard", shard, "--verbose"]].concat()),
             0,
-            &["in 1 round", "no finding", "packaged"],
+            &["index met", "pairs; not", "in 1 round", "no finding", "packaged"],
         );
     }
-    assert_says(&place.gauntlet(&["merge", "shards"]), 0, &["2 passed", "all shards: ", "index met", "pairs; not"]);
+    assert_says(&place.gauntlet(&["merge", "shards"]), 0, &["2 passed", "all shards: "]);
 }
 
 /// Runs an experiment with these steps, which must pass.

@@ -1,0 +1,111 @@
+//! Fits prose and shell commands into the width of a terminal. Pure.
+
+use gauntlet_core::terminal::printable;
+use gauntlet_core::words::shortened;
+
+/// The width of the summary in characters.
+pub const WIDTH: usize = 80;
+
+/// The width of a line of progress, which is never wrapped, so that `grep` finds the whole line.
+pub const LOG_WIDTH: usize = 160;
+
+/// Wraps each line of a text at spaces, with a hanging indent. A word that is too long, such as a path, stays whole.
+/// Every line of the result ends with a line break.
+pub fn prose(text: &str, indentation: usize) -> String {
+    let wrapped = |line: &str| {
+        let words = line.trim_start_matches(' ');
+        let first = " ".repeat(indentation + (line.len() - words.len()).min(WIDTH / 4));
+        hanging(&first, words, first.len() + 2)
+    };
+    printable(text).lines().map(wrapped).collect()
+}
+
+/// Wraps `text` after `start`. The lines that follow the first are indented by `indentation`.
+pub fn hanging(start: &str, text: &str, indentation: usize) -> String {
+    filled(start, text.split(' '), indentation, WIDTH).join("\n") + "\n"
+}
+
+/// Wraps a command after `start` with the shell's line continuations.
+pub fn command(start: &str, arguments: &[String], indentation: usize) -> String {
+    filled(start, arguments.iter().map(String::as_str), indentation, WIDTH - " \\".len()).join(" \\\n") + "\n"
+}
+
+/// Splits a command at the spaces outside of quotes. An option and its value are one argument.
+pub fn arguments(command: &str) -> Vec<String> {
+    let mut quote = None;
+    let mut is_escaped = false;
+    let words = command.split(|letter: char| {
+        match (quote, letter) {
+            _ if is_escaped => is_escaped = false,
+            (None | Some('"'), '\\') => is_escaped = true,
+            (None, ' ') => return true,
+            (None, '\'' | '"') => quote = Some(letter),
+            (Some(open), _) if open == letter => quote = None,
+            _ => {}
+        }
+        false
+    });
+    let lacks_value = |argument: &str| argument.starts_with("--") && !argument.contains(' ');
+    let mut arguments: Vec<String> = Vec::new();
+    for word in words.filter(|word| !word.is_empty()) {
+        match arguments.last_mut() {
+            Some(option) if lacks_value(option) && !word.starts_with("--") => *option = format!("{option} {word}"),
+            _ => arguments.push(word.to_owned()),
+        }
+    }
+    arguments
+}
+
+/// Truncates a text to one line of progress.
+pub fn fitting(text: &str) -> String {
+    // The ellipsis takes one character.
+    shortened(&printable(text).replace('\n', " "), LOG_WIDTH - 1)
+}
+
+fn filled<'a>(start: &str, mut words: impl Iterator<Item = &'a str>, indentation: usize, width: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    let mut line = format!("{start}{}", words.next().unwrap_or_default());
+    for word in words {
+        if word.is_empty() || line.chars().count() + word.chars().count() < width {
+            line = format!("{line} {word}");
+        } else {
+            lines.push(line.trim_end().to_owned());
+            line = " ".repeat(indentation) + word;
+        }
+    }
+    lines.push(line.trim_end().to_owned());
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn prose_is_wrapped_at_spaces_and_a_path_stays_whole() {
+        let full = "x".repeat(WIDTH - 6);
+        let path = "/directory".repeat(10);
+        for (text, expected) in [
+            ("short\n  inner".to_owned(), "  short\n    inner\n".to_owned()),
+            (format!("{full} end"), format!("  {full} end\n")),
+            (format!("{full} ends"), format!("  {full}\n    ends\n")),
+            (format!("see {path} now"), format!("  see\n    {path}\n    now\n")),
+        ] {
+            assert_eq!(prose(&text, 2), expected);
+        }
+    }
+
+    #[test]
+    fn a_command_is_split_neither_in_quotes_nor_between_an_option_and_its_value() {
+        let split = arguments(r#"gauntlet run 'my shop' --exact --skip "it's \" so" --seed 7"#);
+        assert_eq!(split, ["gauntlet", "run", "'my shop'", "--exact", r#"--skip "it's \" so""#, "--seed 7"]);
+    }
+
+    #[test]
+    fn a_long_command_has_line_continuations() {
+        let long = format!("gauntlet run{}", " --values production.yaml".repeat(8));
+        let text = command("", &arguments(&long), 2);
+        assert!(text.lines().count() > 2 && text.lines().all(|line| line.len() <= WIDTH), "{text}");
+        assert_eq!(text.replace("\\\n  ", "").trim_end(), long);
+    }
+}
