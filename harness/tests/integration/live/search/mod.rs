@@ -47,7 +47,7 @@ fn the_shards_of_a_search_that_finds_nothing_pass_and_name_what_they_have_not_tr
         assert_says(
             &place.gauntlet(&[&search[..], &["--shard", shard, "--verbose"]].concat()),
             0,
-            &["index met", "pairs; not", "in 1 round", "no finding", "packaged"],
+            &["index met", "pairs; not", "in 1 round", "no finding", "index package"],
         );
     }
     assert_says(&place.gauntlet(&["merge", "shards"]), 0, &["2 passed", "all shards: "]);
