@@ -68,8 +68,7 @@ fn assert_example(overlay: &str, code: i32, texts: &[&str]) -> Place {
     let example = in_harness("../docs/mongodb").display().to_string();
     let schedule = format!("{example}/partition.yaml");
     let place = Place::new();
-    let run =
-        ["run", &example, "--overlay", overlay, "--schedule", &schedule, "--image-archive", &ARCHIVE, "--verbose"];
+    let run = ["run", &example, "--overlay", overlay, "--schedule", &schedule, "--image-archive", &ARCHIVE];
     assert_says(&place.gauntlet(&run), code, texts);
     place
 }

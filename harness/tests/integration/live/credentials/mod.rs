@@ -20,7 +20,7 @@ fn assert_ends(file: &str, code: i32, says: &[&str]) {
 }
 
 fn a_redis_is_used_with_the_certificate_and_the_restricted_user_of_its_caller() {
-    assert_ends("", 0, &["writes verified kill", "clients use TLS with orders"]);
+    assert_ends("", 0, &["writes lost (orders) 0", "clients use TLS with orders"]);
 }
 
 fn other_stores_are_used_with_generated_certificates_or_the_credentials_of_a_contract() {

@@ -42,7 +42,7 @@ fn a_contract_that_lists_only_the_primary_keeps_its_replica_tested() {
 
 fn sentinels_in_a_workload_of_their_own_must_promote_a_replica() {
     live_test::require_root();
-    assert_ends(SENTINEL, REDIS_FAILOVER, 0, &["redis.failover passed"]);
+    assert_ends(SENTINEL, REDIS_FAILOVER, 0, &["failover time"]);
     let broken = SENTINEL.replace("--replicaof", "--replica-priority 0 --replicaof");
     assert_ends(&broken, REDIS_FAILOVER, 1, &["no replica took over"]);
 }
