@@ -26,11 +26,11 @@ macro_rules! disturbances {
 
 disturbances! {
     crate::api_outage::ApiServerStopped,
-    crate::cordon::NodeCordoned,
     crate::cron_job::CronJobStarted,
     crate::truncate::FileDamaged,
     crate::database_migration::MigrationBroken,
     crate::deny::PolicyCreated,
+    crate::drain::NodeDrained,
     crate::full_volume::VolumesFull,
     crate::crash::ContainerCrashed,
     crate::load::PodsLoaded,
@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn an_unknown_kind_or_a_missing_field_is_not_read() {
-        for json in [json!({"disturbance": "flood"}), json!({"disturbance": "cordon"}), json!({"node": "a"})] {
+        for json in [json!({"disturbance": "flood"}), json!({"disturbance": "drain"}), json!({"node": "a"})] {
             assert!(from_json(&json).is_none(), "{json}");
         }
     }

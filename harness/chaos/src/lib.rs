@@ -3,7 +3,7 @@
 //! - [`disturbance`]: what a fault does, as data with which another process can heal it; `catalog`: the list of them
 //! - [`journal`]: the fault journal, written before injection; [`open_faults`]: reading it, and healing what is left
 //! - [`fault`]: injecting, proving and healing
-//! - [`crash`], [`cordon`], [`outage`], [`api_outage`], [`traffic`], [`volumes`], [`deny`], [`truncate`],
+//! - [`crash`], [`drain`], [`outage`], [`api_outage`], [`traffic`], [`volumes`], [`deny`], [`truncate`],
 //!   [`replace`], [`release`], [`upgrade`], [`load`], [`database_migration`],
 //!   [`full_volume`], [`renewal`], [`pause`], [`member_files`],
 //!   [`cron_job`], [`stress`], [`skew`]: the faults; [`followed`]: the target of the last two
@@ -13,13 +13,13 @@
 
 pub mod api_outage;
 mod catalog;
-pub mod cordon;
 pub mod crash;
 pub mod cron_job;
 pub mod database_migration;
 pub mod deny;
 mod dialling;
 pub mod disturbance;
+pub mod drain;
 pub mod fault;
 pub mod followed;
 pub mod full_volume;

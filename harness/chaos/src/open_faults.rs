@@ -91,12 +91,12 @@ fn damaged_line(path: &Path, number: usize) -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cordon::NodeCordoned;
+    use crate::drain::NodeDrained;
     use std::fs::OpenOptions;
     use std::io::Write;
 
-    fn cordon(node: &str) -> NodeCordoned {
-        NodeCordoned { node: node.into() }
+    fn drain(node: &str) -> NodeDrained {
+        NodeDrained { node: node.into() }
     }
 
     #[test]
@@ -104,7 +104,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("journal.jsonl");
         let journal = Journal::open(&path).unwrap();
-        let ids: Vec<u64> = ["a", "b", "c"].iter().map(|node| journal.begin("k", &cordon(node)).unwrap()).collect();
+        let ids: Vec<u64> = ["a", "b", "c"].iter().map(|node| journal.begin("k", &drain(node)).unwrap()).collect();
         journal.healed(ids[1]).unwrap();
         drop(journal);
         let open = still_open(&Journal::open(&path).unwrap()).unwrap();
@@ -116,7 +116,7 @@ mod tests {
     fn a_line_truncated_by_a_crash_is_left_out() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("journal.jsonl");
-        Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
+        Journal::open(&path).unwrap().begin("k", &drain("a")).unwrap();
         let text = std::fs::read_to_string(&path).unwrap();
         std::fs::write(&path, format!("{text}{}", &text[..20])).unwrap();
         assert_eq!(still_open(&Journal::open(&path).unwrap()).unwrap().len(), 1);
@@ -126,7 +126,7 @@ mod tests {
     fn an_entry_after_a_truncated_line_is_readable() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("journal.jsonl");
-        let id = Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
+        let id = Journal::open(&path).unwrap().begin("k", &drain("a")).unwrap();
         let text = std::fs::read_to_string(&path).unwrap();
         std::fs::write(&path, format!("{text}{}", &text[..20])).unwrap();
         let journal = Journal::open(&path).unwrap();
@@ -140,10 +140,10 @@ mod tests {
         for line in [&b"{\"entry\": \"hunter2\"}\n"[..], &b"\xff\n"[..], unknown] {
             let directory = tempfile::tempdir().unwrap();
             let path = directory.path().join("journal.jsonl");
-            Journal::open(&path).unwrap().begin("k", &cordon("a")).unwrap();
+            Journal::open(&path).unwrap().begin("k", &drain("a")).unwrap();
             OpenOptions::new().append(true).open(&path).unwrap().write_all(line).unwrap();
             let journal = Journal::open(&path).unwrap();
-            journal.begin("k", &cordon("b")).unwrap();
+            journal.begin("k", &drain("b")).unwrap();
             let ReadableJournal { open, damaged } = readable(&journal).unwrap();
             assert_eq!(open.len(), 2);
             assert_eq!(damaged, [damaged_line(&path, 2)]);

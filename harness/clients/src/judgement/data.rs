@@ -14,7 +14,7 @@ use gauntlet_stores::driver::{self, tolerance};
 use std::time::Duration;
 
 /// The kind of the fault under which a node is drained.
-const DRAIN: &str = "cordon";
+const DRAIN: &str = "drain";
 
 /// Every client of the fleet that writes. Stores that may have lost everything get a remark.
 pub(super) fn writers(

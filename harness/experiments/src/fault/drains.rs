@@ -1,14 +1,14 @@
 //! The drain of nodes.
 
 use super::{Injection, Work};
-use gauntlet_chaos::cordon::Cordon;
+use gauntlet_chaos::drain::Drain;
 use gauntlet_cluster::nodes::check_drainable;
 use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
 
-pub(super) async fn cordoned(ctx: &ScenarioContext, nodes: &[String]) -> Result<Injection, Error> {
+pub(super) async fn drained(ctx: &ScenarioContext, nodes: &[String]) -> Result<Injection, Error> {
     for node in nodes {
         check_drainable(ctx.access(), ctx.view(), node).await?;
     }
-    Ok(Injection::of(nodes.iter().map(Cordon::new)).then(Work::Evictions(nodes.to_vec())))
+    Ok(Injection::of(nodes.iter().map(Drain::new)).then(Work::Evictions(nodes.to_vec())))
 }

@@ -92,7 +92,7 @@ faults! {
         => Injection::of([NodeOutage::new(resolved.nodes.clone(), Outage::Disconnect)]);
     /// Cordons the nodes of these pods, and checks that they can be drained.
     DrainNodeOf(pods: Targets): ON_NODES.needs(Capability::DrainNodes)
-        => drains::cordoned(ctx, &resolved.nodes).await?;
+        => drains::drained(ctx, &resolved.nodes).await?;
     /// Evicts pods until each PDB refuses one more, and checks that they return.
     ExhaustPdbs: OTHER.at_once().needs(Capability::DrainNodes)
         => Injection::default().then(Work::Exhaustion);

@@ -1,7 +1,7 @@
 //! Clusters that exist in Docker but are not recorded.
 
 use super::machine::{Machine, NOWHERE};
-use gauntlet_chaos::cordon::NodeCordoned;
+use gauntlet_chaos::drain::NodeDrained;
 use gauntlet_core::RunId;
 use gauntlet_engine::directory::RunRecord;
 
@@ -54,8 +54,8 @@ fn clean_reports_a_damaged_journal_and_does_the_rest() {
     let id = format!("{run}-1-1");
     let name = format!("gauntlet-{run}-1-1");
     let record = RunRecord::create(&state, &run, "kind", false).expect("a record");
-    let cordon = NodeCordoned { node: "node-1".to_owned() };
-    record.journal().expect("a journal").begin(&id, &cordon).expect("it is on record");
+    let drain = NodeDrained { node: "node-1".to_owned() };
+    record.journal().expect("a journal").begin(&id, &drain).expect("it is on record");
     drop(record);
     machine.has_cluster(&name);
     let journal = state.join("runs").join(run.as_str()).join("journal.jsonl");

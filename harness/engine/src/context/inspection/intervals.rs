@@ -210,8 +210,8 @@ impl Intervals {
 mod tests {
     use super::*;
     use gauntlet_chaos::Fault;
-    use gauntlet_chaos::cordon::Cordon;
     use gauntlet_chaos::crash::CrashContainer;
+    use gauntlet_chaos::drain::Drain;
     use gauntlet_chaos::replace::{KillPods, PodId, RollingRestart};
     use serde_json::json;
     use std::sync::Arc;
@@ -243,9 +243,9 @@ mod tests {
 
     #[test]
     fn an_evicted_pod_is_a_target_until_its_successor_is_ready() {
-        assert_eq!(targets(Cordon::new("a"), &[]), []);
-        assert_eq!(targets(Cordon::new("a"), &[(20, "new", false), (30, "new", true)]), [(Impact::Stopped, 20, 30)]);
-        assert_eq!(targets(Cordon::new("a"), &[(20, "new", false)]), [(Impact::Stopped, 20, 100)]);
+        assert_eq!(targets(Drain::new("a"), &[]), []);
+        assert_eq!(targets(Drain::new("a"), &[(20, "new", false), (30, "new", true)]), [(Impact::Stopped, 20, 30)]);
+        assert_eq!(targets(Drain::new("a"), &[(20, "new", false)]), [(Impact::Stopped, 20, 100)]);
     }
 
     #[test]
@@ -255,7 +255,7 @@ mod tests {
             let mut intervals = Intervals::default();
             intervals.observe(&workloads(), &before, 0);
             intervals.begin(RollingRestart::new(workloads().into()).disturbance().as_ref(), &workloads(), &before, 10);
-            intervals.begin(Cordon::new("other").disturbance().as_ref(), &workloads(), &before, 20);
+            intervals.begin(Drain::new("other").disturbance().as_ref(), &workloads(), &before, 20);
             intervals.set_healed(0, TimeWindow { from_us: healed_us, to_us: healed_us });
             intervals.observe(&workloads(), &snapshot("new", true), 30);
             let targets: Vec<usize> = intervals.until(100).iter().map(|fault| fault.targets.len()).collect();

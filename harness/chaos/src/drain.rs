@@ -1,4 +1,4 @@
-//! Marks a node unschedulable until healed: the first half of a drain.
+//! The drain of a node. The fault cordons the node and healing uncordons it; in between, the scenario evicts the pods.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -13,12 +13,12 @@ findings! {
     Unschedulable { node: String, is_set: bool } = "unschedulable" => format!("{node} has unschedulable={is_set}");
 }
 
-/// Marks a node as unschedulable until healed.
-pub struct Cordon {
+/// Keeps a node cordoned while the scenario drains it.
+pub struct Drain {
     node: String,
 }
 
-impl Cordon {
+impl Drain {
     pub fn new(node: impl Into<String>) -> Self {
         Self { node: node.into() }
     }
@@ -34,9 +34,9 @@ impl Cordon {
 }
 
 #[async_trait]
-impl Fault for Cordon {
+impl Fault for Drain {
     fn disturbance(&self) -> Arc<dyn Disturbance> {
-        Arc::new(NodeCordoned { node: self.node.clone() })
+        Arc::new(NodeDrained { node: self.node.clone() })
     }
 
     async fn check(&self, fault_context: &FaultContext) -> Result<(), Error> {
@@ -59,16 +59,16 @@ impl Fault for Cordon {
     }
 }
 
-/// The node takes no new pods.
+/// The node is being drained, and takes no new pods.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct NodeCordoned {
+pub struct NodeDrained {
     pub node: String,
 }
 
 #[async_trait]
-impl Disturbance for NodeCordoned {
+impl Disturbance for NodeDrained {
     fn name() -> &'static str {
-        "cordon"
+        "drain"
     }
 
     fn description(&self) -> String {
