@@ -41,7 +41,7 @@ function searchable(diagnostics) {
       file.box.hidden = Boolean(wanted) && !found && !file.path.toLowerCase().includes(wanted);
     }
     const shown = count > MOST_HITS ? `, the first ${MOST_HITS} are shown` : "";
-    const where = searched ? " of what this report holds" : "";
+    const where = searched ? " (some files are shortened)" : "";
     output.textContent = wanted ? `${count} lines in ${inFiles} files${where}${shown}` : "";
     if (!searched) return;
     // There may be matches in the parts that were not searched.
@@ -79,11 +79,13 @@ function filterable(filter) {
   const text = (parts) => [...parts].map((part) => part.textContent).join(" ").toLowerCase();
   const failures = [...document.querySelectorAll(".failures ol > li")].map((box) => ({ box, text: text([box]) }));
   const scenarios = [...document.querySelectorAll("section.scenario")].map((box) => ({ box, text: text(box.querySelectorAll("header, .reasons, .checks")) }));
+  const rows = [...document.querySelectorAll(".overview a")];
   const apply = () => {
     const word = buttons.find((button) => button.ariaPressed === "true").dataset.word;
     const wanted = field.value.trim().toLowerCase();
     const shown = (all) => all.filter((one) => !(one.box.hidden = Boolean(word && !one.box.classList.contains(word)) || !one.text.includes(wanted))).length;
     const counts = `${shown(failures)} of ${failures.length} failures and warnings, ${shown(scenarios)} of ${scenarios.length} scenarios`;
+    for (const row of rows) row.parentElement.hidden = document.getElementById(row.hash.slice(1)).hidden;
     output.textContent = word || wanted ? counts : "";
   };
   const choose = (chosen) => {

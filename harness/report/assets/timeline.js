@@ -38,14 +38,14 @@ class Timeline {
   build() {
     const button = (text, title, act) => element("button", { type: "button", title, onclick: act }, text);
     const tools = [
-      button("whole", "the whole scenario (0)", () => this.whole()),
+      button("show all", "show the whole scenario (0)", () => this.whole()),
       button("−", "zoom out (−)", () => this.scale(2)),
       button("+", "zoom in (+)", () => this.scale(0.5)),
       button("←", "earlier (shift ←)", () => this.pan(-0.4)),
       button("→", "later (shift →)", () => this.pan(0.4)),
     ];
-    if (this.data.faults.length) tools.splice(1, 0, button("fault", "the time of the fault (f)", () => this.toFault()));
-    if (this.data.moments.length) tools.splice(1, 0, button("failed promise", "the moment of the failed promise (b)", () => this.toMoment()));
+    if (this.data.faults.length) tools.splice(1, 0, button("go to fault", "zoom to the fault (f)", () => this.toFault()));
+    if (this.data.moments.length) tools.splice(1, 0, button("go to failure", "zoom to the moment at which a check failed (b)", () => this.toMoment()));
     const quiet = this.data.pods.filter((pod) => !pod.changed).length;
     if (quiet) tools.push(this.podSwitch(quiet));
     this.readout = element("p", { class: "readout", "aria-live": "off" });
@@ -53,7 +53,7 @@ class Timeline {
     this.panes = element("div", { class: "panes" });
     this.stage = element("div", {
       class: "stage", tabindex: "0", role: "group",
-      "aria-label": "Timeline of " + this.host.dataset.name + ". Left and right move the cursor, with shift the view; plus and minus zoom, 0 shows the whole, f the fault, b the failed promise.",
+      "aria-label": "Timeline of " + this.host.dataset.name + ". The left and right arrow keys move the cursor; with shift they move the view. Plus and minus zoom. 0 shows the whole scenario, f the fault, and b the failure.",
       onkeydown: (event) => this.press(event),
     }, this.tracks, this.panes);
     this.tracks.addEventListener("pointermove", (event) => this.hover(event));
@@ -65,7 +65,7 @@ class Timeline {
 
   podSwitch(quiet) {
     const box = element("input", { type: "checkbox", onchange: (event) => { this.allPods = event.target.checked; this.redraw(); } });
-    return element("label", { class: "switch" }, box, ` ${quiet} pods that never changed`);
+    return element("label", { class: "switch" }, box, ` show unaffected pods (${quiet})`);
   }
 
   area() {
@@ -113,7 +113,7 @@ class Timeline {
     }
     head.append(key("ok", "succeeded/s"));
     if (client.lost.length) head.append(key("failed", "acknowledged and lost/s"));
-    const keys = client.is_blamed ? [key("failed", "refused/s"), key("unknown", "unknown/s")] : [key("expected", "refused or unknown/s, which broke no promise")];
+    const keys = client.is_blamed ? [key("failed", "refused/s"), key("unknown", "unknown/s")] : [key("expected", "refused or unknown/s (tolerated)")];
     head.append(...(errors ? keys : [element("span", { class: "key" }, "no errors")]));
     head.append(key("p50", "p50"), key("p95", "p95"), key("p99", "p99"));
     return head;
@@ -210,7 +210,7 @@ class Timeline {
 
   say(ms) {
     if (ms === null) {
-      this.readout.textContent = "Times count from " + (this.data.faults.length ? "the first fault" : "the start") + ". Point at a time to read it; drag over the charts to zoom.";
+      this.readout.textContent = "Times are relative to " + (this.data.faults.length ? "the first fault" : "the start") + ". Hover over a chart to see its values, or drag to zoom.";
       return;
     }
     const clock = new Date(this.data.zero_ms + ms).toISOString().slice(11, 21);
@@ -226,7 +226,7 @@ class Timeline {
     const down = this.data.pods.flatMap((pod) => pod.spans.filter((s) => s.from <= ms && ms < s.to && !["ready", "gone", "succeeded"].includes(s.state)).map((s) => `${pod.name} ${s.title}`));
     if (down.length) parts.push(element("span", { class: "value" }, down.slice(0, 3).join(", ") + (down.length > 3 ? ` and ${down.length - 3} more` : "")));
     const reach = (this.view.to - this.view.from) / 120;
-    const near = [...this.data.moments.map((m) => ({ at: m.at, text: (m.exact ? "failed: " : "found to have failed: ") + m.text })), ...this.data.actions, ...this.data.events].filter((tick) => Math.abs(tick.at - ms) <= reach);
+    const near = [...this.data.moments.map((m) => ({ at: m.at, text: (m.exact ? "failed: " : "failure detected: ") + m.text })), ...this.data.actions, ...this.data.events].filter((tick) => Math.abs(tick.at - ms) <= reach);
     for (const tick of near.slice(0, 3)) parts.push(element("span", { class: "value" }, `${offset(tick.at)} ${tick.text}`));
     this.readout.replaceChildren(...parts);
   }

@@ -80,7 +80,7 @@ function drawTracks(root, data, view, area, allPods) {
   const moments = body();
   for (const moment of data.moments) {
     const at = x(moment.at);
-    titled(svg("line", { x1: at, x2: at, y1: 0, y2: height, class: moment.exact ? "moment-line" : "moment-line found" }, moments), `${offset(moment.at)} ${moment.exact ? "failed" : "found to have failed"}: ${moment.text}`);
+    titled(svg("line", { x1: at, x2: at, y1: 0, y2: height, class: moment.exact ? "moment-line" : "moment-line found" }, moments), `${offset(moment.at)} ${moment.exact ? "failed" : "failure detected"}: ${moment.text}`);
   }
   svg("line", { x1: -9, x2: -9, y1: 0, y2: height, class: "cursor-line" }, root);
   root.setAttribute("viewBox", `0 0 ${area.width} ${height}`);

@@ -42,6 +42,13 @@ pub struct FaultWindow {
     pub healed_ms: Option<u64>,
 }
 
+impl FaultWindow {
+    /// When the fault ended. A fault that was never healed lasts until the end of its scenario.
+    pub fn end_ms(&self, scenario_end_ms: u64) -> u64 {
+        self.to_ms.or(self.healed_ms).unwrap_or(scenario_end_ms)
+    }
+}
+
 impl ScenarioTimeline {
     pub(crate) fn add(&mut self, at: u64, event: &Event) {
         if self.from_ms == 0 {

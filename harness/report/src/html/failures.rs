@@ -76,17 +76,17 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
     });
     let unjudged = run.unjudged().into_iter().map(|name| Failure {
         word: "inconclusive",
-        sentence: format!("{name} has no verdict"),
-        detail: "the run ended before it was judged".to_owned(),
+        sentence: format!("{name} did not finish"),
+        detail: "The run ended before this scenario had a result.".to_owned(),
         anchor: run.timeline(name).map(|timeline| anchor(&timeline.name)),
         ..Failure::default()
     });
-    let warning = |text: String| Failure {
-        word: "warning",
-        sentence: sentence(text.strip_prefix("warning: ").unwrap_or(&text)),
-        ..Failure::default()
-    };
-    failed.chain(errors).chain(open).chain(unjudged).chain(run.warnings().into_iter().map(warning)).collect()
+    failed.chain(errors).chain(open).chain(unjudged).collect()
+}
+
+/// The run's warnings, each as a sentence.
+pub fn warnings(run: &RunModel) -> Vec<String> {
+    run.warnings().iter().map(|text| sentence(text.strip_prefix("warning: ").unwrap_or(text))).collect()
 }
 
 fn explained(run: &RunModel, failed: &FailedPromise<'_>) -> Explained {
@@ -94,7 +94,7 @@ fn explained(run: &RunModel, failed: &FailedPromise<'_>) -> Explained {
         let lines: Vec<&str> = file.excerpt.lines().collect();
         let name = file.path.rsplit('/').next().unwrap_or_default();
         let whose = match file.path.contains("/gone/") {
-            true => "a pod that is gone",
+            true => "a deleted pod",
             false if name.ends_with(".previous.log") => "a container before its restart",
             false => "a container",
         };

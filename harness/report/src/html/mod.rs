@@ -1,6 +1,6 @@
 //! The HTML report: a self-contained file, built from the run's events alone.
 //!
-//! - [`timeline`]: chart data
+//! - [`overview`]: the timeline of the whole run; [`timeline`]: the chart data of one scenario
 //! - [`matrix`]: the network matrix as a grid; [`graph`]: who calls whom
 //! - [`view`], [`failures`], [`promises`], [`document`], [`scenario`], [`skipped`]: view models for the templates
 //! - [`inline_code`]: backticks in messages
@@ -14,6 +14,7 @@ mod failures;
 mod graph;
 mod inline_code;
 mod matrix;
+mod overview;
 mod promises;
 mod scenario;
 mod skipped;

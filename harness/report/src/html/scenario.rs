@@ -48,6 +48,13 @@ pub struct Scenario {
     pub events: Vec<EventRow>,
 }
 
+impl Scenario {
+    /// Whether the scenario failed or was inconclusive.
+    pub fn needs_attention(&self) -> bool {
+        ["failed", "inconclusive"].contains(&self.word)
+    }
+}
+
 /// A Kubernetes event.
 pub struct EventRow {
     pub at: String,
@@ -145,7 +152,7 @@ pub fn all(run: &RunModel) -> Vec<Scenario> {
     let mut all: Vec<Scenario> = judged.chain(unjudged).collect();
     all.sort_by_key(|section| (section.word != "failed", section.word != "inconclusive"));
     if all.len() > UNFOLDED {
-        all.iter_mut().for_each(|section| section.is_folded = !["failed", "inconclusive"].contains(&section.word));
+        all.iter_mut().for_each(|section| section.is_folded = !section.needs_attention());
     }
     all
 }
@@ -160,7 +167,7 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
         Some(verdict @ (Verdict::Inconclusive { .. } | Verdict::Skipped { .. })) => reasons(verdict, observations),
         Some(Verdict::Failed) => crate::text::verdict::left_open(observations),
         Some(_) => vec![],
-        None => vec!["the run ended before this scenario was judged".to_owned()],
+        None => vec!["the run ended before this scenario finished".to_owned()],
     };
     let reasons = [outcome.map(ScenarioOutcome::of_search).unwrap_or_default(), reasons].concat();
     let files: Vec<FileView> = timeline.diagnostics.iter().map(FileView::new).collect();

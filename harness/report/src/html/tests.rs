@@ -37,38 +37,70 @@ fn headline(page: &str) -> &str {
     &page[start..start + page[start..].find("</h1>").unwrap()]
 }
 
+/// The markup from the element with this id to the end of its section.
+fn section<'a>(page: &'a str, id: &str) -> &'a str {
+    let (_, rest) = page.split_once(&format!(" id=\"{id}\"")).unwrap();
+    rest.split_once("</section>").unwrap().0
+}
+
+#[test]
+fn the_timeline_of_a_passed_run_has_a_bar_for_each_scenario_and_marks_its_faults() {
+    let passed = observations(Outcome::Passed);
+    let fault = FaultId::new("drain", 1);
+    let page = page(vec![
+        header(&["a", "b"]),
+        started("a"),
+        Event::FaultInjecting { scenario: "a".into(), fault, description: "drain node-1".into() },
+        finished("a", passed.judge(), passed.clone()),
+        started("b"),
+        finished("b", passed.judge(), passed),
+    ]);
+    let overview = section(&page, "overview");
+    for expected in [
+        r##"<li class="passed"><a href="#scenario-a">"##,
+        r#"class="duration" style="left:0.00%;width:50.00%""#,
+        r#"class="injected" style="left:25.00%;width:25.00%" title="drain node-1""#,
+        r#"class="duration" style="left:75.00%;width:25.00%""#,
+    ] {
+        assert!(overview.contains(expected), "{expected} is not in {overview}");
+    }
+}
+
+#[test]
+fn failed_scenarios_precede_the_tables_and_passed_scenarios_follow_them() {
+    let page = render(&crate::model::tests::every_verdict()).unwrap();
+    let ids = ["verdict", "overview", "scenario-b.failed", "scenario-c.inconclusive", "coverage", "scenario-a.passed"];
+    let places = ids.map(|id| page.find(&format!(" id=\"{id}\"")).unwrap());
+    assert!(places.is_sorted(), "{places:?}");
+}
+
 #[test]
 fn the_headline_states_the_runs_result() {
     let passed = observations(Outcome::Passed);
     let failed = observations(Outcome::Failed);
     for (events, expected) in [
-        (vec![header(&["a"]), finished("a", failed.judge(), failed)], "1 promise failed, in 1 of 1 scenario."),
-        (
-            vec![header(&["a"]), finished("a", passed.judge(), passed)],
-            "Every promise that was tried passed: 1 scenario, 1 check.",
-        ),
-        (vec![header(&["a"]), error()], "Gauntlet could not bring up the cluster. 1 scenario could not be judged."),
+        (vec![header(&["a"]), finished("a", failed.judge(), failed)], "1 of 1 scenario failed."),
+        (vec![header(&["a"]), finished("a", passed.judge(), passed)], "1 scenario passed: 1 check."),
+        (vec![header(&["a"]), error()], "Gauntlet could not bring up the cluster. 1 scenario was inconclusive."),
         (
             vec![header(&["a"]), finished("a", Verdict::error("lost"), Observations::default())],
-            "1 scenario could not be judged.",
+            "1 scenario was inconclusive.",
         ),
         (
             vec![header(&["a"]), finished("a", skipped(), Observations::default())],
-            "Nothing was judged: every scenario was skipped.",
+            "Nothing was tested, because every scenario was skipped.",
         ),
-        (vec![header(&["a"]), Event::Interrupted], "The run was interrupted before everything was judged."),
+        (vec![header(&["a"]), Event::Interrupted], "The run was interrupted before all scenarios had finished."),
     ] {
         assert_eq!(headline(&page(events)), expected);
     }
 }
 
-/// The number of promises that are only configured appears below the headline.
+/// The number of promises that are only configured appears in the section on what was tested.
 #[test]
 fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
-    for (others, expected) in [
-        (0, "Every promise that was tried passed (settings only): 1 scenario, 1 check."),
-        (1, "Every promise that was tried passed: 1 scenario, 2 checks."),
-    ] {
+    for (others, expected) in [(0, "1 scenario passed (settings only): 1 check."), (1, "1 scenario passed: 2 checks.")]
+    {
         let Event::RunStarted(mut header) = header(&["a"]) else { panic!("no header") };
         header.promises[0].absent_program = Some("shop/web".into());
         header.stubs.insert("shop/web".into(), "a stub".into());
@@ -95,9 +127,8 @@ fn skipped_scenarios_share_a_table_behind_those_that_ran() {
         finished("c", stopped, nothing()),
         finished("d", skipped(), nothing()),
     ]);
-    let (top, _) = page.split_once("</nav>").unwrap();
-    let (_, navigation) = top.split_once("<nav").unwrap();
-    assert!(navigation.contains("#scenario-b") && navigation.matches("<a ").count() == 1, "{navigation}");
+    let overview = section(&page, "overview");
+    assert!(overview.contains("#scenario-b") && overview.matches("<a ").count() == 1, "{overview}");
     let (ran, rest) =
         page.split_once("<details class=\"quiet skips\"><summary>3 scenarios were skipped</summary>").unwrap();
     assert!(ran.contains("<section class=\"scenario passed\" id=\"scenario-b\""));
@@ -131,7 +162,7 @@ fn skip_reasons_are_expanded_if_nothing_ran() {
 #[test]
 fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
     let page = page(unconfirmed_events());
-    assert_eq!(headline(&page), "No promise of the contract is confirmed, so no verdict counts.");
+    assert_eq!(headline(&page), "No check counts, because nobody has confirmed the promises.");
     for expected in [
         "warning (promise not confirmed)",
         "0 of 1 check would have passed, and none counts",
@@ -139,8 +170,8 @@ fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
     ] {
         assert!(page.contains(expected), "{expected} is not in the HTML report");
     }
-    let (head, _) = page.split_once("</section>").unwrap();
-    assert!(head.contains("The real programs of these images were not run: shop/web"), "{head}");
+    let coverage = section(&page, "coverage");
+    assert!(coverage.contains("The real programs of these images were not run: shop/web"), "{coverage}");
 }
 
 #[test]
@@ -154,12 +185,12 @@ fn the_first_screen_says_what_failed_and_where_it_was_promised() {
     for expected in [
         "after 9.1 s, allowed are 12 s",
         "Expected: a replica takes over from the lost primary; seen: after",
-        "Promised in",
+        "Source of the promise",
         "guide, chapter 5",
     ] {
         assert!(screen.contains(expected), "{expected} is not in {screen}");
     }
-    assert!(screen.contains("Tried: A primary is killed") && screen.contains("href=\"#scenario-a\""), "{screen}");
+    assert!(screen.contains("Scenario: A primary is killed") && screen.contains("href=\"#scenario-a\""), "{screen}");
 }
 
 #[test]
@@ -175,7 +206,7 @@ fn every_citation_leads_to_what_the_document_says() {
         assert!(page.contains(&format!("<div class=\"passage\" id=\"{anchor}\">")), "{anchor}");
     }
     assert_eq!(page.matches("<cite>").count(), 4, "no citation without a link");
-    assert!(page.contains("Written in guide, chapter 5."));
+    assert!(page.contains("Source: guide, chapter 5."));
 }
 
 #[test]
@@ -191,10 +222,10 @@ fn promises_link_the_place_in_the_document_where_its_address_is_known_and_the_co
         page(vec![Event::RunStarted(header), kept, finished("a", passed.judge(), passed)])
     };
     let page = at("https://docs.example/k8s");
-    let link = "<a href=\"https://docs.example/k8s#failover\" rel=\"noopener noreferrer\">Read it there</a>";
-    assert!(page.contains(link) && page.contains("<a href=\"system/system.yaml\">The contract of this run</a>"));
+    let link = "<a href=\"https://docs.example/k8s#failover\" rel=\"noopener noreferrer\">Open the source</a>";
+    assert!(page.contains(link) && page.contains("<a href=\"system/system.yaml\">Open the contract (system.yaml)</a>"));
     let hostile = at("javascript:alert(1)");
-    assert!(!hostile.contains("javascript:alert") && !hostile.contains("Read it there"));
+    assert!(!hostile.contains("javascript:alert") && !hostile.contains("Open the source"));
 }
 
 #[test]
@@ -230,7 +261,7 @@ fn a_promise_that_no_client_saw_fail_is_drawn_when_it_failed() {
     let page = page(vec![header(&["a"]), started("a"), fault, phase, later, finished("a", failed.judge(), failed)]);
     let what = "timed out waiting until a replica takes over from the lost primary";
     assert!(page.contains(&format!("<h3>+1.2 s: {what}</h3>")), "the fault was at 2 s");
-    assert!(!page.contains("Client ;") && !page.contains("Operations around the moment"));
+    assert!(!page.contains("Client ;") && !page.contains("Client operations around the failure"));
     let moments = format!(
         r#""moments":[{{"at":1250,"text":"{what} (a replica takes over from the lost primary)","exact":true}},{{"at":2000,"text":"found-later","exact":false}}]"#
     );
@@ -295,7 +326,7 @@ fn the_html_report_is_self_contained() {
 #[test]
 fn a_run_without_events_has_an_html_report_too() {
     assert!(render(&RunModel::default()).unwrap().contains("</html>"));
-    assert!(page(vec![header(&["a", "b"])]).contains("no verdict"));
+    assert!(page(vec![header(&["a", "b"])]).contains("a did not finish"));
 }
 
 #[test]

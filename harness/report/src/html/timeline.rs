@@ -155,7 +155,7 @@ impl Axis {
     fn faults(&self, timeline: &ScenarioTimeline) -> Vec<Span> {
         let span = |fault: &FaultWindow| Span {
             from: self.at(fault.from_ms),
-            to: self.at(fault.to_ms.or(fault.healed_ms).unwrap_or(self.end_ms)),
+            to: self.at(fault.end_ms(self.end_ms)),
             text: fault.description.clone(),
         };
         timeline.faults.iter().map(span).collect()

@@ -3,9 +3,10 @@
 use super::anchors::anchor;
 use super::assets;
 use super::document::{Citation, Passage, contract, passages};
-use super::failures::{Failure, failures};
+use super::failures::{Failure, failures, warnings};
 use super::graph::Drawing;
 use super::inline_code::inline_code;
+use super::overview::Overview;
 use super::promises::{Section, sections};
 use super::scenario::{self, FileView, Scenario, SearchCoverage, duration};
 use super::skipped::{SkippedGroup, skipped};
@@ -20,9 +21,8 @@ use crate::times::PHASES;
 use askama::Template;
 use chrono::DateTime;
 use gauntlet_core::verdict::Reason;
-use gauntlet_core::words::{plural, sentence};
+use gauntlet_core::words::{plural, sentence, was};
 use gauntlet_core::{CheckResult, ExitCode, Outcome, Verdict};
-use std::collections::BTreeSet;
 
 #[derive(Template)]
 #[template(path = "report.html")]
@@ -41,7 +41,9 @@ pub struct HtmlReport {
     filters: Vec<(&'static str, usize)>,
     /// Caveats for all verdicts: unconfirmed promises, stubs.
     caveats: Vec<String>,
+    overview: Option<Overview>,
     failures: Vec<Failure>,
+    warnings: Vec<String>,
     /// What was tested of each workload.
     workloads: Vec<[String; 5]>,
     gaps: Vec<String>,
@@ -55,7 +57,9 @@ pub struct HtmlReport {
     passages: Vec<Passage>,
     /// The contract in the run's directory.
     contract: Option<&'static str>,
-    scenarios: Vec<Scenario>,
+    /// The failed and inconclusive scenarios, which directly follow the list of failures.
+    needing_attention: Vec<Scenario>,
+    other_scenarios: Vec<Scenario>,
     /// How many scenarios were skipped, and which for which reason.
     skipped: Option<(String, Vec<SkippedGroup>)>,
     graph: Option<Drawing>,
@@ -96,6 +100,8 @@ impl HtmlReport {
         let name = header.map_or("run".to_owned(), |header| header.run.to_string());
         let (word, headline) = headline(run);
         let scenarios = scenario::all(run);
+        let overview = Overview::new(run, &scenarios);
+        let (needing_attention, other_scenarios) = scenarios.into_iter().partition(Scenario::needs_attention);
         let sections = sections(run);
         let looked_at = |id: &str| sections.iter().flat_map(|section| &section.promises).any(|row| row.id == id);
         let promised = header.iter().flat_map(|header| &header.promises).filter(|promised| !looked_at(&promised.id));
@@ -111,14 +117,17 @@ impl HtmlReport {
             limit: run.unexpected().next().map(str::to_owned).or_else(|| scope::main_limit(run)),
             filters: filters(run),
             caveats: caveats(run),
+            overview,
             failures: failures(run),
+            warnings: warnings(run),
             workloads: coverage::rows(run),
             gaps: coverage::gaps(run),
             search: exposure::total(run),
             exposure: exposure::grids(run),
             not_looked_at,
             sections,
-            scenarios,
+            needing_attention,
+            other_scenarios,
             skipped: skipped(run),
             graph: Drawing::from_graph(&run.connections),
             facts: facts(run),
@@ -185,68 +194,63 @@ fn filters(run: &RunModel) -> Vec<(&'static str, usize)> {
     counts.into_iter().filter(|(_, count)| *count > 0).collect()
 }
 
-/// The headline of a run in which every scenario was skipped.
-pub const NOTHING_JUDGED: &str = "Nothing was judged: every scenario was skipped.";
-
+/// The result of the run, as a word and as a sentence.
 fn headline(run: &RunModel) -> (&'static str, String) {
-    let count = |word| run.count(word);
-    let failed: std::collections::BTreeSet<&str> = run
-        .outcomes
-        .iter()
-        .filter(|outcome| matches!(outcome.verdict, Verdict::Failed))
-        .flat_map(|outcome| checks(outcome, Outcome::Failed))
-        .map(|result| result.check.promise.as_str())
-        .collect();
-    let judged = run.outcomes.len();
-    let applying = scope::applicable_count(run);
-    if !failed.is_empty() {
-        let of = match run.is_search() {
-            true => format!("in {} of the search", plural(count("failed"), "finding")),
-            false => format!("in {} of {}", count("failed"), plural(applying, "scenario")),
-        };
-        return ("failed", format!("{} failed, {of}.", plural(failed.len(), "promise")));
+    let failed = run.count("failed");
+    if failed > 0 && run.is_search() {
+        return ("failed", format!("The search found {}.", plural(failed, "failure")));
+    }
+    if failed > 0 {
+        return ("failed", format!("{failed} of {} failed.", plural(scope::applicable_count(run), "scenario")));
     }
     if run.interrupted {
-        return ("inconclusive", "The run was interrupted before everything was judged.".to_owned());
+        return ("inconclusive", "The run was interrupted before all scenarios had finished.".to_owned());
     }
     if run.errors.is_empty() && is_unconfirmed(run) {
-        return ("inconclusive", "No promise of the contract is confirmed, so no verdict counts.".to_owned());
+        return ("inconclusive", "No check counts, because nobody has confirmed the promises.".to_owned());
     }
-    let open = count("inconclusive") + run.unjudged().len();
-    if judged == 0 || open > 0 || !run.errors.is_empty() {
-        let what = if open > 0 { format!("{} could not be judged.", plural(open, "scenario")) } else { String::new() };
-        let error = run.errors.first().map(|error| format!("Gauntlet could not {}. ", error.stage.title()));
-        return ("inconclusive", format!("{}{what}", error.unwrap_or_default()).trim().to_owned());
+    let inconclusive = run.count("inconclusive") + run.unjudged().len();
+    if run.outcomes.is_empty() || inconclusive > 0 || !run.errors.is_empty() {
+        let error = run.errors.first().map(|error| format!("Gauntlet could not {}.", error.stage.title()));
+        let scenarios = (inconclusive > 0).then(|| scenarios_were(inconclusive, "inconclusive"));
+        return ("inconclusive", error.into_iter().chain(scenarios).collect::<Vec<String>>().join(" "));
     }
-    if count("passed") == 0 {
-        let word = if run.finished.is_some_and(|f| f.exit == ExitCode::Passed) { "skipped" } else { "inconclusive" };
-        return (word, NOTHING_JUDGED.to_owned());
+    if run.count("passed") == 0 {
+        let is_allowed = run.finished.is_some_and(|finished| finished.exit == ExitCode::Passed);
+        let word = if is_allowed { "skipped" } else { "inconclusive" };
+        return (word, "Nothing was tested, because every scenario was skipped.".to_owned());
     }
+    ("passed", passed_headline(run))
+}
+
+/// For example `3 scenarios passed: 12 checks, 1 warning. 1 scenario was skipped.`
+fn passed_headline(run: &RunModel) -> String {
     let passing: Vec<&CheckResult> = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::Passed)).collect();
-    let skipped = match count("skipped") - (judged - applying) {
+    let expected_failures = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::ExpectedFailure)).count();
+    let counts = [
+        (passing.len(), "check"),
+        (expected_failures, "expected failure"),
+        (run.warnings().len(), "warning"),
+        (coverage::gaps(run).len(), "gap"),
+    ];
+    let counts: Vec<String> =
+        counts.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| plural(count, noun)).collect();
+    let scenarios = plural(run.count("passed"), "scenario");
+    let passed = if is_only_configured(run, &passing) { text::promise::SETTINGS_ONLY } else { "passed" };
+    let not_applicable = run.outcomes.len() - scope::applicable_count(run);
+    let skipped = match run.count("skipped") - not_applicable {
         0 => String::new(),
-        n => format!(" {n} skipped."),
+        count => format!(" {}", scenarios_were(count, "skipped")),
     };
-    let passed = plural(count("passed"), "scenario");
-    let expected_failures = run.outcomes.iter().flat_map(|outcome| checks(outcome, Outcome::ExpectedFailure));
-    let but = match expected_failures.map(|result| &result.check.promise).collect::<BTreeSet<_>>().len() {
-        0 => String::new(),
-        promises => format!(" except for {promises} with expected failures"),
-    };
-    let what = if is_only_configured(run, &passing) { text::promise::SETTINGS_ONLY } else { "passed" };
-    let checks = plural(passing.len(), "check");
-    let manifests = run.passed_suffix();
-    let counts = [(run.warnings().len(), "warning"), (coverage::gaps(run).len(), "gap")];
-    let others: String = counts
-        .iter()
-        .filter(|(count, _)| *count > 0)
-        .map(|(count, noun)| format!(", {}", plural(*count, noun)))
-        .collect();
-    ("passed", format!("Every promise that was tried {what}{but}{manifests}: {passed}, {checks}{others}.{skipped}"))
+    format!("{scenarios} {passed}{}: {}.{skipped}", run.passed_suffix(), counts.join(", "))
+}
+
+fn scenarios_were(count: usize, state: &str) -> String {
+    format!("{} {} {state}.", plural(count, "scenario"), was(count as u64))
 }
 
 /// Whether the responsible program was absent for every check that passed. If that applies only to some promises, the
-/// line below the headline counts them.
+/// section on what was tested counts them.
 fn is_only_configured(run: &RunModel, passing: &[&CheckResult]) -> bool {
     let Some(header) = &run.header else { return false };
     !passing.is_empty() && passing.iter().all(|result| header.absent_program(result).is_some())
@@ -275,7 +279,7 @@ fn facts(run: &RunModel) -> Vec<(String, String)> {
     if let Some(header) = &run.header {
         fact("system", format!("{}, overlay {}", header.system, header.overlay));
         if let Some(mutant) = &header.mutant {
-            fact("mutant", format!("{mutant}: the overlay broken in one way on purpose"));
+            fact("mutant", format!("{mutant}: a deliberately broken variant of the overlay"));
         }
         fact("cluster", cluster(run, &header.provider));
         for (what, found) in &run.found {

@@ -60,7 +60,7 @@ fn every_citation_links_to_its_passage() {
     let cited = loaded.json("cited");
     let cited = cited.as_array().unwrap();
     for one in cited {
-        assert!(one["says"].as_str().is_some_and(|says| says.contains("Written in")), "{one}");
+        assert!(one["says"].as_str().is_some_and(|says| says.contains("Source: ")), "{one}");
     }
     for within in ["failures", "scenario failed"] {
         assert!(cited.iter().any(|one| one["within"] == *within), "no citation within {within}: {cited:?}");
@@ -189,7 +189,7 @@ fn a_search_says_how_much_was_searched_and_where_the_rest_is() {
         document.body.dataset.searched = JSON.stringify(seen);";
     let loaded = load(script);
     let seen = loaded.json("searched");
-    assert_eq!(seen["output"], "0 lines in 0 files of what this report holds");
+    assert_eq!(seen["output"], "0 lines in 0 files (some files are shortened)");
     let states = serde_json::json!([true, { "open": false, "hidden": false }, { "open": true, "hidden": false }]);
     assert_eq!(serde_json::json!([seen["idle"], seen["found"], seen["none"]]), states);
     let parts = seen["parts"].as_array().unwrap();

@@ -103,13 +103,29 @@ fn a_link_to_a_skipped_scenario_opens_the_table_that_says_why() {
     assert_eq!(seen, expected);
 }
 
-fn the_first_failure_is_on_the_first_screen() {
-    let script = "(() => { const box = document.querySelector('.failures .what').getBoundingClientRect(); return \
-                  { top: box.top, bottom: box.bottom, high: innerHeight, says: text('.failures .what') }; })()";
-    let seen = seen(&records(), &["--window-size=1280,800"], script);
-    assert!(seen["high"].as_f64().unwrap() <= 800.0, "{seen}");
-    assert!(seen["top"].as_f64().unwrap() > 0.0 && seen["bottom"].as_f64().unwrap() <= 800.0, "{seen}");
-    assert!(seen["says"].as_str().unwrap().starts_with("Failed: With cluster-node-timeout 5000"), "{seen}");
+/// A script that tells, for each selector, whether its first element lies wholly within the first 800 pixels.
+fn on_first_screen(selectors: &[&str]) -> String {
+    format!(
+        "{selectors:?}.map((what) => document.querySelector(what).getBoundingClientRect()).map((box) => box.height > 0 \
+         && box.bottom <= 800)"
+    )
+}
+
+fn the_first_screen_has_the_verdict_the_failures_and_both_timelines() {
+    let script = on_first_screen(&["h1", ".overview .lane .injected", ".failures", ".tracks rect.fault"]);
+    assert_eq!(seen(&records(), &["--window-size=1280,800"], &script), serde_json::json!([true, true, true, true]));
+}
+
+fn the_first_screen_of_a_passed_run_has_the_verdict_and_a_timeline() {
+    let mut records = records();
+    for record in &mut records {
+        if let Event::ScenarioFinished { observations, verdict, .. } = &mut record.event {
+            observations.checks.iter_mut().for_each(|check| check.outcome = Outcome::Passed);
+            *verdict = observations.judge();
+        }
+    }
+    let script = on_first_screen(&[".verdict .badge.passed", ".overview .passed .duration", ".lane .injected"]);
+    assert_eq!(seen(&records, &["--window-size=1280,800"], &script), serde_json::json!([true, true, true]));
 }
 
 /// In the dark scheme, text and charts have enough contrast.
@@ -135,7 +151,8 @@ pub fn tests() -> Vec<live_test::Test> {
         a_run_that_died_in_its_set_up_says_why_on_its_first_screen,
         repetitions_that_differ_stand_side_by_side_and_lead_to_their_scenarios,
         a_link_to_a_skipped_scenario_opens_the_table_that_says_why,
-        the_first_failure_is_on_the_first_screen,
+        the_first_screen_has_the_verdict_the_failures_and_both_timelines,
+        the_first_screen_of_a_passed_run_has_the_verdict_and_a_timeline,
         a_dark_scheme_is_dark_and_can_be_read,
     ];
     // A browser keeps a processor busy.
