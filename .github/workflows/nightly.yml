@@ -18,15 +18,15 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: ./.github/actions/run
-        with: {command: install}
+        with: {command: install, version: source}
   # The default run passes an ordinary application, and names each of its planted defects.
   planted-defects:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: sudo apt-get update && sudo apt-get install --yes python3-psycopg2 python3-redis
       - run: cargo build -p gauntlet
       - run: sudo scenarios/tests/deployments/notes/verify target/debug/gauntlet
@@ -41,9 +41,9 @@ jobs:
         chart: [coredns, gitea, nats, postgresql, redis-ha, traefik, valkey, vault]
         variant: [default, ha]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: ./.github/actions/run
-        with: {command: install}
+        with: {command: install, version: source}
       - name: Install the tools that build images from packages
         run: |
           sudo apt-get update && sudo apt-get install --yes debian-archive-keyring mmdebstrap
@@ -55,7 +55,7 @@ jobs:
       - if: always()
         run: sudo chown -R "$USER" reports
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: gauntlet-chart-${{ matrix.chart }}-${{ matrix.variant }}
           path: reports
@@ -65,7 +65,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" kind/experiments
   # Every overlay as a whole, on embedded clusters. Those that are meant to fail are left out: gorax/printed,
   # kosmos/printed and guestbook/tutorial.
@@ -106,6 +106,7 @@ jobs:
     with:
       gauntlet: ${{ github.repository }}
       gauntlet-ref: ${{ github.sha }}
+      version: source
       args: ${{ matrix.system }} --overlay ${{ matrix.overlay }} ${{ inputs.args }}
       shards: ${{ matrix.shards || 1 }}
       artifact: gauntlet-embedded-${{ matrix.system }}-${{ matrix.overlay }}
@@ -121,6 +122,7 @@ jobs:
     with:
       gauntlet: ${{ github.repository }}
       gauntlet-ref: ${{ github.sha }}
+      version: source
       args: ${{ matrix.system }} --pull missing ${{ inputs.args }}
       shards: 2
       artifact: gauntlet-official-images-${{ matrix.system }}
@@ -130,7 +132,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - name: Allow user namespaces, which AppArmor denies to the ordinary users of tests
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: >-
@@ -152,7 +154,7 @@ jobs:
           [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, pinboard, volundr, voting]
         shard: [1/4, 2/4, 3/4, 4/4]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - name: Install the Kyverno CLI, which mutants of policies need
         run: |
           conda create --yes --prefix "$RUNNER_TEMP/kyverno" --override-channels --channel conda-forge kyverno-cli
@@ -160,6 +162,7 @@ jobs:
       - uses: ./.github/actions/run
         with:
           command: audit
+          version: source
           args: ${{ matrix.system }}
           shard: ${{ matrix.shard }}
           artifact: gauntlet-audit-${{ matrix.system }}
@@ -174,10 +177,11 @@ jobs:
         system:
           [catalog, cordum, gorax, guestbook, kosmos, kosmos-control-plane, ledger, nexus, pinboard, volundr, voting]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - uses: ./.github/actions/run
         with:
           command: merge
+          version: source
           artifact: gauntlet-audit-${{ matrix.system }}
   # The README's commands on the Debian releases that it lists. The other jobs run on Ubuntu.
   debian:
@@ -189,14 +193,14 @@ jobs:
         suite: [bookworm, trixie]
         command: [run, test]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - name: Allow user namespaces, which AppArmor denies to the ordinary users of tests
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: >-
           sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup"
           .ci/clean-root --suite ${{ matrix.suite }} ${{ matrix.command }}
       - if: always() && matrix.command == 'run'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: gauntlet-debian-${{ matrix.suite }}
           path: reports
@@ -206,12 +210,12 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 150
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       - run: sudo env "PATH=$PATH" "CARGO_HOME=$HOME/.cargo" "RUSTUP_HOME=$HOME/.rustup" .ci/vm/run
       - if: always()
         run: sudo chown -R "$USER" target/vm/results
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: gauntlet-virtual-machine
           path: target/vm/results
@@ -233,6 +237,7 @@ jobs:
     with:
       gauntlet: ${{ github.repository }}
       gauntlet-ref: ${{ github.sha }}
+      version: source
       args: ${{ matrix.system }} --cluster kind ${{ inputs.args }}
       kubernetes: '["${{ matrix.kubernetes }}"]'
       shards: 2

@@ -16,7 +16,9 @@ on:
         type: string
         default: main
       version:
-        description: The release of Gauntlet to use, for example v0.1.0; by default it is built from source
+        description:
+          The release to install, such as v0.1.0, or `source` to build Gauntlet. The default is the release with the
+          version that `gauntlet-ref` has
         type: string
         default: ""
       args:
@@ -47,7 +49,7 @@ on:
 permissions:
   contents: read
 jobs:
-  # Builds once, and the other jobs find the program in the cache.
+  # Checks the inputs. With `version: source`, this job builds Gauntlet once, and the other jobs find it in the cache.
   prepare:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -60,7 +62,7 @@ jobs:
         run: |
           [[ $SHARDS =~ ^[1-9][0-9]*$ ]] || { echo "error: 'shards' is no whole number above 0" >&2; exit 2; }
           echo "list=[$(seq --separator , "$SHARDS")]" >> "$GITHUB_OUTPUT"
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           repository: ${{ inputs.gauntlet }}
           ref: ${{ inputs.gauntlet-ref }}
@@ -81,13 +83,14 @@ jobs:
         kubernetes: ${{ fromJSON(inputs.kubernetes) }}
         shard: ${{ fromJSON(needs.prepare.outputs.shards) }}
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           repository: ${{ inputs.gauntlet }}
           ref: ${{ inputs.gauntlet-ref }}
           path: .gauntlet
-      - uses: ./.gauntlet/.github/actions/run
+      - id: gauntlet
+        uses: ./.gauntlet/.github/actions/run
         with:
           repository: ${{ inputs.gauntlet }}
           version: ${{ inputs.version }}
@@ -97,13 +100,13 @@ jobs:
           history: ${{ inputs.history }}
           cache: ${{ inputs.cache }}
       - name: Publish the JUnit report
-        if: always() && inputs.shards == 1
-        uses: mikepenz/action-junit-report@v5
+        if: always() && steps.gauntlet.outputs.junit-file && inputs.shards == 1
+        uses: mikepenz/action-junit-report@d9f48fc87bc235f7e214acf696ca5abc0a986f16 # v6.4.2
         with:
-          report_paths: gauntlet-reports/*/junit.xml
+          report_paths: ${{ steps.gauntlet.outputs.junit-file }}
           # A separate check run would need a permission that callers may not have.
           annotate_only: true
-          # The step before has already failed the job if a promise failed.
+          # The step before has already failed the job if a check failed.
           fail_on_failure: false
   merge:
     needs: [prepare, run]
@@ -115,12 +118,13 @@ jobs:
       matrix:
         kubernetes: ${{ fromJSON(inputs.kubernetes) }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           repository: ${{ inputs.gauntlet }}
           ref: ${{ inputs.gauntlet-ref }}
           path: .gauntlet
-      - uses: ./.gauntlet/.github/actions/run
+      - id: gauntlet
+        uses: ./.gauntlet/.github/actions/run
         with:
           command: merge
           repository: ${{ inputs.gauntlet }}
@@ -128,9 +132,9 @@ jobs:
           artifact: ${{ inputs.artifact }}${{ matrix.kubernetes && '-' }}${{ matrix.kubernetes }}
           history: ${{ inputs.history }}
       - name: Publish the JUnit report
-        if: always()
-        uses: mikepenz/action-junit-report@v5
+        if: always() && steps.gauntlet.outputs.junit-file
+        uses: mikepenz/action-junit-report@d9f48fc87bc235f7e214acf696ca5abc0a986f16 # v6.4.2
         with:
-          report_paths: gauntlet-reports/*/junit.xml
+          report_paths: ${{ steps.gauntlet.outputs.junit-file }}
           annotate_only: true
           fail_on_failure: false

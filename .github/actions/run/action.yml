@@ -1,16 +1,15 @@
 # Runs Gauntlet on a deployment of the repository that uses this. docs/guide/ci.md has examples.
-#   - uses: actions/checkout@v5
-#   - uses: OWNER/gauntlet/.github/actions/run@main
+#   - uses: OWNER/gauntlet/.github/actions/run@v0.1.0
 #     with: {args: deploy/overlays/production --fail-fast}
 # Inputs reach steps.sh only through the environment, so none is read as a script.
 name: gauntlet
-description: Deploys manifests on a cluster, breaks them on purpose, and fails when a promise failed
+description: Deploys manifests to a test cluster, injects faults, and fails if a check fails
 inputs:
   command:
     description: One of run, audit, merge (the shards of earlier jobs) and install (only puts gauntlet on the PATH)
     default: run
   args:
-    description: The deployment and any options of the command, with quotes as in a shell; nothing is expanded
+    description: The arguments of the command, quoted as in a shell. Variables and wildcards are not expanded
     default: ""
   shard:
     description: The part that this job runs, for example 2/4
@@ -28,11 +27,27 @@ inputs:
     description: Where the run's directory is created
     default: gauntlet-reports
   version:
-    description: The release of Gauntlet to use, for example v0.1.0; by default it is built from source
+    description:
+      The release to install, such as v0.1.0, or `source` to build Gauntlet. The default is the release with the
+      version of this action
     default: ""
   repository:
     description: The repository of that release, as OWNER/NAME; by default the one that this action is from
     default: ""
+outputs:
+  verdict:
+    description: The result of the command, which is passed, failed or inconclusive
+    value: ${{ steps.run.outputs.verdict }}
+  exit-code:
+    description:
+      The exit code, which is 0 (passed), 1 (failed), 2 (invalid input), 3 (inconclusive) or 130 (interrupted)
+    value: ${{ steps.run.outputs.exit-code }}
+  report-directory:
+    description: The directory with the reports of this run. Empty if Gauntlet wrote none
+    value: ${{ steps.run.outputs.report-directory }}
+  junit-file:
+    description: The path of the JUnit report. Empty if Gauntlet wrote none
+    value: ${{ steps.run.outputs.junit-file }}
 runs:
   using: composite
   steps:
@@ -49,29 +64,28 @@ runs:
         INPUT_REPORT: ${{ inputs.report }}
       run: bash "$GITHUB_ACTION_PATH/steps.sh" plan
 
-    - name: Fetch Gauntlet
-      if: inputs.version != ''
+    - name: Install Gauntlet
+      if: inputs.version != 'source'
       shell: bash
       env:
-        GH_TOKEN: ${{ github.token }}
-        VERSION: ${{ inputs.version }}
-        REPOSITORY: ${{ inputs.repository || github.action_repository || github.repository }}
-      run: bash "$GITHUB_ACTION_PATH/steps.sh" fetch
+        INPUT_VERSION: ${{ inputs.version }}
+        INPUT_REPOSITORY: ${{ inputs.repository || github.action_repository || github.repository }}
+      run: bash "$GITHUB_ACTION_PATH/steps.sh" install_release
     - name: Restore the build
       id: build
-      if: inputs.version == ''
-      uses: actions/cache/restore@v4
+      if: inputs.version == 'source'
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ runner.temp }}/gauntlet/bin/gauntlet
         key: ${{ steps.plan.outputs.build-key }}
     - name: Build Gauntlet
-      if: inputs.version == '' && steps.build.outputs.cache-hit != 'true'
+      if: inputs.version == 'source' && steps.build.outputs.cache-hit != 'true'
       shell: bash
       run: bash "$GITHUB_ACTION_PATH/steps.sh" build
     # At once: actions/cache itself saves only at the end of a job that has passed.
     - name: Save the build
-      if: inputs.version == '' && steps.build.outputs.cache-hit != 'true'
-      uses: actions/cache/save@v4
+      if: inputs.version == 'source' && steps.build.outputs.cache-hit != 'true'
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ runner.temp }}/gauntlet/bin/gauntlet
         key: ${{ steps.plan.outputs.build-key }}
@@ -88,7 +102,7 @@ runs:
     - name: Restore the programs
       id: programs
       if: steps.plan.outputs.cache == 'true'
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ runner.temp }}/gauntlet/programs.tar
         key: ${{ steps.plan.outputs.programs-prefix }}
@@ -96,7 +110,7 @@ runs:
     - name: Restore the images
       id: images
       if: steps.plan.outputs.cache == 'true'
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ runner.temp }}/gauntlet/images.tar
         key: ${{ steps.plan.outputs.images-key }}
@@ -106,7 +120,7 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/steps.sh" unpack
     - name: Download the shards
       if: inputs.command == 'merge'
-      uses: actions/download-artifact@v5
+      uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
       with:
         pattern: ${{ inputs.artifact }}.shard-*
         path: ${{ runner.temp }}/gauntlet/shards
@@ -117,6 +131,7 @@ runs:
       shell: bash
       env:
         CLUSTER: ${{ steps.plan.outputs.cluster }}
+        INPUT_REPORT: ${{ inputs.report }}
       run: exec bash "$GITHUB_ACTION_PATH/steps.sh" run
     - name: Clean up
       if: always() && steps.run.outputs.started && steps.plan.outputs.cluster
@@ -128,7 +143,7 @@ runs:
 
     - name: Restore the history
       if: ${{ !cancelled() && steps.run.outputs.started && steps.plan.outputs.history == 'true' }}
-      uses: actions/cache/restore@v4
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ runner.temp }}/gauntlet/history
         key: gauntlet-history/${{ inputs.artifact }}/${{ github.run_id }}-${{ github.run_attempt }}
@@ -142,13 +157,13 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/steps.sh" add_to_history
     - name: Save the history
       if: ${{ !cancelled() && steps.history.outputs.added }}
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ runner.temp }}/gauntlet/history
         key: gauntlet-history/${{ inputs.artifact }}/${{ github.run_id }}-${{ github.run_attempt }}
     - name: Upload the reports
       if: always() && steps.run.outputs.started
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
       with:
         name: ${{ steps.plan.outputs.artifact }}
         path: ${{ inputs.report }}
@@ -166,13 +181,13 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/steps.sh" pack
     - name: Save the programs
       if: ${{ !cancelled() && steps.packed.outputs.programs-key }}
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ runner.temp }}/gauntlet/programs.tar
         key: ${{ steps.packed.outputs.programs-key }}
     - name: Save the images
       if: ${{ !cancelled() && steps.packed.outputs.images }}
-      uses: actions/cache/save@v4
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ${{ runner.temp }}/gauntlet/images.tar
         key: ${{ steps.plan.outputs.images-key }}

@@ -17,6 +17,11 @@ output() { echo "$1=$2" >> "$GITHUB_OUTPUT"; }
 digest() { sha256sum | cut --characters 1-32; }
 refuse() { echo "error: $1" >&2; exit 2; }
 
+# Saves the files at these URLs in $work.
+download() {
+  curl --fail --fail-early --silent --show-error --location --retry 3 --output-dir "$work" --remote-name-all "$@"
+}
+
 architecture() {
   case "$(uname -m)" in
     x86_64) echo amd64 ;;
@@ -55,10 +60,11 @@ plan() {
     previous=$word
   done
   case $INPUT_COMMAND in
-    run | audit) [ ${#words[@]} != 0 ] || refuse "'args' names no deployment" ;;
+    run) ;;
+    audit) [ ${#words[@]} != 0 ] || refuse "'args' must name the system to audit" ;;
     merge) cluster='' words+=("$work/shards") ;;
     install) cluster='' ;;
-    *) refuse "'command' is none of run, audit, merge and install" ;;
+    *) refuse "'command' must be run, audit, merge or install" ;;
   esac
   # Later steps upload and cache that directory, and would follow a link that a pull request has put there.
   if [[ $INPUT_REPORT != /* ]] && { [ -n "$(git ls-files -- "$INPUT_REPORT" 2> /dev/null)" ] ||
@@ -93,13 +99,18 @@ plan() {
   output images-key "gauntlet-images/$platform/$INPUT_ARTIFACT/$week"
 }
 
-fetch() {
-  local archive
+# Downloads the archive that packaging/release builds, verifies its checksum, and unpacks the program.
+install_release() {
+  local version archive url expected
+  version=${INPUT_VERSION:-v$(sed --quiet 's/^version = "\(.*\)"$/\1/p' "$sources/Cargo.toml")}
+  [[ $version =~ ^v[0-9][0-9A-Za-z.+-]*$ ]] || refuse "'version' must be a release, such as v0.1.0, or 'source'"
   archive=gauntlet-linux-$(architecture).tar.gz
-  cd "$work"
-  gh release download "$VERSION" --repo "$REPOSITORY" --pattern "$archive" --pattern "$archive.sha256" --clobber
-  sha256sum --check "$archive.sha256"
-  tar --extract --file "$archive" --directory bin gauntlet
+  url=$GITHUB_SERVER_URL/$INPUT_REPOSITORY/releases/download/$version/$archive
+  download "$url" "$url.sha256" ||
+    refuse "cannot download $url or its checksum. Set 'version' to a published release, or to 'source'"
+  expected=$(cut --delimiter ' ' --fields 1 "$work/$archive.sha256")
+  [ "$(sha256sum < "$work/$archive")" = "$expected  -" ] || refuse "$archive does not match its published checksum"
+  tar --extract --file "$work/$archive" --directory "$work/bin" gauntlet
   "$program" --version
 }
 
@@ -114,20 +125,53 @@ build() {
 install_kind() {
   local file
   file=kind-linux-$(architecture)
+  download "https://github.com/kubernetes-sigs/kind/releases/download/$KIND_VERSION/$file"{,.sha256sum}
   cd "$work"
-  curl --fail --silent --show-error --location --retry 3 --remote-name-all \
-    "https://github.com/kubernetes-sigs/kind/releases/download/$KIND_VERSION/$file"{,.sha256sum}
   sha256sum --check "$file.sha256sum"
   install "$file" bin/kind
 }
 
+# Runs Gauntlet, sets the action's outputs, and exits with Gauntlet's exit code.
 run() {
-  local arguments
+  local arguments earlier child code=0
   mapfile -d '' arguments < "$work/arguments"
   if [ "${arguments[-1]}" = --summary ]; then arguments+=("$GITHUB_STEP_SUMMARY"); fi
   choose_user
+  earlier=$(printf '%s\n' "$INPUT_REPORT"/*/)
   output started true
-  exec "${as_root[@]}" "$program" "${arguments[@]}"
+  # A cancelled job signals only this shell, which passes the signal on so that Gauntlet removes its clusters.
+  # Without `env`, a command in the background would ignore SIGINT.
+  env --default-signal=INT "${as_root[@]}" "$program" "${arguments[@]}" &
+  child=$!
+  trap 'kill -INT "$child" || true' INT
+  trap 'kill -TERM "$child" || true' TERM
+  # A signal ends `wait` while Gauntlet is still cleaning up.
+  while [ -e "/proc/$child" ]; do wait "$child" || true; done
+  wait "$child" || code=$?
+  output_result "$code"
+  output_reports "$earlier"
+  return "$code"
+}
+
+output_result() {
+  output exit-code "$1"
+  case $1 in
+    0) output verdict passed ;;
+    1) output verdict failed ;;
+    *) output verdict inconclusive ;;
+  esac
+}
+
+# Finds the newest directory of reports. The argument lists the directories that existed before the run.
+output_reports() {
+  local directory newest=''
+  for directory in "$INPUT_REPORT"/*/; do
+    if grep --quiet --fixed-strings --line-regexp -- "$directory" <<< "$1"; then continue; fi
+    if [[ -z $newest || $directory -nt $newest ]]; then newest=${directory%/}; fi
+  done
+  [ -n "$newest" ] || return 0
+  output report-directory "$newest"
+  if [ -f "$newest/junit.xml" ]; then output junit-file "$newest/junit.xml"; fi
 }
 
 # Returns root's files to the runner's user, and removes the clusters of a run that was killed.

@@ -1,8 +1,11 @@
-//! The shell steps of the action run with a fake program, and the CLI accepts the arguments that they pass.
+//! Tests of the GitHub action. Its shell steps run with a fake program, and install a release from a local server.
 
-use crate::support::{Ended, Place, ended, root};
+use crate::support::{Ended, Place, assert_says, ended, root};
 use gauntlet_core::yaml;
 use serde_json::Value;
+use std::io::{BufRead, BufReader, Write};
+use std::net::TcpListener;
+use std::path::PathBuf;
 use std::process::Command;
 
 const ACTION: &str = ".github/actions/run/action.yml";
@@ -21,12 +24,20 @@ fn runner() -> Place {
     // A child writes them: a file that this process has had open for writing may be busy when it is executed.
     let script = r#"mkdir -p gauntlet/bin && cd gauntlet/bin && ln -s /bin/false sudo
         printf '%s\n' '#!/bin/sh' 'printf "%s|" "$@"' > gauntlet && chmod +x gauntlet"#;
-    assert!(Command::new("sh").args(["-ec", script]).current_dir(place.directory.path()).status().unwrap().success());
+    shell(&place, script);
     place
+}
+
+fn shell(place: &Place, script: &str) {
+    assert!(Command::new("sh").args(["-ec", script]).current_dir(place.directory.path()).status().unwrap().success());
 }
 
 /// Runs a shell step of the action, with the defaults for the other inputs.
 fn action_step(place: &Place, step: &str, inputs: &[(&str, &str)]) -> Ended {
+    ended(step_command(place, step, inputs).output().expect("bash starts"))
+}
+
+fn step_command(place: &Place, step: &str, inputs: &[(&str, &str)]) -> Command {
     let mut command = Command::new("bash");
     command.arg(root().join(".github/actions/run/steps.sh")).arg(step).current_dir(place.directory.path());
     for (name, input) in parsed(ACTION)["inputs"].as_object().expect("the action has inputs") {
@@ -36,7 +47,7 @@ fn action_step(place: &Place, step: &str, inputs: &[(&str, &str)]) -> Ended {
     command.env("PATH", format!("{}:/usr/bin:/bin", place.path("gauntlet/bin").display()));
     command.envs([("RUNNER_TEMP", "."), ("CLUSTER", "embedded"), ("GITHUB_PATH", "path")]);
     command.envs([("GITHUB_OUTPUT", "outputs"), ("GITHUB_STEP_SUMMARY", "summary")]);
-    ended(command.output().expect("bash starts"))
+    command
 }
 
 /// Asserts that the CLI has the command and the options that the fake program has printed.
@@ -58,6 +69,7 @@ fn the_action_passes_its_arguments_unexpanded() {
         ),
         ("run", "app --cluster kind", "2/4", "run|app|--cluster|kind|--report|out|--shard|2/4|", "cluster=kind"),
         ("audit", "shop", "2/4", "audit|shop|--report|out|--shard|2/4|", "artifact=gauntlet.shard-2"),
+        ("run", "", "", "run|--report|out|--summary|summary|", "cluster=embedded"),
         ("merge", "", "", "merge|./gauntlet/shards|--report|out|--summary|summary|", "artifact=gauntlet"),
     ] {
         let place = runner();
@@ -72,7 +84,7 @@ fn the_action_passes_its_arguments_unexpanded() {
 }
 
 fn the_action_refuses_invalid_inputs() {
-    for wrong in [("args", ""), ("args", "app 'open"), ("shard", "2"), ("command", "walk")] {
+    for wrong in [("args", "app 'open"), ("shard", "2"), ("command", "walk")] {
         assert_eq!(action_step(&runner(), "plan", &[wrong, ("args", "app")]).code, 2, "{wrong:?}");
     }
 }
@@ -81,9 +93,7 @@ fn the_action_refuses_a_report_directory_that_the_repository_has_prepared() {
     live_test::require_program("git");
     for script in ["ln -s /etc out", "mkdir -p out/reports && ln -s /etc out/reports/a && git init -q && git add out"] {
         let place = runner();
-        assert!(
-            Command::new("sh").args(["-ec", script]).current_dir(place.directory.path()).status().unwrap().success()
-        );
+        shell(&place, script);
         assert_eq!(action_step(&place, "plan", &[("args", "app"), ("report", "out/reports")]).code, 2, "{script}");
     }
 }
@@ -103,11 +113,92 @@ fn the_history_of_the_action_drops_its_oldest_run() {
     assert_eq!(["0", "1", "new"].map(has), [false, true, true]);
 }
 
+fn the_outputs_of_the_action_describe_the_run() {
+    let reports = "report-directory=out/new\njunit-file=out/new/junit.xml\n";
+    for (code, verdict, expected_reports) in
+        [(0, "passed", reports), (1, "failed", reports), (3, "inconclusive", reports), (2, "inconclusive", "")]
+    {
+        let place = runner();
+        place.write("out/earlier/junit.xml", "");
+        let writes = if expected_reports.is_empty() { "" } else { "mkdir out/new; touch out/new/junit.xml" };
+        shell(&place, &format!("printf '%s\\n' '#!/bin/sh' '{writes}' 'exit {code}' > gauntlet/bin/gauntlet"));
+        assert_eq!(action_step(&place, "plan", &[("report", "out")]).code, 0);
+        assert_eq!(action_step(&place, "run", &[("report", "out")]).code, code);
+        let outputs = std::fs::read_to_string(place.path("outputs")).unwrap();
+        assert!(outputs.ends_with(&format!("exit-code={code}\nverdict={verdict}\n{expected_reports}")), "{outputs}");
+    }
+}
+
+/// Serves the files below a directory on loopback, and returns the server's URL.
+fn serve(directory: PathBuf) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    std::thread::spawn(move || {
+        for mut client in listener.incoming().flatten() {
+            let lines = BufReader::new(&client).lines().map_while(Result::ok);
+            let head: String = lines.take_while(|line| !line.is_empty()).collect();
+            let path = head.split(' ').nth(1).unwrap_or_default().trim_start_matches('/');
+            let (status, body) =
+                std::fs::read(directory.join(path)).map_or(("404 Not Found", vec![]), |body| ("200 OK", body));
+            let head = format!("HTTP/1.1 {status}\r\ncontent-length: {}\r\nconnection: close\r\n\r\n", body.len());
+            let _ = client.write_all(&[head.into_bytes(), body].concat());
+        }
+    });
+    url
+}
+
+/// Moves the fake program into the files of a release, which are named as `packaging/release` names them.
+const RELEASE: &str = r#"mkdir -p "$release"
+    for archive in gauntlet-linux-amd64.tar.gz gauntlet-linux-arm64.tar.gz; do
+      tar --create --gzip --file "$release/$archive" --directory gauntlet/bin gauntlet
+      (cd "$release" && sha256sum "$archive" > "$archive.sha256")
+    done
+    rm gauntlet/bin/gauntlet
+    cd "$release""#;
+
+fn the_action_installs_a_release_only_if_its_checksum_matches() {
+    live_test::require_program("curl");
+    let current = concat!("v", env!("CARGO_PKG_VERSION"));
+    for (version, damage, code, expected) in [
+        ("", "", 0, "--version|"),
+        (current, "", 0, "--version|"),
+        (current, "for archive in *.gz; do echo >> $archive; done", 2, "does not match its published checksum"),
+        (current, "rm *.sha256", 2, "cannot download"),
+        ("v0.0.0", "", 2, "cannot download"),
+        ("../main", "", 2, "'version' must be a release"),
+    ] {
+        let place = runner();
+        shell(&place, &format!("release=server/owner/name/releases/download/{current}\n{RELEASE}\n{damage}"));
+        let mut step = step_command(&place, "install_release", &[("version", version), ("repository", "owner/name")]);
+        step.env("GITHUB_SERVER_URL", serve(place.path("server"))).env("no_proxy", "127.0.0.1");
+        assert_says(&ended(step.output().unwrap()), code, &[expected]);
+        assert_eq!(place.path("gauntlet/bin/gauntlet").exists(), code == 0, "{version} {damage}");
+    }
+}
+
+/// The owner of an action can move a tag to other code, but cannot change a commit.
+fn other_actions_are_pinned_to_a_commit_with_the_version_in_a_comment() {
+    let workflows = std::fs::read_dir(root().join(".github/workflows")).unwrap();
+    for file in workflows.map(|entry| entry.unwrap().path()).chain([root().join(ACTION)]) {
+        let text = std::fs::read_to_string(&file).unwrap();
+        let used = text.lines().filter_map(|line| line.trim_start_matches([' ', '-']).strip_prefix("uses: "));
+        for action in used.filter(|action| !action.starts_with("./")) {
+            let pinned = action.split_once('@').and_then(|(_, reference)| reference.split_once(" # v"));
+            let commit = pinned.map_or("", |(commit, _)| commit);
+            let is_commit = commit.len() == 40 && commit.bytes().all(|digit| digit.is_ascii_hexdigit());
+            assert!(is_commit, "{}: {action}", file.display());
+        }
+    }
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         the_action_passes_its_arguments_unexpanded,
         the_action_refuses_invalid_inputs,
         the_action_refuses_a_report_directory_that_the_repository_has_prepared,
         the_history_of_the_action_drops_its_oldest_run,
+        the_outputs_of_the_action_describe_the_run,
+        the_action_installs_a_release_only_if_its_checksum_matches,
+        other_actions_are_pinned_to_a_commit_with_the_version_in_a_comment,
     ]
 }
