@@ -45,6 +45,19 @@ jobs:
       - run: cargo doc --workspace --lib --no-deps --all-features --document-private-items
         env:
           RUSTDOCFLAGS: -D warnings -A rustdoc::private_intra_doc_links
+  # Builds the documentation's site and checks its links. The artifact is ready for GitHub Pages, but is not deployed.
+  site:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+      - uses: taiki-e/install-action@v2
+        with: {tool: 'mdbook@0.5.2,lychee@0.23.0'}
+      - run: .ci/site
+        env:
+          SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.sha }}
+      - uses: actions/upload-pages-artifact@v4
+        with: {path: target/site}
   # Known vulnerabilities are published without a change here, so this is not a part of .ci/run.
   advisories:
     runs-on: ubuntu-24.04

@@ -185,6 +185,26 @@ pub fn root() -> PathBuf {
     in_harness("..")
 }
 
+/// The Markdown files below a directory, without what was built and without those of the bundled systems.
+pub fn markdown_files(directory: &Path) -> Vec<PathBuf> {
+    let mut files = Vec::new();
+    let mut directories = vec![directory.to_owned()];
+    while let Some(directory) = directories.pop() {
+        // Only the owner of a run's directory may read it.
+        for entry in std::fs::read_dir(&directory).into_iter().flatten().flatten() {
+            let path = entry.path();
+            let is_left_out = [".git", "target", "scenarios/systems"].iter().any(|end| path.ends_with(end));
+            if path.is_dir() && !is_left_out {
+                directories.push(path);
+            } else if path.extension().is_some_and(|extension| extension == "md") {
+                files.push(path);
+            }
+        }
+    }
+    files.sort();
+    files
+}
+
 /// Asserts that a generated file has this text. With `GAUNTLET_BLESS` it writes the file first.
 pub fn assert_published(file: &Path, text: &str) {
     if std::env::var_os("GAUNTLET_BLESS").is_some() {

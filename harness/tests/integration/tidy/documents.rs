@@ -1,33 +1,12 @@
-//! The form of the documentation: table cells are short.
+//! The form of the documentation: table cells are short, and the site has every page.
 
-use std::path::PathBuf;
-
-use super::root;
+use crate::support::{markdown_files, root};
 
 /// What needs more words belongs in a paragraph or a list.
 const WORDS_PER_CELL: usize = 30;
 
-/// All Markdown files, without what was built and without those of the bundled systems.
-pub fn markdown_files() -> Vec<PathBuf> {
-    let mut files = Vec::new();
-    let mut directories = vec![root()];
-    while let Some(directory) = directories.pop() {
-        // Only the owner of a run's directory may read it.
-        for entry in std::fs::read_dir(&directory).into_iter().flatten().flatten() {
-            let path = entry.path();
-            let is_left_out = [".git", "target", "scenarios/systems"].iter().any(|end| path.ends_with(end));
-            if path.is_dir() && !is_left_out {
-                directories.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "md") {
-                files.push(path);
-            }
-        }
-    }
-    files
-}
-
 fn no_table_cell_has_more_than_thirty_words() {
-    let files = markdown_files();
+    let files = markdown_files(&root());
     assert!(files.len() > 50, "the documents were not found");
     let mut long = Vec::new();
     for file in files {
@@ -41,6 +20,17 @@ fn no_table_cell_has_more_than_thirty_words() {
     assert!(long.is_empty(), "a cell has more than {WORDS_PER_CELL} words in:\n{}", long.join("\n"));
 }
 
+/// mdBook leaves out a page that `SUMMARY.md` does not list, without a warning.
+fn every_page_is_in_the_navigation_of_the_site() {
+    let docs = root().join("docs");
+    let summary = std::fs::read_to_string(docs.join("SUMMARY.md")).unwrap();
+    let files = markdown_files(&docs);
+    let pages = files.iter().map(|file| file.strip_prefix(&docs).unwrap().display().to_string());
+    let missing: Vec<String> =
+        pages.filter(|page| page != "SUMMARY.md" && !summary.contains(&format!("]({page})"))).collect();
+    assert!(missing.is_empty(), "add these pages to docs/SUMMARY.md: {missing:#?}");
+}
+
 pub fn tests() -> Vec<live_test::Test> {
-    live_test::tests![no_table_cell_has_more_than_thirty_words]
+    live_test::tests![no_table_cell_has_more_than_thirty_words, every_page_is_in_the_navigation_of_the_site]
 }

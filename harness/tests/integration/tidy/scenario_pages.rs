@@ -5,8 +5,7 @@
 use gauntlet_core::Info;
 use gauntlet_core::scenario::ClusterNeed;
 
-use super::documents::markdown_files;
-use crate::support::{assert_published, root};
+use crate::support::{assert_published, markdown_files, root};
 
 const REFERENCE: &str = "docs/reference/scenarios";
 const HEADINGS: [&str; 4] = ["What it does", "Checks", "Example of a failure", "Limits"];
@@ -23,7 +22,7 @@ struct Page {
 }
 
 fn pages() -> Vec<Page> {
-    let files = markdown_files();
+    let files = markdown_files(&root());
     let page_of = |info: Info| {
         let name = info.name;
         let sources = root().join("harness");
