@@ -9,6 +9,7 @@ mod confinement;
 mod contract;
 mod defects;
 mod diff;
+mod documented_commands;
 mod experiment_files;
 mod experiments;
 mod faults;
@@ -39,6 +40,7 @@ fn main() -> std::process::ExitCode {
         systems::tests(),
         experiments::tests(),
         live::tests(),
+        documented_commands::tests(),
         faults::tests(),
         cleanup::tests(),
         agent::tests(),
