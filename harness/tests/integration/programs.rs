@@ -1,4 +1,4 @@
-//! Defects of a program. Each patch in `tests/programs/defects` plants one in the README's example,
+//! Defects of a program. Each patch in `tests/programs/defects` plants one in the example service,
 //! and names the check that must find it.
 
 use crate::support::{Ended, Place, ended, in_harness};

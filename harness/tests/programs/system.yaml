@@ -1,4 +1,4 @@
-# The example service of the README. Each patch in `defects` plants one defect in its program.
+# The example service in docs/example. Each patch in `defects` plants one defect in its program.
 name: notes
 title: Notes
 document: ../../../docs/guide/tutorial.md
