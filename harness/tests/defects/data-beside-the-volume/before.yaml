@@ -1,12 +1,12 @@
 # PostgreSQL keeps its data in /var/lib/postgresql/data, and the PVC is mounted elsewhere: a replaced pod is empty.
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: results}
+metadata: {name: db}
 spec:
-  serviceName: results
-  selector: {matchLabels: {app: results}}
+  serviceName: db
+  selector: {matchLabels: {app: db}}
   template:
-    metadata: {labels: {app: results}}
+    metadata: {labels: {app: db}}
     spec:
       containers:
         - name: postgres
@@ -20,5 +20,5 @@ spec:
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: results}
-spec: {selector: {app: results}, ports: [{port: 5432}]}
+metadata: {name: db}
+spec: {selector: {app: db}, ports: [{port: 5432}]}
