@@ -243,7 +243,7 @@ fn sources(deployment: OverlayContract<'_>, network: &Network, more: &Additions)
     let unknown = |name: String, who: ProbeIdentity| Source { name, known_as: None, who };
     let strangers = namespaces(deployment).into_iter().map(|namespace| Source {
         known_as: namespace_wide_peer(network, namespace),
-        ..inconclusive(stranger_name(namespace), ProbeIdentity::Stranger(namespace.to_owned()))
+        ..unknown(stranger_name(namespace), ProbeIdentity::Stranger(namespace.to_owned()))
     });
     let foreign = std::iter::once(unknown(FOREIGN_NAME.to_owned(), ProbeIdentity::Foreign));
     let imitators = worth_imitating_as_source(deployment, network, more)
