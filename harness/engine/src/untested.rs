@@ -12,7 +12,7 @@ check_kinds! {
 
 findings! {
     NotTested { subject: String, why: Finding, expected_because: Option<String> } = "not-tested" => {
-        let expected_because = expected_because.as_ref().map_or(String::new(), |reason| format!(" (expected: {reason})"));
+        let expected_because = expected_because.as_ref().map_or(String::new(), |why| format!(" (expected: {why})"));
         format!("{subject} is not tested{expected_because}: {why}")
     };
 }

@@ -11,8 +11,10 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 findings! {
-    SelectsNone { effect: Option<String> } = "selects-none"
-        => format!("it selects no pods{}", effect.as_ref().map(|effect| format!(", while {effect}")).unwrap_or_default());
+    SelectsNone { effect: Option<String> } = "selects-none" => match effect {
+        Some(effect) => format!("it selects no pods, while {effect}"),
+        None => "it selects no pods".to_owned(),
+    };
 }
 
 impl<'a> Lint<'a, '_> {

@@ -526,7 +526,8 @@ fn hooks_dropped_by_stubs_are_reported() {
              spec: {{containers: [{{name: x, image: shop/web, lifecycle: {hooks}}}]}}}}}}}}\n"
         );
         let remarks = with_stubs(&text).1;
-        let is_about_hooks = |finding: &Finding| matches!(finding.read(), Some(HiddenByStubs { with_hooks, .. }) if *with_hooks == ["web"]);
+        let is_about_hooks =
+            |finding: &Finding| finding.read::<HiddenByStubs>().is_some_and(|hidden| hidden.with_hooks == ["web"]);
         assert_eq!(remarks.iter().any(is_about_hooks), is_reported, "{hooks}: {remarks:?}");
     }
 }
@@ -548,7 +549,8 @@ fn server_sidecar_in_a_job_is_reported() {
     ] {
         let output = remarks(beside);
         let proxy = JobSidecar { job: "report".into(), container: "proxy".into() };
-        let is_about_sidecar = |finding: &Finding| matches!(finding.read(), Some(HiddenByStubs { sidecars, .. }) if sidecars.contains(&proxy));
+        let is_about_sidecar =
+            |finding: &Finding| finding.read::<HiddenByStubs>().is_some_and(|hidden| hidden.sidecars.contains(&proxy));
         assert_eq!(output.iter().any(is_about_sidecar), is_reported, "{beside}: {output:?}");
     }
 }

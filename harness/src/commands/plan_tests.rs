@@ -132,7 +132,8 @@ impl Sample {
         if let Some(workload) =
             Manifests::new(&manifests).workloads.iter().find(|workload| workload.initial_replicas() > 0)
         {
-            let entry = json!({"name": workload.name, "kind": workload.kind, "namespace": workload.namespace, "labels": workload.labels()});
+            let entry = json!({"name": workload.name, "kind": workload.kind,
+                "namespace": workload.namespace, "labels": workload.labels()});
             all.push(json!({"workloads": [entry]}));
         }
         if let Some(endpoint) = endpoints(&self.objects).iter().find(|endpoint| !endpoint.is_outside()) {

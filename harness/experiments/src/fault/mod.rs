@@ -125,7 +125,9 @@ faults! {
         => Injection::of(measured(ctx, &resolved.workloads).await?.iter().map(scale_down::fault));
     /// The autoscalers of these workloads see a usage just below the targets that the contract promises.
     LoadBelowTarget(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
-        => Injection::of(measured(ctx, &resolved.workloads).await?.iter().filter_map(|hpa| thresholds::fault(ctx, hpa)));
+        => Injection::of(
+            measured(ctx, &resolved.workloads).await?.iter().filter_map(|hpa| thresholds::fault(ctx, hpa))
+        );
     /// Replaces the certificate in this Secret. One that the run has not issued gets a further certificate at its end.
     RenewCertificate(secret: String): OTHER.at_once()
         => Injection::of(certificate::secrets::renewed(ctx, secret).await?);

@@ -22,7 +22,8 @@ findings! {
     pub InManifests { findings: BTreeMap<String, Vec<Finding>> } = "in-manifests"
         => by_name(findings)
         => "{finding}";
-    ExpectedFindingAbsent { id: String } = "expected-finding-absent" => format!("{id} is expected to fail, but matches no finding");
+    ExpectedFindingAbsent { id: String } = "expected-finding-absent"
+        => format!("{id} is expected to fail, but matches no finding");
 }
 
 pub struct Manifests;

@@ -214,9 +214,8 @@ fn restarted_container_is_stopped_until_released() {
     assert!(matches!(released, Response::Released { ran_ms: ..10_000 }), "{released:?}");
     assert_eq!(node.ask(&Request::Release(node.container("a"))), Response::NotInEffect);
     await_state(second.pid, 'S');
-    assert!(
-        matches!(node.ask(&Request::Crash(node.container("b"))), Response::Failed(why) if why.contains("container main"))
-    );
+    let response = node.ask(&Request::Crash(node.container("b")));
+    assert!(matches!(response, Response::Failed(why) if why.contains("container main")));
 }
 
 /// Returns a pod that is partitioned, and the stopped replacement of a crashed one.

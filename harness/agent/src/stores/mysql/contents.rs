@@ -22,11 +22,14 @@ const DENIED: [u16; 2] = [1044, 1142];
 pub async fn seed(cycle: u32) -> Result<()> {
     let mut connection = connect().await?;
     let databases: Vec<String> = connection.query(DATABASES).await?;
+    let is_denied = |error: &anyhow::Error| match error.downcast_ref() {
+        Some(Error::Server(refusal)) => DENIED.contains(&refusal.code),
+        _ => false,
+    };
     for (name, cycle) in databases.iter().zip(cycle..) {
         connection.query_drop(format!("USE {}", quoted(name))).await?;
         match fill_database(&mut connection, cycle).await {
-            Err(error) if matches!(error.downcast_ref(), Some(Error::Server(refusal)) if DENIED.contains(&refusal.code)) =>
-                {}
+            Err(error) if is_denied(&error) => {}
             written => written.with_context(|| format!("{name} cannot be written"))?,
         }
     }

@@ -100,7 +100,7 @@ async fn may_publish(client: &Client, subject: String) -> Result<()> {
     let is_allowed = tokio::select! {
         Some(_) = echo.next() => true,
         answer = timeout(ANSWERS_WITHIN, client.request(subject.clone(), "".into())) => {
-            answer.is_ok_and(|response| response.err().is_none_or(|error| error.kind() == RequestErrorKind::NoResponders))
+            answer.is_ok_and(|reply| reply.err().is_none_or(|error| error.kind() == RequestErrorKind::NoResponders))
         }
     };
     ensure!(is_allowed, "the user may not publish to {subject}");

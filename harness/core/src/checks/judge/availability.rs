@@ -18,7 +18,8 @@ check_kinds! {
 }
 
 findings! {
-    AllTolerated = "all-tolerated" => "nearly all requests fell into a tolerated outage, so their failures and latency say nothing";
+    AllTolerated = "all-tolerated"
+        => "nearly all requests fell into a tolerated outage, so their failures and latency say nothing";
     OutageTolerated { us: u64, reason: String, otherwise: Finding } = "tolerated-outage"
         => format!("an outage of {} is tolerated, since {reason}; otherwise {otherwise}", seconds(*us));
 }

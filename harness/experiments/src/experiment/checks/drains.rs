@@ -10,7 +10,8 @@ use gauntlet_core::contract::objective::Drain;
 use gauntlet_core::{Subject, check_kinds};
 
 check_kinds! {
-    REQUESTS_NOT_INTERRUPTED = "requests-not-interrupted", "pods of {subject} finish in-flight requests before they terminate";
+    REQUESTS_NOT_INTERRUPTED = "requests-not-interrupted",
+        "pods of {subject} finish in-flight requests before they terminate";
 }
 
 /// What the contract promises of drains in this overlay.
