@@ -231,7 +231,7 @@ fn passed_headline(run: &RunModel) -> String {
         (passing.len(), "check"),
         (expected_failures, "expected failure"),
         (run.warnings().len(), "warning"),
-        (coverage::gaps(run).len(), "gap"),
+        (coverage::gaps(run).len(), "untested part"),
     ];
     let counts: Vec<String> =
         counts.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| plural(count, noun)).collect();
