@@ -49,9 +49,9 @@ jobs:
           sudo apt-get update && sudo apt-get install --yes debian-archive-keyring mmdebstrap
           conda create --yes --prefix "$RUNNER_TEMP/mamba" --override-channels --channel conda-forge micromamba
           sudo install "$RUNNER_TEMP/mamba/bin/micromamba" /usr/local/bin/
-      - run: sudo env "PATH=$PATH" scenarios/charts/run gauntlet ${{ matrix.chart }} ${{ matrix.variant }} --summary summary.md
+      - run: sudo env "PATH=$PATH" scenarios/charts/run gauntlet ${{ matrix.chart }} ${{ matrix.variant }} -o json > result.json
       - name: Each confirmed defect must still be found
-        run: test -s summary.md && ! grep --ignore-case 'expected to fail, but passed' summary.md
+        run: scenarios/charts/defects-found ${{ matrix.chart }} ${{ matrix.variant }} result.json
       - if: always()
         run: sudo chown -R "$USER" reports
       - if: always()

@@ -32,7 +32,10 @@ extraDeploy:
                 - {name: POSTGRES_PASSWORD, value: trial-password}
                 - {name: PGDATA, value: /var/lib/postgresql/data/gitea}
               ports: [{containerPort: 5432}]
-              readinessProbe: {exec: {command: [pg_isready, -h, localhost, -U, gitea]}, periodSeconds: 2}
+              readinessProbe:
+                exec: {command: [pg_isready, -h, localhost, -U, gitea]}
+                periodSeconds: 2
+                timeoutSeconds: 5
               volumeMounts: [{name: data, mountPath: /var/lib/postgresql/data}]
       volumeClaimTemplates:
         - metadata: {name: data}
