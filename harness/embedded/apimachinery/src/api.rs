@@ -17,18 +17,19 @@ pub trait Api: Send + Sync {
 
     async fn create(&self, resource: &GroupResource, object: &Value) -> Result<Object>;
 
-    /// Replaces an object, or with the `subresource` `status` only that.
-    /// It conflicts if its `resourceVersion` is stale.
+    /// Replaces an object, or only its status if `subresource` is `status`. Fails with a conflict if the
+    /// `resourceVersion` is stale.
     async fn update(&self, resource: &GroupResource, subresource: &str, object: &Value) -> Result<Object>;
 
-    /// Deletes an object without a grace period. It conflicts if another object has its name by now.
+    /// Deletes an object without a grace period. Fails with a conflict if another object now has the same name.
     async fn delete(&self, resource: &GroupResource, object: &Value) -> Result<()>;
 
     /// A token of a service account, for the `spec` of a `TokenRequest`.
     async fn token(&self, namespace: &str, account: &str, spec: Value) -> Result<String>;
 
-    /// Writes what `change` makes of an object, starting from a `known` state of it and reading it again after a
-    /// conflict. Nothing is written if nothing changes. An object that was replaced by another is not found.
+    /// Applies `change` to an object and writes the result. Starts from the `known` state, and reads the object again
+    /// after a conflict. Writes nothing if nothing changes. Fails with "not found" if another object has replaced this
+    /// one.
     async fn modify(
         &self,
         resource: &GroupResource,

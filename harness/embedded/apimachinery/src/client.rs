@@ -18,14 +18,14 @@ use crate::{Api, GroupResource, Result, Status, Store};
 /// How long a request may take, its webhooks included: they get at most 30 seconds.
 const TIMEOUT: Duration = Duration::from_secs(35);
 
-/// The pause after a watch has failed. The usual growing one would delay the recovery from an outage at random.
+/// The pause after a watch has failed. The usual exponential backoff would delay the recovery from an outage at random.
 const WATCH_RETRY: Duration = Duration::from_millis(200);
 
 /// A client of one API server. Cheap to clone.
 #[derive(Clone)]
 pub struct Client {
     kube: kube::Client,
-    /// The field manager of its writes.
+    /// The field manager of this client's writes.
     manager: &'static str,
 }
 
@@ -34,7 +34,7 @@ impl Client {
         Self { kube, manager }
     }
 
-    /// The same connections under the name of another field manager.
+    /// A client that shares these connections, but writes as another field manager.
     #[must_use]
     pub fn named(&self, manager: &'static str) -> Self {
         Self::new(self.kube.clone(), manager)

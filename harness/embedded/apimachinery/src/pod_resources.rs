@@ -9,7 +9,8 @@ use serde_json::Value;
 use crate::object::{list_at, str_at};
 use crate::quantity::Quantity;
 
-/// The pod's effective limit of a resource, its overhead included. It has one even if some container has none.
+/// The pod's effective limit of a resource, its overhead included. The pod has a limit even if one of its containers
+/// has none.
 pub fn limit(pod: &Value, resource: &str) -> Option<Quantity> {
     let stated = |holder: &Value| Quantity::from_json(&holder["resources"]["limits"][resource]);
     let mut sidecars = None;

@@ -25,7 +25,7 @@ impl Change {
     }
 }
 
-/// See the module's description. `namespace` is empty for cluster-scoped resources.
+/// The cache of API objects. `namespace` is empty for cluster-scoped resources.
 #[derive(Default)]
 pub struct Store {
     inner: RwLock<Inner>,
@@ -57,7 +57,7 @@ impl Store {
         let mut inner = self.inner.write();
         for &resource in resources {
             for object in inner.objects.get(&resource).into_iter().flat_map(BTreeMap::values) {
-                // The receiver is right here.
+                // Cannot fail: this function still holds the receiver.
                 let _ = sender.send(Change { resource, before: None, after: Some(object.clone()) });
             }
             inner.watchers.push((resource, sender.clone()));
@@ -65,7 +65,7 @@ impl Store {
         Watcher { changes }
     }
 
-    /// Waits until `holds` does, which depends on these resources only. The caller sets the deadline.
+    /// Waits until `holds` returns true. It must depend only on these resources. The caller sets the deadline.
     pub async fn until(&self, resources: &[GroupResource], holds: impl Fn(&Self) -> bool) {
         let mut watcher = self.watch(resources);
         while !holds(self) {
@@ -74,7 +74,7 @@ impl Store {
         }
     }
 
-    /// Stores an object. One of the same name and another uid counts as deleted first.
+    /// Stores an object. A stored object with the same name and another uid is first reported as deleted.
     pub fn put(&self, resource: &GroupResource, object: Value) -> Object {
         let key = ObjectKey::from_object(&object);
         let object = Object::new(object);
