@@ -4,7 +4,7 @@
 //! With a kubeconfig, the pods are also started on its current cluster, in a namespace that is then deleted. That
 //! cluster needs the pause image and room for them. Prints figures and asserts nothing. Needs root, `runc` and `nft`.
 
-// Tests use more of it.
+// The tests use more of this module than the benchmark does.
 #[allow(dead_code)]
 #[path = "../tests/integration/support/client.rs"]
 mod client;

@@ -77,7 +77,7 @@ pub enum Request {
     DisconnectNode { node: String },
     /// Boots a stopped node, thaws a frozen one, or reconnects a disconnected one.
     ReturnNode { node: String },
-    /// Leaves no room on a PersistentVolume of a cluster with separate volumes, or gives it back.
+    /// Makes a PersistentVolume full, or frees it again. The cluster must have separate volumes.
     FillVolume { volume: String, is_full: bool },
     /// The reply is the number of bytes that can still be written to a PersistentVolume.
     VolumeRoom { volume: String },
@@ -103,11 +103,11 @@ pub enum Request {
     NetworkRules,
     /// The delays that affected a pod; the reply is a list of [`Delay`]s.
     MetDelays { namespace: String, pod: String },
-    /// The hosts outside of the cluster that a pod has looked for in vain; the reply is a list of names.
+    /// The hosts outside of the cluster that a pod has failed to reach; the reply is a list of names.
     MissedHosts { namespace: String, pod: String },
     /// What pods have tried to reach; the reply is an [`Activity`].
     Activity,
-    /// Empties that record.
+    /// Clears the recorded activity.
     ForgetActivity,
     /// The images that were first asked for after the start; the reply is [`LateImages`].
     LateImages,
@@ -343,7 +343,7 @@ pub trait NodeFaults: Send + Sync {
     /// Boots a stopped node, thaws a frozen one, or reconnects a disconnected one. Idempotent.
     async fn return_node(&self, node: &str) -> Result<(), String>;
 
-    /// Leaves no room on a PersistentVolume, or gives it back. Idempotent.
+    /// Makes a PersistentVolume full, or frees it again. Idempotent.
     fn fill_volume(&self, volume: &str, is_full: bool) -> Result<(), String>;
 
     /// Writes all data of PersistentVolumes to disk.

@@ -21,7 +21,7 @@ rules: [{level: Metadata, userGroups: ['system:serviceaccounts']}]
 
 pub(crate) struct AuditLog {
     path: PathBuf,
-    /// How many bytes at its start are forgotten.
+    /// How many bytes at the start of the log are skipped.
     skipped: AtomicU64,
 }
 
@@ -33,7 +33,7 @@ impl AuditLog {
 
     pub async fn denied(&self) -> io::Result<BTreeSet<(IpAddr, String)>> {
         let log = tokio::fs::read(&self.path).await?;
-        // A shorter log was rotated.
+        // If the log is shorter than the skipped part, it was rotated.
         let new = usize::try_from(self.skipped.load(Ordering::Relaxed)).ok().and_then(|at| log.get(at..));
         Ok(denied(&String::from_utf8_lossy(new.unwrap_or(&log))))
     }

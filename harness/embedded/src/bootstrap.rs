@@ -14,7 +14,7 @@ pub const METRICS_API: &str = "v1beta1.metrics.k8s.io";
 /// The name that the API server expects in the certificate of the metrics API.
 pub(crate) const METRICS_HOST: &str = "node-metrics.kube-system.svc";
 
-/// Creates them. `authority` is the `caBundle` of the nodes' certificate.
+/// Creates the objects. `authority` is the `caBundle` of the nodes' certificate.
 pub(crate) async fn run(api: &dyn Api, authority: &str) -> Result<()> {
     for (resource, object) in [
         (SERVICES, dns_service()),
@@ -28,7 +28,7 @@ pub(crate) async fn run(api: &dyn Api, authority: &str) -> Result<()> {
     Ok(())
 }
 
-/// Without a selector: the DNS server is no pod.
+/// The DNS Service. It has no selector, because the DNS server is not a pod.
 fn dns_service() -> Value {
     json!({
         "apiVersion": "v1", "kind": "Service",
@@ -61,7 +61,8 @@ fn dns_endpoints() -> Value {
     })
 }
 
-/// The nodes' server is no pod. By its address it is reached before the rules of Services exist.
+/// The Service of the metrics API. The nodes' server is not a pod, and is reached by its own address, which works
+/// before any Service rules exist.
 fn metrics_service() -> Value {
     json!({
         "apiVersion": "v1", "kind": "Service", "metadata": {"namespace": "kube-system", "name": "node-metrics"},
@@ -80,7 +81,7 @@ fn metrics_api(authority: &str) -> Value {
     })
 }
 
-/// It lets PVCs grow, since it stands for a class of which nothing is known.
+/// The default StorageClass. It allows volume expansion, since it replaces a class of which nothing is known.
 fn default_storage_class() -> Value {
     json!({
         "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",

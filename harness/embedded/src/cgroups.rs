@@ -35,7 +35,8 @@ pub(crate) fn enable_controllers() {
     for top in cgroup_mounts(&own_mounts()) {
         let Ok(available) = fs::read_to_string(top.join("cgroup.controllers")) else { continue };
         let wanted = available.split_whitespace().filter(|name| ["cpu", "memory", "pids"].contains(name));
-        // All at once: `cpu` alone is accepted beside processes, and makes the groups below unusable.
+        // Enable all controllers in one write: the kernel accepts `cpu` alone even while the group has processes, and
+        // that makes the groups below unusable.
         let change: String = wanted.map(|name| format!("+{name} ")).collect();
         for _ in 0..MOVES {
             match fs::write(top.join("cgroup.subtree_control"), &change) {
@@ -50,7 +51,8 @@ pub(crate) fn enable_controllers() {
 
 fn move_processes_down(top: &Path) {
     let below = top.join(CONTAINER_PROCESSES);
-    // It may exist, and a process may have ended. The next attempt to enable the controllers shows the result.
+    // The group may exist already, and a process may have exited. The next attempt to enable the controllers shows the
+    // result.
     let _ = fs::create_dir(&below);
     for process in fs::read_to_string(top.join("cgroup.procs")).unwrap_or_default().lines() {
         let _ = fs::write(below.join("cgroup.procs"), process);
@@ -75,7 +77,7 @@ fn delegate_in_each_hierarchy(paths: &Paths, owner: u32) -> Result<()> {
         let cluster = mount.join(paths.cgroup());
         match fs::create_dir_all(&cluster) {
             Ok(()) => {}
-            // Then there are no limits, as on any machine that forbids this.
+            // The cluster then runs without limits, as on any machine whose cgroups cannot be written.
             Err(error) if matches!(error.kind(), ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem) => {
                 continue;
             }
@@ -87,7 +89,7 @@ fn delegate_in_each_hierarchy(paths: &Paths, owner: u32) -> Result<()> {
             // The groups below have `cpu.weight` only from now on.
             let _ = fs::write(all.join("cgroup.subtree_control"), "+cpu");
         } else if mount.join("cpu.shares").exists() {
-            // Version 1 needs the group only for its weight, so the cluster also runs without.
+            // Version 1 needs the group only for its weight, so the cluster also runs if joining fails.
             let _ = repeated(|| join(&own));
         }
         set_cpu_weight(&own, SUPERVISORS_WEIGHT);
@@ -110,7 +112,7 @@ fn join(group: &Path) -> Result<()> {
 /// Gives a control group `times` the default weight.
 fn set_cpu_weight(group: &Path, times: usize) {
     for (file, default, maximum) in [("cpu.shares", 1024, 262_144), ("cpu.weight", 100, 10_000)] {
-        // A hierarchy has at most one of the two, and pods run without either.
+        // A hierarchy has at most one of the two files, and pods also run without a weight.
         let _ = fs::write(group.join(file), (default * times).min(maximum).to_string());
     }
 }

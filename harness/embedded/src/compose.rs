@@ -101,7 +101,7 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
     Ok((info, parts))
 }
 
-/// Starts it, and writes the administrator's kubeconfig.
+/// Starts the control plane, and writes the administrator's kubeconfig.
 async fn start_control_plane(
     config: &Config,
     network: &ClusterNetwork,

@@ -50,19 +50,21 @@ pub struct Config {
     /// After how many seconds of silence a node counts as lost, in place of Kubernetes' default.
     /// Its heartbeats then come five times as often.
     pub node_grace_seconds: Option<u32>,
-    /// The rules of Services change at most once in so many seconds, as with kube-proxy's `minSyncPeriod`:
-    /// connections are sent to pods that have just gone. 0 is at once.
+    /// The rules of Services change at most once in this many seconds, as with kube-proxy's `minSyncPeriod`. Meanwhile
+    /// connections are sent to pods that have just gone. With 0 there is no minimum.
     pub min_sync_period_seconds: u32,
-    /// The rules of Services follow a change of endpoints up to so late, even if they have not changed for that period.
+    /// The longest time from a change of endpoints until the rules of Services follow, once the minimum sync period has
+    /// passed.
     pub sync_latency_milliseconds: u32,
-    /// NetworkPolicies admit a new pod as a peer up to so long after its start, as on real clusters, where its
-    /// address has to reach the rules of every node: until then its connections to restricted pods are refused.
-    /// 0 is before its start.
+    /// The longest time from a pod's start until NetworkPolicies admit it as a peer. As on real clusters, where its
+    /// address has to reach the rules of every node, its connections to restricted pods are refused until then. With 0
+    /// it is admitted before it starts.
     pub peer_delay_milliseconds: u32,
-    /// The first container of a node that needs an image waits for it up to so long, as for a registry.
-    /// 0 has all images on all nodes.
+    /// The longest simulated image pull, for which the first container that needs the image on a node waits. With 0 all
+    /// images are on all nodes.
     pub image_pull_milliseconds: u32,
-    /// Each node takes a time of its own, up to so long, to begin with a new pod. With 0 all begin at once.
+    /// The longest time that a node takes to begin starting a new pod. Each node has its own delay. With 0 all begin at
+    /// once.
     pub pod_start_milliseconds: u32,
     /// How long DNS caches answers, including NXDOMAIN. 0 queries the API each time.
     pub dns_cache_seconds: u32,
@@ -79,7 +81,7 @@ pub struct Config {
     /// Whether each node is labelled as a zone of its own, as clouds label nodes that are far apart:
     /// pods that must be spread over zones go to labelled nodes only.
     pub zones: bool,
-    /// Whether it lives in a user namespace, for an ordinary user. Set by the launcher.
+    /// Whether the cluster runs in a user namespace, for an ordinary user. Set by the launcher.
     pub rootless: bool,
     /// User and group ids that pods need. Rootless clusters have ids above 65535 only if they are listed here; at most
     /// 150.
@@ -197,7 +199,7 @@ impl Config {
         if self.rootless { 0o644 } else { 0o600 }
     }
 
-    /// All ids that its containers need, with those that images bring.
+    /// All ids that the cluster's containers need, with those that images bring.
     pub fn wanted_ids(&self) -> BTreeSet<u32> {
         let of_pulled = self.pulled.values().flatten().flat_map(|image| &image.config.user);
         let users = self.images.iter().map(|image| &image.user).chain(of_pulled);
@@ -290,7 +292,7 @@ impl Paths {
         &self.cgroup
     }
 
-    /// Held (`flock`) while the cluster lives.
+    /// The lock file, held with `flock` while the cluster lives.
     pub fn lock(&self) -> PathBuf {
         self.directory.join("lock")
     }

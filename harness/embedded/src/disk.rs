@@ -24,7 +24,7 @@ pub(crate) fn check(path: &Path, least_mib: u64) -> Result<()> {
     Ok(())
 }
 
-/// Awaits `work` unless the disk fills up. That is also the error if `work` has failed first.
+/// Awaits `work`, and fails if the disk fills up. A full disk is also the reported error if `work` fails first.
 pub(crate) async fn unless_full(path: &Path, work: impl Future<Output = Result<()>>) -> Result<()> {
     let mut work = std::pin::pin!(work);
     loop {

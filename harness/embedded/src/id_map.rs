@@ -16,15 +16,15 @@ const SPARE: [u32; 2] = [1000, 64_999];
 /// How a cluster gets the ids that its pods need.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Ids {
-    /// They are all there.
+    /// All of the ids are mapped already.
     There,
-    /// A namespace within this one has them, with these maps of users and of groups.
+    /// A nested user namespace provides the ids, with these maps of users and of groups.
     Mapped([String; 2]),
-    /// There is no room for them.
+    /// The ids cannot all be mapped.
     Missing,
 }
 
-/// `highest` are the last ids of users and of groups that there are here, all before them included.
+/// `highest` holds the highest user id and group id that are available here. All lower ids are available too.
 pub(crate) fn plan(highest: [u64; 2], wanted: &BTreeSet<u32>) -> Ids {
     if wanted.last().is_none_or(|last| highest.iter().all(|highest| u64::from(*last) <= *highest)) {
         return Ids::There;

@@ -95,7 +95,7 @@ struct Service {
     state_dir: PathBuf,
     host_access: bool,
     settings: Settings,
-    /// Of the images that were pulled beforehand. They stay in the cache while the cluster runs.
+    /// The layers of the images that were pulled beforehand. They stay in the cache while the cluster runs.
     layers: Vec<String>,
 }
 

@@ -31,7 +31,7 @@ pub(crate) fn reset_for_launcher() {
     if setrlimit(Resource::Nofile, Rlimit { current: Some(OPEN_FILES), maximum: Some(OPEN_FILES) }).is_err() {
         set_soft_limit(Resource::Nofile, Some(OPEN_FILES));
     }
-    // It fails only for an invalid argument.
+    // This call fails only for an invalid argument.
     let _ = SigSet::empty().thread_set_mask();
     restore_default(Signal::SIGCHLD);
 }
@@ -61,7 +61,7 @@ pub fn open_files_limit() -> u64 {
     getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
 }
 
-/// Sets it as near to `wanted` as the hard limit allows. `None` is no limit.
+/// Sets a soft limit as near to `wanted` as the hard limit allows. `None` is no limit.
 fn set_soft_limit(resource: Resource, wanted: Option<u64>) {
     let maximum = getrlimit(resource).maximum;
     let current = wanted.into_iter().chain(maximum).min();
@@ -71,7 +71,7 @@ fn set_soft_limit(resource: Resource, wanted: Option<u64>) {
 
 #[allow(unsafe_code)]
 fn restore_default(which: Signal) {
-    // It fails for SIGKILL and SIGSTOP, which always have their default.
+    // The call fails for SIGKILL and SIGSTOP, which always have their default.
     // SAFETY: no handler is installed, and the previous one is not called.
     let _ = unsafe { signal(which, SigHandler::SigDfl) };
 }

@@ -62,7 +62,7 @@ async fn start(mut config: Config, deadline: Duration) -> Result<Handle> {
                 Err(error) => handle.stop(deadline).await.and(Err(error)),
             }
         }
-        // Its supervisor is still removing what the server has left.
+        // The supervisor is still removing what the server has left.
         Ok(Some(Report::Failed(error))) => {
             let _ = timeout(deadline, supervisor.wait()).await;
             Err(error)

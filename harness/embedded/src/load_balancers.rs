@@ -28,7 +28,7 @@ pub(crate) async fn run(api: Arc<dyn Api>, store: Arc<Store>) {
     }
 }
 
-/// An address from a controller of the deployment stays.
+/// Keeps an address that the deployment's own controller has assigned.
 fn assign(service: &mut Value) {
     if str_at(service, "/spec/type") == "LoadBalancer" && list_at(service, "/status/loadBalancer/ingress").is_empty() {
         // With this mode, kube-proxy adds no second set of rules for the address.

@@ -58,7 +58,7 @@ pub trait NetworkFaults: Send + Sync {
     /// The delays that affected a pod.
     fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay>;
 
-    /// The hosts outside of the cluster that a pod has looked for in vain.
+    /// The hosts outside of the cluster that a pod has failed to reach.
     fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String>;
 
     /// What pods have tried to reach, since it was last forgotten.

@@ -133,7 +133,7 @@ impl Faults {
         self.partition(node, nodes.chain([Party::address("0.0.0.0/0")]).collect()).await
     }
 
-    /// Drops all that passes between a node with its pods and these.
+    /// Drops all traffic between a node, including its pods, and `others`.
     async fn partition(&self, node: &str, others: Vec<Party>) -> Result<NodeIndex, String> {
         let index = self.index(node)?;
         let fault = TrafficFault {
@@ -148,7 +148,8 @@ impl Faults {
     }
 }
 
-/// Blocks of all addresses but those of a node's pods: for each length of a prefix, what shares all but its last bit.
+/// CIDR blocks that cover every address except those of a node's pods. For each prefix length, the block is the pods'
+/// prefix with its last bit flipped.
 fn everywhere_but(node: NodeIndex) -> impl Iterator<Item = String> {
     let pods = u32::from(node.pod_address(0));
     (1..=24).map(move |length| {
@@ -157,7 +158,7 @@ fn everywhere_but(node: NodeIndex) -> impl Iterator<Item = String> {
     })
 }
 
-/// The name of the network fault that goes with a node which is not on.
+/// The name of the network fault that isolates a node while it is off, frozen or disconnected.
 fn silence(node: NodeIndex) -> String {
     format!("silence-of-node-{}", node.get())
 }

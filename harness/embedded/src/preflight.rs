@@ -19,8 +19,8 @@ const PROGRAMS: [(&[&str], &str); 2] = [(&["runc", "crun"], "runc"), (&["nft"], 
 /// The size of `sun_path` less the final zero, see unix(7).
 const SOCKET_LIMIT: usize = 107;
 
-/// Checks programs and disk; makes the state directory. Of an ordinary user's cluster the latter is checked from
-/// within its namespace, as it starts.
+/// Checks the required programs and the disk, and creates the state directory. For an ordinary user's cluster, the
+/// state directory is checked from within the user namespace, when the cluster starts.
 pub fn check(config: &Config) -> Result<()> {
     config.check()?;
     for (programs, package) in PROGRAMS {

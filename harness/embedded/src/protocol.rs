@@ -11,22 +11,22 @@ use crate::state::ClusterInfo;
 /// the end of that input ends the cluster, unless it is detached.
 pub(crate) const SUBCOMMAND: &str = "embedded-serve";
 
-/// The argument that makes it the server itself, inside the namespaces the supervisor made.
+/// The argument that makes this program the server itself, inside the namespaces the supervisor made.
 pub(crate) const INSIDE: &str = "--inside";
 
-/// The argument that makes it remove what a dead cluster left; an id and the state directory follow.
+/// The argument that makes this program remove what a dead cluster left; an id and the state directory follow.
 pub(crate) const CLEAN: &str = "--clean";
 
-/// The argument that makes it a worker of the cache of images.
+/// The argument that makes this program a worker of the cache of images.
 pub(crate) const LAYERS: &str = "--layers";
 
-/// The argument that makes it pull images for a cluster.
+/// The argument that makes this program pull images for a cluster.
 pub(crate) const PULL: &str = "--pull";
 
-/// The argument that makes it the provisioner of another cluster; a directory and the names to serve follow.
+/// The argument that makes this program the provisioner of another cluster; a directory and the names to serve follow.
 pub(crate) const PROVISION: &str = "--provision";
 
-/// The argument that makes it the owner of an API server without a cluster.
+/// The argument that makes this program the owner of an API server without a cluster.
 pub(crate) const LONE: &str = "--lone";
 
 /// A line from the server or its supervisor.

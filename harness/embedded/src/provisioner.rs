@@ -31,7 +31,7 @@ const BOTH: [&str; 2] = [PROVISIONER, LOCAL_PROVISIONER];
 /// The class that a cluster comes with.
 const STANDARD_CLASS: &str = "standard";
 
-/// Kubernetes sets it on a PVC once the provisioner is to act.
+/// Kubernetes sets this annotation on a PVC once the provisioner is to act.
 const WANTED_FROM: &str = "volume.kubernetes.io/storage-provisioner";
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
@@ -69,7 +69,7 @@ async fn run_as(provisioners: &[&str], api: Arc<dyn Api>, store: Arc<Store>, roo
         let mut wait = Duration::MAX;
         for step in plan(provisioners, &store, &root) {
             match take(api.as_ref(), &recorder, step, are_separate).await {
-                // The store was late, and its next change brings another plan.
+                // The store was out of date. Its next change triggers a new plan.
                 Err(status) if status.is_conflict() || status.is_not_found() => {}
                 Err(status) => {
                     tracing::warn!(%status, "volumes are not up to date");
@@ -105,7 +105,8 @@ fn is_own(provisioner: Option<&str>) -> bool {
     matches!(provisioner, Some(PROVISIONER | LOCAL_PROVISIONER))
 }
 
-/// The standard class serves PVCs for many nodes also where its other volumes are local, as on kind.
+/// The provisioner for a PVC. In the standard class, `ReadWriteMany` and `ReadOnlyMany` PVCs go to this crate's
+/// provisioner even if the class has node-local volumes, as on kind.
 fn provisioner_of<'a>(pvc: &Value, class: &'a Value) -> &'a str {
     let mut modes = pvc["spec"]["accessModes"].as_array().into_iter().flatten();
     let is_for_many = modes.any(|mode| mode == "ReadWriteMany" || mode == "ReadOnlyMany");

@@ -97,7 +97,7 @@ fn unshare() -> Command {
     command
 }
 
-/// Makes the state directory a place for both sides; returns this program's copy in it.
+/// Prepares the state directory for use by both the user and the cluster's root. Returns this program's copy in it.
 pub(crate) fn prepare(state_dir: &Path) -> Result<PathBuf> {
     let unusable = |reason: String| Error::StateDir { path: state_dir.to_owned(), reason };
     let io = |error: std::io::Error| unusable(error.to_string());

@@ -24,7 +24,7 @@ pub(crate) fn create(directory: &Path) -> io::Result<()> {
 /// Removes a volume's file system with all its content.
 pub(crate) fn remove(directory: &Path) -> io::Result<()> {
     match umount2(directory, MntFlags::MNT_DETACH) {
-        // An earlier attempt has removed it.
+        // An earlier attempt has unmounted the file system.
         Ok(()) | Err(Errno::EINVAL) => Ok(()),
         Err(error) => Err(error.into()),
     }

@@ -37,17 +37,17 @@ pub struct ClusterInfo {
 pub struct ClusterState {
     pub id: String,
     pub status: ClusterStatus,
-    /// The log of its server.
+    /// The log of the cluster's server.
     pub log: PathBuf,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClusterStatus {
-    /// A process holds its lock; with connection details once it is ready.
+    /// A process holds the cluster's lock. The connection details are set once the cluster is ready.
     Running(Option<ClusterInfo>),
-    /// Its processes died without cleaning up: `clean` removes what they left.
+    /// The cluster's processes died without cleaning up: `clean` removes what they left.
     Dead,
-    /// It belongs to another user, so its status cannot be read.
+    /// The cluster belongs to another user, so its status cannot be read.
     Hidden,
 }
 

@@ -117,7 +117,7 @@ fn run(config: &Config, paths: &Paths, program: &Path) -> Result<()> {
         if let Ok(status) = tokio::time::timeout(GRACE, &mut exit).await {
             return judge(status, paths);
         }
-        // Everything in its PID namespace dies with it.
+        // Everything in the server's PID namespace dies with it.
         let _ = nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGKILL);
         exit.await.doing(|| "wait for the cluster's server")?.doing(|| "wait for the cluster's server")?;
         Ok(())

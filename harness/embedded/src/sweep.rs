@@ -225,7 +225,7 @@ fn remove_cgroup(cgroup: &Path) -> Result<(), String> {
         }
     }
     if let Some(parent) = cgroup.parent() {
-        // Other clusters may still use it.
+        // Other clusters may still use the parent cgroup.
         let _ = fs::remove_dir(parent);
     }
     Ok(())

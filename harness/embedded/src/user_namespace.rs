@@ -49,7 +49,7 @@ pub(crate) fn check(host_access: bool) -> Result<()> {
         Ok(unshare(user)?)
     };
     let mut trial = Command::new("/bin/sh");
-    // SAFETY: between fork and exec it makes three system calls, and neither allocates nor locks.
+    // SAFETY: between fork and exec the closure makes three system calls, and neither allocates nor locks.
     unsafe { trial.pre_exec(isolate) };
     trial.args(["-c", ":"]).output().map(drop).map_err(|error| refused(error.to_string()))
 }
@@ -62,8 +62,8 @@ fn has_all_ids(uid_map: &str) -> bool {
     uid_map.split_whitespace().eq(["0", "0", "4294967295"])
 }
 
-/// Lets this process, which must have one thread, go on as root of a new user namespace.
-/// Returns this program as it is reached from there, and lets `config` name it so.
+/// Moves this process, which must have one thread, into a new user namespace as its root. Returns this program's path
+/// in that namespace, and updates `config` to use that path.
 pub(crate) fn enter(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
     give_directories(config, paths)?;
     cgroups::delegate(paths, FIRST)?;
@@ -82,8 +82,8 @@ pub(crate) fn become_cluster_root() -> Result<()> {
     become_root(&[map.clone(), map])
 }
 
-/// The cluster removes its directory itself, so the one above is its own, too.
-/// The state directory only has to let it through.
+/// Makes the cluster's root the owner of the cluster's directory and of its parent, since the cluster removes its
+/// directory itself. The state directory only needs to be searchable.
 fn give_directories(config: &Config, paths: &Paths) -> Result<()> {
     let what = || format!("let the cluster into {}", config.state_dir.display());
     let mut permissions = fs::metadata(&config.state_dir).doing(what)?.permissions();
@@ -98,8 +98,8 @@ fn give_directories(config: &Config, paths: &Paths) -> Result<()> {
     Ok(())
 }
 
-/// Makes mounts for this process and its children only, by which they reach the state directory and, in it,
-/// this program: either may lie where only root can enter. Returns where the program is then.
+/// Mounts the state directory, and this program in it, for this process and its children only: either may be in a
+/// directory that only root can enter. Returns the program's new path.
 fn show_files(own: &Path, state_dir: &Path) -> Result<PathBuf> {
     let what = || "mount the cluster's files";
     let none = None::<&str>;

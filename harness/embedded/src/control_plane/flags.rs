@@ -9,14 +9,16 @@ use embedded_network::address::SERVICE_CIDR;
 use super::pki::API_CLIENT;
 use crate::audit_log::{FILE, POLICY_FILE};
 
-/// A Unix socket in the directory, which no pod can reach. etcd wants its name in the form of a host and a port.
+/// etcd's Unix socket in the control plane's directory, which no pod can reach. etcd requires its name to look like
+/// `host:port`.
 pub(super) const ETCD_SOCKET: &str = "etcd:0";
 
 fn flags(text: &str) -> Vec<String> {
     text.split_whitespace().map(|flag| format!("--{flag}")).collect()
 }
 
-/// Its data ends with the cluster, so it is never synced. Alone it wins its election at once.
+/// The flags of etcd. Its data ends with the cluster, so it is never synced. As the only member, etcd wins its election
+/// at once.
 pub(super) fn etcd() -> Vec<String> {
     flags(&format!(
         "data-dir=etcd unsafe-no-fsync heartbeat-interval=50 election-timeout=250 logger=zap log-level=warn
@@ -71,8 +73,8 @@ pub(super) fn lone_api_server(at: SocketAddr) -> Vec<String> {
     )
 }
 
-/// It has no rival to elect a leader with. The higher request rate shortens its start, when each controller gets a
-/// service account.
+/// The flags of the controller manager. There is only one, so leader election is off. The higher request rate shortens
+/// its start, during which each controller gets a service account.
 pub(super) fn controller_manager(node_grace_seconds: Option<u32>) -> Vec<String> {
     let grace =
         node_grace_seconds.map(|seconds| format!("node-monitor-grace-period={seconds}s node-monitor-period=1s"));

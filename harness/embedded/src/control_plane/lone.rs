@@ -31,7 +31,8 @@ pub struct LoneApiServer {
 }
 
 impl LoneApiServer {
-    /// Returns once it is ready. The program must call [`crate::dispatch`] first thing in `main`.
+    /// Starts the API server, and returns once it is ready. The program must call [`crate::dispatch`] first thing in
+    /// `main`.
     ///
     /// # Errors
     /// A program does not start, with its last lines, or is not ready by the deadline.
@@ -47,9 +48,9 @@ impl LoneApiServer {
         Ok(Self { kubeconfig: serde_json::from_str::<Result<PathBuf>>(&line).doing(what)??, owner })
     }
 
-    /// Ends it, and waits until nothing of it is left.
+    /// Stops the API server, and waits until nothing of it is left.
     pub async fn stop(mut self) {
-        // Waiting closes its standard input. An owner that is gone has nothing left to stop.
+        // Waiting closes the owner's standard input. An owner that is gone has nothing left to stop.
         let _ = self.owner.wait().await;
     }
 }
@@ -67,7 +68,7 @@ pub(crate) fn main(mut arguments: impl Iterator<Item = String>) -> ExitCode {
     served.map_or_else(|error| answer(Err(error)), |()| ExitCode::SUCCESS)
 }
 
-/// Writes the launcher's one line. It may be gone.
+/// Writes the one line that the launcher waits for. The launcher may be gone.
 fn answer(kubeconfig: Result<PathBuf>) -> ExitCode {
     use std::io::Write;
     let _ = writeln!(std::io::stdout(), "{}", serde_json::json!(kubeconfig));

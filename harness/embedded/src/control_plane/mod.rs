@@ -60,8 +60,8 @@ pub(crate) struct ControlPlane {
 }
 
 impl ControlPlane {
-    /// Prepares it for the API server at the URL `server`. The receiver gets the error of a program
-    /// that ends by itself.
+    /// Prepares the control plane for the API server at the URL `server`. The receiver gets the error of a program that
+    /// ends by itself.
     pub async fn new(config: &Config, network: NetNs, server: &str) -> Result<(Self, mpsc::UnboundedReceiver<Error>)> {
         let directory = config.paths().control_plane();
         let programs = &config.kubernetes;
@@ -94,7 +94,8 @@ impl ControlPlane {
     /// Starts the programs that do not run, and returns once the API server is ready. The caller sets the deadline.
     pub async fn start(&self) -> Result<()> {
         start_api(&self.etcd, &self.api_server, &self.directory, &self.client).await?;
-        // Started earlier, they would pause for a second or more after their first failed request.
+        // If these started before the API server, they would pause for a second or more after their first failed
+        // request.
         self.controller_manager.start().await?;
         self.scheduler.start().await
     }

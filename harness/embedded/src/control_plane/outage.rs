@@ -24,7 +24,7 @@ pub(crate) struct Outage {
     pub agent: NodeAgent,
     /// The names of all nodes.
     pub nodes: Vec<String>,
-    /// Nodes whose kubelets lost the API by this. Others were off or disconnected already, and stay so.
+    /// The nodes whose kubelets this outage has disconnected. The others were already off or disconnected, and stay so.
     pub without_api: Mutex<Vec<String>>,
 }
 

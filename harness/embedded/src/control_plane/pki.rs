@@ -109,7 +109,7 @@ fn authority(name: &str) -> Result<Authority> {
     authority.doing(|| "create a certificate authority")
 }
 
-/// A certificate of a server with these `names`, or without any of a client.
+/// Signs a server certificate for these `names`, or a client certificate if there are none.
 fn sign(authority: &Authority, name: &str, group: Option<&str>, names: &[String]) -> Result<(Certificate, KeyPair)> {
     let what = || format!("create the certificate of {name}");
     let mut parameters = subject(CertificateParams::new(names).doing(what)?, name, group);

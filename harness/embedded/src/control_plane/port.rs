@@ -25,7 +25,8 @@ pub(crate) struct Port {
 impl Port {
     /// Takes a free port of 127.0.0.1.
     pub fn bind() -> io::Result<Self> {
-        // A socket that stops listening keeps only a port that it was bound to by number.
+        // Find a free port, then bind it by number: a socket that stops listening keeps its port only if it was bound
+        // that way.
         let free = TcpSocket::new_v4()?;
         free.set_reuseaddr(true)?;
         free.bind(SocketAddr::from((Ipv4Addr::LOCALHOST, 0)))?;

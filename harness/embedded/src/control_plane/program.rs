@@ -49,8 +49,8 @@ impl Program {
         Self { name, path: path.to_owned(), flags, place: place.clone(), running: Mutex::default() }
     }
 
-    /// Starts it unless it runs. The kernel kills it when the calling thread ends,
-    /// so call it on a runtime's own thread.
+    /// Starts the program unless it is running. The kernel kills it when the calling thread ends, so call this on a
+    /// runtime's own thread.
     pub async fn start(&self) -> Result<()> {
         let mut running = self.running.lock().await;
         if running.is_some() {
@@ -65,7 +65,7 @@ impl Program {
         let stopped = stop.clone();
         let watch = tokio::spawn(async move {
             match stopped.run_until_cancelled(child.wait()).await {
-                // It may have ended at the same moment.
+                // The program may have exited at the same moment.
                 None => drop(child.kill().await),
                 Some(status) => {
                     let how = status.map_or_else(|error| format!("was lost: {error}"), how_ended);
@@ -78,7 +78,7 @@ impl Program {
         Ok(())
     }
 
-    /// Kills it, and returns once it is gone.
+    /// Kills the program, and returns once it is gone.
     pub async fn stop(&self) {
         if let Some((stop, watch)) = self.running.lock().await.take() {
             stop.cancel();
@@ -96,7 +96,7 @@ impl Program {
         command.env_clear().envs(ETCD_VARIABLES);
         command.arg0(self.name).args(&self.flags).current_dir(&self.place.directory).kill_on_drop(true);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
-        // SAFETY: between fork and exec it makes one system call, and neither allocates nor locks.
+        // SAFETY: between fork and exec the closure makes one system call, and neither allocates nor locks.
         unsafe { command.pre_exec(|| Ok(nix::sys::prctl::set_pdeathsig(Signal::SIGKILL)?)) };
         Ok(command)
     }
@@ -109,7 +109,7 @@ impl Program {
             setns(network.file(), CloneFlags::CLONE_NEWNET)?;
             Ok(root.enter()?)
         };
-        // SAFETY: between fork and exec it only makes system calls, and neither allocates nor locks.
+        // SAFETY: between fork and exec the closure only makes system calls, and neither allocates nor locks.
         unsafe { command.pre_exec(enter) };
         Ok(command)
     }

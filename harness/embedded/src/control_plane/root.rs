@@ -20,14 +20,14 @@ const DIRECTORY: &str = "/control-plane";
 pub(super) struct Root {
     directory: PathBuf,
     binds: Vec<Bind>,
-    /// Where the program is in it.
+    /// The program's path within this root.
     pub program: String,
 }
 
 struct Bind {
     source: PathBuf,
     target: PathBuf,
-    /// The flags that make it read-only; `None` if it is writable.
+    /// The flags that make the mount read-only; `None` if it is writable.
     read_only: Option<MsFlags>,
 }
 
@@ -47,7 +47,7 @@ impl Root {
         Ok(Self { directory: root, binds, program })
     }
 
-    /// Makes it the root of this process, and drops all other mounts. It only makes system calls.
+    /// Makes this directory the root of the process, and drops all other mounts. Makes nothing but system calls.
     pub fn enter(&self) -> nix::Result<()> {
         let none = None::<&str>;
         let bind = MsFlags::MS_BIND | MsFlags::MS_REC;

@@ -14,14 +14,14 @@ use super::{LOCAL_PROVISIONER, PROVISIONER, run_as};
 use crate::{load_balancers, protocol};
 
 /// The arguments with which this program provisions below `root`, which the pod and all nodes must have at that path.
-/// It `serves_local` classes too where the cluster has no provisioner for them.
+/// With `serves_local` it also serves node-local classes, for a cluster that has no provisioner for them.
 pub fn provisioner_arguments(root: &str, serves_local: bool) -> Vec<&str> {
     let mut arguments = vec![protocol::SUBCOMMAND, protocol::PROVISION, root, PROVISIONER];
     arguments.extend(serves_local.then_some(LOCAL_PROVISIONER));
     arguments
 }
 
-/// Returns only if it cannot start.
+/// Runs the provisioner. Returns only if it cannot start.
 pub(crate) fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     tracing_subscriber::fmt().init();
     // Fails only if a provider is installed already.

@@ -291,7 +291,7 @@ async fn a_program_that_does_not_start_is_quoted() -> Outcome {
     let sandbox = Sandbox::new()?;
     let before = Host::look(&sandbox);
     let mut config = sandbox.config("a");
-    // It knows none of the API server's flags.
+    // The scheduler knows none of the API server's flags.
     config.kubernetes.api_server = config.kubernetes.scheduler.clone();
     match launch(config, DEADLINE).await {
         Err(error) if ["kube-apiserver exited", "unknown flag"].iter().all(|text| error.to_string().contains(text)) => {
@@ -356,7 +356,7 @@ async fn nodes_that_stand_still_keep_nothing_alive() -> Outcome {
 /// Kills supervisor and server at once, and waits until the supervisor is dead.
 async fn kill_all(cluster: Handle) -> Outcome {
     send(SIGKILL, supervisor(&cluster)?)?;
-    // It may have ended with its supervisor.
+    // The server may have ended with its supervisor.
     let _ = send(SIGKILL, cluster.info().pid);
     match cluster.ended().await {
         Err(Error::Died { .. }) => Ok(()),
@@ -507,7 +507,7 @@ const AS_USER: &str = "as-ordinary-user";
 async fn an_ordinary_user_has_clusters_that_own_nothing() -> Outcome {
     live_test::require_program("newuidmap");
     let sandbox = Sandbox::new()?;
-    // Into root's cache, which the user reads.
+    // Fetch the programs into root's cache, which the user reads.
     support::kubernetes::programs();
     let user = OrdinaryUser::with_home(&sandbox.state_dir())?;
     let mut command = user.command(&std::env::current_exe()?)?;

@@ -11,7 +11,7 @@ pub type Known = BTreeMap<String, Differences>;
 #[derive(Debug, PartialEq)]
 pub struct Differences {
     pub reason: String,
-    /// Where it always differs.
+    /// Where the replay always differs.
     pub at: Vec<String>,
     /// Where the recording caught a moment between two states, and a replay may catch another.
     pub races: Vec<String>,

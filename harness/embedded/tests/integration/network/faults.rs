@@ -87,7 +87,7 @@ async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
     }
     cluster.set_endpoints("web", &[a.address]);
     until_open(&client).await;
-    // Its SYN is sent again after one and three seconds at the latest.
+    // The client's SYN is sent again after one and three seconds at the latest.
     assert!(tokio::time::timeout(Duration::from_secs(4), early).await.is_err(), "it went to another pod");
     cluster.stop().await;
 }

@@ -449,7 +449,7 @@ async fn containers_of_a_pod_share_its_limit_of_processes() {
     let dir = tempfile::tempdir().unwrap();
     let runtime = runtime(dir.path());
     let limited = |id: &str| {
-        // It prints `ready` once all its processes have started.
+        // The script prints `ready` once all its processes have started.
         let script = "for n in $(seq 40); do sleep 1000 & done; echo ready; wait";
         let mut config = container(dir.path(), id, script);
         config.cgroup = format!("pod/{id}");

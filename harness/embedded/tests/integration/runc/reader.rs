@@ -33,7 +33,7 @@ fn is_found(secret: &[u8]) -> bool {
             match File::open(format!("/proc/{process}/mem")) {
                 Ok(memory) if holds(process, &memory, secret) => return true,
                 Err(error) if error.kind() == ErrorKind::PermissionDenied => drop(refused.insert(process)),
-                // It has called exec, or has exited.
+                // The process has called exec, or has exited.
                 _ => {}
             }
         }

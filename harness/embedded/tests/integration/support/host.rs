@@ -121,7 +121,7 @@ fn stdout_of(command: &[&str]) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// Waits until `condition` holds; its last refusal when it does not in time.
+/// Waits until `condition` holds. On timeout, fails with its last error.
 pub async fn eventually(what: &str, condition: impl Fn() -> Result<(), Failed>) -> Result<(), Failed> {
     let start = Instant::now();
     loop {

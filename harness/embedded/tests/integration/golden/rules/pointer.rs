@@ -69,8 +69,8 @@ pub fn visit(value: &mut Value, segments: &[String], edit: &mut dyn FnMut(&mut V
     }
 }
 
-/// Whether a condition holds of an answer: `<pointer> ==|!=|>=|<= <json>`, `<pointer> exists|absent`;
-/// `code` in place of the pointer is the HTTP status. The error is a condition that is none.
+/// Whether a condition holds of an answer: `<pointer> ==|!=|>=|<= <json>`, `<pointer> exists|absent`; `code` in place
+/// of the pointer is the HTTP status. Fails if the condition cannot be parsed.
 pub fn holds(condition: &str, status: u16, body: &Value) -> Result<bool, String> {
     let malformed = || format!("{condition:?} is no condition");
     // Values of `[k=v]` may hold spaces, so the operator is the first one found as a word.
