@@ -5,7 +5,7 @@ use std::io::{self, BufReader, Read};
 use bzip2::bufread::MultiBzDecoder;
 use lzma_rust2::XzReader;
 
-/// A stream chooses the size of its dictionary. `xz -9` needs a quarter of this.
+/// The memory limit for xz, since a stream chooses the size of its dictionary. `xz -9` needs a quarter of this.
 const XZ_MEMORY_KIB: u32 = 256 << 10;
 
 pub(crate) const BUFFER: usize = 128 << 10;
@@ -24,7 +24,7 @@ pub fn decompressed<'a>(mut stream: impl Read + 'a) -> io::Result<Decompressed<'
     let decoded = |content: Box<dyn Read + 'a>| Decompressed { content, is_compressed: true };
     Ok(match magic[..] {
         [0x1f, 0x8b, ..] => decoded(Box::new(flate2::bufread::MultiGzDecoder::new(stream))),
-        // The second is a frame that decoders skip.
+        // zstd. The second pattern is a skippable frame.
         [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => {
             decoded(Box::new(zstd::Decoder::with_buffer(stream)?))
         }

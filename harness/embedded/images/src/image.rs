@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Image {
-    /// That of its manifest or index. For an image of a local engine or of an archive without manifests, that of its
-    /// configuration, which is its id.
+    /// The digest of the image's manifest or index. For an image from a local engine, or from an archive without
+    /// manifests, the digest of its configuration, which is the image id.
     pub digest: String,
     pub origin: Origin,
-    /// The digests of its uncompressed layers, the lowest first.
+    /// The digests of the image's uncompressed layers, the lowest first.
     pub layers: Vec<String>,
     pub config: Config,
 }
@@ -22,11 +22,11 @@ pub struct Image {
 #[serde(rename_all = "kebab-case")]
 pub enum Origin {
     Archive(PathBuf),
-    /// The name of its program.
+    /// A local engine, by the name of its program.
     Engine(String),
-    /// The host that served it, which may be a mirror.
+    /// A registry, by the host that served the image, which may be a mirror.
     Registry(String),
-    /// As for a registry, in an earlier run.
+    /// The cache, with the host that served the image in an earlier run.
     Cache(String),
 }
 
@@ -45,14 +45,14 @@ impl fmt::Display for Origin {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "kebab-case")]
 pub enum Failure {
-    /// Its registry says that it does not exist, or its name is invalid. No cluster could run it.
+    /// The registry says that the image does not exist, or the name is invalid. No cluster could run it.
     #[error("{0}")]
     Missing(String),
-    /// It may exist, but cannot be had here: no registry can be reached or may be asked, or one refuses.
+    /// The image may exist, but is not available here: no registry is reachable or may be asked, or one denies access.
     #[error("{0}")]
     Unavailable(String),
-    /// What was delivered is damaged or unsafe or cannot be stored, or its registry is silent or busy.
-    /// Nothing runs in its place.
+    /// The image is damaged or unsafe or cannot be stored, or its registry is unresponsive or busy. No stub or packaged
+    /// program runs in its place.
     #[error("{0}")]
     Unusable(String),
 }

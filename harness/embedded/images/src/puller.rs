@@ -16,7 +16,7 @@ use crate::{Failure, Image, Origin, Policy, Settings};
 /// How many layers are downloaded and unpacked at once.
 const AT_ONCE: usize = 6;
 
-/// The layers of the images that it has returned stay in the cache until it is dropped.
+/// Pulls images. The layers of the images that it has returned stay in the cache until it is dropped.
 pub struct Puller {
     settings: Settings,
     cache: Cache,
@@ -44,7 +44,7 @@ impl Puller {
         Ok(Self { settings, cache, archives, leases, turns: Semaphore::new(AT_ONCE), read, wanted, notify: drop })
     }
 
-    /// Lets it say when it repeats a request.
+    /// Sets the function that tells the user when a request is retried.
     #[must_use]
     pub fn notifying(self, notify: Notify) -> Self {
         Self { notify, ..self }

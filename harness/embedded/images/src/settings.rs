@@ -9,11 +9,12 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
     pub policy: Policy,
-    /// Files from `docker save`, and OCI layouts as directories or files. They come before every other source.
+    /// Files from `docker save`, and OCI layouts as directories or files. These take precedence over every other
+    /// source.
     pub archives: Vec<PathBuf>,
     /// Whether the local Docker and Podman are asked.
     pub asks_engines: bool,
-    /// Asked in this order, before the registry itself.
+    /// Registry mirrors, which are asked in this order before the registry itself.
     pub mirrors: Vec<Mirror>,
     /// Registries, as `host` or `host:port`, that are reached by plain HTTP.
     pub insecure: Vec<String>,
@@ -39,7 +40,7 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// Whether any image can be had.
+    /// Whether there is any source of images.
     pub fn has_source(&self) -> bool {
         self.policy != Policy::Never || self.asks_engines || !self.archives.is_empty()
     }

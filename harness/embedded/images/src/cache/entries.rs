@@ -21,7 +21,7 @@ type Record = (String, Vec<u8>);
 
 pub struct Entry {
     pub header: Header,
-    /// They override the header, and later ones override earlier ones.
+    /// Extended (pax) records. They override the header, and later records override earlier ones.
     pub records: Vec<Record>,
 }
 

@@ -9,7 +9,7 @@ use tar::{GnuExtSparseHeader, GnuHeader, GnuSparseHeader};
 use super::entries::{Entry, decimal, skip_padding};
 
 pub struct Layout {
-    /// Of the file with its holes, in bytes.
+    /// The size of the file including its holes, in bytes.
     pub size: u64,
     /// The offset and the length of each part that follows in the stream. All lie within the size.
     pub parts: Vec<(u64, u64)>,

@@ -18,7 +18,8 @@ use tar::EntryType;
 /// What an entry takes on a disk beside its content, so that a limit also holds for empty files.
 const BLOCK: u64 = 4096;
 
-/// The prefix of a name that hides a file of lower layers, and the rest of the one that hides all of a directory.
+/// The name prefix of a whiteout, which hides a file of lower layers; and what follows that prefix in an opaque
+/// whiteout, which hides a whole directory.
 const WHITEOUT: (&str, &str) = (".wh.", ".wh..opq");
 
 /// Returns the size of the files in bytes, which is at most `limit`.
@@ -89,7 +90,8 @@ fn write(entry: &Entry, path: &Path, write_file: impl FnOnce(&Path) -> io::Resul
         EntryType::Char if is_whiteout(entry) => {
             return Ok(mknodat(CWD, path, FileType::CharacterDevice, Mode::empty(), 0)?);
         }
-        // No device is ever created. A socket cannot be opened, hides what lower layers have, and takes hard links.
+        // No device is ever created. A socket takes its place: it cannot be opened, hides what lower layers have, and
+        // can be hard-linked.
         EntryType::Char | EntryType::Block => mknodat(CWD, path, FileType::Socket, Mode::empty(), 0)?,
         other => return Err(io::Error::other(format!("its type {other:?} is not that of a file"))),
     }
@@ -168,7 +170,7 @@ fn set_extended_attributes(entry: &Entry, path: &Path) -> io::Result<()> {
     let all = entry.records.iter().filter_map(|(key, value)| Some((key.strip_prefix("SCHILY.xattr.")?, value)));
     for (name, value) in all.filter(|(name, value)| is_kept(name) && !value.is_empty()) {
         match lsetxattr(path, name, value, XattrFlags::empty()) {
-            // Only files and directories can have those of users, and not on every file system.
+            // Only files and directories can have `user.*` attributes, and not on every file system.
             Err(Errno::PERM | Errno::NOTSUP) if name.starts_with("user.") => {}
             set => set.map_err(|error| io::Error::other(format!("cannot set {name:.100?}: {error}")))?,
         }
@@ -176,7 +178,8 @@ fn set_extended_attributes(entry: &Entry, path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// File capabilities and users' attributes. Those of overlayfs would let a layer point into others.
+/// Whether an extended attribute is unpacked: only file capabilities and `user.*` attributes are. The attributes of
+/// overlayfs would let a layer point into other layers.
 fn is_kept(attribute: &str) -> bool {
     attribute == "security.capability" || (attribute.starts_with("user.") && !attribute.starts_with("user.overlay."))
 }

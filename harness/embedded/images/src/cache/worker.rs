@@ -14,7 +14,7 @@ use super::unpack::unpack;
 use crate::compression::decompressed;
 use crate::digest;
 
-/// In bytes. A layer may announce a window for its compression, or a list of holes, of any size.
+/// The worker's memory limit, in bytes. A layer may declare a compression window, or a list of holes, of any size.
 const MEMORY: u64 = 512 << 20;
 
 pub(super) enum Job {

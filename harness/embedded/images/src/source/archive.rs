@@ -31,7 +31,7 @@ pub struct Archive {
 
 enum Files {
     Directory(PathBuf),
-    /// With the offset and size of each file in it.
+    /// A tar file, with the offset and size of each file in it.
     Tar(File, HashMap<PathBuf, (u64, u64)>),
 }
 
@@ -103,7 +103,7 @@ impl Archive {
         }
     }
 
-    /// The names of its images.
+    /// The names of the archive's images.
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.images.iter().flat_map(|image| &image.names).map(String::as_str)
     }
@@ -222,7 +222,7 @@ impl Files {
             }
             Self::Tar(file, places) => {
                 let (offset, size) = places.get(&path).ok_or(io::ErrorKind::NotFound)?;
-                // Unlike a duplicate, it has a position of its own.
+                // Reopen the file: a duplicated descriptor would share its position with the original.
                 let mut file = File::open(format!("/proc/self/fd/{}", file.as_raw_fd()))?;
                 file.seek(SeekFrom::Start(*offset))?;
                 Ok((file, *size))

@@ -9,13 +9,13 @@ use serde_json::{Value, json};
 /// The name under which `docker login` stores the credentials of Docker's default registry.
 const DEFAULT_SERVER: (&str, &str) = ("docker.io", "https://index.docker.io/v1/");
 
-/// The user with which registries that issue identity tokens take one as a password.
+/// The user name with which registries accept an identity token as the password.
 const TOKEN_USER: &str = "00000000-0000-0000-0000-000000000000";
 
 /// A credential helper may wait for its user to unlock it.
 const HELPER_ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
-/// What to try, in this order.
+/// The credentials to try for a registry, in order.
 pub struct RegistryCredentials {
     pub all: Vec<RegistryAuth>,
     /// Why the user's own credentials could not be read.
@@ -35,7 +35,7 @@ pub async fn find(host: &str, secrets: &[String]) -> RegistryCredentials {
             all.push(credentials(credential));
             None
         }
-        // Its output may have the secret.
+        // The helper's output is left out: it may contain the secret.
         Ok(Ok(Err(CredentialRetrievalError::HelperFailure { helper, .. }))) => {
             Some(format!("the helper {helper} gave none"))
         }

@@ -20,7 +20,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 pub struct Local {
     program: &'static str,
     id: String,
-    /// Its layers may not be in the cache yet.
+    /// The image's layers may not be in the cache yet.
     pub image: Image,
 }
 
@@ -68,7 +68,7 @@ pub async fn find(name: &str) -> Result<Option<Local>, Failure> {
 }
 
 impl Local {
-    /// Saves it to a file without a name in the directory `scratch`.
+    /// Saves the image to an unnamed file in the directory `scratch`.
     pub async fn save(&self, scratch: &Path) -> Result<Archive, Failure> {
         let doing = format!("`{} save` failed", self.program);
         let file = tempfile::tempfile_in(scratch).map_err(Failure::unusable(&doing))?;

@@ -44,7 +44,7 @@ pub trait Source: Send + Sync {
 /// A layer or a configuration, as its source has it.
 #[derive(Clone, Debug)]
 pub struct Blob {
-    /// Its digest; in an archive without manifests, its path.
+    /// The blob's digest; in an archive without manifests, its path.
     pub location: String,
     pub size: u64,
 }

@@ -83,7 +83,8 @@ pub async fn find(
                 return Ok((repository, offer));
             }
             Err(denial) if denial.is_refusal() => drop(refusal.get_or_insert(denial.words(credentials))),
-            // A registry may hide from a user without credentials what it would show to the one that it has refused.
+            // Report the earlier refusal: a registry may hide from anonymous users an image that valid credentials
+            // would show.
             Err(_) if refusal.is_some() => break,
             Err(denial) => return Err(repository.failure(&denial)),
         }
@@ -98,7 +99,7 @@ pub async fn find(
     Err(Failure::Unavailable(format!("{host} {tried}: {}{problem}", refusal.unwrap_or_default())))
 }
 
-/// For `map_err`. What is transient must not change which program a run tests, so it is never `Unavailable`.
+/// For `map_err`. A transient error is never `Unavailable`, since it must not change which program a run tests.
 fn failed(host: &str) -> impl Fn(embedded_transfer::Failure) -> Failure {
     move |failure| match failure.kind {
         Kind::Disturbed(_) => Failure::Unusable(format!("{host} does not serve it now: {failure}")),
@@ -138,12 +139,13 @@ impl Denial {
         matches!(self.status, 401 | 403) || self.has_any(&[OciErrorCode::Unauthorized, OciErrorCode::Denied])
     }
 
-    /// Only an error of the protocol counts: a proxy or another web server answers 404 too.
+    /// Whether the registry says that the image does not exist. Only an error of the distribution protocol counts: a
+    /// proxy or another web server answers 404 too.
     fn is_absence(&self) -> bool {
         self.has_any(&[OciErrorCode::ManifestUnknown, OciErrorCode::NameUnknown, OciErrorCode::NotFound])
     }
 
-    /// On one line, and without the password.
+    /// The registry's message on one line, without the password.
     fn words(&self, credentials: &RegistryAuth) -> String {
         // Refused credentials may be quoted in any form.
         if self.errors.is_empty() || self.status == 401 {

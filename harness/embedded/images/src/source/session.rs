@@ -18,7 +18,8 @@ pub enum Challenge {
 }
 
 impl Challenge {
-    /// That of the answer to a request for `url`. A server to which a registry redirects gets no credentials.
+    /// The challenge in the response to a request for `url`. A server to which a registry redirects gets no
+    /// credentials.
     pub fn from_response(url: &str, response: &Response) -> Option<Self> {
         Url::parse(url).ok().filter(|url| url.origin() == response.url().origin())?;
         let headers =
@@ -46,7 +47,7 @@ pub struct Session {
     /// The URL that ends with `/v2/`.
     api: String,
     repository: String,
-    /// What requests carry.
+    /// The authentication that is sent with requests.
     granted: Mutex<RegistryAuth>,
 }
 
