@@ -62,7 +62,7 @@ pub const CLUSTER_DOMAIN: &str = "cluster.local";
 pub struct NodeIndex(u8);
 
 impl NodeIndex {
-    /// Higher ones would collide with [`CONTROL_PLANE`].
+    /// The highest index. The address of a higher one would collide with [`CONTROL_PLANE`].
     pub const MAX: u8 = 250;
 
     /// `None` for 0 and beyond [`Self::MAX`].

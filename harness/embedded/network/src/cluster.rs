@@ -240,7 +240,7 @@ impl ClusterNetwork {
         Ok(())
     }
 
-    /// Lets a pod answer for hosts outside of the cluster, in place of an earlier diversion. `None` ends that.
+    /// Lets a pod answer for hosts outside of the cluster. Replaces an earlier diversion; `None` ends the diversion.
     pub async fn divert(&self, diversion: Option<Diversion>) -> Result<()> {
         if let Some(diversion) = &diversion {
             for address in diverted::addresses(diversion)? {

@@ -8,11 +8,11 @@ use std::time::Duration;
 pub struct Delays {
     /// Rules of Services change at most once in this time.
     pub min_sync_period: Duration,
-    /// The longest time from a change of endpoints until the rules follow, where that period has passed. Each update
-    /// has its own, of at least a quarter of this.
+    /// The longest time from a change of endpoints until the rules follow, once `min_sync_period` has passed. Each
+    /// update draws its own latency, of at least a quarter of this.
     pub sync_latency: Duration,
-    /// The longest time from a pod's start until policies admit it as a peer; each pod has its own.
-    /// Until then its connections to pods that are restricted are refused.
+    /// The longest time from a pod's start until policies admit it as a peer; each pod draws its own delay. Until then
+    /// its connections to pods that are restricted are refused.
     pub peer_delay: Duration,
     /// How long DNS caches an answer, including NXDOMAIN.
     pub dns_cache: Duration,

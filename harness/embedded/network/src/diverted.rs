@@ -1,5 +1,5 @@
 //! Carries out a [`Diversion`]. Connections are accepted at an address outside of the pods' range and relayed, so that
-//! NetworkPolicies judge them as they would judge those to the real host.
+//! NetworkPolicies treat them like connections to the real host.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -17,7 +17,7 @@ use crate::netns::NetNs;
 #[derive(Clone, Default)]
 pub struct Diverted {
     current: Arc<Mutex<Option<Diversion>>>,
-    /// Sockets stay open for later diversions. Without one, they close each connection.
+    /// The open sockets, which are kept for later diversions. While there is no diversion, they close each connection.
     listening: Arc<Mutex<BTreeSet<SocketAddr>>>,
 }
 

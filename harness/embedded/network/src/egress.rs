@@ -1,4 +1,4 @@
-//! Real hosts outside of the cluster: the ones that pods may reach, and the ones that they have looked for in vain.
+//! Real hosts outside of the cluster: the ones that pods may reach, and the ones that they have failed to resolve.
 //!
 //! An allowed host gets an address inside the cluster's namespace, and its TCP connections are relayed from there.
 //! So no packet of a pod leaves the cluster, and NetworkPolicies apply as to any other address outside of it.
@@ -30,7 +30,7 @@ pub struct AllowedHost {
     /// A name in lower case, or an IPv4 address.
     pub host: String,
     pub port: u16,
-    /// Where its connections go, as this machine resolves it.
+    /// Where connections to the host are relayed, as this machine resolves it.
     pub target: String,
 }
 

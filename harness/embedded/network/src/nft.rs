@@ -27,7 +27,7 @@ impl LoadedTable {
         self.content.is_some()
     }
 
-    /// Brings the kernel to `wanted`. After an error everything is replaced the next time.
+    /// Makes the kernel's table match `wanted`. After an error, the next load replaces the whole table.
     pub async fn load(&mut self, namespace: &NetNs, wanted: Table) -> Result<()> {
         let text = match self.content.take() {
             Some(before) => before.update(&wanted),

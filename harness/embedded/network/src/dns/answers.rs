@@ -64,19 +64,19 @@ impl Answers {
         Self { store, lasts, met, cache, egress, diverted, misses }
     }
 
-    /// Lets it answer for allowed hosts outside of the cluster, and record the others.
+    /// Lets the resolver answer for allowed hosts outside of the cluster, and record queries for other hosts.
     #[must_use]
     pub fn with_egress(self, egress: Egress) -> Self {
         Self { egress, ..self }
     }
 
-    /// Lets it answer for diverted hosts.
+    /// Lets the resolver answer for diverted hosts.
     #[must_use]
     pub fn with_diverted(self, diverted: Diverted) -> Self {
         Self { diverted, ..self }
     }
 
-    /// Lets it record the queries for names that do not exist.
+    /// Lets the resolver record the queries for names that do not exist.
     #[must_use]
     pub fn with_misses(self, misses: Misses) -> Self {
         Self { misses, ..self }

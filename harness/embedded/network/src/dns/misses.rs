@@ -1,4 +1,4 @@
-//! The names that pods have asked for in vain.
+//! The names that pods have queried and that did not resolve.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;

@@ -75,7 +75,7 @@ impl Faults {
         let doing = || format!("inject a network fault ({name})");
         check(name, &fault).map_err(io::Error::other).doing(doing)?;
         let mut state = self.state.lock().await;
-        // Some pods of a side may be between two lives.
+        // One known party per side is enough: other pods may be deleted and not yet recreated.
         let unknown = [&fault.from, &fault.to].into_iter().find(|side| !side.iter().any(|party| state.knows(party)));
         if let Some(party) = unknown.and_then(|side| side.first()) {
             return Err(io::Error::other(format!("{party} is not on the network"))).doing(doing);

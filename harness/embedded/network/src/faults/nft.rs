@@ -62,8 +62,8 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, way: Option<&Way>) 
     text
 }
 
-/// Keeps a connection unanswered that a Service has sent into a partition, also when the Service has other endpoints by
-/// then.
+/// Keeps a connection unanswered once a Service has routed it into a network partition, even if the Service later has
+/// other endpoints.
 ///
 /// On a real cluster conntrack on the client's node sends retransmissions of a SYN to the pod that was chosen first,
 /// for two minutes (`nf_conntrack_tcp_timeout_syn_sent`). Here all nodes share one conntrack table,

@@ -124,7 +124,7 @@ impl Pod {
         }
     }
 
-    /// The number of its port of this name.
+    /// The number of the pod's port with this name.
     pub fn port(&self, name: &str, protocol: Protocol) -> Option<u16> {
         self.ports.iter().find(|port| port.name == name && port.protocol == protocol).map(|port| port.number)
     }

@@ -18,9 +18,9 @@ pub(super) struct Newcomers {
     /// The longest time from a pod's start until it is a peer; zero makes pods peers before they start.
     longest: Duration,
     draw: DelaySampler,
-    /// How many pods of each template have started: names of pods are random, and their number is not.
+    /// How many pods of each template have started. Delays are drawn by this count, because pod names are random.
     started: BTreeMap<String, u32>,
-    /// When each pod that has started is a peer.
+    /// When each started pod becomes a peer.
     peer_from: BTreeMap<Ipv4Addr, Instant>,
     addresses: BTreeSet<Ipv4Addr>,
     /// The delays of the pods that started in the last update.

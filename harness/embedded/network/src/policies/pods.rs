@@ -18,7 +18,7 @@ pub(super) struct PodStart<'a> {
     /// The name of the pod's template.
     pub template: &'a str,
     pub address: Ipv4Addr,
-    /// As the API reports it.
+    /// Whether the API reports the pod as started.
     pub has_started: bool,
 }
 
