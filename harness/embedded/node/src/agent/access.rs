@@ -145,7 +145,7 @@ fn listen(mut log: LogStream) -> ExecSession {
 fn run_of(pod: &Value, slot: &Slot, previous: bool) -> Result<u32, Status> {
     if previous {
         let before = match &slot.state {
-            // Between two runs, the one that has ended is the previous one.
+            // While a container waits for a restart, the previous run is the one that has just ended.
             State::Waiting { .. } if slot.last.is_some() => Some(slot.restarts),
             _ => slot.restarts.checked_sub(1),
         };

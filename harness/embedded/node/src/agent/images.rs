@@ -37,7 +37,7 @@ fn note_pulling(node: &Node, pod: &Value, image: &str, slot: &mut Slot, now: Ins
     }
 }
 
-/// The contents of a pod's `imagePullSecrets`. Like a kubelet, it goes on without one that is absent or invalid.
+/// The contents of a pod's `imagePullSecrets`. As in a kubelet, a secret that is absent or invalid is skipped.
 fn pull_secrets(node: &Node, pod: &Value) -> Vec<String> {
     let content = |reference: &Value| {
         let secret = node.machine.store.get(&SECRETS, object::namespace(pod), object::str_at(reference, "/name"))?;

@@ -120,7 +120,7 @@ fn assemble(
     let variables = env::resolve(pod, container, &sandbox.facts, &lookup)?;
     let accounts = image.real.as_ref().map_or_else(Accounts::debian_defaults, |real| real.accounts.clone());
     let mut user = ids::check(security::user(pod, container, &image.user, &accounts)?)?;
-    // As containerd does since CVE-2023-25173.
+    // Add the primary group to the additional groups, as containerd does since CVE-2023-25173.
     if image.real.is_some() && !user.additional_gids.contains(&user.gid) {
         user.additional_gids.insert(0, user.gid);
     }

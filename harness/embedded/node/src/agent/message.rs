@@ -11,7 +11,7 @@ pub enum Message {
     Pod(Object),
     /// The Pod object was deleted: terminate immediately.
     Removed,
-    /// A ConfigMap, a Secret or a PVC that it uses has changed.
+    /// A ConfigMap, a Secret or a PVC that the pod uses has changed.
     Sources,
     /// A container exited. `id` is the runtime's container id.
     Exited {
@@ -37,7 +37,7 @@ pub enum Message {
     Paused {
         container: String,
     },
-    /// Kill all containers if the pod has this uid, and start none for a time. The reply is how many ran.
+    /// Kill all containers if the pod has this uid, and keep them down for a time. The reply is how many were running.
     Kill {
         uid: String,
         down_for: Duration,

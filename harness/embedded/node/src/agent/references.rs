@@ -44,13 +44,13 @@ impl References {
         Self(all)
     }
 
-    /// Waits until the store has those that exist. Each resource has a watch of its own,
-    /// so that a pod can be seen before an older Secret; if that is optional, the pod would start without it.
+    /// Waits until the store has every referenced object that exists. Each resource has its own watch, so a pod can be
+    /// seen before an older Secret. If that Secret is optional, the pod would start without it.
     pub async fn await_cached(&self, machine: &Machine, namespace: &str) {
         for (resource, name) in &self.0 {
             let is_cached = |store: &Store| store.get(resource, namespace, name).is_some();
             if !is_cached(&machine.store) && machine.api.get(resource, namespace, name).await.is_ok() {
-                // It may have been deleted again.
+                // The object may have been deleted meanwhile.
                 let _ = tokio::time::timeout(CACHED_WITHIN, machine.store.until(&[*resource], is_cached)).await;
             }
         }

@@ -21,7 +21,8 @@ const RETRY: Duration = Duration::from_secs(1);
 /// How long a state may wait for its turn. A kubelet looks at its containers once a second.
 const STALE_AFTER: Duration = Duration::from_secs(1);
 
-/// Reports one pod. What is pending when it is dropped is still written, unless the node loses power.
+/// Reports the status of one pod. Updates that are pending when this is dropped are still written, unless the node
+/// loses power.
 pub(super) struct Reporter {
     changes: mpsc::UnboundedSender<(Instant, Wanted)>,
 }

@@ -49,7 +49,8 @@ impl Worker {
     /// whose node loses power meanwhile is left as it is.
     pub(super) async fn terminate(&mut self) {
         let begun = Instant::now();
-        // Puts conditions that others set (for a disruption) in order while all containers still run.
+        // Publish the status while all containers still run, to sort in conditions that others have set for a
+        // disruption.
         self.publish();
         let mains: Vec<String> = self.running(|slot| !matches!(slot.role, Role::Sidecar));
         self.stop_all(mains, begun).await;

@@ -274,7 +274,7 @@ impl Worker {
             return Some(again);
         }
         match self.start(index, &pod, container).await {
-            // The runtime refused it: that counts as a run that failed at once.
+            // The runtime refused to start the container: that counts as a run that failed at once.
             Ok(()) if self.slots[index].running().is_none() => Some(Instant::now()),
             Ok(()) => None,
             Err(failure) => Some(self.note_failure(index, &pod, failure)),
@@ -398,7 +398,7 @@ impl Worker {
         slot.wait_for(failure.reason, failure.message);
         let backs_off = failure.reason == "ErrImagePull";
         self.publish();
-        // The back-off is shown after the error itself was.
+        // Sync again at once, so that the status shows the back-off right after the error.
         if backs_off { Instant::now() } else { Instant::now() + RETRY }
     }
 }

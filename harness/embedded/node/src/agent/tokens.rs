@@ -17,7 +17,7 @@ const LONGEST: Duration = Duration::from_secs(24 * 3600);
 /// The audience (empty for the API server) and the lifetime in seconds.
 type Kind = (String, i64);
 
-/// Each token or why there is none, and when to ask again.
+/// Each token, or the error of its request, and when to request it again.
 #[derive(Default)]
 pub(super) struct Tokens(HashMap<Kind, (Result<String, String>, Instant)>);
 
@@ -39,7 +39,7 @@ impl Tokens {
         !due.is_empty()
     }
 
-    /// When the next one is due.
+    /// When the next token is due for renewal.
     pub fn due_at(&self) -> Option<Instant> {
         self.0.values().map(|(_, at)| *at).min()
     }

@@ -8,7 +8,7 @@ use rustix::fs::{Mode, OFlags, ResolveFlags, openat2};
 
 use crate::runtime::is_everywhere;
 
-/// In bytes.
+/// The size limit of an account file, in bytes.
 const LARGEST_FILE: u64 = 1 << 20;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub struct Account<'a> {
 }
 
 impl Accounts {
-    /// Those of the topmost layer that has each file. An image need not have them.
+    /// Reads each file from the topmost layer that has it. An image may have neither.
     pub fn from_layers(layers: &[PathBuf]) -> Self {
         let topmost = |file| layers.iter().rev().find_map(|layer| read(layer, file)).unwrap_or_default();
         Self { passwd: topmost("etc/passwd"), group: topmost("etc/group") }

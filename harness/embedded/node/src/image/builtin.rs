@@ -19,7 +19,7 @@ pub fn recipes() -> Vec<ImageSpec> {
         requires: vec!["redis-server".into(), "redis-cli".into()],
         scripts: vec![
             ("/usr/local/bin/redis-server".into(), include_str!("entrypoints/redis-server.sh").into()),
-            // Debian has it in a package of its own, and it is the same program.
+            // Debian ships `redis-sentinel` in a separate package, but it is the same program as `redis-server`.
             (
                 "/usr/local/bin/redis-sentinel".into(),
                 "#!/bin/sh\nexec /usr/bin/redis-server \"$@\" --sentinel\n".into(),
@@ -37,11 +37,11 @@ pub fn recipes() -> Vec<ImageSpec> {
         entrypoint: script(include_str!("entrypoints/postgres.sh"), "docker-entrypoint.sh"),
         cmd: vec!["postgres".into()],
         env: vec![("PATH".into(), format!("{POSTGRES_PATH}:{PATH}")), ("LANG".into(), "C.UTF-8".into())],
-        // Debian keeps the server's program in a directory for each release; this one comes with all of them.
+        // Debian keeps the server's program in a directory for each release; `pg_ctlcluster` comes with every release.
         requires: vec!["pg_ctlcluster".into()],
         ..image(&["postgres:*"])
     };
-    // From release 18 on, the image declares the directory above, which has its data.
+    // From release 18 on, the image declares the parent directory as its volume instead.
     let older_postgres = ImageSpec {
         images: (9..=17).map(|release| format!("postgres:{release}*")).collect(),
         volumes: vec!["/var/lib/postgresql/data".into()],

@@ -109,8 +109,8 @@ pub fn additions(image: &str, may_set_node: bool) -> ImageSpec {
     if !COMMANDS.is_empty() {
         additions.scripts = scripts(tools, &COMMANDS);
     }
-    // Its `sh` has `pipefail`, `[[`, `source` and `echo -e`. Debian's has not, and Debian's BusyBox would not look
-    // for replacements.
+    // The image's `sh` has `pipefail`, `[[`, `source` and `echo -e`, so use bash. Debian's `sh` lacks them, and
+    // Debian's BusyBox would not look for the replacement scripts.
     if let Ok(bash) = Path::new("/bin/bash").canonicalize()
         && let Ok(sh) = Path::new("/bin/sh").canonicalize()
     {

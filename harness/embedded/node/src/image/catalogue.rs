@@ -48,13 +48,13 @@ impl Catalogue {
         Self { own: own.into_iter().map(Arc::new).collect(), packaged, known, late, cache, service: None }
     }
 
-    /// Lets it use the layers in `cache`, and send requests for further images to a service.
+    /// Lets the catalogue use the layers in `cache`, and send requests for further images to a service.
     #[must_use]
     pub fn pulling(self, cache: PathBuf, service: Option<UnboundedSender<Request>>) -> Self {
         Self { cache, service, ..self }
     }
 
-    /// Gives recipes those of these programs that they require. `programs` are paths on this machine, by name.
+    /// Adds to each recipe the programs that it requires. `programs` are paths on this machine, by name.
     #[must_use]
     pub fn with_programs(mut self, programs: &BTreeMap<String, PathBuf>) -> Self {
         for recipe in self.own.iter_mut().chain(&mut self.packaged).map(Arc::make_mut) {
@@ -106,7 +106,7 @@ impl Catalogue {
         Lookup::Pulling
     }
 
-    /// Takes the result of a pull. For an image that cannot be had, the packaged program of the same name runs.
+    /// Records the result of a pull. If the image is unavailable, the packaged program of the same name runs instead.
     pub fn answered(&self, (name, pulled): Answer) {
         let real = pulled.clone().ok();
         let lookup = match (pulled, recipe_of(&self.packaged, &name)) {

@@ -11,7 +11,7 @@ pub fn recipes() -> Vec<ImageSpec> {
     let patroni = ImageSpec {
         entrypoint: script(include_str!("entrypoints/patroni.sh"), "docker-entrypoint.sh"),
         env: vec![("PATH".into(), format!("{POSTGRES_PATH}:{PATH}")), ("LANG".into(), "C.UTF-8".into())],
-        // As in the official image of PostgreSQL, from which it is made.
+        // The user of the official PostgreSQL image, on which this image is based.
         user: "999:999".into(),
         requires: vec!["patroni".into(), "pg_ctlcluster".into()],
         ..image(&["patroni:*"])
@@ -42,7 +42,7 @@ pub fn recipes() -> Vec<ImageSpec> {
     vec![patroni, etcd, pgbouncer, mariadb, valkey()]
 }
 
-/// It starts as Redis does, and has its programs under the names of Redis too.
+/// The recipe for Valkey, which starts like Redis and also has its programs under the Redis names.
 fn valkey() -> ImageSpec {
     let renamed = |text: &str| text.replace("redis-server", "valkey-server");
     let programs = [
@@ -110,7 +110,7 @@ mod tests {
 
     #[test]
     fn pgbouncer_proxies_to_the_database_in_its_environment() {
-        // Where the program is installed, there is such a file.
+        // Avoid the usual path: it exists on machines that have PgBouncer installed.
         let usual = "/etc/pgbouncer/pgbouncer.ini";
         let none = "/no/such/pgbouncer.ini";
         let script = &include_str!("entrypoints/pgbouncer.sh").replace(usual, none);

@@ -99,7 +99,7 @@ impl ImageSpec {
         }
     }
 
-    /// The signal that asks its program to stop. One that is not known counts as the default, SIGTERM.
+    /// The signal that asks the image's program to stop. An unknown signal counts as the default, SIGTERM.
     pub fn stop_signal(&self) -> i32 {
         let named = self.real.as_ref().and_then(|real| real.stop_signal.as_ref()).map(|name| name.to_uppercase());
         named.and_then(|name| signal_number(&name)).unwrap_or(nix::libc::SIGTERM)

@@ -6,7 +6,8 @@ use super::base::image;
 pub fn recipes() -> Vec<ImageSpec> {
     vec![
         recipe("aws", "/aws", &["amazon/aws-cli:*", "public.ecr.aws/aws-cli/aws-cli:*"]),
-        // Init containers copy the program and the list of public authorities, none of which can be reached here.
+        // Init containers copy `mc` and the CA bundle out of this image. The bundle can be empty: no public server is
+        // reachable.
         ImageSpec {
             scripts: vec![("/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem".into(), "\n".into())],
             ..recipe("/usr/bin/mc", "/", &["minio/mc:*", "quay.io/minio/mc:*"])

@@ -25,7 +25,7 @@ pub trait Dialer: Send + Sync {
 /// The address to probe.
 #[derive(Clone, Debug)]
 pub(super) struct Address {
-    /// As the handler names it; the pod's address by default.
+    /// The host that the handler names; the pod's address by default.
     pub host: String,
     pub ip: IpAddr,
     pub port: u16,

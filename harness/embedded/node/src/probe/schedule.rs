@@ -128,7 +128,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Attempts in the first period until one succeeds; failures are not counted. Only where one success is enough.
+    /// Attempts in the first period until one succeeds; failures are not counted. Does not apply to liveness probes, or
+    /// if `successThreshold` is above 1.
     async fn await_first_success(&self) -> bool {
         let thresholds = int_at(self.probe, "/successThreshold").unwrap_or(1);
         if self.kind == Kind::Liveness || thresholds > 1 {

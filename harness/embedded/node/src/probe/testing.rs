@@ -80,7 +80,7 @@ impl ContainerRuntime for Scripted {
 /// A server that takes one connection.
 pub struct Server {
     pub port: u16,
-    /// The request that it received.
+    /// The request that the server received.
     pub request: oneshot::Receiver<String>,
 }
 

@@ -64,7 +64,7 @@ pub fn adopt(node: &mut Value, spec: &NodeSpec) {
     fields.entry("podCIDRs").or_insert_with(|| json!([spec.pod_cidr]));
 }
 
-/// The status but for its conditions.
+/// The Node's status without its conditions.
 pub fn status(spec: &NodeSpec, host: &HostInfo) -> Value {
     let resources = json!({
         "cpu": spec.cpu,
@@ -133,7 +133,7 @@ pub fn lease(spec: &NodeSpec, uid: &str, now: &str) -> Value {
     })
 }
 
-/// As Go names it.
+/// The CPU architecture, as Go names it.
 fn architecture() -> &'static str {
     match std::env::consts::ARCH {
         "x86_64" => "amd64",

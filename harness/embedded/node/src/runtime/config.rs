@@ -62,7 +62,7 @@ pub trait SyncObserver: Debug + Send + Sync {
     /// A regular file was opened with `O_SYNC` or `O_DSYNC`.
     fn written_through(&self, file: &std::fs::Metadata);
 
-    /// A directory is synced. `path` leads to what the process has open, which may be something else.
+    /// A directory is synced. `path` leads to what the process has open, which may not be a directory.
     fn directory(&self, path: &Path);
 
     /// Everything is synced, or what a process has mapped into its memory.
@@ -93,7 +93,7 @@ pub struct Limits {
     pub memory_bytes: Option<i64>,
     pub cpu_milli: Option<i64>,
     pub cpu_request_milli: Option<i64>,
-    /// Of all containers of the pod together, threads included.
+    /// The process limit for all containers of the pod together, threads included.
     pub pod_processes: Option<u32>,
 }
 
@@ -141,7 +141,7 @@ pub struct Exit {
 /// The PID namespace of a container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Processes {
-    /// Its own namespace.
+    /// A namespace of the container's own.
     Own,
     /// The namespace of the container with this PID.
     Of(i32),

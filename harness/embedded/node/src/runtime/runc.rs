@@ -492,7 +492,7 @@ async fn refusal(log: &Path, stderr: OwnedFd) -> String {
     if text.is_empty()
         && let Ok(mut stderr) = pipe::Receiver::from_owned_fd(stderr)
     {
-        // Without it, the message says that there was no reason.
+        // If stderr cannot be read, the message says that the runtime gave no reason.
         let _ = tokio::time::timeout(OUTPUT_DRAIN_TIMEOUT, stderr.read_to_string(&mut text)).await;
     }
     let last = text.lines().rev().find_map(|line| {

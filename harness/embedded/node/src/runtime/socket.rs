@@ -39,7 +39,7 @@ impl RuntimeSocket {
     }
 }
 
-/// Paths of sockets have to be short, and that of the directory may be long.
+/// A short path to a socket in `directory`. Socket paths are limited in length, and the directory's path may be long.
 fn short_path(directory: &File, name: &str) -> PathBuf {
     PathBuf::from(format!("/proc/{}/fd/{}/{name}", std::process::id(), directory.as_raw_fd()))
 }

@@ -56,7 +56,7 @@ impl Container {
         Ok(())
     }
 
-    /// The PIDs of its processes.
+    /// The PIDs of the container's processes.
     pub fn members(&self) -> BTreeSet<i32> {
         let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
         let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok());
@@ -93,7 +93,7 @@ mod tests {
                 std::thread::sleep(POLL);
             }
         };
-        // While its program is read from the disk, it waits in the kernel.
+        // While the program is loaded from disk, the process waits in the kernel.
         until(false);
         signal(pid, Signal::SIGSTOP);
         until(true);

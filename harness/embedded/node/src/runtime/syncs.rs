@@ -26,7 +26,7 @@ const CONTINUE: u32 = 1;
 /// `MS_SYNC`: without it, `msync` only hands over what is to be written.
 const MS_SYNC: u64 = 4;
 
-/// How often files are looked for that a container is about to create, in milliseconds.
+/// How often to look for files that a container is about to create, in milliseconds.
 const LOOKS_EVERY_MS: u8 = 10;
 
 nix::ioctl_readwrite!(receive_call, b'!', 0, seccomp_notif);

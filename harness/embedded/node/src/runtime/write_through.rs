@@ -1,7 +1,7 @@
 //! Files that a process opens with `O_SYNC` or `O_DSYNC`, so that each write is on the disk without a sync.
 //!
-//! The call is seen before it runs, when the file may not exist. So it is looked for later,
-//! and before the container's next rename.
+//! The call is seen before it runs, when the file may not exist. So the file is looked for later, and before the
+//! container's next rename.
 
 use std::fs::{self, File, Metadata};
 use std::io;
@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use super::renames::{self, Name};
 
-/// A file that has not appeared by then could not be created.
+/// A file that has not appeared after this time is assumed not to have been created.
 const APPEARS_WITHIN: Duration = Duration::from_secs(5);
 
 /// The files that one container is about to open.
@@ -40,7 +40,7 @@ impl PendingOpens {
         self.0.is_empty()
     }
 
-    /// Those that exist by now. They are no longer awaited.
+    /// The awaited files that exist by now. They are removed from the list.
     pub fn appeared(&mut self) -> Vec<Metadata> {
         let mut appeared = Vec::new();
         self.0.retain(|Opening { directory, name, since }| {

@@ -14,11 +14,11 @@ const MOST_FILES: usize = 5_000;
 /// A file that is not empty.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WrittenFile {
-    /// Where its volume is mounted; `/` for the container's own file system.
+    /// Where the file's volume is mounted; `/` for the container's own file system.
     pub mount: String,
-    /// Its absolute path in the container.
+    /// The file's absolute path in the container.
     pub path: String,
-    /// Whether it has changed since the container was created.
+    /// Whether the file has changed since the container was created.
     pub is_new: bool,
 }
 

@@ -31,7 +31,7 @@ pub struct AttachedVolumes(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    /// By the names of their volumes.
+    /// The pods that use each volume, by the volume's name.
     users: HashMap<String, Vec<User>>,
     /// Pods that wait for a volume, by uid.
     waiting: HashMap<String, mpsc::UnboundedSender<Message>>,
@@ -47,7 +47,7 @@ struct User {
 }
 
 impl User {
-    /// When its volume is free for other nodes. `None` while that is unknown.
+    /// When this pod's volume becomes free for other nodes. `None` while that is unknown.
     fn free_from(&self, host: Host) -> Option<Instant> {
         match host {
             Host::Ready => None,
@@ -60,16 +60,16 @@ impl User {
 /// The state of a node, which decides when the volumes of its deleted pods are free.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::agent) enum Host {
-    /// The node unmounts them.
+    /// The node is ready, and unmounts the volumes itself.
     Ready,
     /// The node's state is unknown.
     Unready,
-    /// Nothing runs there any more: it was deleted, or declared out of service.
+    /// Nothing runs on the node any more: it was deleted, or declared out of service.
     OutOfService,
 }
 
 impl Host {
-    /// `node` is `None` for one that was deleted.
+    /// `node` is `None` for a node that was deleted.
     pub(in crate::agent) fn from_node(node: Option<&Value>) -> Self {
         let is_declared =
             |node: &Value| list_at(node, "/spec/taints").iter().any(|taint| taint["key"] == OUT_OF_SERVICE);
@@ -207,7 +207,8 @@ pub(in crate::agent) fn exclusive(store: &Store, pod: &Value, host_paths: &HostP
     volumes.filter(is_disk).filter_map(exclusive).collect()
 }
 
-/// Whether a volume with these access modes is for one pod rather than for one node; `None` where it is for all.
+/// Whether these access modes limit a volume to one pod (`true`) or to one node (`false`); `None` if they do not limit
+/// it.
 pub(super) fn is_to_one_pod(modes: &[Value]) -> Option<bool> {
     let has = |wanted: &str| modes.iter().any(|mode| mode == wanted);
     let is_for_all = modes.is_empty() || has("ReadWriteMany") || has("ReadOnlyMany");

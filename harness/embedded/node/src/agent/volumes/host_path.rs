@@ -55,7 +55,7 @@ const NEW_DIRECTORY: Mode = Mode::from_bits_truncate(0o755);
 /// The locations that `hostPath` volumes resolve to.
 #[derive(Clone, Debug)]
 pub struct HostPaths {
-    /// Holds the root directory of each node. `None` where that is the machine's.
+    /// Holds the root directory of each node. `None` if nodes use the machine's own root.
     disks: Option<PathBuf>,
     /// Holds the directories of provisioned persistent volumes, which have the same path on every node.
     provisioned: PathBuf,

@@ -260,7 +260,7 @@ impl Volumes {
             Some((_, generation)) => generation + 1,
             None => 1,
         };
-        // Names of volumes have no dot.
+        // Volume names have no dot, so this cannot collide with another volume.
         let aside = self.directory.join(format!("{name}.new"));
         write::write(&root, &aside, &payload, generation, self.fs_group)?;
         self.written.insert(name.to_owned(), (payload, generation));

@@ -96,7 +96,8 @@ enum OnDisk {
 fn restored(length: u64, on_disk: OnDisk) -> Option<u64> {
     match on_disk {
         OnDisk::Nothing => Some(0),
-        // A shorter one was truncated, and perhaps written anew: it would get a torn piece of its old content.
+        // A file shorter than its copy was truncated, and perhaps rewritten. Restoring would give it a torn piece of
+        // its old content.
         OnDisk::Copy(copied) => (length >= copied).then_some(copied),
         OnDisk::All => None,
     }
@@ -273,7 +274,8 @@ impl SyncObserver for SyncedFiles {
     }
 
     fn directory(&self, path: &Path) {
-        // Its new files may have been written with `O_SYNC` and closed by a command whose calls are not observed.
+        // New files in the directory may have been written with `O_SYNC` and closed by a command whose calls are not
+        // observed.
         let entries = fs::read_dir(path).into_iter().flatten().flatten();
         let found = entries.filter_map(|entry| entry.metadata().ok()).filter(Metadata::is_file);
         let names: Vec<String> = found.map(|file| name_of(&file)).collect();

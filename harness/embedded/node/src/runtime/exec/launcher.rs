@@ -233,7 +233,7 @@ fn enter(mut text: File, mut descriptors: impl Iterator<Item = OwnedFd>) -> io::
         fchown(stream, Some(Uid::from_raw(request.uid)), None)?;
     }
     give_up_privileges(&request)?;
-    // After the change of identity, which may set it again.
+    // Must follow the change of identity, which may make the process dumpable again.
     set_dumpable(false)?;
     Ok((request, stdio))
 }

@@ -51,7 +51,7 @@ impl Stressors {
     /// Kills all stressors, and waits until they have left the cgroup.
     pub async fn end(&mut self) {
         for (_, mut stressor) in self.0.drain() {
-            // It may have exited already.
+            // The stressor may have exited already.
             let _ = stressor.child.kill().await;
         }
     }
@@ -60,14 +60,14 @@ impl Stressors {
 struct Stressor {
     child: Child,
     pid: u32,
-    /// The CPU time of the cgroup before it joined.
+    /// The CPU time of the cgroup before the stressor joined.
     cpu_before: Duration,
 }
 
 impl Stressor {
     fn start(cgroups: &Cgroups, container: &ContainerConfig, stress: Stress) -> io::Result<Self> {
         let cgroup = &container.cgroup;
-        // The machine has to spare no more than the limit, which is enough for an OOM kill.
+        // Cap the stress at the container's limit: that is enough for an OOM kill, and spares the machine's memory.
         let stress = match (stress, container.limits.memory_bytes) {
             (Stress::Memory { bytes }, Some(limit)) => Stress::Memory { bytes: bytes.min(limit.unsigned_abs()) },
             _ => stress,
@@ -97,7 +97,7 @@ impl Stressor {
             }));
         }
         if let Some(lease) = &mut self.child.stdin {
-            // If it has just exited, the next renewal says why.
+            // If the stressor has just exited, the next renewal reports why.
             let _ = lease.write_all(b".").await;
         }
         let own = usage::of_process(&Path::new("/proc").join(self.pid.to_string())).unwrap_or_default();

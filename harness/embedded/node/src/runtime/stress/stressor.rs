@@ -10,13 +10,13 @@ use nix::poll::{PollFd, PollFlags, poll};
 /// The hidden argument that makes a program a stressor. The stress follows it as JSON.
 pub const ARGUMENT: &str = "embedded-stressor";
 
-/// The exit code with which it spares the machine.
+/// The exit code of a stressor that stops because the machine is low on memory.
 pub const MACHINE_IS_FULL: i32 = 3;
 
-/// It leaves so much of the machine's memory available.
+/// How much of the machine's memory the stressor leaves available.
 pub const RESERVE_MIB: u64 = 512;
 
-/// It exits after this time without a byte.
+/// The stressor exits after this time without a byte on its standard input.
 const LEASE_MS: u16 = 15_000;
 
 const CHUNK: u64 = 8 << 20;
@@ -28,7 +28,7 @@ pub fn dispatch() {
         return;
     }
     let stress = arguments.next().and_then(|text| serde_json::from_slice(text.as_encoded_bytes()).ok());
-    // The first byte says that it is in the container's cgroup.
+    // The first byte says that this process is in the container's cgroup.
     if is_renewed() && stress.is_some_and(|stress| start(stress).is_ok()) {
         while is_renewed() {}
     }
