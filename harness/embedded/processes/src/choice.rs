@@ -10,12 +10,12 @@ pub struct Process {
     pub is_stopped: bool,
     /// Clock ticks since the boot.
     started: u64,
-    /// The kernel's name for it, of at most 15 bytes.
+    /// The kernel's name for the process, of at most 15 bytes.
     pub name: String,
     arguments: Vec<String>,
 }
 
-/// How a name fits a process; the better way first.
+/// How a name matches a process, best match first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Fit {
     Program,

@@ -52,13 +52,13 @@ pub enum ProcessState {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProcessRequest<C> {
     pub container: C,
-    /// The name of its program or script; `None` for the first process that is no shell or init program.
+    /// The name of the process's program or script; `None` for the first process that is no shell or init program.
     pub process: Option<String>,
     pub action: ProcessAction,
 }
 
 impl ProcessAction {
-    /// The action that undoes this one. It is the same if there is nothing to undo.
+    /// The action that undoes this one, or this action itself if there is nothing to undo.
     pub fn undo(self) -> Self {
         match self {
             Self::Pause => Self::Resume,

@@ -1,7 +1,7 @@
 //! The machine code that takes the place of the vDSO's functions for the wall clock.
 //!
-//! It asks the kernel for the time, adds an offset, and notes the result in the memory of the process. Other clocks
-//! are passed through.
+//! The code asks the kernel for the time, adds an offset, and notes the result in the memory of the process. Other
+//! clocks are passed through.
 
 pub const SIZE: usize = 256;
 

@@ -54,7 +54,7 @@ fn a_busy_process_reads_the_shifted_time_until_it_is_restored() {
     assert_offset(0);
     let skew = ProcessAction::SkewClock { offset_ms: OFFSET_MS };
     for _ in 0..200 {
-        // It is refused while a thread is within the bytes of a jump.
+        // A skew is refused while a thread executes the bytes that the jump would overwrite, so retry.
         assert_eq!((0..20).find_map(|_| act(skew).ok()), Some(ProcessState::Running), "nothing was read yet");
         assert_offset(OFFSET_MS);
         let Ok(ProcessState::ReadClock { read_ms, true_ms, .. }) = act(skew) else { panic!("no reading") };
