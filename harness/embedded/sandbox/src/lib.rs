@@ -28,11 +28,11 @@ const FILE_RIGHTS: ABI = ABI::V3;
 #[derive(Debug, Clone, Default)]
 pub struct Sandbox {
     pub readable: Vec<PathBuf>,
-    /// Directories whose names it may list, without reading their files.
+    /// Directories whose names the program may list, without reading their files.
     pub listable: Vec<PathBuf>,
-    /// They are also readable.
+    /// Paths that the program may read and execute.
     pub executable: Vec<PathBuf>,
-    /// They are also readable, and not executable.
+    /// Paths that the program may read and write, but not execute.
     pub writable: Vec<PathBuf>,
     pub network: Network,
 }
@@ -40,10 +40,10 @@ pub struct Sandbox {
 /// Which connections a program may open.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Network {
-    /// It cannot create a socket.
+    /// The program cannot create a socket.
     #[default]
     None,
-    /// It can connect to this TCP port and to Unix sockets, and cannot use UDP.
+    /// The program can connect to this TCP port and to Unix sockets, and cannot use UDP.
     Port(u16),
     Any,
 }
@@ -80,7 +80,7 @@ impl Sandbox {
             let ruleset = ruleset.take().ok_or(io::ErrorKind::InvalidInput)?;
             ruleset.restrict_self().map(drop).map_err(|_| io::Error::last_os_error())
         };
-        // SAFETY: between fork and exec it only makes system calls, and neither allocates nor locks.
+        // SAFETY: between fork and exec the closure only makes system calls, and neither allocates nor locks.
         unsafe { command.pre_exec(enter) };
         Ok(())
     }
