@@ -17,9 +17,9 @@ pub struct Activity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Attempt {
     pub from: IpAddr,
-    /// A Service's address, or the one to which the Service has forwarded them.
+    /// A Service's address, or the one to which the Service has forwarded the connections.
     pub to: SocketAddr,
     pub is_udp: bool,
-    /// Whether the network let any of them through.
+    /// Whether the network let any of the connections through.
     pub has_passed: bool,
 }

@@ -13,8 +13,8 @@ use std::fmt;
 pub struct TrafficFault {
     pub from: Vec<Party>,
     pub to: Vec<Party>,
-    /// Also from `to` to `from`. With ports this means whole conversations with these ports on either side; without it,
-    /// what `from` sends to these ports of `to`.
+    /// Whether the fault also applies from `to` to `from`. With `ports`, it then affects whole conversations with these
+    /// ports on either side; otherwise only what `from` sends to these ports of `to`.
     pub both_ways: bool,
     /// Empty means all traffic.
     pub ports: Vec<u16>,
@@ -42,7 +42,7 @@ pub enum Party {
 #[serde(tag = "kind", rename_all = "kebab-case")]
 #[schemars(rename = "TrafficEffect")]
 pub enum Effect {
-    /// All are dropped.
+    /// All packets are dropped.
     Partition,
     /// As if the process on these ports were down: new connections and datagrams are refused,
     /// and open connections are reset.
@@ -50,9 +50,9 @@ pub enum Effect {
     /// Connections to these ports are reset when they are next used, and new ones right after their handshake.
     /// With `both_ways`, the first request on an open connection arrives, and its answer is lost.
     Reset,
-    /// Each is dropped with this probability.
+    /// Each packet is dropped with this probability.
     Loss { percent: u8 },
-    /// Each is delayed by `ms`.
+    /// Each packet is delayed by `ms`.
     Delay { ms: u32 },
 }
 

@@ -1,4 +1,4 @@
-//! Hosts outside of the cluster that its network plays itself: nothing leaves the machine.
+//! Hosts outside of the cluster that its network simulates: nothing leaves the machine.
 
 use serde::{Deserialize, Serialize};
 use std::net::IpAddr;
