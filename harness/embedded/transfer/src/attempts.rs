@@ -16,7 +16,7 @@ pub fn pause(failures: &[Kind]) -> Option<Duration> {
     let usual = Duration::from_millis(*PAUSES_MILLISECONDS.get(earlier.len())?);
     match last {
         Kind::Permanent => None,
-        // Once each, so that a machine without a network does not wait long.
+        // Retry each of these only once, so that a machine without a network does not wait long.
         Kind::Unreachable | Kind::Silent => (!earlier.contains(last)).then_some(usual),
         Kind::Disturbed(asked) => Some(asked.unwrap_or_default().max(usual)).filter(|pause| *pause <= LONGEST_PAUSE),
     }

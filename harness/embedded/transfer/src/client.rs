@@ -14,7 +14,7 @@ use crate::attempts;
 use crate::failure::{Failure, Kind};
 use crate::proxies::Proxies;
 
-/// For the name, the connection and TLS. Each lost packet of DNS costs five seconds.
+/// The timeout for name resolution, connecting and TLS. Each lost DNS packet costs five seconds.
 const CONNECTED_WITHIN: Duration = Duration::from_secs(15);
 
 /// How long a server may be silent. A mirror may fetch a whole file before it answers.
@@ -45,12 +45,12 @@ fn follow_redirect(attempt: Attempt<'_>) -> Action {
 }
 
 impl Client {
-    /// It trusts the system's certificate authorities, which it reads now, and `authorities`.
+    /// Creates a client that trusts the system's certificate authorities, which it reads now, and `authorities`.
     ///
     /// # Errors
     /// One of `authorities` is invalid.
     pub fn new(authorities: Vec<Certificate>, notify: Notify) -> Result<Self, Failure> {
-        // It fails only if there is a provider already.
+        // Fails only if a provider is installed already.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let proxies = Proxies::from_environment();
         let builder = || {
@@ -97,10 +97,10 @@ impl Client {
         failure
     }
 
-    /// Makes attempts until one succeeds. `what` begins the notices about that.
+    /// Calls `attempt` until it succeeds or no retry is left. `what` begins the notices about retries.
     ///
     /// # Errors
-    /// That of the last attempt.
+    /// The error of the last attempt.
     pub async fn repeat<T, F>(&self, what: &str, attempt: impl Fn() -> F) -> Result<T, Failure>
     where
         F: Future<Output = Result<T, Failure>>,
@@ -114,8 +114,8 @@ impl Client {
         }
     }
 
-    /// The content of a file, which goes on where it broke off. `request` makes one attempt with further headers.
-    /// The caller must check a digest, since the parts may come from several responses.
+    /// Downloads a file, and resumes where it stopped after an interruption. `request` makes one attempt with further
+    /// headers. The caller must check a digest, since the parts may come from several responses.
     pub fn download<R, F>(self, what: String, request: R) -> impl Stream<Item = Result<Bytes, Failure>>
     where
         R: Fn(HeaderMap) -> F,
@@ -159,9 +159,9 @@ impl Client {
 struct Download<R> {
     request: R,
     response: Option<Response>,
-    /// In bytes, as is the next.
+    /// How many bytes have been delivered so far.
     delivered: usize,
-    /// What the response will send once more, because its server ignores ranges.
+    /// How many bytes the response will send again, because its server ignores ranges.
     repeated: usize,
 }
 
@@ -180,7 +180,7 @@ impl<R: Fn(HeaderMap) -> F, F: Future<Output = Result<Response, Failure>>> Downl
     }
 
     async fn request_rest(&mut self) -> Result<Response, Failure> {
-        // With the last known byte, since a range that is empty would be refused.
+        // Request the last delivered byte again, since an empty range would be refused.
         let from = self.delivered.checked_sub(1);
         let range = from.and_then(|from| HeaderValue::try_from(format!("bytes={from}-")).ok());
         let response = (self.request)(range.map(|range| (RANGE, range)).into_iter().collect()).await?;
@@ -203,7 +203,7 @@ async fn next_piece(response: &mut Response) -> Result<Option<Bytes>, Failure> {
 /// The whole body of a small response.
 ///
 /// # Errors
-/// It breaks off, takes more than a minute, or is larger than 4 MiB.
+/// The body breaks off, takes more than a minute, or is larger than 4 MiB.
 pub async fn body(mut response: Response) -> Result<Vec<u8>, Failure> {
     let read = async {
         let mut body = Vec::new();

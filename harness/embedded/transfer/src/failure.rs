@@ -10,7 +10,7 @@ use reqwest::header::RETRY_AFTER;
 /// A resolver that fails later than this has waited for a server. glibc's and musl's give up after five seconds.
 const RESOLVER_KNOWS_WITHIN: Duration = Duration::from_secs(4);
 
-/// Its message has no URL, which may be signed or have a password.
+/// A failed request. The message omits the URL, which may be signed or contain a password.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct Failure {
@@ -20,7 +20,7 @@ pub struct Failure {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// The name is unknown, there is no route, or the connection is refused: so it is on a machine without a network.
+    /// The name is unknown, there is no route, or the connection is refused: as on a machine without a network.
     Unreachable,
     /// Nothing came in time.
     Silent,

@@ -8,13 +8,14 @@ use http::Uri;
 use hyper_util::client::proxy::matcher::Matcher;
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, percent_encode};
 
-/// Each pair has the name that wins first.
+/// Each pair lists the variable that takes precedence first.
 const HTTPS: [&str; 2] = ["HTTPS_PROXY", "https_proxy"];
 const HTTP: [&str; 2] = ["HTTP_PROXY", "http_proxy"];
 const ALL: [&str; 2] = ["ALL_PROXY", "all_proxy"];
 const EXCEPTIONS: [&str; 2] = ["NO_PROXY", "no_proxy"];
 
-/// Not every program understands ranges. kind may write `0.0.0.0` into a kubeconfig.
+/// The names of this machine. 127.0.0.1 is listed by itself because not every program understands ranges, and `0.0.0.0`
+/// because kind may write it into a kubeconfig.
 const THIS_MACHINE: [&str; 5] = ["localhost", "127.0.0.1", "127.0.0.0/8", "::1", "0.0.0.0"];
 
 /// The variables that are not empty. Has no `Debug`, because of the passwords.
