@@ -54,7 +54,7 @@ impl Running {
         Client::new(&self.info.admin_socket)
     }
 
-    /// Why its server has exited, as far as that was reported to this process.
+    /// Why the cluster's server has exited, as far as that was reported to this process.
     async fn why_ended(&self) -> Error {
         let failure = async { self.handle.lock().await.as_mut()?.failure().await };
         let failure = tokio::time::timeout(REQUEST_TIMEOUT, failure).await.ok().flatten();
@@ -253,14 +253,14 @@ impl Cluster for Running {
 
     async fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay> {
         let doing = format!("cannot read the simulated delays of {namespace}/{pod}");
-        // Delays only explain a failure, so it is still reported if they cannot be read.
+        // Delays only explain a failure. If they cannot be read, the failure is still reported.
         let met = with_timeout(doing, self.admin().met_delays(namespace, pod)).await.unwrap_or_default();
         met.into_iter().map(delay).collect()
     }
 
     async fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String> {
         let doing = format!("cannot read which hosts {namespace}/{pod} has looked for");
-        // They only make a failure inconclusive, so it is still reported if they cannot be read.
+        // Missed hosts can only make a failure inconclusive. If they cannot be read, the failure is still reported.
         with_timeout(doing, self.admin().missed_hosts(namespace, pod)).await.unwrap_or_default()
     }
 
@@ -308,7 +308,7 @@ impl Cluster for Running {
 
     async fn late_service_rules(&self) -> Vec<TimeWindow> {
         let doing = "cannot read when Service rules were late".to_owned();
-        // They only make a failure inconclusive, so it is still reported if they cannot be read.
+        // Late rules can only make a failure inconclusive. If they cannot be read, the failure is still reported.
         let late = with_timeout(doing, self.admin().late_service_rules()).await.unwrap_or_default();
         let us = |time: SystemTime| micros(time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default());
         late.into_iter().map(|update| TimeWindow { from_us: us(update.start), to_us: us(update.end) }).collect()

@@ -1,4 +1,4 @@
-//! The programs of Kubernetes on this machine, and an API server of them that validates manifests.
+//! The Kubernetes programs on this machine, and a standalone API server that validates manifests.
 
 use crate::{READY_WITHIN, convert_error};
 use async_trait::async_trait;
@@ -20,10 +20,10 @@ pub struct ControlPlane {
 }
 
 impl ControlPlane {
-    /// The programs of that version, or of its own. They are fetched on first use.
+    /// The control plane programs of `version`, or else of `self.version`. They are downloaded on first use.
     ///
     /// # Errors
-    /// They cannot be had. The error says what to download.
+    /// The programs are not available. The error says what to download.
     pub async fn programs(&self, version: Option<Kubernetes>) -> Result<Programs, Error> {
         let finder = Finder::default();
         let version = version.unwrap_or(self.version);

@@ -6,7 +6,7 @@ use gauntlet_core::contract::workload::Image;
 use gauntlet_core::manifests::{Manifest, Manifests, list};
 use serde_json::{Value, json};
 
-/// The objects without such webhook configurations and APIServices, and definitions without such a conversion.
+/// Removes the webhook configurations, APIServices and CRD conversion webhooks that this cluster cannot serve.
 pub fn served(objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     let all = Manifest::rendered(&objects);
     let manifests = Manifests::new(&all);
@@ -16,7 +16,8 @@ pub fn served(objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
             "MutatingWebhookConfiguration" | "ValidatingWebhookConfiguration" => {
                 list(&object, "webhooks").all(|webhook| is_served(&webhook["clientConfig"]))
             }
-            // The cluster has a metrics API of its own, and its nodes nothing that another could scrape.
+            // The cluster serves the metrics API itself, and its nodes expose nothing that a metrics server could
+            // scrape.
             "APIService" => object["metadata"]["name"] != gauntlet_embedded::METRICS_API && is_served(&object["spec"]),
             "CustomResourceDefinition" => {
                 let client = &object["spec"]["conversion"]["webhook"]["clientConfig"];
@@ -32,8 +33,9 @@ pub fn served(objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     objects.into_iter().filter_map(keep).collect()
 }
 
-/// A URL leads out of the cluster, a stub speaks no such protocol, and an absent cert-manager injects no authority.
-/// A Service that the manifests lack stays: that may be their mistake, or an operator creates it.
+/// Whether the webhook or aggregated API that `client` refers to can work here. It cannot if it is a URL outside the
+/// cluster, if a stub runs behind its Service, or if its CA bundle would come from a cert-manager that is absent. A
+/// Service that the manifests lack counts as served: that may be a real defect, or an operator may create it.
 fn can_serve(manifests: &Manifests<'_>, images: &[Image], object: &Value, client: &Value) -> bool {
     let mut annotations = object["metadata"]["annotations"].as_object().into_iter().flatten();
     let has_injector = manifests.workloads.iter().any(|workload| workload.name.contains("cainjector"));

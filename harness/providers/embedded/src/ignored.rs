@@ -15,7 +15,7 @@ findings! {
     };
 }
 
-/// The remark that names them, if these objects have any.
+/// A remark that names the ignored settings of these objects, if they have any.
 pub fn remark(objects: &[Value]) -> Option<Finding> {
     let mut settings: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for object in objects {
@@ -34,7 +34,7 @@ fn ignored_features(object: &Value) -> impl Iterator<Item = &'static str> {
     let settings = [
         ("externalTrafficPolicy: Local", is_local("externalTrafficPolicy")),
         ("internalTrafficPolicy: Local", is_local("internalTrafficPolicy")),
-        // With `hostNetwork` the pod listens there itself.
+        // With `hostNetwork` the pod listens on the host port itself.
         ("hostPort, except for scheduling", has_host_port && pod["hostNetwork"] != true),
         ("shareProcessNamespace", pod["shareProcessNamespace"] == true),
     ];

@@ -18,7 +18,8 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
     };
     let agent = |name: &str| runs(name, vec!["agent".to_owned()]);
     let own = [
-        // In any registry, so that `--agent-image` can name it where an embedded cluster is used by its kubeconfig.
+        // Matches in any registry, so that `--agent-image` can name this image when an embedded cluster is used through
+        // its kubeconfig.
         ImageSpec {
             images: ["*.*/gauntlet/agent:*", "*.*/gauntlet-agent:*"].map(str::to_owned).into(),
             is_on_nodes: true,
@@ -53,7 +54,7 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
             // The cluster has a recipe of its own.
             ImageSource::Program => {}
             ImageSource::Nearest(program) => recipes.push(nearest::recipe(*program, &image.name.value)),
-            // Its containers have the name of the other image.
+            // Needs no recipe: the containers already name the replacement image.
             ImageSource::Image(_) => {}
         }
     }

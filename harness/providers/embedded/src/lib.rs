@@ -47,7 +47,7 @@ use tokio::sync::Mutex;
 pub use control_plane::ControlPlane;
 pub use gauntlet_embedded::AllowedHost;
 pub use gauntlet_embedded::images::{Mirror, Policy, Settings};
-/// Programs that launch such clusters call it first thing in `main`.
+/// Programs that launch such clusters call `dispatch` first thing in `main`.
 pub use gauntlet_embedded::{default_state_dir, dispatch};
 pub use pulls::RequiredImages;
 
@@ -112,11 +112,11 @@ pub struct Embedded {
     pub dns_ttl: Option<u32>,
     /// Hosts outside of the cluster that pods may reach.
     pub allowed_hosts: Vec<AllowedHost>,
-    /// Until [`Embedded::pull`] has set it, clusters run only stubs and packaged programs.
+    /// The pulled images. Until [`Embedded::pull`] sets this, clusters run only stubs and packaged programs.
     pub pulled: Pulls,
 }
 
-/// The images of a provider and its clones.
+/// The pulled images, shared by a provider and its clones.
 #[derive(Clone, Default)]
 pub struct Pulls(Arc<OnceLock<Pulled>>);
 
@@ -148,7 +148,7 @@ impl Provider for Embedded {
     fn adapt(&self, objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
         let mut objects = extensions::served(objects, images);
         objects.iter_mut().filter(|object| object["kind"] == "StorageClass").for_each(provision_here);
-        // Nodes are all alike.
+        // All nodes are alike, so any of them may run a pod.
         objects.iter_mut().for_each(|object| drop(place_anywhere(object)));
         gauntlet_cluster::images::listening(objects, images).into_iter().map(on_pod_network).collect()
     }
@@ -164,7 +164,7 @@ impl Provider for Embedded {
 
     async fn versions(&self, system: &Contract) -> Result<BTreeMap<String, String>, Error> {
         let mut versions = programs::versions(system).await;
-        // Which of the others run is then part of the resolved images.
+        // With real images, report only the cluster's own programs: the resolved images say which others run.
         if self.pulled.0.get().is_some_and(|pulled| !pulled.real().is_empty()) {
             versions.retain(|name, _| programs::CLUSTER.iter().any(|program| program.name == name));
         }
@@ -351,7 +351,7 @@ impl Embedded {
         config.kubernetes = self.control_plane.programs(wanted.kubernetes).await?;
         let tools = gauntlet_programs::releases::tools().map(|release| release.programs).concat();
         config.programs = tools.iter().filter_map(|name| Some(((*name).to_owned(), programs::find(name)?))).collect();
-        // Containers see /usr as it is, but the recipe of mc wants it at one path.
+        // Containers see the host's /usr anyway. `mc` is kept because its recipe needs it at a fixed path.
         config.programs.retain(|name, path| !path.starts_with("/usr") || name == "mc");
         config.host_access = self.host_access;
         if !self.ideal {
@@ -369,7 +369,7 @@ impl Embedded {
         if let Some(pulled) = self.pulled.0.get() {
             (config.pulled, config.pulls) = (pulled.for_cluster(&wanted.images), pulled.settings.clone());
         }
-        // Any image may come to a cluster without a deployment.
+        // A cluster without a deployment may later be asked to run any image.
         config.needs_layers = wanted.objects.is_empty() || config.pulled.values().any(Option::is_some);
         config.allowed_hosts.clone_from(&self.allowed_hosts);
         gauntlet_embedded::preflight::check(&config).map_err(convert_error)?;

@@ -26,12 +26,13 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(3);
 pub struct RequiredImages {
     /// By name, each with the contents of the pull secrets of its pods.
     wanted: BTreeMap<String, Vec<String>>,
-    /// Those for which Gauntlet's own command may run.
+    /// The images that Gauntlet may replace with a command of its own.
     imitated: Vec<String>,
 }
 
 impl RequiredImages {
-    /// Lets Gauntlet's own command stand in for the image of a CronJob, where it has one: a listener takes no backup.
+    /// Lets Gauntlet replace the image of a CronJob with its own command, if it has one for that image. A stub that
+    /// only listens on ports would take no backup.
     pub fn allow_own_commands(&mut self, objects: &[Value]) {
         let names = objects.iter().filter(|object| object["kind"] == "CronJob").flat_map(images::names);
         self.imitated.extend(names.filter(|name| is_available_locally(name)).map(str::to_owned));
@@ -39,7 +40,8 @@ impl RequiredImages {
 
     /// Adds the images of objects that are adapted to embedded clusters, apart from those that `entries` replace.
     pub fn add(&mut self, objects: &[Value], entries: &[Entry]) {
-        // Whether such a stub runs depends on what is installed later.
+        // An entry with a `program` does not count as replaced: whether its stub runs depends on what is installed
+        // later.
         let is_replaced = |name: &&str| {
             images::entry(name, entries).is_some_and(|entry| entry.stub().is_some() && entry.program.is_none())
         };
@@ -75,7 +77,7 @@ fn pull_secrets(object: &Value, objects: &[Value]) -> Vec<String> {
 
 /// The result for each wanted image. The layers stay in the cache as long as this exists.
 pub(crate) struct Pulled {
-    /// `None` if no image can be had.
+    /// `None` if there is no source of images.
     pub settings: Option<Settings>,
     images: BTreeMap<String, Result<Image, Failure>>,
     imitated: Vec<String>,
@@ -129,7 +131,7 @@ impl Pulled {
         Ok(Self { settings: Some(settings), images, imitated, _puller: Some(puller) })
     }
 
-    /// The images that run as themselves.
+    /// The names of the real images: those for which no stub or packaged program runs.
     pub fn real(&self) -> Vec<String> {
         self.images.iter().filter(|(_, pulled)| pulled.is_ok()).map(|(name, _)| name.clone()).collect()
     }
@@ -144,7 +146,8 @@ impl Pulled {
         self.images.iter().filter(|(name, _)| !images::has_stub(name, entries)).filter_map(runs).collect()
     }
 
-    /// Unless a contract asks for packaged programs, only those count that are the whole program of their image.
+    /// Whether a packaged program runs in place of an unavailable image. Unless the contract asks for packaged
+    /// programs, this applies only to images that consist of nothing but that program.
     fn is_packaged(&self, name: &str, failure: &Failure) -> bool {
         let is_asked_for = self.settings.as_ref().is_none_or(|settings| !settings.asks_engines);
         let is_asked_for = is_asked_for || self.imitated.iter().any(|imitated| imitated == name);

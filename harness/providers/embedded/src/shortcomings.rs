@@ -1,4 +1,4 @@
-//! What embedded nodes lack and real ones have, and whether a container that does not start has met that. Pure.
+//! What embedded nodes lack compared to real ones, and whether that is why a container does not start. Pure.
 
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Error, Finding, findings};
@@ -33,7 +33,7 @@ const SYSTEM_PATHS: [&str; 13] = [
     "/var/run",
 ];
 
-/// What programs say, in lower case, of an operation that they may not do, and of a file that they cannot use.
+/// Phrases, in lower case, with which programs report a forbidden operation or an unusable file.
 const REFUSED: [&str; 4] = ["not permitted", "permission denied", "read-only file system", "are you root"];
 const ABSENT: [&str; 10] =
     ["no such", "not found", "not exist", "a directory", "missing", "cannot", "can't", "could not", "failed", "unable"];
@@ -58,7 +58,7 @@ impl Nodes {
         lines.find_map(|line| self.of_machine(spec, &line).or_else(|| self.of_isolation(spec, container, &line)))
     }
 
-    /// A limit of this machine that a line, in lower case, names.
+    /// The limit of this machine that a lower-case log line reports, if any.
     fn of_machine(self, spec: &Value, line: &str) -> Option<Error> {
         let names_limit = says(line, &["open files", "file descriptors", "nofile", "ulimit"]);
         let is_short = says(line, &["too many", "too low", "at least", "not permitted"]);
@@ -82,7 +82,7 @@ impl Nodes {
         })
     }
 
-    /// A file or privilege of the node that a line, in lower case, says is missing.
+    /// The file or privilege of the node that a lower-case log line reports as missing, if any.
     fn of_isolation(self, spec: &Value, container: &Value, line: &str) -> Option<Error> {
         let is_refused = says(line, &REFUSED);
         if self.has_host_access || !(is_refused || says(line, &ABSENT)) {
