@@ -72,7 +72,8 @@ mod tests {
     use std::path::Path;
     use std::process::Command;
 
-    /// Runs a script on a node in `directory`. Its kubelet restarts the container while the file `restarts` has lines.
+    /// Runs a script on a node in `directory`. The fake kubelet restarts the container while the file `restarts` has
+    /// lines.
     fn succeeds(directory: &Path, script: &str) -> bool {
         let node = r#"manifests=manifests stopped=stopped
 sleep() { [ ! -s restarts ] || { sed -i 1d restarts; echo id > container; }; }

@@ -1,7 +1,7 @@
 //! Runs external programs with a deadline, and reports the tail of their output when they fail.
 //!
-//! Each has its own process group. So Ctrl-C in the terminal kills none of them, which matters most during cleanup; and
-//! cancelling one, on a timeout or an interrupt, also kills its children.
+//! Each program has its own process group. So Ctrl-C in the terminal kills none of them, which matters most during
+//! cleanup; and cancelling one, on a timeout or an interrupt, also kills its children.
 
 use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
@@ -115,7 +115,7 @@ impl Group {
 impl Drop for Group {
     fn drop(&mut self) {
         if let Some(group) = self.0 {
-            // It may have just exited.
+            // The group may have just exited.
             let _ = killpg(group, Signal::SIGKILL);
         }
     }

@@ -80,7 +80,7 @@ pub async fn ports(docker: &Path, name: &str) -> Result<String, Error> {
 /// Checks that a cluster's API can respond: a control plane node is running and not paused.
 ///
 /// # Errors
-/// None is running: their states, and the commands that start them.
+/// No control plane node is running. The error has the nodes' states, and the commands that start them.
 pub fn can_answer(name: &str, containers: &[Container]) -> Result<(), Error> {
     let leading: Vec<&Container> = containers.iter().filter(|container| container.is_control_plane()).collect();
     if leading.iter().any(|container| container.state == "running") {

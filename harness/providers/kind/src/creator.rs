@@ -46,7 +46,7 @@ async fn end_within(lock: &Path, patience: Duration) -> Result<Ending, Error> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Ending::Done),
         file => file.with_context(|| format!("cannot open {}", lock.display()))?,
     };
-    // kind leads a process group of its own; its clients are in that.
+    // kind leads its own process group, and the Docker clients that it starts are members of that group.
     holders(lock)?.into_iter().filter(|holder| getpgid(Some(*holder)) == Ok(*holder)).for_each(end_one);
     if is_free_within(&file, lock, patience).await? {
         return Ok(Ending::Done);
@@ -63,7 +63,7 @@ async fn end_within(lock: &Path, patience: Duration) -> Result<Ending, Error> {
 }
 
 fn end_one(holder: Pid) {
-    // It may have just exited.
+    // The process may have just exited.
     let _ = kill(holder, Signal::SIGKILL);
 }
 

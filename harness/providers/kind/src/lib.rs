@@ -195,10 +195,10 @@ impl Kind {
         Ok(Some((programs, found, Access::from_kubeconfig(&record.kubeconfig()).await?)))
     }
 
-    /// A recorded cluster; `None` if there is none of that id.
+    /// Connects to a recorded cluster; `None` if there is none with that id.
     ///
     /// # Errors
-    /// It cannot be reached.
+    /// The cluster cannot be reached.
     pub async fn attach(&self, id: &str) -> Result<Option<RemoteCluster>, Error> {
         let Some((programs, _, access)) = self.existing(id).await? else { return Ok(None) };
         let agents = NodeAgents::find(&access, run_of(id)).await?;

@@ -95,7 +95,7 @@ impl Nodes<'_> {
     /// Loads an archive, which may be compressed.
     ///
     /// # Errors
-    /// It cannot be read, or the kind command failed.
+    /// The archive cannot be read, or the kind command failed.
     pub async fn load_archive(&self, archive: &Path) -> Result<(), Error> {
         let doing = || format!("cannot load {}", archive.display());
         let from = archive.to_owned();
@@ -119,7 +119,7 @@ impl Nodes<'_> {
     }
 }
 
-/// Writes the content of an archive to a file if it is compressed, which nodes refuse. Returns whether it is.
+/// Decompresses an archive into `to`, since nodes refuse compressed ones. Returns whether it was compressed.
 fn expand(archive: &Path, to: &Path) -> std::io::Result<bool> {
     let Decompressed { mut content, is_compressed } = decompressed(File::open(archive)?)?;
     if is_compressed {

@@ -91,7 +91,7 @@ enum Step {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Power {
     Running,
-    /// Docker calls it running as well, but nothing can be started on it.
+    /// Docker also reports a paused container as running, but no command can be started in it.
     Paused,
     Off,
 }
@@ -119,7 +119,7 @@ impl State {
     fn steps(&self, goal: Goal) -> Vec<Step> {
         let wanted = match (goal, self.power) {
             (Goal::Stopped, Power::Running | Power::Paused) => vec![Step::Kill],
-            // Docker refuses that for a node that is off, and says so.
+            // Docker refuses to pause a node that is off, and its error says so.
             (Goal::Frozen, Power::Running | Power::Off) => vec![Step::DropTraffic, Step::Pause],
             (Goal::Disconnected, _) if self.is_connected => vec![Step::Disconnect],
             (Goal::Healthy, Power::Paused) => vec![Step::Unpause],
@@ -205,7 +205,7 @@ mod tests {
     #[test]
     fn steps_reach_every_goal_from_every_state() {
         use Step::{Connect, Disconnect, DropTraffic, Kill, Pause, Start, Unpause};
-        // To stop it, to freeze it, to disconnect it, to bring it back. It cannot be frozen while it is off.
+        // The steps that stop, freeze, disconnect and restore a node. A node that is off cannot be frozen.
         for (output, [stopped, frozen, disconnected, well]) in [
             ("running kind\n", [&[Kill][..], &[DropTraffic, Pause], &[Disconnect], &[]]),
             ("running other kind\n", [&[Kill], &[DropTraffic, Pause], &[Disconnect], &[]]),

@@ -95,7 +95,7 @@ async fn keep_publishing(publisher: Arc<Publisher>) {
 struct Publisher {
     access: Access,
     run: String,
-    /// By id. It is locked while metrics are written, so that older ones never replace newer ones.
+    /// The simulated loads by id. Locked while metrics are written, so that older metrics never replace newer ones.
     loads: Mutex<BTreeMap<String, Load>>,
 }
 

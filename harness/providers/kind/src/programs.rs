@@ -33,7 +33,7 @@ struct Needed {
     name: &'static str,
     arguments: &'static [&'static str],
     oldest: Version,
-    /// Why no older one will do.
+    /// Why older versions do not work.
     because: String,
     remedy: &'static str,
 }

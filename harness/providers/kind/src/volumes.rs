@@ -28,8 +28,8 @@ const NAMESPACE: &str = "kube-system";
 /// Where the node images of the kind project run their provisioner.
 const NAMESPACE_OF_LOCAL: &str = "local-path-storage";
 
-/// Creates the cluster's Docker volume, and mounts it in the nodes of its configuration. An ordinary user could not
-/// remove the files of pods from a directory of their own.
+/// Creates the cluster's Docker volume, and mounts it in the nodes of its configuration. A host directory would not do:
+/// an ordinary user could not remove the files that pods create in it.
 pub async fn share(docker: &Path, cluster: &str, config: &mut Value) -> Result<(), Error> {
     run_docker(docker, &["volume", "create", cluster]).await?;
     // kind mounts only paths.
