@@ -141,7 +141,7 @@ fn crd_needs(is_served: bool) -> Vec<Need> {
     verbs.map(|verb| Need::new(verb, "apiextensions.k8s.io", "customresourcedefinitions", "")).collect()
 }
 
-/// Group and plural of a kind, where this is its definition.
+/// The group and plural of the kind `gvk`, if `definition` is its CRD.
 fn defined(definition: &Value, gvk: &GroupVersionKind) -> Option<(String, String)> {
     let spec = &definition["spec"];
     let defines_kind = spec["group"] == gvk.group.as_str() && spec["names"]["kind"] == gvk.kind.as_str();

@@ -12,7 +12,7 @@ pub const OWNED: [&str; 5] = ["get", "list", "create", "patch", "delete"];
 
 /// The permissions that every run needs.
 const ALWAYS: &[Row] = &[
-    // Everything that decides whether a system is in order is watched.
+    // Gauntlet watches every resource that decides whether a system is healthy.
     (&["list", "watch"], "", "pods", ""),
     (&["get", "list", "watch"], "", "nodes", ""),
     (&["list", "watch"], "apps", "deployments", ""),
@@ -24,7 +24,7 @@ const ALWAYS: &[Row] = &[
     (&["list", "watch"], "policy", "poddisruptionbudgets", ""),
     (&["list", "watch"], "", "events", ""),
     (&["list"], "", "limitranges", ""),
-    // Without these pods do not start.
+    // Pods do not start until their service account exists.
     (&["list"], "", "serviceaccounts", ""),
     (&["list"], "", "persistentvolumeclaims", ""),
     // Discovery of the cluster's features.
@@ -51,7 +51,7 @@ const ALWAYS: &[Row] = &[
 const DRAINS: &[Row] = &[
     (&["patch"], "", "nodes", ""),
     (&["create"], "", "pods", "eviction"),
-    // `kubectl drain` checks whether they still exist.
+    // `kubectl drain` checks whether the pods' DaemonSets still exist.
     (&["get"], "apps", "daemonsets", ""),
 ];
 
