@@ -2,7 +2,8 @@
 
 use crate::dns;
 
-/// Schemes of URLs that name a host, with the port that they imply. Others may name a bucket or a file.
+/// Schemes of URLs that name a host, with the port that they imply. URLs with other schemes may name a bucket or a
+/// file.
 const SCHEMES: [(&[&str], Option<u16>); 9] = [
     (&["http", "h2c", "ws"], Some(80)),
     (&["https", "wss"], Some(443)),
@@ -15,7 +16,8 @@ const SCHEMES: [(&[&str], Option<u16>); 9] = [
     (&["tcp", "udp", "tls", "grpc", "grpcs", "amqps", "ldap", "ldaps", "mqtt", "smtp", "nats-route"], None),
 ];
 
-/// A host, with the scheme and the port if they are stated. It never holds the credentials or the path of a URL.
+/// A host, with the scheme and the port if they are stated. An `Address` never holds the credentials or the path of a
+/// URL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Address<'a> {
     pub scheme: Option<&'a str>,
@@ -31,7 +33,7 @@ impl<'a> Address<'a> {
             None => (None, text),
         };
         let (authority, path) = rest.split_once(['/', '?', '#']).unwrap_or((rest, ""));
-        // A password with a slash would pass for a port.
+        // A password that contains a slash would be mistaken for a port, as in `user:12/34@host`.
         if authority.contains(':') && !authority.contains('@') && path.contains('@') {
             return None;
         }
@@ -44,12 +46,12 @@ impl<'a> Address<'a> {
         dns::is_subdomain(host).then_some(Self { scheme, host, port })
     }
 
-    /// Whether it is a URL of a known network protocol.
+    /// Whether the address is a URL of a known network protocol.
     pub fn has_known_scheme(&self) -> bool {
         self.implied_port().is_some()
     }
 
-    /// The stated port, or else that of the scheme.
+    /// The explicit port, or else the default port of the scheme.
     pub fn port_or_default(&self) -> Option<u16> {
         self.port.or_else(|| self.implied_port()?)
     }
@@ -73,7 +75,7 @@ pub struct ServiceName<'a> {
     pub namespace: &'a str,
 }
 
-/// What a host name may mean to a pod in `namespace`, in the order of its search path.
+/// The Services that a host name may resolve to from a pod in `namespace`, in the order of the pod's DNS search path.
 pub fn service_names<'a>(host: &'a str, namespace: &'a str) -> Vec<ServiceName<'a>> {
     let name = |pod, service, namespace| ServiceName { pod, service, namespace };
     match host.split('.').collect::<Vec<&str>>()[..] {

@@ -1,9 +1,9 @@
-//! What an API server makes of manifests.
+//! The results of submitting manifests to an API server for admission.
 
 use crate::error::Error;
 
-/// Each object as an API server stores it or the reason for refusing it, or why none could be asked.
-/// A skipped one is null.
+/// For each object, the form in which an API server stores it (null if the object was skipped), or the reason for its
+/// rejection. The outer error means that no API server could be asked.
 pub type Answers = Result<Vec<Result<serde_json::Value, String>>, Error>;
 
 /// Why an object without a name cannot be applied.

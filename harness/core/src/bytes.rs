@@ -3,14 +3,14 @@
 use base64::engine::{GeneralPurpose, GeneralPurposeConfig};
 use base64::{DecodeError, Engine as _, alphabet};
 
-/// Like Go's decoder, it ignores the unused bits of the last symbol.
+/// Like Go's decoder, this one ignores the unused bits of the last symbol.
 const DECODER: GeneralPurpose =
     GeneralPurpose::new(&alphabet::STANDARD, GeneralPurposeConfig::new().with_decode_allow_trailing_bits(true));
 
-/// Decodes what Kubernetes decodes.
+/// Decodes base64 as leniently as Kubernetes does.
 ///
 /// # Errors
-/// Without its line breaks, the text is not standard base64.
+/// The text is not standard base64, even after its line breaks are removed.
 pub fn decode(text: &str) -> Result<Vec<u8>, DecodeError> {
     DECODER.decode(text.replace(['\r', '\n'], ""))
 }

@@ -48,7 +48,7 @@ pub enum Capability {
     MeasureProcessors,
     /// Create PVCs, and inspect and change their volumes.
     MakeVolumes,
-    /// Leave no room on a volume, without affecting any other.
+    /// Fill a volume completely, without affecting any other volume.
     FillVolumes,
     /// Keep pods from reaching hosts outside of the cluster, and let a pod answer for such hosts.
     DivertHosts,

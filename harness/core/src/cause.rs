@@ -1,4 +1,4 @@
-//! What led to a failure, as far as observations show it. No verdict depends on it.
+//! The likely causes of a failure, as far as observations show them. Causes never affect a verdict.
 
 use crate::check::Check;
 use crate::finding::Finding;
@@ -6,7 +6,7 @@ use crate::manifests::field::Field;
 use crate::manifests::lines::Line;
 use serde::{Deserialize, Serialize};
 
-/// What is known of one failed check beyond its own finding.
+/// What is known about the cause of one failed check, in addition to the check's own finding.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Explanation {
@@ -25,10 +25,10 @@ pub struct Explanation {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Cause {
-    /// Absent if the finding of the check says it all, and only the field is added.
+    /// Describes the cause. `None` if the check's own finding already does, and this cause only adds the field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finding: Option<Finding>,
-    /// What to look at in the manifests.
+    /// The field of the manifests that the user should look at.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub field: Option<Field>,
     /// Where that field is written.
@@ -49,7 +49,7 @@ impl Cause {
         Self { is_guess: true, ..Self::new(finding, field) }
     }
 
-    /// The field of a failure whose own finding names the cause.
+    /// A cause that only points to a field, for a failure whose own finding already describes the cause.
     pub fn at(field: Field) -> Self {
         Self { finding: None, field: Some(field), line: None, is_guess: false }
     }

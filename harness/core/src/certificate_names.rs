@@ -25,7 +25,8 @@ pub struct NameNotCovered {
 }
 
 impl NameNotCovered {
-    /// `presented` are the names of the certificate as rustls writes them, for example `DnsName("nats.shop.svc")`.
+    /// Creates the finding. `presented` are the names of the certificate as rustls writes them, for example
+    /// `DnsName("nats.shop.svc")`.
     pub fn new(server: &str, name: &str, presented: &[String]) -> Self {
         let plain = |presented: &String| {
             let inner = presented.split_once('(').and_then(|(_, rest)| rest.strip_suffix(')'));

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::fmt;
 
-/// What a check is called, and how reports word it. [`check_kinds!`](crate::check_kinds!) declares one beside
-/// the code that judges it.
+/// The name of a check, and the sentences that reports use for it. [`check_kinds!`](crate::check_kinds!) declares one
+/// beside the code that judges it.
 ///
 /// The sentences may have these placeholders:
 ///
@@ -22,15 +22,15 @@ use std::fmt;
 /// | `{title}`, `{finding}` | in `failure` only: the title, and the message of the finding |
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CheckKind {
-    /// The end of the check's id. Once runs were recorded with it, it does not change.
+    /// The last part of the check's id. Must not change once runs have been recorded with it.
     pub name: &'static str,
-    /// What is expected.
+    /// A sentence that says what is expected.
     pub title: &'static str,
-    /// One sentence that says that the check fails, for findings without a summary of their own.
+    /// One sentence that reports a failure of the check. It is used if the finding has no summary of its own.
     pub failure: Option<&'static str>,
 }
 
-/// A check whose name says all, as in tests.
+/// Creates a kind from a name alone, as tests do.
 impl From<&'static str> for CheckKind {
     fn from(name: &'static str) -> Self {
         Self { name, title: name, failure: None }
@@ -64,7 +64,8 @@ macro_rules! check_kinds {
     (@optional $failure:literal) => { Some($failure) };
 }
 
-/// `scenario/check`, such as `redis.failover/replica-takeover`. Once runs were recorded with it, it does not change.
+/// `scenario/check`, such as `redis.failover/replica-takeover`. An id must not change once runs have been recorded with
+/// it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(transparent)]
@@ -104,7 +105,7 @@ pub enum Subject {
     /// An entry of the contract that is no Kubernetes object, such as an alert, a symptom or a command.
     Entry(String),
     Store(String),
-    /// A client of the load, by the store, endpoint or pipeline that it uses.
+    /// A client, named after the store, endpoint or pipeline that it sends requests to.
     Client(String),
     /// The clients that publish to the load's stream.
     Publishers,
@@ -139,7 +140,7 @@ impl Subject {
         Self::Store(name.into())
     }
 
-    /// Its name, where it has one.
+    /// The subject's name, if it has one.
     pub fn name(&self) -> Option<&str> {
         match self {
             Self::Pod(name)
@@ -165,7 +166,7 @@ impl Subject {
     }
 }
 
-/// What the system went through while a check looked at it, or right before.
+/// What was happening to the system during a check or just before it, such as the loss of a node.
 ///
 /// The variants are those that several scenarios share, or that name a pod, a node or a workload.
 /// A scenario declares any other in its own file, with [`Situation::planned`] or [`Situation::unplanned`].
@@ -175,7 +176,7 @@ impl Subject {
 pub enum Situation {
     /// This pod's container was killed and kept down.
     PodDown(String),
-    /// So many members were down that the others were no quorum.
+    /// So many members were down that the remaining ones had no quorum.
     QuorumLost,
     /// This pod was partitioned from its peers, and not from its clients.
     PartitionedFromPeers(String),
@@ -199,7 +200,8 @@ pub enum Situation {
     Own(OwnSituation),
 }
 
-/// A situation that a scenario declares. It is recorded with its words, so that reports need not know it.
+/// A situation that a scenario declares. Its wording is recorded too, so that reports can describe it without knowing
+/// the scenario.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct OwnSituation {
@@ -210,9 +212,9 @@ pub struct OwnSituation {
 }
 
 impl Situation {
-    /// A scenario's own situation, in which requests may fail.
-    /// `kind` is its id, which differs from those of the variants and does not change once runs were recorded with it.
-    /// `during` and `after` replace the placeholders of [`CheckKind`].
+    /// A scenario's own situation, in which requests may fail. `kind` is its id, which differs from those of the
+    /// variants and does not change once runs have been recorded with it. `during` and `after` replace the placeholders
+    /// of [`CheckKind`].
     pub const fn unplanned(kind: &'static str, during: &'static str, after: &'static str) -> Self {
         Self::own(kind, during, after, false)
     }
@@ -241,7 +243,7 @@ impl Situation {
         matches!(self, Self::Restarted | Self::Upgraded | Self::Own(OwnSituation { planned: true, .. }))
     }
 
-    /// `while a node is down`
+    /// The situation as a phrase for the time while it lasts, such as `while a node is down`.
     pub fn during(&self) -> String {
         match self {
             Self::PodDown(pod) => format!("while {pod} is down"),
@@ -260,7 +262,7 @@ impl Situation {
         }
     }
 
-    /// `after the loss of a node`
+    /// The situation as a phrase for the time after it, such as `after the loss of a node`.
     pub fn after(&self) -> String {
         match self {
             Self::PodDown(pod) => format!("after the loss of {pod}"),
@@ -290,7 +292,7 @@ impl Situation {
     }
 }
 
-/// One way to look at one promise.
+/// One assertion about a promise of the contract or a built-in check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Check {
@@ -301,7 +303,7 @@ pub struct Check {
     pub subject: Option<Subject>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub situation: Option<Situation>,
-    /// What is expected, with the placeholders of [`CheckKind`].
+    /// A sentence that says what is expected, with the placeholders of [`CheckKind`].
     pub title: Cow<'static, str>,
     /// See [`CheckKind::failure`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -344,7 +346,7 @@ impl Check {
         self.with_outcome(Outcome::Failed, finding)
     }
 
-    /// Probably a defect: it fails only a run with `--strict`.
+    /// A result for a probable defect. A warning fails the run only with `--strict`.
     pub fn warning(&self, finding: impl Into<Finding>) -> CheckResult {
         self.with_outcome(Outcome::Warning, finding)
     }
@@ -386,7 +388,7 @@ impl Check {
         self.filled(&self.title)
     }
 
-    /// What sentences call the subject.
+    /// The name by which messages refer to the check's subject.
     pub fn subject_name(&self) -> &str {
         match &self.subject {
             Some(Subject::Publishers) => "the publishers",
@@ -428,7 +430,7 @@ pub struct CheckResult {
     /// When the promise failed, where that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moment: Option<Moment>,
-    /// When a failed result was recorded, in milliseconds since 1970. Nothing that happened later has caused it.
+    /// When a failed result was recorded, in milliseconds since 1970. Later events cannot have caused the failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recorded_ms: Option<u64>,
 }
@@ -440,7 +442,7 @@ impl CheckResult {
         self
     }
 
-    /// Failed at that time, in milliseconds since 1970.
+    /// Records the time of the failure, in milliseconds since 1970.
     #[must_use]
     pub fn at(self, at_ms: u64) -> Self {
         self.at_moment(Moment { at_ms, ..Moment::default() })
@@ -457,14 +459,14 @@ impl CheckResult {
         Self { unconfirmed_outcome: Some(self.outcome), outcome: Outcome::Unconfirmed, ..self }
     }
 
-    /// This result in a run that may be strict: a warning then fails.
+    /// Turns a warning into a failure if the run is strict (`--strict`).
     #[must_use]
     pub fn strict(self, is_strict: bool) -> Self {
         let outcome = if is_strict && self.outcome == Outcome::Warning { Outcome::Failed } else { self.outcome };
         Self { outcome, ..self }
     }
 
-    /// This result when the promise is expected to fail: a failed outcome or a warning no longer counts.
+    /// Turns a failure or a warning into an expected failure, which does not affect the verdict.
     #[must_use]
     pub fn expected_to_fail(self) -> Self {
         let is_failure = matches!(self.outcome, Outcome::Failed | Outcome::Warning);
@@ -472,22 +474,23 @@ impl CheckResult {
         Self { outcome, ..self }
     }
 
-    /// This result when a cause outside of the deployment may explain it: inconclusive, with what was seen wrapped in
-    /// the finding of that cause. Its metrics are dropped, so that other runs are not compared with them.
+    /// Makes this result inconclusive, because a cause outside of the deployment may explain it. The original finding
+    /// is wrapped in an `ExternalCause`. The metrics are dropped, so that other runs are not compared with them.
     #[must_use]
     pub fn inconclusive_because(self, cause: impl Into<Finding>) -> Self {
         let finding = ExternalCause { cause: cause.into(), seen: self.finding }.into();
         Self { outcome: Outcome::Inconclusive, finding, metrics: vec![], ..self }
     }
 
-    /// How the check or its finding says in one sentence what has failed, if either does.
+    /// One sentence that says what failed: the finding's summary, or else the check's failure sentence, if either
+    /// exists.
     pub fn failure(&self) -> Option<String> {
         let sentence = self.finding.summary.as_deref().or(self.check.failure.as_deref())?;
         let sentence = self.check.filled(&sentence.replace("{title}", &self.check.title));
         Some(sentence.replace("{finding}", &self.finding.message.replace('\n', "; ")))
     }
 
-    /// Says what happened at the moment at which the promise failed, if it has one.
+    /// Adds a description of what happened at the moment of the failure, if that moment is known.
     #[must_use]
     pub fn labelled(mut self, label: impl Into<String>) -> Self {
         if let Some(moment) = &mut self.moment {
@@ -512,23 +515,24 @@ impl CheckResult {
 pub struct Moment {
     /// Milliseconds since 1970.
     pub at_ms: u64,
-    /// What happened then, in a few words.
+    /// What happened at that moment, in a few words.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub label: Option<String>,
-    /// The client that observed it; `group` is set if only one operation group is affected. Absent if no client was
-    /// involved, as when a pod was evicted or a container restarted.
+    /// The client that observed the failure; `group` is set if only one operation group is affected. Absent if no
+    /// client was involved, as when a pod was evicted or a container restarted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub client: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub group: Option<OperationGroup>,
     #[serde(default, skip_serializing_if = "Operations::is_empty")]
     pub operations: Operations,
-    /// Set if writes were lost. No history shows when that happened, so the moment is that of the last of them.
+    /// Set if writes were lost. A history does not show when a write was lost, so the moment is the time of the last
+    /// lost write.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub loss: Option<Loss>,
 }
 
-/// Which quantity was measured, such as `failover-time`. Once runs were recorded with it, it does not change.
+/// Which quantity was measured, such as `failover-time`. An id must not change once runs have been recorded with it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(transparent)]

@@ -1,4 +1,4 @@
-//! Which results of two runs belong together, and which metrics of one are the same.
+//! Tests of how the results of two runs are paired, and of how the metrics of one run are merged.
 
 use super::*;
 use crate::finding::AsExpected;

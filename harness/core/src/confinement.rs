@@ -15,17 +15,17 @@ pub struct Confinement {
     pub has_read_only_root: bool,
     /// Where a token for the Kubernetes API is mounted.
     pub token: Option<String>,
-    /// `None` if nothing was attempted.
+    /// The results of attempting forbidden operations; `None` if nothing was attempted.
     pub attempts: Option<Attempts>,
 }
 
-/// What a process with a container's user and privileges achieved when it tried.
+/// The results of attempting privileged operations with a container's user and privileges.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempts {
     pub became_root: bool,
-    /// The capabilities that it put into effect, as the kernel's bit mask.
+    /// The capabilities that the process managed to activate, as the kernel's bit mask.
     pub capabilities: u64,
-    /// The error says why nothing could be attempted on the container's files.
+    /// The results of the attempts on the container's files, or why none could be made.
     pub files: Result<FileAttempts, String>,
 }
 
@@ -81,7 +81,7 @@ pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Com
     comparison
 }
 
-/// Every attempt at what the promise rules out must have been refused.
+/// Checks that every attempted operation that the promise forbids was refused.
 fn compare_attempts(comparison: &mut Compared, promised: &Security, container: &str, attempts: &Attempts) {
     let mut refused = |what: &str, instead: Option<String>| {
         comparison.expect(format!("attempt of {container} to {what}"), "not allowed".into(), instead);
@@ -90,7 +90,7 @@ fn compare_attempts(comparison: &mut Compared, promised: &Security, container: &
     if is_non_root {
         refused("become root", attempts.became_root.then(|| "allowed".into()));
     }
-    // Other users than root start without capabilities, so that gaining any is an escalation.
+    // Users other than root start without capabilities, so gaining any capability is a privilege escalation.
     let forbidden = if is_non_root && !promised.allow_privilege_escalation { u64::MAX } else { dropped_bits(promised) };
     if forbidden != 0 {
         refused("gain a capability", names_of(attempts.capabilities & forbidden));
@@ -141,8 +141,8 @@ fn compare_processes(comparison: &mut Compared, promised: &Security, container: 
         });
     }
     if let Some(profile) = promised.seccomp.as_deref().filter(|profile| *profile != "Unconfined") {
-        // Descendants inherit a filter and cannot remove it. A process without one is the adopted orphan of a command
-        // that the node has started from outside.
+        // Only PID 1 is checked: its descendants inherit the filter and cannot remove it. Any other process without a
+        // filter is an adopted orphan of a command that the node started from outside the container.
         let lacks_filter = |process: &Process| process.id == 1 && !process.filters_system_calls;
         each("seccomp filter", profile.into(), &|process| lacks_filter(process).then(|| "none".into()));
     }
@@ -162,7 +162,7 @@ fn other_than(promised: i64, ids: &[u32]) -> Option<String> {
     ids.iter().find(|id| i64::from(**id) != promised).map(|id| id.to_string())
 }
 
-/// In the order of their bits (`linux/capability.h`).
+/// The names of the Linux capabilities, in the order of their bits (`linux/capability.h`).
 const CAPABILITIES: [&str; 41] = [
     "CHOWN",
     "DAC_OVERRIDE",

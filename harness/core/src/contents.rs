@@ -10,11 +10,11 @@ use std::fmt;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Contents {
-    /// As [`object_digests`] returns them.
+    /// The digest of each object, as returned by [`object_digests`].
     pub objects: BTreeMap<String, String>,
     /// The containers in all pod templates.
     pub containers: usize,
-    /// Those of them that run their own image, and neither a stub nor a packaged program.
+    /// How many of these containers run their own image, and not a stub or a packaged program.
     pub real_containers: usize,
 }
 
@@ -23,7 +23,7 @@ pub struct Contents {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Commit {
     pub id: String,
-    /// Whether tracked files differ from it.
+    /// Whether tracked files differ from the commit.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_modified: bool,
 }
@@ -34,9 +34,9 @@ impl fmt::Display for Commit {
     }
 }
 
-/// A short digest of each object, by `Kind namespace/name`. The values of Secrets are left out,
-/// since a digest would let others try passwords, and so are checksum annotations and CA bundles:
-/// a chart may draw all three anew whenever it is rendered.
+/// A short digest of each object, by `Kind namespace/name`. The values of Secrets are left out, since a digest would
+/// let others try passwords, and so are checksum annotations and CA bundles: a chart may generate all three anew
+/// whenever it is rendered.
 pub fn object_digests(objects: &[Value]) -> BTreeMap<String, String> {
     let entry = |object: &Value| {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();

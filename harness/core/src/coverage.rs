@@ -11,13 +11,13 @@ use std::collections::BTreeSet;
 pub struct Coverage {
     pub namespace: String,
     pub workload: String,
-    /// What ran in its containers.
+    /// What ran in the workload's containers.
     pub programs: BTreeSet<Program>,
-    /// What Gauntlet's clients sent to it.
+    /// What Gauntlet's clients sent to the workload.
     pub requests: BTreeSet<Requests>,
-    /// What is known of its data: one entry from each scenario, and none if it keeps no data.
+    /// What is known about the workload's data: one entry from each scenario. Empty if the workload keeps no data.
     pub data: BTreeSet<Data>,
-    /// The kinds of the faults that were proven to take effect on it.
+    /// The kinds of the faults that were proven to take effect on the workload.
     pub faults: BTreeSet<String>,
     pub gaps: BTreeSet<Gap>,
 }
@@ -27,14 +27,14 @@ pub struct Coverage {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Program {
-    /// Its image.
+    /// The container's own image.
     Real,
     /// The program of the same name from this machine's packages.
     Packaged,
     Stub,
 }
 
-/// A kind of requests, from those that show most to those that show least.
+/// A kind of request, ordered from the most thorough test to the least.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
@@ -45,7 +45,7 @@ pub enum Requests {
     Writes,
     /// Requests for a URL that a contract or an Ingress names.
     Urls,
-    /// The request of its readiness probe, or the ping of a store's protocol.
+    /// The request of the workload's readiness probe, or the ping of a store's protocol.
     Probes,
     /// TCP connections on which nothing is sent.
     Connections,
@@ -57,13 +57,13 @@ pub enum Requests {
 #[serde(rename_all = "kebab-case")]
 pub enum Data {
     NotVerified,
-    /// It is a store without a PVC, and nothing was verified.
+    /// The workload is a store without a PVC, and nothing was verified.
     NoVolume,
-    /// Only the place of its files was checked.
+    /// Only the location of the workload's files was checked.
     FilesOnly,
-    /// Clients wrote while it met a fault, but no loss would have been a failure.
+    /// Clients wrote to the workload during a fault, but any loss of data would have been tolerated.
     LossNotJudged,
-    /// What it had acknowledged was read back.
+    /// The writes that the workload acknowledged were read back.
     Verified,
     /// Nothing was lost, but a value was stale, wrong or stored twice.
     Wrong,
@@ -76,9 +76,9 @@ pub enum Data {
 #[serde(rename_all = "kebab-case")]
 pub enum Gap {
     Stub,
-    /// It keeps data, and no client can write to it.
+    /// The workload keeps data, but Gauntlet has no client that can write to it.
     NoDriver,
-    /// It has a Service, and the contract describes no requests that write.
+    /// The workload has a Service, and the contract describes no requests that write.
     NoRecords,
 }
 
@@ -101,7 +101,7 @@ pub fn merged<'a>(entries: impl IntoIterator<Item = &'a Coverage>) -> Vec<Covera
     all
 }
 
-/// Whether the check stands for a subject that could not be tested.
+/// Whether the check only records that its subject could not be tested.
 pub fn is_untested(check: &Check) -> bool {
     check.promise == built_in_check::COMPLETE.id
 }
@@ -109,10 +109,10 @@ pub fn is_untested(check: &Check) -> bool {
 /// A file that is not empty, in a place to which a container may write.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ContainerFile {
-    /// Where its volume is mounted; `/` for the container's own file system.
+    /// The mount point of the file's volume; `/` for the container's own file system.
     pub mount: String,
-    /// Its absolute path in the container.
+    /// The file's absolute path in the container.
     pub path: String,
-    /// Whether it has changed since the container was created.
+    /// Whether the file has changed since the container was created.
     pub is_new: bool,
 }

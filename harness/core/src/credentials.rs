@@ -1,4 +1,5 @@
-//! How a client logs in to a store, as the harness and the agent tell each other. `Debug` shows no secret.
+//! The credentials with which a client connects to a store, as the harness and the agent exchange them. `Debug` shows
+//! no secret.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -10,16 +11,16 @@ pub const VARIABLE: &str = "GAUNTLET_CREDENTIALS";
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Credentials {
-    /// Where they were found.
+    /// Where the credentials were found.
     pub origin: String,
     pub user: Option<String>,
-    /// Without a user it is the default user's password. For NATS it is then a token, the seed of an nkey, or a
+    /// The password. Without a user, it is the default user's password or, for NATS, a token, the seed of an nkey, or a
     /// credentials file.
     pub password: Option<String>,
     pub database: Option<String>,
-    /// What the keys or subjects that the user may write begin with.
+    /// The prefix of the keys or subjects that the user may write.
     pub prefix: String,
-    /// For NATS: what the subjects on which the user may get replies begin with, if that is not the usual one.
+    /// For NATS: the prefix of the subjects on which the user may receive replies, if it is not the default.
     pub inbox: Option<String>,
     pub tls: Option<Tls>,
 }
@@ -37,7 +38,8 @@ pub fn is_nkey_seed(word: &str) -> bool {
         && word.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit())
 }
 
-/// TLS that accepts any certificate of the server: its pods are the run's own, and are also dialled by their addresses.
+/// TLS settings. Any server certificate is accepted, because the servers are the run's own pods and are also dialled by
+/// IP address.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Tls {
@@ -49,30 +51,30 @@ pub struct Tls {
 /// A client's certificate and its key, in PEM.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
-    /// Where it was found.
+    /// Where the certificate was found.
     pub origin: String,
     pub certificate: String,
     pub key: String,
 }
 
-/// What may be combined into credentials that suffice, the most likely first.
+/// Candidate parts of credentials, which are tried in combination, the most likely first.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Candidates {
     pub credential_sets: Vec<Credentials>,
     pub identities: Vec<Identity>,
-    /// Beginnings of the patterns to which the server restricts its users.
+    /// The prefixes of the patterns to which the server restricts its users.
     pub prefixes: Vec<String>,
 }
 
-/// The candidates with which a server allows the most.
+/// The candidate credentials to which a server grants the most permissions.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Granted {
-    /// For reads and writes.
+    /// The credentials for reads and writes.
     pub client: Credentials,
-    /// For questions about the server.
+    /// The credentials for querying the server's status.
     pub observer: Credentials,
-    /// Why even `client` may not write.
+    /// Why the server refuses writes even with the `client` credentials.
     pub refusal: Option<String>,
     /// One line with the secrets that the store's `cli` needs and its container lacks.
     #[serde(skip)]
@@ -90,8 +92,8 @@ impl fmt::Debug for Granted {
 #[serde(default)]
 pub struct ClientCredentials {
     pub client: Credentials,
-    /// For questions about the servers; by default those of the client.
+    /// The credentials for querying the servers' status. Defaults to those of the client.
     pub observer: Option<Credentials>,
-    /// For the servers that manage a failover.
+    /// The credentials for the servers that manage a failover, such as Sentinels.
     pub manager: Option<Credentials>,
 }

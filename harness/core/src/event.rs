@@ -97,7 +97,7 @@ pub struct RunHeader {
     pub versions: BTreeMap<String, String>,
     /// The scenarios that will run, in order; with `--repeat` a name has a `#2` suffix and so on.
     pub scenarios: Vec<String>,
-    /// How long each of those that apply to the deployment usually takes, in milliseconds.
+    /// How long each scenario that applies to the deployment usually takes, in milliseconds.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub expected_ms: BTreeMap<String, u64>,
     /// Set if the run is one shard of a larger one.
@@ -108,7 +108,7 @@ pub struct RunHeader {
     pub commit: Option<Commit>,
     /// The command that repeats the run with the same seed.
     pub rerun: String,
-    /// Its part that can affect a verdict: without the seed and the selection of scenarios.
+    /// The options of the `rerun` command that can affect a verdict, without the seed and the selection of scenarios.
     #[serde(default)]
     pub options: String,
     /// Location of the document that makes the promises.
@@ -171,10 +171,10 @@ pub struct Promised {
     /// Not confirmed by a person, so it does not affect the verdict.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unconfirmed: bool,
-    /// The scenarios that judge the promise; empty if no contract entry refers to it.
+    /// The scenarios that check the promise; empty if no contract entry refers to it.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub judged_by: BTreeSet<String>,
-    /// The bundled system whose contract judges the promise.
+    /// The bundled system whose contract checks the promise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub judged_in: Option<String>,
     /// The program responsible for the promise, if it did not run: only its settings are then checked.
@@ -311,7 +311,7 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         found: BTreeMap<String, String>,
     },
-    /// Who calls whom on one cluster, as far as it is known; recorded whenever that changes.
+    /// Which workloads call which on one cluster, as far as it is known; recorded whenever that changes.
     Connections {
         graph: crate::connections::Graph,
     },
@@ -324,12 +324,12 @@ pub enum Event {
         scenario: String,
         summary: String,
         cluster: ClusterNeed,
-        /// The value of `--seed` that repeats it.
+        /// The value of `--seed` that repeats the scenario.
         seed: Seed,
         deadline_ms: u64,
     },
-    /// The scenario was inconclusive while the run's own clusters overloaded the machine.
-    /// It starts anew when it can run alone, and its events so far do not count.
+    /// The scenario was inconclusive while the run's own clusters overloaded the machine. It restarts once it can run
+    /// alone, and its earlier events do not count.
     ScenarioPostponed {
         scenario: String,
     },
@@ -338,7 +338,8 @@ pub enum Event {
         scenario: String,
         status: Status,
     },
-    /// A trial has ended. Its verdict counts only if a `scenario-finished` follows, which may have another one.
+    /// A trial of a search has ended. Its verdict counts only if a `scenario-finished` event follows, and that event
+    /// may have a different verdict.
     TrialFinished {
         scenario: String,
         verdict: Verdict,

@@ -1,4 +1,4 @@
-//! One HTTP request that the agent sends for a step of a test, and what comes of it.
+//! One HTTP request that the agent sends for a step of a test, and its result.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ pub struct Request {
 pub enum Outcome {
     Response {
         status: u16,
-        /// By their names in lower case. The values of a repeated header are joined by `, `.
+        /// The headers, by lower-case name. The values of a repeated header are joined by `, `.
         headers: BTreeMap<String, String>,
         body: String,
     },

@@ -19,7 +19,7 @@ impl FailureCause {
 /// A failure that a run expects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct ExpectedFailure {
-    /// As results name it.
+    /// The id of the promise or built-in check, as it appears in results.
     pub promise: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub check: Option<String>,
@@ -148,7 +148,7 @@ expectedFailures:
                 "  - {promise: update, reason: known}\n",
                 "system.yaml:13:15: no promise or built-in check is called `update`",
             ),
-            // It would match everything else that the promise covers.
+            // Such an entry would also match every other check of the promise.
             ("  - {promise: kubernetes.rolling-restart, reason: known}\n", "is judged as the promise `updates`"),
             ("  - {promise: updates, reason: \"\"}\n", "needs a reason"),
         ] {

@@ -32,7 +32,7 @@ pub struct Response {
 }
 
 impl Response {
-    /// Whether the answer is that of a pod, whatever it says.
+    /// Whether the response came from a backend pod and not from the proxy itself, regardless of its status.
     pub fn is_from_pod(&self) -> bool {
         self.status == 101 || self.upstream.as_deref().is_some_and(|time| !time.is_empty() && time != "-")
     }
@@ -47,7 +47,7 @@ pub struct Burst {
     pub ms: u64,
 }
 
-/// For progress.
+/// Formats the result for progress output.
 impl fmt::Display for Burst {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} refused", self.refused)

@@ -12,7 +12,7 @@ pub struct FaultInterval {
     pub kind: String,
     /// From the injection until healing began.
     pub window: TimeWindow,
-    /// When the wait for its effect ended.
+    /// When Gauntlet stopped waiting for the fault to take effect.
     pub effective_us: u64,
     pub targets: Vec<Target>,
 }
@@ -35,23 +35,24 @@ pub struct Target {
     pub impact: Impact,
     /// The number of pods that the workload should have had.
     pub replicas: usize,
-    /// The number of its other pods that were ready.
+    /// The number of the workload's other pods that were ready.
     pub remaining: usize,
     /// Whether the fault took more than one node or zone, which no placement of replicas promises to survive.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub spans_failure_domains: bool,
-    /// From the hit until the workload had all its pods ready again, and every other one at least one.
+    /// From the hit until all pods of this workload were ready again, and every other workload had at least one ready
+    /// pod.
     pub window: TimeWindow,
 }
 
 impl Target {
-    /// The [`workload_key`] of its workload.
+    /// The [`workload_key`] of the target's workload.
     pub fn key(&self) -> String {
         workload_key(&self.namespace, &self.workload)
     }
 }
 
-/// `NAMESPACE/NAME`
+/// The key that identifies a workload: `NAMESPACE/NAME`.
 pub fn workload_key(namespace: &str, name: &str) -> String {
     format!("{namespace}/{name}")
 }
@@ -61,21 +62,21 @@ pub fn workload_key(namespace: &str, name: &str) -> String {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Impact {
-    /// It got its stop signal and its grace period.
+    /// The pod was shut down gracefully, with its stop signal and its grace period.
     Stopped,
-    /// It was deleted without a grace period, and could be replaced at once.
+    /// The pod was deleted without a grace period, and could be replaced at once.
     Killed,
-    /// Its process was killed, and could not start until the fault was healed.
+    /// The pod's process was killed, and could not start until the fault was healed.
     KeptDown,
-    /// One of its processes stood still until the fault was healed.
+    /// One of the pod's processes was paused until the fault was healed.
     Paused,
-    /// Its node lost its power, and with it what was not synced to disk.
+    /// The pod's node lost power, and with it all data that was not synced to disk.
     PoweredOff,
-    /// Its node was frozen or disconnected. Its processes went on afterwards.
+    /// The pod's node was frozen or disconnected. The pod's processes continued afterwards.
     Unreachable,
-    /// It was partitioned from some pods, while others reached it.
+    /// The pod was partitioned from some pods, while others could still reach it.
     Partitioned,
-    /// It ran without something that it needs: its calls, DNS, or room on its volume.
+    /// The pod kept running without something that it needs: outgoing calls, DNS, or free space on its volume.
     Impaired,
 }
 
@@ -95,7 +96,7 @@ impl Impact {
         matches!(self, Self::Stopped | Self::Killed)
     }
 
-    /// As in `db-0 was killed`.
+    /// The words for this impact in a sentence such as `db-0 was killed`.
     pub fn participle(self) -> &'static str {
         match self {
             Self::Stopped => "stopped",

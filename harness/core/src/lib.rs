@@ -5,14 +5,14 @@
 //! - [`scenario`]: scenario metadata, and selection of scenarios on the command line
 //! - [`capability`]: capabilities that a provider may have and a scenario may need
 //! - [`manifests`]: objects with their files, workloads, Services and their relations
-//! - [`admission`]: what an API server makes of manifests
+//! - [`admission`]: whether an API server admits manifests
 //! - [`confinement`]: whether the processes of containers are confined as a contract says
 //! - [`check`], [`finding`]: one result of one check, as data; [`names`]: ids of metrics
 //! - [`property`], [`startup`]: findings about compared properties, and about workloads that do not start
 //! - [`words`]: numbers, times and lists in sentences
 //! - [`checks`]: results computed from what a run recorded, also in a recheck
 //! - [`status`]: the members of a store, with role, position and health; [`certificate_names`]: their certificates
-//! - [`inventory`]: what the application has in a store, and whether it outlasts a fault and is in a backup
+//! - [`inventory`]: what the application has in a store, and whether it survives a fault and is in a backup
 //! - [`interval`]: when a fault was in place, and what it hit
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
@@ -20,7 +20,7 @@
 //! - [`expected_failure`]: known failures that do not affect the verdict
 //! - [`built_in_check`]: built-in checks that apply to every deployment, regardless of its contract
 //! - [`scaling`]: when an autoscaler adds and removes pods, and whether it did
-//! - [`address`], [`connections`]: addresses in settings, and the graph of who calls whom
+//! - [`address`], [`connections`]: addresses in settings, and the call graph of the workloads
 //! - [`matrix`]: expected and observed network connectivity
 //! - [`event`]: the events of a run, the only input of reports
 //! - [`credentials`]: how a client logs in to a store

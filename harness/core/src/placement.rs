@@ -1,12 +1,13 @@
-//! Which nodes have the pods of each workload. Kubernetes' scheduler breaks ties at random, so a rerun cannot repeat
-//! that. Its command carries the earlier placement, and it says where its own differs.
+//! Records which nodes each workload's pods run on. The Kubernetes scheduler breaks ties at random, so a rerun cannot
+//! reproduce a placement. Instead, the rerun command carries the earlier placement, and the rerun reports where its own
+//! placement differs.
 
 use std::collections::BTreeMap;
 
 /// The nodes of each workload's pods, sorted, by `namespace/name`.
 pub type Placement = BTreeMap<String, Vec<String>>;
 
-/// The character for each worker node in turn. Any other node is `0`.
+/// The characters that encode the worker nodes, in order. Any other node is `0`.
 const DIGITS: &str = "123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNO";
 
 /// The value of `--expect-placement`: for each workload a character for each pod, as in `12.3.123`.
@@ -17,7 +18,8 @@ pub fn encode(placement: &Placement, workers: &[String]) -> String {
     placement.values().map(|nodes| nodes.iter().map(digit).collect::<String>()).collect::<Vec<_>>().join(".")
 }
 
-/// The workloads that were placed otherwise, with their nodes then and now. `None` if `earlier` has other workloads.
+/// The workloads whose placement differs from `earlier`, with their earlier and current nodes. `None` if `earlier` has
+/// other workloads.
 pub fn differences(earlier: &str, now: &Placement, workers: &[String]) -> Option<BTreeMap<String, [Vec<String>; 2]>> {
     let encoded = encode(now, workers);
     if earlier.split('.').count() != encoded.split('.').count() {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// One mistake. Displayed as `file:line:column: message`, with the suggestion kept apart for a line of its own.
+/// One error in a file. Displayed as `file:line:column: message`, with the suggestion kept apart for a line of its own.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
     pub file: String,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// By the names of the images in the manifests.
+/// What runs for each image, by the image's name in the manifests.
 pub type ResolvedImages = BTreeMap<String, ResolvedImage>;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,15 +16,15 @@ pub enum ResolvedImage {
     Packaged {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         version: Option<String>,
-        /// Why the image cannot be had; none if the contract asks for packaged programs.
+        /// Why the image is unavailable; `None` if the contract asks for packaged programs.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         because: Option<String>,
     },
-    /// It does not exist, in the words of its registry.
+    /// The image does not exist. `message` is the registry's response.
     Missing { message: String },
-    /// It may exist, but cannot be had on this machine.
+    /// The image may exist, but cannot be obtained on this machine.
     Unavailable { message: String },
-    /// What its source delivered is damaged or unsafe.
+    /// The image that was obtained is damaged or unsafe.
     Unusable { message: String },
 }
 

@@ -1,5 +1,5 @@
 //! The signature of a request to S3, in version 4 (AWS documentation, "Create a signed AWS API request"). The harness
-//! signs its own requests with it, and the agent's gateway checks those of backups.
+//! signs its own requests with it, and the agent's gateway checks the signatures of backup requests.
 
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};

@@ -11,13 +11,13 @@ use serde::{Deserialize, Serialize};
 pub enum ClusterNeed {
     /// A cluster shared with other scenarios; each leaves it healed.
     Shared,
-    /// A deployment that has just started: what its set-up wrote may not be on disk yet.
+    /// A cluster on which the deployment has just started, so that data from its set-up may not be on disk yet.
     JustStarted,
-    /// A cluster of its own, whose zones have several nodes each.
+    /// A dedicated cluster whose zones have several nodes each.
     Zones,
-    /// A cluster of its own, with the release on it that is to be upgraded.
+    /// A dedicated cluster that runs the previous release, to be upgraded.
     PreviousRelease,
-    /// A cluster of its own, on which each volume is a file system that can be filled.
+    /// A dedicated cluster on which each volume is a file system that can be filled.
     SeparateVolumes,
 }
 
@@ -33,7 +33,7 @@ impl ClusterNeed {
 pub struct Info {
     /// `family.name`, for example `redis.failover`.
     pub name: &'static str,
-    /// A further name that selects it, together with others.
+    /// The name of a group of scenarios, which selects all of them.
     pub group: Option<&'static str>,
     /// One sentence: what is done and what must hold.
     pub summary: &'static str,
@@ -41,37 +41,40 @@ pub struct Info {
     pub cluster: ClusterNeed,
     /// The time limit for each subject; past it the verdict is inconclusive.
     pub deadline: HumanDuration,
-    /// How long it usually takes for each subject, without the start of a cluster.
-    /// Shards and the time that is left follow from it.
+    /// How long the scenario usually takes for each subject, excluding cluster start-up. Used to balance shards and to
+    /// estimate the remaining time.
     pub expected: HumanDuration,
-    /// Other scenarios also run on plain manifests.
+    /// Whether the scenario needs a contract. Other scenarios also run on plain manifests.
     pub needs_contract: bool,
-    /// It is quick, and most broken deployments fail it.
+    /// Whether the scenario is a smoke test: it is quick, and most broken deployments fail it.
     pub is_smoke_test: bool,
-    /// Runs without promises, which should finish within minutes, omit it unless it is selected.
+    /// Whether the scenario is slow. Runs without promises should finish within minutes, so they omit it unless it is
+    /// selected.
     pub takes_long: bool,
-    /// Only a cluster shows whether it has a subject. If it also takes long, runs omit it unless it is selected,
-    /// or judges one of their promises.
+    /// Whether it takes a running cluster to tell if the scenario has anything to test. If such a scenario is also
+    /// slow, runs omit it unless it is selected or checks one of the contract's promises.
     pub is_optional: bool,
-    /// It starts jobs of the deployment that may change something outside of it.
-    /// Runs on an existing cluster omit it unless it is selected.
+    /// Whether the scenario starts Jobs of the deployment that may change external systems. Runs on an existing cluster
+    /// omit such a scenario unless it is selected.
     pub may_reach_outside: bool,
-    /// It only observes the deployment: it injects no fault, and replaces and loads no pod.
+    /// Whether the scenario only observes the deployment, without injecting faults, replacing pods or putting load on
+    /// them.
     pub disturbs_nothing: bool,
-    /// It removes the deployment or may change it for good, so no scenario follows it on its cluster.
+    /// Whether the scenario removes the deployment or may change it permanently, so that no other scenario can run on
+    /// the cluster afterwards.
     pub spends_deployment: bool,
-    /// Its faults may add up to more than limits of availability allow for. Requests are measured while they last;
-    /// data and recovery are judged as always.
+    /// Whether availability limits are suspended, because the scenario's faults together may exceed what the limits
+    /// allow for. Requests during the faults are only measured; data and recovery are checked as usual.
     pub suspends_availability: bool,
 }
 
 impl Info {
-    /// The names that select it.
+    /// The names that select the scenario.
     pub fn names(&self) -> Vec<&'static str> {
         std::iter::once(self.name).chain(self.group).collect()
     }
 
-    /// The values of most scenarios. Each sets its own `name` and `summary`.
+    /// Defaults that suit most scenarios. Each scenario sets its own `name` and `summary`.
     pub const USUAL: Self = Self {
         name: "",
         group: None,
@@ -102,7 +105,7 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// Whether it selects the scenario with these [names](Info::names).
+    /// Whether the filters select the scenario with these [names](Info::names).
     pub fn selects(&self, names: &[&str]) -> bool {
         let matches = |pattern: &String| names.iter().any(|name| self.matches(pattern, name));
         (self.filters.is_empty() || self.filters.iter().any(matches)) && !self.skip.iter().any(matches)

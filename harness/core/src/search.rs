@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Status {
-    /// For so many more milliseconds new rounds begin.
+    /// The remaining time in which new rounds may start, in milliseconds.
     pub left_ms: u64,
-    /// The faults of its rounds that were proven.
+    /// The number of proven faults in the rounds so far.
     pub faults: usize,
-    /// Also those that are still being replayed or shrunk.
+    /// The number of findings, including those that are still being replayed or shrunk.
     pub findings: usize,
 }
 
@@ -24,11 +24,11 @@ pub struct Found {
     pub sentence: String,
     /// The file with the schedule, relative to the run's directory.
     pub file: String,
-    /// Tells findings apart: the check that broke, and its subject.
+    /// The check that failed, and its subject. Findings are distinguished by their symptom.
     pub symptom: String,
     /// How many faults the schedule has.
     pub faults: usize,
-    /// How many the round had in which it was first seen.
+    /// How many faults the round had in which the failure was first seen.
     pub faults_at_first: usize,
     /// How often the schedule was replayed.
     pub replays: usize,
@@ -39,6 +39,7 @@ pub struct Found {
 }
 
 impl Found {
+    /// Summarizes the shrinking and the replays, as in
     /// `found-1.yaml has 2 of the round's 9 faults; 3 of 3 replays showed it`
     pub fn replayed(&self) -> String {
         let Self { file, faults, faults_at_first, replays, shown, is_cut_short, .. } = self;
@@ -55,22 +56,22 @@ impl Found {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Searched {
-    /// Those that could be judged.
+    /// The number of rounds that were conclusive.
     pub rounds: usize,
-    /// Those that could not. They count for nothing.
+    /// The number of inconclusive rounds, which do not count towards coverage.
     pub undecided_rounds: usize,
-    /// The proven faults of the rounds that could be judged.
+    /// The number of proven faults in the conclusive rounds.
     pub faults: usize,
-    /// Faults that found no target, or had no proven effect. They count for nothing.
+    /// The number of faults that found no target or had no proven effect. They do not count towards coverage.
     pub skipped_faults: usize,
-    /// The results that report its findings.
+    /// The results that report the search's findings.
     pub findings: Vec<String>,
-    /// By the name of the workload.
+    /// The faults that hit each workload, by workload name.
     pub exposure: BTreeMap<String, Exposure>,
 }
 
 impl Searched {
-    /// `41 proven faults in 7 rounds, no finding`
+    /// Summarizes the search, as in `41 proven faults in 7 rounds, no finding`.
     pub fn sentence(&self) -> String {
         let mut parts = vec![format!("{} in {}", plural(self.faults, "proven fault"), plural(self.rounds, "round"))];
         parts.extend((self.skipped_faults > 0).then(|| format!("{} skipped", plural(self.skipped_faults, "fault"))));
@@ -83,14 +84,15 @@ impl Searched {
     }
 }
 
-/// How often one workload has met each kind of fault. What it could have met and did not has the count 0.
+/// How often each kind of fault hit one workload. A kind that could have hit the workload but never did has the count
+/// 0.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Exposure {
-    /// By the kind's key in a schedule.
+    /// The count for each kind of fault, by the kind's key in a schedule.
     pub kinds: BTreeMap<String, usize>,
-    /// By the kind that hit this workload, and then by that of a fault anywhere that overlapped with it: one began
-    /// before the other was healed and its pods had returned.
+    /// Counts of overlapping faults: first by the kind that hit this workload, then by the kind of the other fault,
+    /// whatever its target. Two faults overlap if one began before the other was healed and its pods had returned.
     pub pairs: BTreeMap<String, BTreeMap<String, usize>>,
 }
 

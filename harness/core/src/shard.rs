@@ -7,14 +7,14 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-/// The most shards of one run.
+/// The maximum number of shards in one run.
 const MOST: usize = 1000;
 
 /// One of several shards, written `2/4`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Shard {
-    /// Counted from 1.
+    /// The shard's number, counted from 1.
     pub number: usize,
     pub of: usize,
 }
@@ -56,7 +56,7 @@ impl fmt::Display for Shard {
     }
 }
 
-/// What a shard of a run records about the whole.
+/// What a shard of a run records about the whole run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Whole {
@@ -71,10 +71,11 @@ pub struct Whole {
     pub has_chart: bool,
 }
 
-/// What a shard was given, by name. A shard may lack an entry, such as the images if it has started no cluster.
+/// The inputs of a shard, by name, which must be the same for all shards. A shard may lack an entry, such as the images
+/// if it has started no cluster.
 pub type Inputs = BTreeMap<String, String>;
 
-/// Checks that these are all the shards of one whole. Each comes with its directory, for messages.
+/// Checks that the shards form one complete run. Each shard comes with its directory, for error messages.
 ///
 /// # Errors
 /// Which inputs differ, or which shards are missing or there twice.

@@ -26,7 +26,7 @@ findings! {
 }
 
 impl NotStarted {
-    /// For a cause that concerns none of the workload's pods.
+    /// Creates a failure whose cause is not specific to any pod of the workload.
     pub fn new(cause: StartupCause) -> Self {
         Self {
             pod: None,
@@ -116,8 +116,8 @@ impl StartupCause {
     }
 }
 
-/// The log lines that say why a program has exited: its last error with what follows it, or else its last line.
-/// It may have gone on after an earlier one.
+/// The log lines that say why a program has exited: its last error with what follows it, or else its last line. Earlier
+/// errors are ignored, since the program may have continued after them.
 pub fn exit_reason(lines: &[String]) -> &[String] {
     const ERRORS: [&str; 5] = ["error", "fatal", "panic", "invalid option", "unrecognized option"];
     let is_error = |line: &String| {

@@ -1,5 +1,5 @@
 //! The status of a store with replicas: its members with role, position and health, and the settings that decide
-//! durability. Every kind of store answers in this shape, so [the checks](crate::checks::status) are written once.
+//! durability. Every kind of store reports in this form, so all stores share [the same checks](crate::checks::status).
 
 use crate::certificate_names::NameNotCovered;
 use serde::{Deserialize, Serialize};
@@ -19,13 +19,13 @@ pub struct Sample {
 #[serde(default, deny_unknown_fields)]
 pub struct Status {
     pub groups: Vec<Group>,
-    /// Why the status is incomplete. That says nothing about the store.
+    /// Why the status is incomplete. This error does not mean that the store is unhealthy.
     pub error: Option<String>,
     /// For a store with shards: how many of the members that answer see a primary for every slot.
     pub slots: Option<Agreement>,
     /// The members whose certificates lack the name that clients use.
     pub certificates: Vec<NameNotCovered>,
-    /// This and the next two may be empty unless they were requested.
+    /// The servers' settings. This field and the next two may be empty unless they were requested.
     pub settings: Settings,
     pub quorums: Vec<Quorum>,
     pub sentinels: Vec<Sentinel>,
@@ -35,13 +35,13 @@ pub struct Status {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Group {
-    /// Words such as `stream ORDERS`. They outlast a failover.
+    /// The group's name in messages, such as `stream ORDERS`. The name does not change in a failover.
     pub name: String,
     pub holds: Holds,
     pub members: Vec<Member>,
-    /// The number of members that its configuration asks for; 0 if it sets none.
+    /// The number of members that the group's configuration asks for; 0 if it sets none.
     pub size: usize,
-    /// What is wrong with it as a whole, for example that its members belong to different clusters.
+    /// What is wrong with the group as a whole, for example that its members belong to different clusters.
     pub problem: Option<String>,
 }
 
@@ -53,7 +53,7 @@ pub enum Holds {
     #[default]
     Everything,
     Shard {
-        /// The pod that most members take for a working primary.
+        /// The pod that most members regard as a working primary.
         elected: Option<String>,
         /// The address and the host name of the primary, by which clients know the shard.
         hosts: Vec<String>,
@@ -64,7 +64,7 @@ pub enum Holds {
     Stream(String),
     /// The position of a consumer.
     Consumer,
-    /// Nothing: these are all servers of a store whose data is in streams.
+    /// No data. The group lists all servers of a store that keeps its data in streams.
     Nothing,
 }
 
@@ -76,14 +76,14 @@ pub struct Member {
     pub role: Role,
     pub health: Health,
     pub position: Option<Position>,
-    /// When the server started, if a primary can become a replica only by a restart.
+    /// When the server started. Set only for stores in which a primary must restart to become a replica.
     pub started: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Role {
-    /// It accepts writes. In a store whose members vote, it is the leader.
+    /// The member accepts writes. In a store whose members vote, it is the leader.
     Primary,
     #[default]
     Replica,
@@ -94,18 +94,18 @@ pub enum Role {
 pub enum Health {
     #[default]
     InSync,
-    /// It lacks so few writes that they may be in flight.
+    /// The member is behind, but by so few writes that they may still be in flight.
     Lagging,
-    /// It does not receive writes, for this reason.
+    /// The member does not receive writes, for this reason.
     Detached(String),
-    /// It does not answer, for this reason. Its role is unknown.
+    /// The member does not answer, for this reason. Its role is unknown.
     Silent(String),
 }
 
 /// A place in the log of a primary.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Position {
-    /// A server that starts without data begins another log.
+    /// Identifies the log. A server that starts without data begins a new log.
     pub log: String,
     pub offset: u64,
 }
@@ -117,7 +117,7 @@ pub struct Agreement {
     pub of: usize,
 }
 
-/// The settings of the running servers that decide what a fault costs.
+/// The settings of the running servers that decide how much downtime and data loss a fault may cause.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Settings {
@@ -135,7 +135,7 @@ pub struct Settings {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Confirmation {
     pub replicas: u32,
-    /// Whether commits wait for them.
+    /// Whether commits wait for the synchronous replicas.
     pub are_awaited: bool,
 }
 
@@ -144,11 +144,12 @@ pub struct Confirmation {
 pub struct Quorum {
     pub pods: Vec<String>,
     pub needed: usize,
-    /// Completes "… are needed, since".
+    /// Why that many pods are needed. The text completes the sentence "… are needed, since".
     pub because: String,
     /// Whether the pods form one cluster that stops without their majority, so that they must have a PDB.
     pub needs_pdb: bool,
-    /// The fewest pods whose loss stops the store if they have the wrong roles. `None` if roles do not matter.
+    /// The smallest number of pods whose loss can stop the store, in the worst case of which roles they have. `None` if
+    /// roles do not matter.
     pub critical: Option<usize>,
 }
 
@@ -160,9 +161,9 @@ pub struct Sentinel {
     pub container: String,
     /// How many Sentinels a failover needs by its settings; `None` if it does not answer.
     pub needed: Option<usize>,
-    /// Whether it reaches that many.
+    /// Whether this Sentinel can reach as many Sentinels as a failover needs.
     pub has_quorum: bool,
-    /// Why it cannot take part in a failover.
+    /// Why this Sentinel cannot take part in a failover.
     pub problem: Option<String>,
 }
 
@@ -211,7 +212,7 @@ impl Group {
         Self { name: "the data".to_owned(), members, ..Self::default() }
     }
 
-    /// The pods that say that they accept its writes.
+    /// The pods that report being a primary of this group.
     pub fn primaries(&self) -> Vec<String> {
         self.members.iter().filter(|member| member.role == Role::Primary).map(|member| member.pod.clone()).collect()
     }
@@ -228,7 +229,7 @@ impl Group {
         self.members.iter().find(|member| member.pod == pod)
     }
 
-    /// The primary, unless it is one of the `lost` pods. That of a shard needs the agreement of most members.
+    /// The primary, unless it is one of the `lost` pods. A shard's primary also needs the agreement of most members.
     pub fn successor(&self, lost: &[String]) -> Option<String> {
         let candidates = match &self.holds {
             Holds::Shard { elected, .. } => Vec::from_iter(elected.clone()),
@@ -237,7 +238,7 @@ impl Group {
         candidates.into_iter().find(|pod| !lost.contains(pod))
     }
 
-    /// Says why a group that votes lacks its leader or a member.
+    /// Says why a consensus group lacks its leader or a member.
     pub fn shortfall(&self) -> Option<String> {
         let Self { name, members, size, .. } = self;
         if let Some(why) = self.problem.clone().or(members.iter().find_map(Member::problem)) {
@@ -255,7 +256,7 @@ impl Group {
 }
 
 impl Member {
-    /// One that is in sync.
+    /// Creates a member that is in sync.
     pub fn new(pod: &str, role: Role) -> Self {
         Self { pod: pod.to_owned(), role, ..Self::default() }
     }
@@ -268,7 +269,7 @@ impl Member {
         matches!(self.health, Health::Silent(_))
     }
 
-    /// A sentence that says why it does not have the current data.
+    /// A sentence that says why the member does not have the current data.
     pub fn problem(&self) -> Option<String> {
         match &self.health {
             Health::InSync | Health::Lagging => None,
@@ -298,12 +299,12 @@ impl Confirmation {
 }
 
 impl Quorum {
-    /// That of pods that are the `voters` of a cluster.
+    /// The quorum of a cluster that needs a majority of its `voters`.
     pub fn from_majority(pods: Vec<String>, voters: usize, because: &str) -> Self {
         Self { needs_pdb: true, ..Self::new(pods, voters / 2 + 1, because) }
     }
 
-    /// That of pods whose roles do not matter, and which need no PDB.
+    /// The quorum of pods whose roles do not matter, and which need no PDB.
     pub fn new(pods: Vec<String>, needed: usize, because: &str) -> Self {
         Self { pods, needed, because: because.to_owned(), needs_pdb: false, critical: None }
     }

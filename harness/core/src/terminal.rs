@@ -10,7 +10,7 @@
 pub fn printable(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for letter in text.replace("\r\n", "\n").chars() {
-        // These reverse the direction of the text that follows.
+        // Unicode bidirectional controls reverse the direction of the text that follows.
         let reorders = matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
         match letter {
             '\n' => shown.push('\n'),

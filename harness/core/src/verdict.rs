@@ -1,8 +1,8 @@
 //! Proofs and results of one scenario, and the verdict that follows from them.
 //!
 //! [`Observations::judge`] is the only way to `passed`. It requires proof that every fault took effect and was healed,
-//! a clean control for each fault, and at least one check that passed, warned or whose failure is expected.
-//! If any of these is missing, the verdict is inconclusive, unless a failure was proven before.
+//! a clean control for each fault, and at least one check that passed, warned or whose failure is expected. If any of
+//! these is missing, the verdict is inconclusive, unless a failure had already been proven.
 
 mod proven;
 
@@ -76,15 +76,15 @@ pub struct FaultRecord {
     pub id: FaultId,
     /// What the fault does and to what, in the imperative.
     pub description: String,
-    /// When it was injected, in milliseconds since 1970.
+    /// When the fault was injected, in milliseconds since 1970.
     #[serde(default)]
     pub at_ms: u64,
-    /// What it hit, and for how long.
+    /// What the fault hit, and for how long.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub interval: Option<FaultInterval>,
     /// Proof that the fault took effect.
     pub effect: Proof,
-    /// When its healing began, in milliseconds since 1970. Absent if the scenario ended before.
+    /// When the fault's healing began, in milliseconds since 1970. Absent if the scenario ended before.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub healing_ms: Option<u64>,
     /// Proof that the fault is healed.
@@ -154,7 +154,7 @@ pub struct Observations {
     /// What is known of the causes of failed checks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub explanations: Vec<Explanation>,
-    /// Errors that ended the scenario early, or left a fault in place. What was seen before them stands.
+    /// Errors that ended the scenario early, or left a fault in place. Earlier observations remain valid.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<String>,
     /// What the scenario has tested of each workload.
@@ -163,7 +163,7 @@ pub struct Observations {
     /// Set if these are the observations of a finding of a search.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub found: Option<Box<Found>>,
-    /// Set if they are those of all rounds of a search.
+    /// Set if these are the observations of all rounds of a search together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub searched: Option<Box<Searched>>,
 }
@@ -236,13 +236,13 @@ pub enum Reason {
 pub enum SkipReason {
     /// The deployment does not have what the scenario is about.
     NotApplicable { cause: Finding },
-    /// No check could be judged, for these reasons.
+    /// All checks were skipped, for these reasons.
     AllChecksSkipped { reasons: Vec<Finding> },
     /// The provider's clusters cannot do what the scenario needs.
     MissingCapabilities { provider: String, capabilities: Vec<MissingCapability> },
     /// The cluster turned out to lack the capability at run time.
     Unsuited { capability: Capability },
-    /// The run was set to stop at the first scenario that did not pass, and one did not.
+    /// The run was set to stop at the first scenario that does not pass, and an earlier scenario did not pass.
     Stopped,
     /// The deployment did not start; the first scenario's result has the details.
     NotStarted,
@@ -263,8 +263,8 @@ impl Verdict {
         Self::Inconclusive { reasons: vec![Reason::Error { message: message.into() }] }
     }
 
-    /// The verdict of a scenario that was asked for by its full name. It stays skipped only if another scenario has
-    /// already kept the run from passing.
+    /// The verdict of a scenario that was selected by its full name: a skip becomes inconclusive. The scenario stays
+    /// skipped only if another scenario has already kept the run from passing.
     #[must_use]
     pub fn required(self) -> Self {
         match self {
@@ -333,7 +333,7 @@ impl Observations {
         if reasons.is_empty() { Verdict::Passed(Passed { checks }) } else { Verdict::Inconclusive { reasons } }
     }
 
-    /// Why none of the checks could be judged.
+    /// Why all of the checks were skipped.
     fn skip_reason(&self) -> SkipReason {
         let mut reasons = Vec::new();
         for result in &self.checks {

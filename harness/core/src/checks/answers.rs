@@ -1,4 +1,5 @@
-//! Checks that a Service answers without a fault, and tells a busy machine from a Service that does not.
+//! Checks that a Service responds when there is no fault, and distinguishes an overloaded machine from a failing
+//! Service.
 
 use super::findings::FailedRequests;
 use super::recovery::FAILED_WITHOUT_FAULT_PERCENT;
@@ -44,12 +45,14 @@ pub struct Answers {
     pub url: String,
     /// The rate that the contract sets.
     pub requests_per_second: Option<u32>,
-    /// The result in place of a success, if only a policy of the run admits the client.
+    /// The result to report instead of a pass if the client reaches the Service only through a NetworkPolicy that
+    /// Gauntlet added.
     pub closed: Option<(Outcome, Finding)>,
 }
 
 impl Answers {
-    /// The client may still be running: requests in flight have neither succeeded nor failed.
+    /// The last requests that have completed. The client may still be running, and requests in flight have neither
+    /// succeeded nor failed.
     fn last_requests<'h>(&self, history: Option<&'h History>) -> Vec<&'h Attempt> {
         let group = OperationGroup::Service(self.endpoint.clone());
         let attempts = history.into_iter().flat_map(|history| history.attempts.iter().rev());
@@ -57,7 +60,7 @@ impl Answers {
         ended.take(LAST).collect()
     }
 
-    /// Whether so many of them have succeeded that the rest may be noise.
+    /// Whether enough of the last requests succeeded that the failed ones can be treated as noise.
     pub fn is_answered(&self, history: Option<&History>) -> bool {
         let requests = self.last_requests(history);
         let failed = failures(&requests);
@@ -69,7 +72,8 @@ impl Answers {
         let check = &self.check;
         let requests = self.last_requests(history);
         if self.is_answered(history) {
-            // Nothing says that this path must work, but neither has the Service been seen to serve.
+            // Every probe got a 503. Nothing requires this path to work, but the Service has not been seen to serve a
+            // request either.
             if requests.iter().all(|attempt| attempt.reply == Some(Reply::HttpProbe { status: 503 })) {
                 let finding = Finding::from(OnlyUnavailable { endpoint: self.endpoint.clone() });
                 return check.inconclusive(finding.hint("name a URL that must work: --get URL"));
@@ -124,7 +128,8 @@ fn slowness(
     failed_us: impl Iterator<Item = u64>,
     requests_per_second: Option<u32>,
 ) -> Option<Finding> {
-    // Two workers share the requests. Without responses, too many are in flight to exceed the default rate.
+    // Two workers share the requests. If responses stop, requests pile up in flight, so the client cannot exceed the
+    // default rate.
     let usual_us = PAUSE_OF_REQUESTS_MS * 1000 / 2;
     let asked_us = requests_per_second.and_then(|rate| 1_000_000_u64.checked_div(rate.into()));
     let intended_us = asked_us.unwrap_or(usual_us).max(usual_us);

@@ -37,7 +37,7 @@ findings! {
                 seconds(*within_us)
             ),
         };
-    /// The lowest number of ready members at a moment when some began to leave.
+    /// The lowest number of ready members at any moment when members began to terminate.
     FewestReady { ready: u32, of: u32, quorum: u32, leaving: Vec<String> } = "fewest-ready"
         => format!("{ready} of {of} ready at the lowest, {quorum} {} a quorum", is(u64::from(*quorum)));
 }
@@ -53,12 +53,12 @@ pub struct Evictions {
     pub replicas: u32,
     /// How many concurrent evictions the PDB allows.
     pub limit: u32,
-    /// In the order in which they were requested.
+    /// The evictions, in the order in which they were requested.
     pub requested: Vec<Eviction>,
     /// Pods of other workloads that the PDB counts, too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_pods: Vec<String>,
-    /// Why not all pods were ready again in time.
+    /// Set if the pods were not all ready again by the deadline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub not_back: Option<Late>,
 }
@@ -68,7 +68,7 @@ pub struct Evictions {
 pub struct Eviction {
     pub at_us: u64,
     pub pod: String,
-    /// Why it was refused; absent where it was granted.
+    /// Why the eviction was refused; `None` if it was granted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
 }
@@ -213,7 +213,7 @@ impl Quorum {
 /// Checks that a node was drained within its time limit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Drain {
-    /// The check whose subject is the node.
+    /// The check of the drain. Its subject is the node.
     pub check: Check,
     pub limit_us: u64,
     pub from_us: u64,
@@ -246,7 +246,7 @@ impl Drain {
             DrainResult::Empty { evicted, refusals } => {
                 let metric = Metric::seconds(names::DRAIN_TIME, us as f64 / 1e6).limit(self.limit_us as f64 / 1e6);
                 let result = self.check.passed(NodeEmptied { evicted: *evicted, refusals: *refusals });
-                // The time of a node without pods says nothing.
+                // Draining a node without pods is trivial, so its duration is not recorded as a metric.
                 if *evicted == 0 { result } else { result.with(metric) }
             }
             DrainResult::NotEmpty { left } => {
@@ -273,7 +273,7 @@ pub struct SteadyState {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UnmetCondition {
     pub at_us: u64,
-    /// Empty if all conditions were met.
+    /// The condition that was unmet; empty if all conditions were met.
     pub what: String,
 }
 

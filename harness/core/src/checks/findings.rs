@@ -1,5 +1,5 @@
-//! What checks of clients' histories find. The engine reads some of the values,
-//! to tell whether overload may be the cause.
+//! The findings of the checks on client histories. The engine reads some of their values to decide whether an
+//! overloaded machine may have caused a failure.
 
 use crate::findings;
 use crate::words::{self, count, list, milliseconds, number, seconds, seconds_beside, was};
@@ -70,7 +70,7 @@ findings! {
         failed: u64,
         of: u64,
         limit_percent: f64,
-        /// Too many failed, but only in bursts no longer than a Service takes to update its endpoints.
+        /// Too many requests failed, but only in bursts no longer than a Service takes to update its endpoints.
         in_short_bursts: bool,
     } = "failed-requests"
         => format!("{} of {} requests failed, {} % allowed", count(*failed), count(*of), number(*limit_percent))
@@ -114,7 +114,7 @@ findings! {
 pub enum Allowed {
     Count(u64),
     Percent(f64),
-    /// Writes that a replica may have lacked when the fault came.
+    /// Only writes that may not have reached a replica when the fault began.
     AroundFault,
 }
 

@@ -22,7 +22,7 @@ pub struct Allowance {
 impl Allowance {
     /// No acknowledged write may be lost.
     pub const NONE: Self = Self { plain_percent: 0.0, replicated: 0 };
-    /// Only writes that no replica confirmed may be lost. Their number is not judged.
+    /// Only writes that no replica confirmed may be lost. There is no limit on their number.
     pub const ONLY_UNCONFIRMED: Self = Self { plain_percent: 100.0, replicated: 0 };
 }
 
@@ -31,7 +31,8 @@ impl Allowance {
 pub struct Writes {
     pub check: Check,
     pub client: String,
-    /// Requires acknowledgements by replicas: without any, "none was lost" is vacuous.
+    /// Whether the store has replicas. If so, they must have acknowledged some writes, since otherwise the check would
+    /// pass trivially.
     pub has_replicas: bool,
     pub allowance: Allowance,
     /// The allowance covers only writes that were acknowledged in these windows.
@@ -79,14 +80,15 @@ pub struct Jobs {
 pub struct Records {
     pub check: Check,
     pub client: String,
-    /// The client has a request that lists, without which duplicates are not judged.
+    /// Whether the client can list all records. Duplicates can only be detected if it can.
     pub has_list: bool,
-    /// A fault may hold records back, so that reads before the end do not count.
+    /// Whether only the final read counts, because a fault may delay the visibility of records.
     pub only_final_state: bool,
-    /// The contract promises that one order explains all operations on a record.
+    /// Whether the contract promises that the operations on each record are linearizable.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_linearizable: bool,
-    /// The situations with the times at which they began, in order. A failed result gets that of its first anomaly.
+    /// The situations with their start times, in order. A failed result is reported with the situation in which its
+    /// first anomaly occurred.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub situations: Vec<(u64, Situation)>,
 }
@@ -99,12 +101,12 @@ pub struct Unavailability {
     /// The Service of the proxy through which the client reaches its store. Findings name it in place of the store.
     #[serde(default)]
     pub proxy: Option<String>,
-    /// The groups of operations that count, or all operations.
+    /// The groups of operations to check; `None` for all operations.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub groups: Option<Vec<OperationGroup>>,
     /// Only periods of unavailability that begin in this window count.
     pub window: TimeWindow,
-    /// These times do not count.
+    /// Unavailability in these windows is tolerated.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tolerated: Vec<TimeWindow>,
     pub limit_us: u64,
@@ -114,7 +116,8 @@ pub struct Unavailability {
     /// Addresses of the ready members, to compare with the client's DNS lookups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pods: Vec<PodAddress>,
-    /// Clients of the stores behind what this client uses. Their DNS lookups count as its own.
+    /// The clients of the stores that this client's server depends on. Their DNS lookups are treated as this client's
+    /// own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub depends_on: Vec<String>,
 }
@@ -134,11 +137,11 @@ pub struct Interruptions {
 pub struct Failures {
     pub check: Check,
     pub client: String,
-    /// The operations that count, or all.
+    /// The group of operations to check; `None` for all operations.
     pub group: Option<OperationGroup>,
     /// Only requests that begin in this window count.
     pub window: TimeWindow,
-    /// Requests that are under way in these times do not count.
+    /// Requests that are in flight during these windows are ignored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tolerated: Vec<TimeWindow>,
     pub limit_percent: f64,
@@ -149,11 +152,11 @@ pub struct Failures {
 pub struct Latency {
     pub check: Check,
     pub client: String,
-    /// The operations that count, or all.
+    /// The group of operations to check; `None` for all operations.
     pub group: Option<OperationGroup>,
     /// Only requests that begin in this window count.
     pub window: TimeWindow,
-    /// Requests that are under way in these times do not count.
+    /// Requests that are in flight during these windows are ignored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tolerated: Vec<TimeWindow>,
     pub limit_us: u64,
@@ -189,12 +192,12 @@ pub struct Revisions {
 pub struct Transactions {
     pub check: Check,
     pub client: String,
-    /// Acknowledged transactions may be lost with a primary: then only atomicity is checked.
+    /// Whether acknowledged transactions may be lost together with a primary. If so, only atomicity is checked.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_lose: bool,
 }
 
-/// Which operations a client's history has, and so which checkers judge it.
+/// The kind of operations in a client's history, which determines the checkers that are applied to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Model {
@@ -219,12 +222,12 @@ pub enum Model {
 pub struct LoadClient {
     pub name: String,
     pub model: Model,
-    /// Replicas are promised, so they have to confirm some of the writes.
+    /// Whether the store is promised to have replicas, which must then confirm some of the writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_replicas: bool,
 }
 
-/// Checks that the same clients, without a fault, saw no anomaly that could be blamed on a fault.
+/// Checks the control: without a fault, the same clients must see no anomaly that could later be blamed on a fault.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LoadControl {
     pub clients: Vec<LoadClient>,

@@ -52,7 +52,7 @@ check_kinds! {
     pub WRITES_NEED_QUORUM = "writes-need-quorum", "{subject} acknowledges no write{during}";
 }
 
-/// Fewer operations than this are insufficient.
+/// The minimum number of operations for a conclusive result.
 const NEEDED: u64 = 20;
 
 /// The minimum number of unacknowledged publishes for a conclusive result.
@@ -78,13 +78,13 @@ fn moment(history: &History, client: &str, at_us: u64, group: Option<&OperationG
     }
 }
 
-/// A typical one of the failed requests that began in this time, optionally limited to one group.
+/// A typical example of the failed requests that began in this time range, optionally limited to one group.
 fn failure_in(history: &History, group: Option<&OperationGroup>, time_us: RangeInclusive<u64>) -> Option<String> {
     let begun = history.attempts.iter().filter(|attempt| time_us.contains(&attempt.invoked.wall_us));
     typical_failure(begun.filter(|attempt| group.is_none() || attempt.group.as_ref() == group))
 }
 
-/// The moment of the last write that is lost, with the writes around it. `None` if none is lost.
+/// The moment of the last lost write, with the writes around it. `None` if no write was lost.
 fn moment_of_loss(history: &History, client: &str, anomalies: &[Anomaly]) -> Option<Moment> {
     let lost = anomalies.iter().filter(|anomaly| anomaly.kind() == AnomalyKind::Lost);
     let lost_us: Vec<u64> = lost.filter_map(Anomaly::at_us).collect();
@@ -99,7 +99,7 @@ fn moment_of_loss(history: &History, client: &str, anomalies: &[Anomaly]) -> Opt
     })
 }
 
-/// Adds to a failed result the time of its lost writes, or else that of its earliest anomaly.
+/// Adds to a failed result the time of its lost writes, or else the time of its earliest anomaly.
 fn at_first(result: CheckResult, history: &History, client: &str, anomalies: &[Anomaly]) -> CheckResult {
     if let Some(moment) = result.is_failed().then(|| moment_of_loss(history, client, anomalies)).flatten() {
         return result.at_moment(moment);
@@ -144,7 +144,8 @@ impl Writes {
         [replicated, acknowledged, self.phantoms(&report)]
     }
 
-    /// Whether the allowance applies to these losses: a fault explains every one.
+    /// Whether the allowance covers these losses, which requires that each lost write is in one of the allowance's
+    /// windows.
     fn is_tolerated(&self, lost: &[Anomaly]) -> bool {
         !self.allowance_windows.is_empty() && lost.iter().all(|anomaly| anomaly.is_loss_of(&self.allowance_windows))
     }
@@ -187,7 +188,7 @@ impl Writes {
     }
 }
 
-/// Converts a checker's conclusion about so many operations, such as `accepted jobs`, to a check result.
+/// Converts a checker's conclusion about a number of operations, such as `accepted jobs`, to a check result.
 fn concluded(
     check: &crate::check::Check,
     (history, client): (&History, &str),
@@ -256,8 +257,8 @@ fn failed_dump(history: &History) -> Option<String> {
     })
 }
 
-/// The result for the keys that the client of a store has overwritten and deleted; `None` if it has none.
-/// Reads are not called current if some times are `tolerated`: then there is only a failed result.
+/// The result for the keys that a store's client overwrote and deleted; `None` if there are no such keys. If any
+/// windows are `tolerated`, stale reads are possible, so a result is returned only if the check fails.
 pub(super) fn changed_keys(
     check: &crate::check::Check,
     client: &str,
@@ -318,7 +319,8 @@ impl Records {
         results
     }
 
-    /// Records of earlier sessions break a check too. Those of this session come first, since they have times.
+    /// Adds the anomalies of records from earlier sessions, which also fail a check. Anomalies of this session are
+    /// listed first, since they have times.
     fn add_earlier_records(&self, results: &mut [CheckResult], history: &History) {
         let earlier = earlier_records::check(history);
         for (kind, anomalies) in [(RECORDS_KEPT, earlier.lost), (RECORDS_INTACT, earlier.wrong)] {
@@ -330,8 +332,8 @@ impl Records {
         }
     }
 
-    /// A failed result with the time and the situation of its first anomaly. That of a lost write is the time of its
-    /// acknowledgement and not of its loss, so the judge finds its situation.
+    /// Adds the time and the situation of its first anomaly to a failed result. A lost write gets no situation here:
+    /// its time is that of the acknowledgement and not of the loss, so the judge determines the situation.
     fn placed(&self, mut result: CheckResult, at_us: u64) -> CheckResult {
         let is_loss = result.moment.as_ref().is_some_and(|moment| moment.loss.is_some());
         if let Some((_, situation)) = self.situations.iter().rfind(|(from_us, _)| *from_us <= at_us && !is_loss) {
@@ -369,7 +371,8 @@ impl Unavailability {
         let outages = outages.flat_map(|(group, gap)| self.untolerated(gap).map(move |part| (group, part)));
         let (too_long, others): (Vec<_>, Vec<_>) = outages.partition(|(_, gap)| gap.length_us() > self.limit_us);
         let may_be_too_long = self.untolerated(worst.longest_gap).any(|gap| gap.length_us() > self.limit_us);
-        // An idle client shows no unavailability and no availability. What it saw at other times stands.
+        // While a client is idle, its history shows neither availability nor an outage. Outages that it saw at other
+        // times still count.
         if too_long.is_empty() && may_be_too_long && !report.insufficient.is_empty() {
             return self.check.inconclusive(Insufficient { reasons: report.insufficient.clone() });
         }
@@ -395,7 +398,7 @@ impl Unavailability {
         parts.into_iter().map(|TimeWindow { from_us, to_us }| Gap { from_us, to_us, untried_us: 0 })
     }
 
-    /// The DNS name without whose stale answers a gap would not have exceeded the limit, and how long it was stale.
+    /// If the gap exceeded the limit only because of stale DNS answers, returns the DNS name and how long it was stale.
     fn stale_name<'h>(&self, histories: &[&'h History], gap: &Gap) -> Option<(&'h str, u64)> {
         let stale = histories.iter().filter_map(|history| dns::stalest(history, &self.pods, gap));
         let stale = stale.min_by_key(|stale| stale.remaining_us)?;
@@ -411,7 +414,7 @@ impl Unavailability {
         let us = gap.length_us();
         let limit_us = self.limit_us;
         let (client, group_named) = match (&self.proxy, group) {
-            // The store itself may have served.
+            // Name the proxy in the finding, since the store behind it may have been available.
             (Some(service), _) => (service.clone(), None),
             // One client queries many Services, so report the Service's name.
             (None, Some(OperationGroup::Service(name))) => (name.clone(), None),
@@ -436,7 +439,7 @@ impl Unavailability {
 /// dilute the failures of one Service. In microseconds.
 const SHARE_OVER_US: u64 = 15_000_000;
 
-/// Whether an attempt is of the group, if there is one, and was not under way at a tolerated time.
+/// Whether an attempt belongs to `group` (if given) and was not in flight during a tolerated window.
 fn counts(attempt: &Attempt, group: Option<&OperationGroup>, tolerated: &[TimeWindow]) -> bool {
     let to_us = attempt.completed.unwrap_or(attempt.invoked).wall_us;
     let under_way = TimeWindow { from_us: attempt.invoked.wall_us, to_us };
@@ -539,7 +542,8 @@ impl Latency {
 }
 
 impl Refusals {
-    /// A publish without an answer is unacknowledged like a refused one: NATS need not answer without a quorum.
+    /// An unanswered publish counts as unacknowledged, like a refused one, because NATS need not respond without a
+    /// quorum.
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let check = self.check.named(NOTHING_ACKNOWLEDGED);
         let Some(history) = history else { return check.inconclusive(no_history(&self.client)) };
@@ -567,8 +571,8 @@ impl Refusals {
 }
 
 impl NeedsQuorum {
-    /// Ignores requests that completed after the window, when the quorum may have been back, and those that were
-    /// refused or definitely failed.
+    /// Checks the history, ignoring requests that completed after the window, when the quorum may have been back, and
+    /// those that were refused or definitely failed.
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let tried = |attempt: &&Attempt| {
@@ -629,13 +633,14 @@ impl Transactions {
         }
         let reads =
             concluded(&self.check.named(READS_CURRENT), seen, report.conclude(), (report.reads, "reads of {subject}"));
-        // Reads that may be stale are not called current, but no loss explains a version that was not written.
+        // If writes may be lost, reads may be stale, so this check is reported only if it fails: no loss explains
+        // reading a version that was never written.
         let reads = (!self.may_lose || reads.is_failed()).then_some(reads);
         std::iter::once(whole).chain(reads).collect()
     }
 }
 
-/// The control's checks of transfers and registers. Clients that only insert rows have none.
+/// Runs the control's checks of transfers and registers. Clients that only insert rows have none.
 fn transactions(history: &History) -> Conclusion {
     if !history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::Transfer { .. })) {
         return Conclusion::Clean;

@@ -1,8 +1,8 @@
 //! Computes check results from what a run recorded. A [`CheckInput`] is data: a scenario creates it once its clients
 //! have stopped and saves it next to their histories, so that the same pure code can recheck it later.
 //!
-//! - [`input`]: the check inputs; [`disruption`]: those that record disruptions of the cluster
-//! - [`judge`]: the one judge of every history, which applies the checks of [`load`]
+//! - [`input`]: the check inputs; [`disruption`]: the inputs that record disruptions of the cluster
+//! - [`judge`]: judges the histories of all scenarios, and applies the checks of [`load`]
 //! - [`load`]: checks of client histories, and the control
 //! - [`status`]: checks of the members of a store; [`returned`]: of a primary that was replaced
 //! - [`restarts`]: checks that containers keep running; [`recovery`]: that clients are served again

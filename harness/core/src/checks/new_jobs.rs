@@ -1,5 +1,5 @@
-//! Checks that new jobs succeed after a fault. The checks of their data accept any final state, so a system that lets
-//! every job fail would pass those.
+//! Checks that new jobs succeed after a fault. The data checks accept any final state of a job, so they would pass even
+//! if every job failed.
 
 use super::load::no_history;
 use super::recovery::{FAILED_WITHOUT_FAULT_PERCENT, SAMPLE};
@@ -10,7 +10,8 @@ use gauntlet_histories::checkers::sentences::Insufficient;
 use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
 
-/// The last jobs of a history, which were accepted after a fault. A successful submission shows only that.
+/// Checks the last jobs of a history, which were accepted after a fault. A successful submission only shows that a job
+/// was accepted, not that it ran.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewJobs {
     pub check: Check,

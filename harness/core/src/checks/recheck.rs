@@ -65,7 +65,8 @@ pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Ch
     let controls: Vec<&Control> = checked.iter().filter_map(|checked| checked.control.as_ref()).collect();
     let controls = replace(&controls, &mut now.faults);
     rows.sort_by_key(|row| !row.differs());
-    // An error that is not among the observations, such as a fault of the machine, has voided them.
+    // The recorded verdict has an error that is not among the observations, such as a failure of the machine. Such an
+    // error invalidates the observations, so the verdict is kept.
     let is_void = seen.errors.is_empty() && !old.errors().is_empty();
     let new = if is_void || matches!(old, Verdict::Skipped { .. }) { old.clone() } else { now.judge() };
     Recheck { scenario: scenario.to_owned(), old: old.clone(), new, rows, controls, kept }

@@ -47,7 +47,7 @@ pub fn restarts(before: &Running, now: &Running) -> Vec<Restart> {
     before.iter().filter_map(restart).collect()
 }
 
-/// When the first of `restarts` was, in milliseconds since 1970, where that is known.
+/// The time of the earliest of `restarts`, in milliseconds since 1970, if known.
 pub fn first_ms(restarts: &[Restart], now: &Running) -> Option<u64> {
     restarts.iter().filter_map(|restart| now.get(&restart.pod)?.since_ms).min()
 }
@@ -62,13 +62,13 @@ pub struct Restart {
     pub now: Option<i32>,
 }
 
-/// Checks that the containers which no fault has hit are still the same.
+/// Checks that the containers which no fault targeted were not restarted or replaced.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Survivors {
     pub check: Check,
     pub before: Running,
     pub after: Running,
-    /// When `after` was seen, in microseconds since 1970.
+    /// The time at which `after` was observed, in microseconds since 1970.
     pub at_us: u64,
 }
 

@@ -1,5 +1,5 @@
-//! Checks that a primary which nothing replaces returns with the writes that its replicas had. Replicas copy an empty
-//! primary, so its loss is theirs too.
+//! Checks that a primary that restarts without a failover still has the writes that its replicas had. If it restarts
+//! empty, the replicas copy it and lose their data too.
 
 use super::load::no_history;
 use crate::check::{Check, CheckResult};
@@ -22,7 +22,7 @@ pub struct Returned {
     pub client: String,
     /// All replicas had the writes that were acknowledged until this time, in microseconds since 1970.
     pub replicated_us: u64,
-    /// No member has a PVC, so a loss is only a warning.
+    /// Whether the store is a cache: no member has a PVC, so a loss is only a warning.
     pub is_cache: bool,
 }
 

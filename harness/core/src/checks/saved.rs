@@ -11,13 +11,13 @@ use std::collections::BTreeMap;
 /// Finds the history of a client by its name.
 pub type HistoryOf<'a, 'h> = &'a dyn Fn(&str) -> Option<&'h History>;
 
-/// What was recorded for a check. Its results follow from this value and from histories alone, without I/O.
-/// [`check_inputs!`](crate::check_inputs!) implements the trait.
+/// The recorded input of a check. The check's results are computed from this value and from client histories alone,
+/// without I/O. [`check_inputs!`](crate::check_inputs!) implements the trait.
 pub trait CheckInput: Serialize + DeserializeOwned {
-    /// Its name in a saved run.
+    /// The name of this kind of input in a saved run.
     const KIND: &'static str;
 
-    /// The clients whose histories it needs.
+    /// The clients whose histories the check needs.
     fn histories(&self) -> Vec<&str>;
 
     fn judge(&self, histories: HistoryOf<'_, '_>) -> Checked;
@@ -46,7 +46,7 @@ macro_rules! check_inputs {
             $crate::check_inputs!(@$form);
         })*
 
-        /// One for each kind of input that this module declares.
+        /// One reader for each kind of input that this module declares.
         pub const READERS: &[$crate::checks::saved::Reader] = &[$($crate::checks::saved::read::<$input>),*];
     };
     (@alone) => {
@@ -92,10 +92,10 @@ impl SavedInput {
         Self { histories, input: serde_json::json!({I::KIND: input}) }
     }
 
-    /// `files` are the histories by the names of their files.
+    /// Computes the results of the saved input. `files` maps file names to histories.
     ///
     /// # Errors
-    /// None of the `readers` knows its kind, or its fields do not fit that.
+    /// None of the `readers` knows the input's kind, or the input's fields do not match that kind.
     pub fn judge(&self, readers: &[Reader], files: &BTreeMap<String, History>) -> Result<Checked, String> {
         let histories = |client: &str| files.get(self.histories.get(client)?);
         let checked = readers.iter().find_map(|read| read(&self.input, &histories));

@@ -1,4 +1,4 @@
-//! The check of an action that either succeeds or says why it has not, such as a command or a rollback.
+//! The check of a single action, such as a command or a rollback, that either succeeds or fails with a reason.
 
 use crate::check::{Check, CheckResult, Metric};
 use crate::finding::{AsExpected, Finding};
@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StepResult {
     pub check: Check,
-    /// `None` if it has succeeded.
+    /// Why the action failed; `None` if it succeeded.
     pub failure: Option<Finding>,
-    /// Its duration, which is reported only if it has succeeded.
+    /// The action's duration, which is reported only if the action succeeded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub took: Option<Metric>,
 }

@@ -653,7 +653,7 @@ fn answered(op: Operation, begin: u64, reply: Reply) -> Attempt {
     attempt(op, begin, Some(begin + 5), OperationOutcome::Ok, Some(reply))
 }
 
-/// Which of the input's checks this history breaks.
+/// For each of the input's checks, whether it fails on this history.
 fn broken_by(input: &impl CheckInput, history: &History) -> Vec<bool> {
     input.judge(&|_| Some(history)).results.iter().map(|result| result.is_failed()).collect()
 }

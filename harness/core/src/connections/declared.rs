@@ -1,4 +1,5 @@
-//! The calls that the settings of workloads declare, and what in the manifests is in their way.
+//! Derives the calls between workloads from the addresses in their settings, and finds what in the manifests blocks
+//! them.
 
 use super::mentions::{self, Mention};
 use super::policies::{End, Policies, Subject};
@@ -43,7 +44,7 @@ pub fn edges<'a>(manifests: &Manifests<'a>, caller: &Workload<'a>, mention: &Men
     Calls::new(manifests).edges(caller, mention)
 }
 
-/// The lookups of a workload, if policies keep them from the cluster's DNS.
+/// The edge from a workload to the cluster's DNS, if NetworkPolicies block it.
 pub fn blocked_dns<'a>(manifests: &Manifests<'a>, caller: &Workload<'a>) -> Option<Edge> {
     Calls::new(manifests).blocked_dns(caller)
 }
@@ -62,7 +63,8 @@ pub fn graph(manifests: &Manifests<'_>) -> Graph {
         graph.add(calls.blocked_dns(caller).filter(|_| uses_names));
         graph.add(calls.blocked_api(caller));
     }
-    // An address in a shared ConfigMap is meant for the workloads that the policies admit, if there are any.
+    // An address in a shared ConfigMap is assumed to be meant only for the workloads that the NetworkPolicies allow to
+    // call it, if there are any.
     let is_for_others = |edge: &Edge| {
         let mut same = shared
             .iter()
@@ -112,7 +114,7 @@ impl<'a, 'm> Calls<'a, 'm> {
     }
 
     fn service(&self, name: &ServiceName<'_>, host: &str) -> Option<&'a Manifest> {
-        // Manifests without a namespace may be meant for the one in the name.
+        // A manifest without a namespace may be intended for the namespace in the host name.
         let is_there = |manifest: &Manifest| {
             manifest.namespace() == name.namespace
                 || (manifest.stated_namespace().is_none() && address::is_qualified(host))
@@ -123,14 +125,14 @@ impl<'a, 'm> Calls<'a, 'm> {
             .find(|service| is_meant && service.name() == name.service && is_there(service))
     }
 
-    /// The StatefulSet whose pods have such names.
+    /// The StatefulSet that a pod of this name belongs to, such as `db` for `db-0`.
     fn set_of(&self, pod: &str) -> Option<&Workload<'a>> {
         let (set, _) = pod.rsplit_once('-').filter(|(_, ordinal)| ordinal.parse::<u32>().is_ok())?;
         self.workloads.iter().find(|workload| (workload.kind, workload.name) == ("StatefulSet", set))
     }
 
-    /// Whether a word needs no Service: a pod resolves its own name, and the members of a StatefulSet are listed, and
-    /// know each other, by the names of their pods.
+    /// Whether a mentioned host is a pod name, and so needs no Service. A pod resolves its own host name, and the
+    /// members of a StatefulSet are often listed by their pod names.
     fn is_pod_name(&self, caller: &Workload<'a>, mention: &Mention) -> bool {
         let Some(set) = self.set_of(&mention.host) else { return caller.spec()["hostname"] == mention.host };
         let is_own = std::ptr::eq(set.manifest, caller.manifest);
@@ -220,7 +222,8 @@ impl<'a, 'm> Calls<'a, 'm> {
         behind.into_iter().filter_map(to).collect()
     }
 
-    /// The obstacle if policies deny the host that a Service replaces. A call by its own name is not meant for that.
+    /// The obstacle if NetworkPolicies deny calls to the external host that a Service replaces. Does not apply to calls
+    /// that use the Service's own name.
     fn blocked_outside(
         &self,
         caller: &Workload<'a>,
@@ -244,8 +247,8 @@ impl<'a, 'm> Calls<'a, 'm> {
         Some(CallBlocked { call: call.to_owned(), by }.into())
     }
 
-    /// Whether an egress rule lets the workload call more than fixed addresses.
-    /// The names may be in Secrets or in its image.
+    /// Whether an egress rule lets the workload call more than fixed addresses. The host names that it calls may be in
+    /// Secrets or in its image.
     fn is_meant_to_call(&self, caller: &Workload<'a>) -> bool {
         let policies = self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == caller.namespace);
         let own = policies.map(|policy| &policy.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
@@ -259,7 +262,8 @@ impl<'a, 'm> Calls<'a, 'm> {
         (!has_own).then(|| edge(caller, Peer::dns(), Some(53), Some(obstacle)))
     }
 
-    /// A workload that alone has the roles of an account is taken to call the API server.
+    /// The edge from a workload to the API server, if NetworkPolicies block it. A workload is assumed to call the API
+    /// server if it is the only user of a ServiceAccount that has roles.
     fn blocked_api(&self, caller: &Workload<'a>) -> Option<Edge> {
         let account = Some(service_account(caller.spec())).filter(|name| *name != "default")?;
         let users = self.workloads.iter().filter(|workload| service_account(workload.spec()) == account);

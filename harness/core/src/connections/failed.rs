@@ -1,4 +1,4 @@
-//! The calls that the manifests declare, that pods have tried, and that cannot work.
+//! Finds the calls that the manifests declare, that pods were observed to attempt, and that cannot succeed.
 
 use super::declared::{self, CallBlocked, NoServicePort};
 use super::{Edge, Graph, Peer};
@@ -12,8 +12,8 @@ findings! {
         => format!("{obstacle}; the address is in its {setting}");
 }
 
-/// The `observed` failures of calls to an address in the settings of their caller, each with that caller. The manifests
-/// alone must show the obstacle too, since otherwise it may be one of this cluster only.
+/// The `observed` failures of calls to addresses in the caller's settings, each with its caller. A failure counts only
+/// if the manifests also show the obstacle, since otherwise it may be specific to this cluster.
 pub fn declared_calls(manifests: &Manifests<'_>, observed: &Graph) -> Vec<(Peer, Finding)> {
     // The policies of a network plugin are not evaluated, and may allow a call.
     let has_plugin_policies = manifests
@@ -35,7 +35,7 @@ pub fn declared_calls(manifests: &Manifests<'_>, observed: &Graph) -> Vec<(Peer,
     observed.edges().iter().filter_map(failure).collect()
 }
 
-/// What is left of a `warning` about the manifests without the calls that one of the `failures` shows to fail.
+/// Removes from a `warning` about the manifests the calls that `failures` already report. `None` if nothing is left.
 pub fn without_failed_calls(warning: &Finding, failures: &[&Finding]) -> Option<Finding> {
     let all = by_object(warning);
     let failed: Vec<_> = failures.iter().copied().flat_map(by_object).collect();

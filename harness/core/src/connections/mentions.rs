@@ -7,10 +7,10 @@ use crate::manifests::{Manifests, arguments, list};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// Endings of the names of settings whose value is a host, also without a port.
+/// Suffixes of setting names whose value is a host, with or without a port.
 const OF_HOSTS: [&str; 4] = ["host", "hosts", "addr", "address"];
 
-/// Endings of the names of settings whose value is an address if it has a port.
+/// Suffixes of setting names whose value is an address only if it has a port.
 const OF_ADDRESSES: [&str; 13] = [
     "url",
     "urls",
@@ -27,7 +27,7 @@ const OF_ADDRESSES: [&str; 13] = [
     "upstreams",
 ];
 
-/// Parts of the names of settings whose value is not called.
+/// Substrings of setting names whose value is not an address that the workload calls.
 const NOT_CALLED: [&str; 20] = [
     "advertise",
     "allow",
@@ -51,19 +51,19 @@ const NOT_CALLED: [&str; 20] = [
     "whitelist",
 ];
 
-/// Lower numbers after a name are more often versions, as in `redis:7`.
+/// The lowest number after a name that is taken as a port. Lower numbers are more often versions, as in `redis:7`.
 const LOWEST_PORT: u16 = 21;
 
-/// What may be an address.
+/// A word in a workload's settings that may be a network address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mention {
     pub host: String,
     pub port: Option<u16>,
-    /// Where it stands, such as `variable DB_HOST`.
+    /// The setting that contains the word, such as `variable DB_HOST`.
     pub setting: String,
-    /// It is an address even if no Service has its name.
+    /// Whether the word is certainly an address, even if no Service has that name.
     pub is_certain: bool,
-    /// It is in a ConfigMap that is used as a whole, and may be meant for another workload.
+    /// Whether the word comes from a ConfigMap that is used as a whole, so that it may be meant for another workload.
     pub may_be_shared: bool,
 }
 
@@ -139,7 +139,7 @@ fn expanded(text: &str, variables: &BTreeMap<String, String>) -> String {
     })
 }
 
-/// The value of `DB_PORT` for `DB_HOST`.
+/// The port from the variable that accompanies `name`, such as the value of `DB_PORT` for `DB_HOST`.
 fn port_beside(name: &str, variables: &BTreeMap<String, String>) -> Option<u16> {
     let endings = ["HOST", "HOSTNAME", "ADDR", "ADDRESS", "SERVER", "URL"];
     // `PORT` alone is where the program listens.
@@ -163,7 +163,8 @@ fn may_be_called(name: &str) -> bool {
     !NOT_CALLED.iter().any(|part| name.contains(part))
 }
 
-/// Whether `TRACING_ENABLED`, `ENABLE_TRACING` or `TRACING` is off, for `TRACING_URL`.
+/// Whether a setting's feature is switched off. For `TRACING_URL`, this looks at `TRACING_ENABLED`, `ENABLE_TRACING`
+/// and `TRACING`.
 fn is_disabled(name: &str, variables: &BTreeMap<String, String>) -> bool {
     let off =
         variables.iter().filter(|(_, value)| ["false", "0", "no"].iter().any(|word| value.eq_ignore_ascii_case(word)));
@@ -225,7 +226,8 @@ fn in_line(
     found
 }
 
-/// `is_host` and `is_address` are what the name of its setting says about the word.
+/// Parses a word as a possible address. `is_host` and `is_address` say whether the name of the word's setting suggests
+/// a host or an address.
 fn mention(word: &str, port: Option<u16>, is_host: bool, is_address: bool, setting: &str) -> Option<Mention> {
     let address = Address::parse(word.strip_prefix("dns:///").unwrap_or(word))?;
     let host = address.host;

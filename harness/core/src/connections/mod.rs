@@ -1,8 +1,8 @@
-//! The graph of who calls whom. Scenarios get it from their context.
+//! The graph of which workloads call which. Scenarios get the graph from their context.
 //!
 //! - [`mentions`]: the addresses in a workload's variables, arguments and ConfigMaps
-//! - [`declared`]: the calls that follow from them
-//! - [`failed`]: those of them that pods have tried in vain
+//! - [`declared`]: the calls that these addresses declare
+//! - [`failed`]: the declared calls that pods have attempted without success
 //! - [`policies`]: what NetworkPolicies do to one connection
 
 pub mod declared;
@@ -16,7 +16,8 @@ use crate::manifests::Manifest;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// A workload; a Service whose pods are unknown; or, with the kind `host` and no namespace, a name or an address.
+/// One end of a call: a workload, a Service whose pods are unknown, or a host name or address (with the kind `host` and
+/// no namespace).
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Peer {
@@ -63,9 +64,9 @@ pub struct Edge {
     pub port: Option<u16>,
     /// The setting that has the address, such as `variable DB_HOST`.
     pub setting: Option<String>,
-    /// Whether a pod has tried it.
+    /// Whether a pod was observed to attempt the call.
     pub is_observed: bool,
-    /// Why calls fail, each as a statement about the caller.
+    /// The reasons why the calls fail, each phrased as a statement about the caller.
     pub obstacles: Vec<Finding>,
 }
 

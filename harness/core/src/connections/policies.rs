@@ -16,7 +16,7 @@ use std::net::IpAddr;
 /// The label that every namespace has.
 const NAME: &str = "kubernetes.io/metadata.name";
 
-/// A pod as policies see it.
+/// The properties of a pod that NetworkPolicies match on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Subject {
     pub namespace: String,
@@ -58,7 +58,7 @@ pub struct End {
 }
 
 impl End {
-    /// Any pod of a workload. Policies usually do not apply to those with `hostNetwork`.
+    /// The end that is any pod of a workload. Policies usually do not apply to pods with `hostNetwork`.
     pub fn from_workload(workload: &Workload<'_>) -> Self {
         let mut labels = workload.labels();
         if workload.kind == "Job" {
@@ -128,13 +128,14 @@ impl Policies {
         rules.reduce(|egress, ingress| format!("{egress} and {ingress}"))
     }
 
-    /// `None` if that depends on an address or a label that is not known.
+    /// Whether a policy's `peer` matches this end of the connection. `None` if that depends on an unknown address or
+    /// label.
     fn is_peer(&self, peer: &Value, own: &str, end: &End) -> Option<bool> {
         if let Some(cidr) = peer["ipBlock"]["cidr"].as_str() {
             let mut except = list(&peer["ipBlock"], "except").filter_map(Value::as_str);
             return match end.address {
                 Some(address) => Some(is_within(cidr, address) && !except.any(|excepted| is_within(excepted, address))),
-                // A block without the private networks is meant for the internet.
+                // An `ipBlock` that excludes the private networks is meant for the internet, and so matches no pod.
                 None => (end.pod.is_some() && except.any(|excepted| excepted == "10.0.0.0/8")).then_some(false),
             };
         }
@@ -168,7 +169,7 @@ fn effect(end: ConnectionEnd, says: &[(String, Option<bool>)]) -> PolicyEffect {
     PolicyEffect { end, effect, policies: policies.collect() }
 }
 
-/// Whether any is true; `None` if that depends on the unknown ones.
+/// Three-valued OR: whether any answer is true, or `None` if that depends on the unknown answers.
 fn any(answers: impl Iterator<Item = Option<bool>>) -> Option<bool> {
     let answers: Vec<Option<bool>> = answers.collect();
     Some(answers.contains(&Some(true))).filter(|is_any| *is_any || !answers.contains(&None))

@@ -1,4 +1,4 @@
-//! Ports that stand apart from their URL, which then does not mean the port of its scheme.
+//! Finds ports that are configured separately from their URL. Such a URL does not imply the default port of its scheme.
 
 use crate::address;
 use regex::Regex;

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 #[derive(Default)]
 pub struct Candidate {
-    /// The `kind` of its entry.
+    /// The `kind` that the store's entry in a contract would have.
     pub kind: Value,
     pub inferred: Inferred,
     pub port: u16,
@@ -18,9 +18,10 @@ pub struct Candidate {
     pub init_job: Option<String>,
     pub password: Option<ConfigValue>,
     pub redundancy: Option<Redundancy>,
-    /// Why clients cannot use it.
+    /// Why Gauntlet's clients cannot use the store.
     pub obstacle: Option<String>,
-    /// Why a person has to complete its entry in a proposed contract. A run finds out on the cluster.
+    /// Why a person has to complete the store's entry in a generated contract. A run resolves the doubt by querying the
+    /// cluster.
     pub doubt: Option<String>,
 }
 

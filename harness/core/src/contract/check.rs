@@ -27,7 +27,7 @@ pub(super) fn problems(
     validation.problems
 }
 
-/// What one validator finds wrong.
+/// The problems that one validator finds.
 pub(super) fn problems_of(file: &str, contract: &Contract, validate: fn(&mut Validation<'_>)) -> Vec<Problem> {
     let mut validation = Validation { file, contract, problems: vec![] };
     validate(&mut validation);
@@ -42,7 +42,7 @@ pub struct Validation<'a> {
 }
 
 impl<'a> Validation<'a> {
-    /// Reports a mistake at a value of the file.
+    /// Reports a problem at a value of the file.
     pub fn add<T>(&mut self, at: &Located<T>, message: impl Into<String>) {
         self.problems.push(at.problem(self.file, message));
     }

@@ -7,7 +7,7 @@ use std::path::{Component, Path};
 const VERBS: &str = "annotate api-resources api-versions apply autoscale cordon delete describe drain events exec \
                      explain expose get label logs patch replace rollout run scale set taint top uncordon version wait";
 
-/// The same for `create`, which starts a plugin for a word that it does not know.
+/// The allowed subcommands of `create`. For an unknown subcommand, `kubectl create` would start a plugin.
 const CREATED: &str = "clusterrole clusterrolebinding cj cm configmap cronjob deploy deployment ing ingress job \
                        namespace ns pdb poddisruptionbudget priorityclass quota role rolebinding sa secret service \
                        serviceaccount svc";
@@ -50,7 +50,7 @@ impl Command {
     /// Parses a command as a document prints it.
     ///
     /// # Errors
-    /// Why it must not be run.
+    /// The reason why the command is not allowed.
     pub fn parse(text: &str) -> Result<Self, String> {
         let words = shlex::split(&text.replace("\\\n", " ")).ok_or("it has an unterminated quote")?;
         let Some((_, arguments)) = words.split_first().filter(|(program, _)| *program == "kubectl") else {
@@ -72,7 +72,7 @@ impl Command {
         Ok(command)
     }
 
-    /// Reads one word of options, without its first `-`: a long one, or any number of short ones.
+    /// Parses one argument, without its first `-`, as a long option or as any number of short options.
     fn read_options<'a>(&mut self, word: &str, following: &mut impl Iterator<Item = &'a str>) -> Result<(), String> {
         if let Some(long) = word.strip_prefix('-') {
             let (name, value) = long.split_once('=').map_or((long, None), |(name, value)| (name, Some(value)));
@@ -108,7 +108,8 @@ impl Command {
             }
             Some(value) => value,
             None if is_switch => "true",
-            // Where `kubectl` took this option for a switch, it would take such a value for another option.
+            // If `kubectl` treats this option as a switch, it would parse a value that starts with `-` as another
+            // option.
             None => following
                 .next()
                 .filter(|value| !value.starts_with('-') || value.parse::<i64>().is_ok())
@@ -152,10 +153,10 @@ impl Command {
         self.options.iter().filter(move |(name, _)| name == option).map(|(_, value)| value.as_str())
     }
 
-    /// The files and directories that it reads, relative to the directory in which it runs.
+    /// The files and directories that the command reads, relative to its working directory.
     fn files(&self) -> impl Iterator<Item = &str> {
         let values = self.options.iter().filter(|(name, _)| has(FILES, name));
-        // A value may be a list, and a file for a ConfigMap may follow its key.
+        // A value may be a list, and a file for a ConfigMap may be written as `key=file`.
         values.flat_map(|(_, value)| value.split([',', '=']))
     }
 }

@@ -10,7 +10,7 @@ use crate::suggest;
 use crate::yaml::Located;
 use serde_json::Value;
 
-/// The document of a contract that names none: the contract itself.
+/// The default of `document`: the contract file itself.
 const OWN_DOCUMENT: &str = "system.yaml";
 
 impl Contract {
@@ -30,14 +30,14 @@ impl Contract {
         if self.overlays.len() == 1 {
             self.overlays.values_mut().for_each(|overlay| overlay.default = true);
         }
-        // Validation reports a name that is one typo away from a listed one.
+        // A name that is one typo away from a listed namespace is not added, so that validation reports it.
         let listed: Vec<&str> = self.prerequisites.namespaces.iter().map(|name| name.as_str()).collect();
         let named = self.named_namespaces().filter(|name| suggest::misspelt(name, &listed).is_none());
         self.add_namespaces(named.cloned().collect());
     }
 
-    /// Adds the namespaces that these objects are in or define. Those that every cluster has are added only if
-    /// workloads run there.
+    /// Adds the namespaces that these objects are in or define. Namespaces that every cluster has, such as `default`,
+    /// are added only if workloads run there.
     pub fn add_namespaces_of(&mut self, objects: &[Value]) {
         let all = Manifest::rendered(objects);
         let manifests = Manifests::new(&all);
@@ -55,7 +55,8 @@ impl Contract {
         }
     }
 
-    /// The namespaces in which entries expect objects of the system. Those of network peers belong to others.
+    /// The namespaces in which entries expect objects of the system. The namespaces of network peers are excluded,
+    /// since they are not part of the system.
     pub(super) fn named_namespaces(&self) -> impl Iterator<Item = &Ref> {
         let prerequisites = &self.prerequisites;
         (self.workloads.iter().map(|x| &x.namespace))

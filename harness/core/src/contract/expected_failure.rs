@@ -4,7 +4,7 @@ use super::reference::{OverlayFilter, Ref};
 use crate::yaml::Located;
 use serde::{Deserialize, Serialize};
 
-/// A known failure. It is reported with its reason, and does not affect the verdict.
+/// A known failure. The failure is reported with its reason, and does not affect the verdict.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ExpectedFailureEntry {

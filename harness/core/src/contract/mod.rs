@@ -57,8 +57,8 @@ use section::Section;
 use store::Store;
 
 impl Contract {
-    /// Parses and checks the kernel of a contract: other top-level keys and the kinds of stores are not read.
-    /// `file` is its name in messages.
+    /// Parses and validates the core keys of a contract. The keys that scenarios own and the kinds of stores are not
+    /// read. `file` is the file name to use in messages.
     ///
     /// ```
     /// use gauntlet_core::Contract;
@@ -106,7 +106,7 @@ impl Contract {
         contract.validated(file, sections)
     }
 
-    /// The contract of manifests that have none: it has one overlay, and says nothing about it.
+    /// The implicit contract for manifests that come without one. It has a single overlay and no promises.
     ///
     /// # Errors
     /// A name is empty.
@@ -115,12 +115,12 @@ impl Contract {
         Ok(Self { origin: Origin::default(), ..Self::parse(path, &text.to_string())? })
     }
 
-    /// Whether it is from a file, and not [empty](Self::empty).
+    /// Whether the contract was read from a file, and not [empty](Self::empty).
     pub fn is_written(&self) -> bool {
         self.origin.file.is_some()
     }
 
-    /// The store under a name that no other client has, since its client is named after it.
+    /// Renames the store if another client already has its name, since a store's client is named after the store.
     pub fn with_free_name(&self, mut store: Store) -> Store {
         let is_taken = |name: &str| {
             self.stores.iter().any(|store| store.name.value == name)

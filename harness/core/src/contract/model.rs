@@ -40,7 +40,7 @@ pub struct Contract {
     /// The guarantees that the system is tested against. Other entries refer to them by id.
     #[serde(default)]
     pub promises: Vec<Promise>,
-    /// What a run creates before it applies the overlay. Without this key, it generates the Secrets and classes that
+    /// What a run creates before it applies the overlay. Without this key, a run generates the Secrets and classes that
     /// the manifests lack, and leaves out custom resources without a definition.
     #[serde(default)]
     pub prerequisites: Prerequisites,
@@ -102,13 +102,14 @@ pub struct Contract {
     pub expected_failures: Vec<ExpectedFailureEntry>,
     #[serde(skip)]
     pub(super) sections: Sections,
-    /// Whether the manifests have a NetworkPolicy. Only a model knows.
+    /// Whether the manifests have a NetworkPolicy. Set only once the contract is combined with its manifests.
     #[serde(skip)]
     pub has_policies: bool,
-    /// Whether the manifests have a PodDisruptionBudget. Only a model knows.
+    /// Whether the manifests have a PodDisruptionBudget. Set only once the contract is combined with its manifests.
     #[serde(skip)]
     pub has_pdbs: bool,
-    /// Whether the manifests have a HorizontalPodAutoscaler of a running workload. Only a model knows.
+    /// Whether the manifests have a HorizontalPodAutoscaler of a running workload. Set only once the contract is
+    /// combined with its manifests.
     #[serde(skip)]
     pub has_autoscalers: bool,
     #[serde(skip)]
@@ -119,24 +120,27 @@ fn unnamed() -> Located<String> {
     Located::nowhere("system".to_owned())
 }
 
-/// Where a contract is written, and which of the things that follow from manifests it decides itself.
+/// The file that a contract came from, and which settings it states explicitly instead of leaving them to be derived
+/// from the manifests.
 #[derive(Debug, Clone, Default)]
 pub struct Origin {
     /// The file's name in messages. `None` for manifests without a contract.
     pub file: Option<String>,
-    /// It has the key `prerequisites`, and so lists all that the manifests need: nothing is generated.
+    /// Whether the contract has the key `prerequisites`. If so, it must list everything that the manifests need, and
+    /// nothing is generated.
     pub lists_prerequisites: bool,
-    /// It sets `steadyState.within`.
+    /// Whether the contract sets `steadyState.within`.
     pub limits_startup: bool,
-    /// The manifests have custom resources, so that only a cluster shows all workloads.
+    /// Whether the manifests have custom resources, in which case some workloads may only appear on a running cluster.
     pub has_operators: bool,
-    /// All definitions of the objects that one input defines in different ways. Only the last of each is deployed.
+    /// All definitions of objects that the manifests define more than once with different contents. Only the last
+    /// definition of each object is deployed.
     pub twins: Vec<serde_json::Value>,
-    /// The ids of the findings in the manifests that are expected one by one.
+    /// The ids of the lint findings that are individually listed as expected.
     pub expected_findings: Vec<String>,
 }
 
-/// A name in a section that stands for something in the manifests.
+/// A name in a section of the contract that must refer to something in the manifests.
 #[derive(Debug, Clone)]
 pub enum ManifestName {
     Workload(Ref),
@@ -171,20 +175,20 @@ pub struct Overlay {
     /// A caveat for every result from this overlay, such as that it stands in for something else.
     #[serde(default)]
     pub remark: Option<String>,
-    /// The number of worker nodes that it is meant for. Clusters created for a run have that many, unless `--nodes` is
-    /// given.
+    /// The number of worker nodes that the overlay is meant for. Clusters created for a run have that many, unless
+    /// `--nodes` is given.
     #[serde(default)]
     pub nodes: Option<std::num::NonZeroU8>,
     /// This overlay is used when `--overlay` is not given. Exactly one of several overlays must set it; a single one
     /// need not.
     #[serde(default)]
     pub default: bool,
-    /// Whether it is a chart, or has one among its inputs. Set when its files are found.
+    /// Whether the overlay is a Helm chart or includes one. Set when the overlay's files are located.
     #[serde(skip)]
     pub has_chart: bool,
 }
 
-/// Which files a kustomization may read, with the values of kustomize's `--load-restrictor`. The later allows more.
+/// Which files a kustomization may read, with the values of kustomize's `--load-restrictor`. Later values allow more.
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize, serde::Serialize, schemars::JsonSchema,
 )]
@@ -222,14 +226,14 @@ pub struct Promise {
     /// The URL fragment that links to this passage of the document. It needs `documentUrl`.
     #[serde(default)]
     pub at: Option<Located<String>>,
-    /// Ids of built-in checks that mean the same: their checks count for this promise.
+    /// Ids of built-in checks that test the same guarantee. Their results are reported under this promise.
     #[serde(default)]
     pub built_in_checks: Vec<Located<String>>,
     /// The program that enforces the promise: the name of an image under `images`, or a `from` under `crds`. If a
     /// stub or nothing runs in its place, a promise that passes is reported as *passed (settings only)*.
     #[serde(default)]
     pub enforced_by: Option<Ref>,
-    /// The bundled system whose contract judges it, since it is not about what is deployed here.
+    /// The bundled system whose contract checks this promise, if the promise is not about what this contract deploys.
     #[serde(default)]
     pub judged_in: Option<String>,
     /// The overlays to which the promise applies; empty means all.

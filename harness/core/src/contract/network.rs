@@ -33,12 +33,12 @@ pub struct Network {
     /// Allowed outgoing connections.
     #[serde(default)]
     pub egress: Vec<Rule>,
-    /// Connections on which the document is ambiguous: probed and reported, never judged.
+    /// Connections on which the document is ambiguous: they are probed and reported, but never pass or fail.
     #[serde(default)]
     pub open: Vec<Rule>,
     /// The id of the promise that this entry is checked for.
     pub promise: Ref,
-    /// The restrictions were generated and not yet confirmed by a person: none of them is judged.
+    /// The restrictions were generated and not yet confirmed by a person: none of them affects the verdict.
     #[serde(default)]
     pub unconfirmed: bool,
     /// The overlays to which this entry applies; empty means all.
@@ -50,14 +50,14 @@ pub struct Network {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Peer {
-    /// The name by which rows refer to it.
+    /// The name by which rows refer to the peer.
     pub name: Located<String>,
-    /// The namespace of its pods.
+    /// The namespace of the peer's pods.
     pub namespace: String,
-    /// The labels of its pods.
+    /// The labels of the peer's pods.
     #[serde(default)]
     pub labels: Labels,
-    /// Generated and not yet confirmed by a person: its connections are reported, never judged.
+    /// Generated and not yet confirmed by a person: its connections are reported, but do not affect the verdict.
     #[serde(default)]
     pub unconfirmed: bool,
 }
@@ -77,10 +77,12 @@ pub struct Rule {
     /// The protocols of the connections.
     #[serde(default = "tcp")]
     pub protocols: Vec<Protocol>,
-    /// The row of the document, or why it leaves this open. Defaults to the sources and destinations.
+    /// The row of the document that this entry comes from or, for an `open` row, why the document does not decide it.
+    /// Defaults to the sources and destinations.
     #[serde(default)]
     pub reference: String,
-    /// Generated and not yet confirmed by a person: the connections it covers are reported, never judged.
+    /// Generated and not yet confirmed by a person: the connections it covers are reported, but do not affect the
+    /// verdict.
     #[serde(default)]
     pub unconfirmed: bool,
 }
@@ -120,11 +122,11 @@ const ANYWHERE: &str = "anywhere";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case", tag = "expected", content = "row")]
 pub enum Expected {
-    /// By these rows.
+    /// The connection is allowed by the named rows.
     Allowed(String),
-    /// By what restricts an end.
+    /// The connection is denied by the named restriction on one of its ends.
     Denied(String),
-    /// The document leaves it open; why.
+    /// The document does not decide the connection, for the given reason.
     Open(String),
 }
 
@@ -199,8 +201,8 @@ impl Network {
         }
     }
 
-    /// An unconfirmed `open` row, generated for a rule that could not be interpreted, that suspends denial at this end.
-    /// Rows with `anywhere` at this end do not.
+    /// Finds an unconfirmed `open` row that covers the flow. Such a row is generated for a rule that could not be
+    /// interpreted, and keeps this end from counting as denied. Rows with `anywhere` at this end are ignored.
     fn doubt<'a>(&'a self, side: &Side<'a>, flow: Flow<'_>) -> Option<&'a Rule> {
         let speaks = |rule: &Rule| !(side.column)(rule).iter().any(|name| name.value == ANYWHERE);
         self.open.iter().find(|rule| rule.unconfirmed && rule.covers(flow) && speaks(rule))

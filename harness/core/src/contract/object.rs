@@ -101,7 +101,8 @@ impl ObjectFields {
             .filter(|rules| rules.is_object())
     }
 
-    /// `None` unless the entry has a number of pods, and a selector of exactly one of these workloads.
+    /// The PDB that this entry promises. `None` unless the entry gives a number of pods, and its selector matches
+    /// exactly one of these workloads.
     pub(super) fn pdb<'a>(&'a self, workloads: impl Iterator<Item = &'a WorkloadEntry>) -> Option<Pdb<'a>> {
         let required = |pointer| self.required("PodDisruptionBudget", pointer);
         let pods = |pointer| required(pointer).and_then(number);
@@ -114,7 +115,8 @@ impl ObjectFields {
         Some(Pdb { workload, allows, promise: &self.promise })
     }
 
-    /// `None` unless the entry's `scaleTargetRef` has the kind and the name of one of these workloads.
+    /// The autoscaler that this entry promises. `None` unless the entry's `scaleTargetRef` has the kind and the name of
+    /// one of these workloads.
     pub(super) fn autoscaler<'a>(
         &'a self,
         mut workloads: impl Iterator<Item = &'a WorkloadEntry>,
@@ -140,7 +142,8 @@ impl ObjectFields {
         })
     }
 
-    /// `None` unless the entry is about the LimitRanges of one namespace, and has defaults.
+    /// The default resources that this entry promises. `None` unless the entry is about the LimitRanges of one
+    /// namespace, and has defaults.
     pub(super) fn default_resources(&self) -> Option<DefaultResources<'_>> {
         let items = self.required("LimitRange", "/spec/limits")?.as_array()?;
         let item = items.iter().find(|item| item["default"].is_object() || item["defaultRequest"].is_object())?;

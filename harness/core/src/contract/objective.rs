@@ -65,13 +65,13 @@ pub struct Pipeline {
 }
 
 impl Pipeline {
-    /// Whether this workload accepts its jobs or does them.
+    /// Whether this workload accepts or executes the pipeline's jobs.
     pub fn involves(&self, workload: &str) -> bool {
         self.workers.iter().chain([&self.workload]).any(|name| name.value == workload)
     }
 }
 
-/// The limits that promises set to faults and to drains.
+/// The limits that must be met during faults and drains.
 #[derive(Debug, Clone, Default, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Objectives {
@@ -90,7 +90,7 @@ pub struct Objectives {
 }
 
 /// The requests that clients send to a Service, and the limits during disruptions. Without an entry, a Service with
-/// several replicas is held to each scenario's limits.
+/// several replicas must meet each scenario's default limits.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Serving {
@@ -130,7 +130,8 @@ pub struct Serving {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
-    /// Whether it is the request to a store that was recognised in the manifests, and is not in the file.
+    /// Whether the entry was inferred for a store that was recognised in the manifests, and is not written in the
+    /// contract.
     #[serde(skip)]
     pub is_inferred: bool,
 }
@@ -293,7 +294,7 @@ pub struct FailoverBudget {
 }
 
 impl FailoverBudget {
-    /// The time in which clients are served again.
+    /// The time within which clients must be served again, given the cluster's node timeout.
     pub fn for_node_timeout(&self, node_timeout: std::time::Duration) -> std::time::Duration {
         let seconds = (node_timeout.as_secs_f64() * self.node_timeout_factor).max(0.0);
         let scaled = std::time::Duration::try_from_secs_f64(seconds).unwrap_or(self.at_most.0);
@@ -339,7 +340,7 @@ pub struct ElectionBudget {
 }
 
 impl ElectionBudget {
-    /// The time in which clients are served again, where one election takes `slowest` at the most.
+    /// The time within which clients must be served again, if one election takes at most `slowest`.
     pub fn for_election(&self, slowest: std::time::Duration) -> std::time::Duration {
         slowest.saturating_mul(self.elections).saturating_add(self.plus.0).min(self.at_most.0)
     }

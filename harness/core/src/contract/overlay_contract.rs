@@ -149,12 +149,12 @@ impl<'a> OverlayContract<'a> {
         self.contract.nodes.as_ref().filter(|nodes| exists(&nodes.overlays, self.overlay_name))
     }
 
-    /// The workloads that the file has, without those that only the manifests show.
+    /// The workloads that the contract lists, without those that were inferred from the manifests.
     pub fn listed_workloads(self) -> impl Iterator<Item = &'a WorkloadEntry> {
         self.workloads().filter(|workload| !workload.is_unlisted)
     }
 
-    /// The stores that the file has, without the inferred ones.
+    /// The stores that the contract lists, without those that were inferred from the manifests.
     pub fn listed_stores(self) -> impl Iterator<Item = &'a Store> {
         self.stores().filter(|store| !store.is_inferred())
     }

@@ -11,7 +11,8 @@ use crate::yaml::Located;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-/// The fields of a container that have a use in the pod of a client, which has no volumes of the system.
+/// The container fields that a client may set. Other fields are of no use, since the client's pod has none of the
+/// system's volumes.
 const CONTAINER_FIELDS: [&str; 9] =
     ["image", "imagePullPolicy", "command", "args", "workingDir", "env", "envFrom", "resources", "securityContext"];
 

@@ -15,13 +15,13 @@ pub struct Quorum {
     pub workload: Ref,
     /// The minimum number of ready pods during voluntary disruptions.
     pub min_ready: Located<u32>,
-    /// Whether rollouts keep that many ready too. Their strategy decides that, not a PDB.
+    /// Whether rollouts must also keep that many pods ready. This depends on the rollout strategy, not on a PDB.
     #[serde(default)]
     pub during_rollouts: bool,
-    /// Whether the loss of any one zone leaves that many pods too. Their placement decides that.
+    /// Whether that many pods must also survive the loss of any one zone. This depends on where the pods are placed.
     #[serde(default)]
     pub after_zone_loss: bool,
-    /// Why it needs that many pods.
+    /// Why the workload needs that many pods.
     pub because: String,
     /// The id of the promise that this entry is checked for.
     pub promise: Ref,
@@ -53,17 +53,17 @@ pub struct Nodes {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Ingress {
-    /// The name of the Ingress. If none has it, the Ingress is found by its host and its workloads.
+    /// The name of the Ingress. If no Ingress has this name, the Ingress is found by its host and its workloads.
     pub name: Located<String>,
-    /// The host that it must have a rule for.
+    /// The host that the Ingress must have a rule for.
     #[serde(default)]
     pub host: Option<String>,
-    /// The entry of `certificates` whose Secret it must use for TLS.
+    /// The entry of `certificates` whose Secret the Ingress must use for TLS.
     #[serde(default)]
     pub tls: Option<Ref>,
-    /// The paths that it must have.
+    /// The paths that the Ingress must have.
     pub routes: Vec<Route>,
-    /// The annotations that it must have. `*` in a value stands for anything.
+    /// The annotations that the Ingress must have. `*` in a value stands for anything.
     #[serde(default)]
     pub annotations: BTreeMap<String, String>,
     /// The id of the promise that this entry is checked for. Without it, the manifests are not compared with the entry.
@@ -119,15 +119,15 @@ pub struct Monitoring {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Target {
-    /// The name by which alerts and reports refer to it. Of several ServiceMonitors for the port,
-    /// the one of this name counts.
+    /// The name by which alerts and reports refer to the target. If the port has several ServiceMonitors, the one with
+    /// this name is checked.
     pub name: String,
     /// How Prometheus finds the pods.
     #[serde(default)]
     pub found_by: Discovery,
     /// The workload whose pods are scraped.
     pub workload: Ref,
-    /// The name of the port in the Service. Of several endpoints for the port, the one with this name counts.
+    /// The name of the port in the Service. If the port has several endpoints, the one with this name is checked.
     pub port_name: String,
     /// The port number in the pods.
     pub port: Located<u16>,
@@ -155,28 +155,30 @@ pub enum Discovery {
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Alert {
-    /// The name of the alert. If no rule has it, the rule is found by its expression.
+    /// The name of the alert. If no rule has this name, the rule is found by its expression.
     pub name: String,
-    /// Its PromQL expression. Differences in white space are ignored.
+    /// The alert's PromQL expression. Differences in white space are ignored.
     pub expression: String,
-    /// Its label `severity`.
+    /// The alert's `severity` label.
     pub severity: String,
     /// How long the expression must hold before the alert fires.
     #[serde(rename = "for")]
     pub pending_for: HumanDuration,
-    /// The scrape target whose loss it reports. It must stay silent while only other targets are down.
+    /// The scrape target whose loss the alert reports. The alert must stay silent while only other targets are down.
     #[serde(default)]
     pub target: Option<Ref>,
-    /// Series under which it has to fire. They follow from the expression where it compares one metric with a number.
+    /// Example series for which the alert must fire. If the expression compares one metric with a number, they are
+    /// derived from it.
     #[serde(default)]
     pub fires_when: Vec<Series>,
-    /// The same series in the healthy state; those that are not listed are absent then.
+    /// The same series in the healthy state, in which the alert must not fire. Series that are not listed here are
+    /// absent in that state.
     #[serde(default)]
     pub silent_when: Vec<Series>,
 }
 
 impl Alert {
-    /// Whether its expression uses the `up` metric.
+    /// Whether the alert's expression uses the `up` metric.
     pub fn is_about_targets(&self) -> bool {
         words(&self.expression).any(|word| word == "up")
     }
@@ -193,6 +195,6 @@ pub fn words(expression: &str) -> impl Iterator<Item = &str> {
 pub struct Metric {
     /// The name of the metric.
     pub name: String,
-    /// The workload that exports it.
+    /// The workload that exports the metric.
     pub workload: Ref,
 }

@@ -32,7 +32,8 @@ pub struct Prerequisites {
     /// PersistentVolumeClaims that the manifests use and do not contain.
     #[serde(default)]
     pub pvcs: Vec<Pvc>,
-    /// The Secrets that a model has in place of their sources.
+    /// The Secrets that are created in place of their sources in the manifests, such as SealedSecrets. Set only once
+    /// the contract is combined with its manifests.
     #[serde(skip)]
     pub sourced: Vec<SourcedSecret>,
 }
@@ -74,7 +75,7 @@ pub struct Certificate {
     pub dns_names: Vec<String>,
     /// The ends of a TLS connection that may present the certificate.
     pub usage: Vec<KeyUsage>,
-    /// The keys that the Secret gets. One for an Ingress usually has no `ca.crt`.
+    /// The keys that the Secret gets. A Secret for an Ingress usually has no `ca.crt`.
     #[serde(default = "all_tls_keys")]
     pub keys: Vec<TlsKey>,
     /// For a generated Secret: further keys under which pods expect the same values.
@@ -126,9 +127,9 @@ pub struct Secret {
     pub name: Located<String>,
     /// The namespace of the Secret.
     pub namespace: Ref,
-    /// Its keys, each with the source of its value.
+    /// The keys of the Secret, each with the source of its value.
     pub values: BTreeMap<String, SecretValue>,
-    /// Pods may refer to it as optional, and so start without it.
+    /// Pods may mark their reference to this Secret as optional, and so start without it.
     #[serde(default)]
     pub optional: bool,
     /// The overlays to which this entry applies; empty means all.
@@ -146,13 +147,13 @@ pub enum SecretValue {
     Literal(String),
 }
 
-/// A Secret in place of its [source](crate::manifests::secret_source). Entries of `secrets` and `certificates` with
-/// its name have further keys.
+/// A Secret that is created in place of its [source](crate::manifests::secret_source). Entries of `secrets` and
+/// `certificates` with its name have further keys.
 #[derive(Debug, Clone)]
 pub struct SourcedSecret {
     pub namespace: String,
     pub name: String,
-    /// Such as `Opaque`.
+    /// The `type` of the Secret, such as `Opaque`.
     pub secret_type: String,
     pub labels: BTreeMap<String, String>,
     pub values: BTreeMap<String, Vec<Piece>>,
@@ -184,7 +185,7 @@ pub struct Pvc {
     pub name: Located<String>,
     /// The namespace of the PVC.
     pub namespace: Ref,
-    /// The size that it requests, as a Kubernetes quantity.
+    /// The size that the PVC requests, as a Kubernetes quantity.
     pub storage: String,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]

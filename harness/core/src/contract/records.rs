@@ -10,10 +10,10 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-/// With fewer, a control does not get its operations in time.
+/// The allowed range of `writesPerSecond`. At a lower rate, the control would not collect enough operations in time.
 pub const WRITES_PER_SECOND: RangeInclusive<u32> = 1..=200;
 
-/// The longest `visibleWithin`: a control has to read its records back within its minute.
+/// The maximum of `visibleWithin`. The control has one minute in which to read its records back.
 pub const VISIBLE_AT_THE_LATEST: HumanDuration = HumanDuration::from_secs(30);
 
 /// One kind of records that a client writes through an HTTP API, and reads back.
@@ -30,7 +30,7 @@ pub struct Records {
     /// It is a conditional write if it contains `{previous}`, the value that was read, or something that `read` saves.
     #[serde(default)]
     pub update: Option<Located<Request>>,
-    /// `update` adds its value to those that the record has, and `read` returns them all.
+    /// Whether `update` appends its value to the record's existing values, all of which `read` returns.
     #[serde(default)]
     pub update_appends: bool,
     /// Deletes the record with this `{id}`.
@@ -47,7 +47,7 @@ pub struct Records {
     /// `{client}` is a name that no other client has.
     #[serde(default)]
     pub prepare: Vec<Located<Request>>,
-    /// Headers of all requests. One with a placeholder that `prepare` has not yet saved is left out.
+    /// Headers of all requests. A header with a placeholder that `prepare` has not yet saved is left out.
     #[serde(default)]
     pub headers: BTreeMap<String, String>,
     /// `USER:PASSWORD` for HTTP's basic authentication of all requests.
@@ -76,12 +76,12 @@ const fn ten() -> u32 {
 }
 
 impl Records {
-    /// The id of its promise, or else that of the built-in check.
+    /// The id of the entry's promise, or else of the built-in check for records.
     pub fn promise(&self) -> &str {
         self.promise.as_ref().map_or(built_in_check::KEEPS_RECORDS.id, |promise| promise.as_str())
     }
 
-    /// All its requests, `write` first.
+    /// All requests of the entry, `write` first.
     pub fn requests(&self) -> impl Iterator<Item = &Located<Request>> {
         [&self.write, &self.read]
             .into_iter()

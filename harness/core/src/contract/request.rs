@@ -61,12 +61,12 @@ pub struct Request {
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub value: Option<Part>,
-    /// For a step of `prepare`: parts of the response, written as `id` is, that later requests use as placeholders.
-    /// For `read`: those that `update` and `delete` of the same record use, such as its version.
+    /// For a step of `prepare`: parts of the response, written as `id` is, that later requests use as placeholders. For
+    /// `read`: the parts that `update` and `delete` of the same record use, such as its version.
     #[serde(default)]
     #[schemars(with = "BTreeMap<String, String>")]
     pub save: BTreeMap<String, Part>,
-    /// For a step of `prepare`: it logs in, and is repeated when the session has ended.
+    /// For a step of `prepare`: the request logs in, and is repeated when the session has ended.
     #[serde(default)]
     pub login: bool,
 }
@@ -89,7 +89,7 @@ impl Request {
         rest.split(['/', ':', '?', '{']).next().unwrap_or_default()
     }
 
-    /// The port of its URL, or that of the scheme. `None` if it is no number, such as a placeholder.
+    /// The port of the URL, or else the scheme's default. `None` if the port is not a number, such as a placeholder.
     pub fn port(&self) -> Option<u16> {
         let (scheme, rest) = self.target().1.split_once("://")?;
         match rest.strip_prefix(self.host())?.strip_prefix(':') {
@@ -106,13 +106,13 @@ impl Request {
         if self.missing.is_empty() { [404, 410].contains(&status) } else { self.missing.contains(&status) }
     }
 
-    /// The request with its placeholders replaced. Those without a value stay.
+    /// The request with its placeholders replaced. Placeholders without a value are left unchanged.
     #[must_use]
     pub fn filled(&self, values: &Values) -> Self {
         self.map_texts(&mut |text| fill(text, values))
     }
 
-    /// The names of its placeholders.
+    /// The names of the request's placeholders.
     pub fn placeholders(&self) -> BTreeSet<String> {
         let mut names = BTreeSet::new();
         self.map_texts(&mut |text| {
@@ -131,7 +131,7 @@ impl Request {
         request
     }
 
-    /// Why it cannot be sent, if these are the placeholders that have a value.
+    /// The reasons why the request cannot be sent, given that only the `known` placeholders have a value.
     pub fn problems(&self, known: &BTreeSet<String>) -> Vec<String> {
         let (method, url) = self.target();
         if self.targets().count() != 1 || self.method.is_some() != self.url.is_some() {
@@ -169,7 +169,8 @@ fn map_json(json: &Value, map: &mut dyn FnMut(&str) -> String) -> Value {
     }
 }
 
-/// The text with its placeholders replaced. Those without a value stay, and values are not searched for more.
+/// The text with its placeholders replaced. Placeholders without a value are left unchanged, and inserted values are
+/// not expanded again.
 pub fn fill(text: &str, values: &Values) -> String {
     let value = |found: &regex::Captures<'_>| values.get(&found[1]).map_or(&found[0], String::as_str).to_owned();
     PLACEHOLDER.replace_all(text, value).into_owned()
@@ -201,7 +202,8 @@ pub enum Part {
 }
 
 impl Part {
-    /// The text there, without surrounding white space; `None` if it is absent, null or empty.
+    /// Extracts this part from a response, without surrounding white space; `None` if the part is absent, null or
+    /// empty.
     pub fn extract(&self, response: &Response) -> Option<String> {
         let text = match self {
             Self::Pointer(pointer) => match serde_json::from_str::<Value>(&response.body).ok()?.pointer(pointer)? {

@@ -7,7 +7,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Serialize, Serializer};
 use std::borrow::Cow;
 
-/// A position is not written in the file.
+/// A located value has the schema of the value itself, since its position is not written in the file.
 impl<T: JsonSchema> JsonSchema for Located<T> {
     fn inline_schema() -> bool {
         true
@@ -22,7 +22,7 @@ impl<T: JsonSchema> JsonSchema for Located<T> {
     }
 }
 
-/// The schema has only defaults that can be serialized.
+/// Needed because the JSON schema only includes defaults that can be serialized.
 impl<T: Serialize> Serialize for Located<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.value.serialize(serializer)

@@ -1,4 +1,4 @@
-//! Sections of the contract that a scenario owns: top-level keys that the kernel does not know.
+//! Sections of the contract that a scenario owns: top-level keys that this crate does not define.
 //!
 //! The owner implements [`Entry`] and [`SectionEntry`] for the type of the key's entries, and names it with
 //! [`Section::new`].
@@ -24,7 +24,7 @@ pub trait SectionEntry: Entry + DeserializeOwned + JsonSchema {
     const DESCRIPTION: &'static str;
 }
 
-/// What is validated against a contract: an entry of a section, or an experiment in a file of its own.
+/// Something that is validated against a contract: an entry of a section, or an experiment in a file of its own.
 pub trait Entry: Send + Sync + 'static {
     /// The promise that the entry is checked for. It must exist.
     fn promise(&self) -> Option<&Ref>;
@@ -53,9 +53,9 @@ pub struct Section {
     /// Reads the key from the file, and adds it to the contract.
     pub read: fn(&Document<'_>, &mut Contract) -> Result<(), Box<Problem>>,
     pub validate: fn(&mut Validation<'_>),
-    /// The key's JSON schema; `None` if the section only adds definitions to a key of the kernel.
+    /// The key's JSON schema; `None` if the section only adds definitions to a key that this crate defines.
     pub schema: fn(&mut SchemaGenerator) -> Option<Schema>,
-    /// The stores that a container may be the server of.
+    /// Recognises the stores whose server may run in a container.
     pub recognise: fn(&Container<'_>) -> Vec<Candidate>,
 }
 

@@ -16,11 +16,11 @@ use std::sync::Arc;
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Store {
-    /// The name by which other entries and reports refer to it.
+    /// The name by which other entries and reports refer to the store.
     pub name: Located<String>,
-    /// Which program it is, with its settings.
+    /// Which program the store runs, with its settings.
     pub kind: StoreKind,
-    /// The workload whose pods are its members.
+    /// The workload whose pods are the store's members.
     pub workload: Ref,
     /// Client port of every member.
     pub port: Located<u16>,
@@ -49,48 +49,50 @@ pub struct Store {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
-    /// Set if no contract names the store.
+    /// Set if the store was recognised in the manifests, and is not listed in a contract.
     #[serde(skip)]
     pub inferred: Option<Inferred>,
-    /// The members that have answered beyond those of `workload`, in the same namespace.
+    /// Further members that were discovered by querying the servers. They run outside of `workload`, in the same
+    /// namespace.
     #[serde(skip)]
     pub others: Vec<Part>,
 }
 
-/// What the manifests show of a store that was recognised in them, and where its servers have said that it runs.
+/// What is known about a store that was recognised in the manifests, from the manifests and from querying its servers.
 #[derive(Debug, Clone, Default)]
 pub struct Inferred {
-    /// The container of its server.
+    /// The container of the store's server.
     pub container: String,
     /// The names that the server's process may have.
     pub programs: &'static [&'static str],
     /// Whether the container's command or image names the server. Otherwise it may be a proxy.
     pub is_named: bool,
-    /// Whether it has no PVC for its data.
+    /// Whether the store has no PVC for its data.
     pub is_cache: bool,
-    /// What its servers have accepted.
+    /// The credentials that the store's servers accepted.
     pub credentials: Option<Arc<Granted>>,
-    /// Why clients cannot use it, if the manifests show that.
+    /// Why clients cannot use the store, if the manifests show that.
     pub obstacle: Option<String>,
     /// Whether the candidate has no data, and only chooses the primary among other servers.
     pub is_manager: bool,
-    /// The server of another workload that its manifests make it a replica of, although it answers as a primary.
+    /// The server in another workload that this one replicates according to the manifests, although this one responds
+    /// as a primary.
     pub stated_primary: Option<String>,
-    /// The servers that choose its primary. They may share their pods with members.
+    /// The servers that choose the store's primary, such as Sentinels. They may run in the same pods as the members.
     pub managers: Vec<Part>,
-    /// The Services of its namespace, as the cluster has them.
+    /// The Services in the store's namespace, as read from the cluster.
     pub services: Vec<serde_json::Value>,
-    /// The proxies that were seen to lead to its primary.
+    /// The proxies that were seen to lead to the store's primary.
     pub proxies: Vec<Proxy>,
 }
 
 /// A workload in the namespace of a store that forwards connections to it, such as HAProxy or PgBouncer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proxy {
-    /// The name of the client that writes through it.
+    /// The name of the client that writes through the proxy.
     pub client: String,
     pub workload: String,
-    /// The name of its Service.
+    /// The name of the proxy's Service.
     pub service: String,
     /// `host:port` of that Service.
     pub endpoint: String,
@@ -109,22 +111,24 @@ pub struct Part {
 }
 
 impl Store {
-    /// The names of the workloads whose pods have its data, [`Self::workload`] first.
+    /// The names of the workloads whose pods hold the store's data, [`Self::workload`] first.
     pub fn workloads(&self) -> impl Iterator<Item = &str> {
         std::iter::once(self.workload.as_str()).chain(self.others.iter().map(|part| part.workload.as_str()))
     }
 
-    /// Whether the pods of this workload have its data.
+    /// Whether the pods of this workload hold the store's data.
     pub fn runs_in(&self, workload: &str) -> bool {
         self.workloads().any(|own| own == workload)
     }
 
-    /// The managers that have named its members. A listed store has none.
+    /// The failover managers, such as Sentinels, that reported the store's members. Empty for a store that the contract
+    /// lists.
     pub fn managers(&self) -> &[Part] {
         self.inferred.as_ref().map_or(&[], |inferred| &inferred.managers)
     }
 
-    /// The proxies that lead to its primary. A listed store has none, since its `endpoints` may be those of a proxy.
+    /// The proxies that lead to the store's primary. Empty for a store that the contract lists, since its `endpoints`
+    /// can name a proxy directly.
     pub fn proxies(&self) -> &[Proxy] {
         self.inferred.as_ref().map_or(&[], |inferred| &inferred.proxies)
     }
@@ -134,7 +138,8 @@ impl Store {
         self.runs_in(workload) || self.managers().iter().any(|part| part.workload == workload)
     }
 
-    /// The variable and its secret value that a command needs, if it begins with a `cli` of this store.
+    /// If a command begins with one of this store's `cli` commands, returns the environment variable and the secret
+    /// value that it needs.
     pub fn secret_for(&self, command: &[&str]) -> Option<(&'static str, &str)> {
         let own = self.inferred.as_ref().map(|inferred| (&self.cli, &inferred.credentials));
         let parts = self.others.iter().chain(self.managers()).map(|part| (&part.cli, &part.credentials));
@@ -147,12 +152,12 @@ impl Store {
         self.inferred.is_some()
     }
 
-    /// Whether the answers of servers have shown who its members are, and not a contract alone.
+    /// Whether the store's members were discovered by querying its servers, and not only taken from a contract.
     pub fn has_observed_members(&self) -> bool {
         self.is_inferred() || !self.others.is_empty()
     }
 
-    /// Whether it is inferred, and not meant to keep its data.
+    /// Whether the store is inferred, and not meant to keep its data.
     pub fn is_cache(&self) -> bool {
         self.inferred.as_ref().is_some_and(|inferred| inferred.is_cache)
     }
@@ -163,18 +168,20 @@ impl Store {
     }
 }
 
-/// What the kernel knows of a store's kind. The [section](super::section) of the drivers fills it in.
+/// What this crate knows about a kind of store. The [section](super::section) of the store drivers fills it in.
 #[derive(Debug, Clone, Default)]
 pub struct StoreKind {
-    /// The official image of its server, whose packaged programs are needed where the manifests are not known.
+    /// The official image of the store's server. If the manifests are not known, it determines which packaged programs
+    /// are needed.
     pub image: &'static str,
     /// The image of the exporter that a monitored store usually has.
     pub exporter: Option<&'static str>,
-    /// What diagnostics ask each member.
+    /// The queries that are sent to each member when diagnostics are collected.
     pub status: &'static [StatusQuery],
-    /// The variable from which its `cli` reads the password.
+    /// The variable from which the store's `cli` reads the password.
     pub password_variable: Option<&'static str>,
-    /// Whether its endpoints are other servers, on a port of their own, that name the member to use.
+    /// Whether the store's endpoints are separate servers, such as Sentinels, that listen on their own port and tell
+    /// clients which member to use.
     pub is_indirect: bool,
     /// The driver with its settings, which only scenarios use.
     pub driver: Option<Arc<dyn Any + Send + Sync>>,
@@ -197,7 +204,7 @@ impl<'de> Deserialize<'de> for StoreKind {
     }
 }
 
-/// The section of the drivers adds the definition.
+/// The schema is only a reference. The section of the store drivers adds its definition.
 impl JsonSchema for StoreKind {
     fn inline_schema() -> bool {
         true

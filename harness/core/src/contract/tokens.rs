@@ -14,7 +14,7 @@ pub const AUTHORIZATION: &str = "Authorization";
 pub struct Token {
     /// The name by which `endpoints`, `pipelines` and the `http` steps of tests refer to this token.
     pub name: Located<String>,
-    /// The workload that accepts it.
+    /// The workload that accepts the token.
     pub workload: Ref,
     /// The claim `iss`.
     #[serde(default)]

@@ -17,30 +17,30 @@ pub struct WorkloadEntry {
     /// The namespace of the object.
     #[serde(default = "default_namespace")]
     pub namespace: Ref,
-    /// Labels of its pods, as the manifests set them.
+    /// Labels of the workload's pods, as the manifests set them.
     pub labels: Labels,
     /// The container that does the work. By default it is the one with the name of the workload, or else the first.
     #[serde(default)]
     pub container: Option<String>,
-    /// The number of pods of a Deployment or StatefulSet. Without it, one or more are right.
+    /// The number of pods of a Deployment or StatefulSet. Without it, any number from one up is accepted.
     #[serde(default)]
     pub replicas: Option<u32>,
-    /// Other numbers of pods, by the name of the overlay.
+    /// Per-overlay replica counts that override `replicas`, by overlay name.
     #[serde(default)]
     pub replicas_in: BTreeMap<String, u32>,
     /// The id of the promise for the numbers in `replicasIn`, if it is not `promise`.
     #[serde(default)]
     pub replicas_promise: Option<Ref>,
-    /// The ports of its pods. With a `promise`, each must accept connections from another pod.
+    /// The ports of the workload's pods. With a `promise`, each must accept connections from another pod.
     #[serde(default)]
     pub ports: Vec<Port>,
-    /// The entry of `security` that its pods must meet.
+    /// The entry of `security` that the workload's pods must meet.
     #[serde(default)]
     pub security: Option<Ref>,
-    /// The name of a Service that must select its pods.
+    /// The name of a Service that must select the workload's pods.
     #[serde(default)]
     pub service: Option<String>,
-    /// Its pods must prefer different nodes, by anti-affinity or a topology spread constraint.
+    /// The workload's pods must prefer different nodes, by anti-affinity or a topology spread constraint.
     #[serde(default)]
     pub spread: bool,
     /// Overlays in which `spread` applies; empty means all.
@@ -55,7 +55,7 @@ pub struct WorkloadEntry {
     /// Whether the entry was taken from the manifests, and is not in the file.
     #[serde(skip)]
     pub is_unlisted: bool,
-    /// The replicas that the manifests have. They count where the file states none.
+    /// The replica count in the manifests, which is used if the contract states none.
     #[serde(skip)]
     pub inferred_replicas: Option<u32>,
 }
@@ -89,7 +89,7 @@ impl WorkloadKind {
         self.into()
     }
 
-    /// Whether its pods are long-running.
+    /// Whether pods of this kind are long-running.
     pub fn is_serving(self) -> bool {
         matches!(self, Self::Deployment | Self::StatefulSet | Self::DaemonSet | Self::Pod)
     }
@@ -155,7 +155,7 @@ pub struct Security {
 pub struct Image {
     /// The image's name as in the manifests, with its registry and without its tag; `*` stands for anything.
     pub name: Located<String>,
-    /// The stub or the other image that runs in its place.
+    /// The stub or the other image that runs in place of this image.
     pub runs: ImageSource,
     /// The image's own program, which runs in place of a stub on an embedded cluster whose machine has it.
     #[serde(default)]
@@ -230,11 +230,11 @@ impl JobPart {
 #[derive(Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Parts {
-    /// It accepts jobs from clients, and stores them in the PostgreSQL at this URL.
+    /// The listener accepts jobs from clients, and stores them in the PostgreSQL at this URL.
     accept: Option<String>,
-    /// It executes the jobs in the PostgreSQL at this URL.
+    /// The listener executes the jobs in the PostgreSQL at this URL.
     r#do: Option<String>,
-    /// Its Jobs and init containers migrate the PostgreSQL at this URL.
+    /// Jobs and init containers with this image migrate the PostgreSQL at this URL.
     migrate: Option<String>,
 }
 
@@ -264,7 +264,7 @@ pub enum ImageSource {
 }
 
 impl Image {
-    /// An entry that is in no file.
+    /// Creates an entry that is not written in a contract.
     pub fn new(name: String, runs: ImageSource) -> Self {
         Self { name: Located::nowhere(name), runs, program: None, nearest: None, jobs: vec![] }
     }

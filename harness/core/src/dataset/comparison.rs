@@ -33,7 +33,7 @@ pub struct DatasetComparison {
 #[serde(rename_all = "kebab-case")]
 pub enum DatasetItems {
     Keys,
-    /// The streams that hold them are counted, too.
+    /// The streams that hold the messages and consumers are counted too.
     MessagesAndConsumers,
     TablesAndSequences,
 }

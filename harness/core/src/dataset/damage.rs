@@ -1,4 +1,4 @@
-//! Damage to files: the kinds for a backup, and flipped bits for a store.
+//! Ways to damage files: the kinds of damage to a backup, and bit flips in a store's files.
 
 use serde::{Deserialize, Serialize};
 use std::str::FromStr;
@@ -6,11 +6,11 @@ use std::str::FromStr;
 /// The lowest bit of one byte of a file is flipped.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BitFlip {
-    /// Relative to the root of its volume.
+    /// The file's path, relative to the root of its volume.
     pub file: String,
-    /// Of the byte.
+    /// The offset of the changed byte.
     pub offset: u64,
-    /// Of the bytes up to that one, after the flip.
+    /// The digest of the file up to the changed byte, after the flip.
     pub digest: String,
 }
 
@@ -19,12 +19,12 @@ pub struct BitFlip {
 #[serde(rename_all = "kebab-case")]
 #[strum(serialize_all = "kebab-case")]
 pub enum Damage {
-    /// Its second half is missing.
+    /// The file's second half is missing.
     #[default]
     Half,
     /// The file is empty.
     Empty,
-    /// Its last byte is changed.
+    /// The file's last byte is changed.
     LastByte,
 }
 

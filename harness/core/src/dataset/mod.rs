@@ -34,7 +34,7 @@ pub enum Snapshot {
 }
 
 impl Snapshot {
-    /// Its size, as text.
+    /// The size of the snapshot, as text.
     pub fn summary(&self) -> String {
         match self {
             Self::Keys(dump) => dump.summary(),
@@ -44,7 +44,7 @@ impl Snapshot {
         }
     }
 
-    /// Whether it has none of the test dataset. The system may have written data of its own.
+    /// Whether the snapshot has none of the test dataset. The system may have written data of its own.
     pub fn is_empty(&self) -> bool {
         match self {
             Self::Keys(dump) => dump.keys.is_empty(),
@@ -54,7 +54,7 @@ impl Snapshot {
         }
     }
 
-    /// Pairs it with a later snapshot; `None` if that has another data model.
+    /// Pairs this snapshot with a later snapshot; `None` if that has another data model.
     pub fn pair_with(&self, now: Self) -> Option<Compared> {
         Some(match (self.clone(), now) {
             (Self::Keys(before), Self::Keys(now)) => Compared::Keys { before, now, own: keys::OWN.to_owned() },
@@ -132,7 +132,7 @@ impl Compared {
 pub struct Difference {
     /// A key, a relation, a stream, a message or a consumer.
     pub what: Item,
-    /// Where it was before: a shard, a stream or a schema.
+    /// Where the item was before: a shard, a stream or a schema.
     pub place: String,
     pub change: Change,
 }
@@ -156,9 +156,9 @@ impl Difference {
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Change {
     Gone,
-    /// It is there, and was not before.
+    /// The item exists now, but did not before.
     New,
-    /// It is there although its time to live was over.
+    /// The item still exists although its TTL has expired.
     Outlived,
     /// A property that has another value.
     Changed {
@@ -170,7 +170,7 @@ pub enum Change {
     Other {
         property: Property,
     },
-    /// It expires so many milliseconds from when it did.
+    /// The item's expiry time moved by this many milliseconds.
     ExpiryMoved {
         ms: u64,
     },
@@ -218,7 +218,7 @@ mod tests {
         items.iter().map(|(name, digest)| ((*name).to_owned(), item((*digest).to_owned()))).collect()
     }
 
-    /// The same keys or tables in every store that counts them alike.
+    /// The same items, compared in each of the three data models that count differences in the same way.
     fn compared(before: Items, now: Items) -> [Compared; 3] {
         let etcd = |items| RevisionsDump {
             keys: map(items, |digest| RevisedKey { digest, created: 1, modified: 1, version: 1 }),

@@ -5,7 +5,7 @@ use gauntlet_histories::item::Item;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The stream that has the test dataset beside those of the system.
+/// The stream that holds the test dataset, alongside the system's own streams.
 pub const OWN: &str = "GAUNTLET_KEPT";
 
 /// Streams by name.
@@ -18,12 +18,13 @@ pub struct StreamsDump {
 pub struct Stream {
     pub replicas: u64,
     pub subjects: Vec<String>,
-    /// By sequence.
+    /// The messages, by sequence number.
     pub messages: BTreeMap<u64, Message>,
     pub consumers: BTreeMap<String, Consumer>,
 }
 
-/// The digest is of headers, payload and subject. The subject of a message of the application is left empty.
+/// A message of a stream. Its digest covers the headers, the payload and the subject. For the application's own
+/// messages, the subject is left empty.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
     pub subject: String,

@@ -35,7 +35,7 @@ pub enum Contents {
 /// A target for point-in-time recovery.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecoveryMoment {
-    /// By the server's clock, as `recovery_target_time` takes it.
+    /// The time by the server's clock, in the format of `recovery_target_time`.
     pub time: String,
     /// Why the write-ahead log up to that time is not archived; `None` if it is.
     pub unarchived: Option<Finding>,
@@ -65,7 +65,7 @@ impl TablesDump {
 }
 
 impl Relation {
-    /// Zero for a sequence.
+    /// The number of rows; zero for a sequence.
     pub fn rows(&self) -> u64 {
         match self.contents {
             Contents::Rows { count, .. } => count,

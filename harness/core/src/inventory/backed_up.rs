@@ -1,4 +1,4 @@
-//! The check that a backup has whatever the application had in its store both before and after the backup was taken.
+//! Checks that a backup contains everything that was in the store both before and after the backup was taken.
 
 use super::row_sample::{Lacking, RowSample};
 use super::shortfall::{self, Shortfall};
@@ -26,7 +26,7 @@ findings! {
         => format!("{}; the backup may be incomplete, but {why}", items.join("; ")) => "{finding}";
 }
 
-/// Whether the store has a backup beside those that were restored, which may have what they lack.
+/// Whether the store has another backup besides the restored ones, which may contain what they lack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OtherBackup {
@@ -46,11 +46,11 @@ pub struct BackupComplete {
     /// Patterns of the items that the contract excludes from backups.
     pub excluded: Vec<String>,
     pub other_backup: OtherBackup,
-    /// Of the store, before and after the Jobs.
+    /// The inventories of the store before and after the backup Jobs.
     pub source: Vec<Inventory>,
-    /// Of all its backups together.
+    /// The combined inventory of all restored backups.
     pub restored: Inventory,
-    /// Of the store at later times. They show which items shrink by themselves.
+    /// Later inventories of the store, which show which items shrink without any fault.
     pub later: Vec<Inventory>,
 }
 
@@ -94,13 +94,14 @@ impl BackupComplete {
         has_only_grown.then(|| restored.sample.lacking(&before.sample, &after.sample))?
     }
 
-    /// New rows may make up the size of a table whose backup lacks old ones.
+    /// A shortfall that only the row sample shows: new rows can bring a table to its expected size although the backup
+    /// lacks old rows.
     fn hidden_shortfall<'a>(&'a self, table: &'a Item) -> Option<Shortfall<'a>> {
         let sampled = Some(self.sampled(table).filter(|rows| rows.missing > 0)?);
         Some(Shortfall { expected: table, found: self.restored.find(table), sampled })
     }
 
-    /// Drops the samples of the tables that have not grown, whose sizes say enough.
+    /// Drops the row samples of tables that have not grown. For those tables, comparing sizes is enough.
     pub fn keep_needed_samples(&mut self) {
         let expected = self.expected();
         let needed: Vec<String> = expected.iter().filter(|item| self.sampled(item).is_some()).map(Item::path).collect();
@@ -113,14 +114,16 @@ impl BackupComplete {
         let restored = |item: &Item| self.restored.find(item).map_or(0, |found| found.size);
         let items: Vec<Item> =
             expected.iter().map(|item| Item { size: item.size.min(restored(item)), ..item.clone() }).collect();
-        // A dump may choose among the rows of a table. Snapshots of keys and streams are whole.
+        // Only tables are considered, because a dump can filter rows. Snapshots of keys and streams are always
+        // complete.
         let tables = expected.iter().filter(|item| item.kind == Kind::Table && !item.is_estimate);
         let tables = tables.filter(|table| self.sampled(table).is_none());
         let added = tables.map(|table| restored(table).saturating_sub(table.size)).sum();
         InventoryBackedUp { amount: summary(&items), added }
     }
 
-    /// A database counts through its tables: a dump does not create one that has none.
+    /// The items that the backup must have. A database is only checked through its tables, because a dump does not
+    /// create an empty database.
     fn expected(&self) -> Vec<Item> {
         let mut items = shortfall::stable_items(&Vec::from_iter(&self.source), &self.excluded);
         items.retain(|item| item.kind != Kind::Database);

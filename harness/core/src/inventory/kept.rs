@@ -1,4 +1,4 @@
-//! The check that nothing which the application had in a store has vanished or shrunk through a fault.
+//! Checks that none of the application's data in a store has vanished or shrunk because of a fault.
 //!
 //! Queues drain, keys expire and applications delete. So the store is also watched without a fault, before the
 //! experiment and after it, and what shrinks then is not counted as lost.
@@ -22,7 +22,7 @@ findings! {
         => format!("the application's data could not be listed: {why}");
 }
 
-/// An item that shrinks without a fault may shrink so many times faster during one, for example to catch up.
+/// An item that shrinks without a fault may shrink this many times faster during one, for example to catch up.
 const BURST: u64 = 4;
 
 /// An inventory, and when it was taken in microseconds since 1970.
@@ -40,7 +40,7 @@ pub struct DataKept {
     pub workload: String,
     /// Patterns of the items that the contract declares as transient.
     pub transient: Vec<String>,
-    /// Why a loss would be no defect in this experiment. It completes "this may be a loss, but".
+    /// Why a loss would not be a defect in this experiment. The text completes the sentence "this may be a loss, but".
     pub doubt: Option<String>,
     /// Taken before the first fault.
     pub before: Vec<Sample>,
@@ -51,13 +51,13 @@ pub struct DataKept {
 /// What the evidence says about an item that has shrunk.
 enum Cause {
     Application,
-    /// With the reason why the evidence does not decide.
+    /// The evidence is inconclusive, for the given reason.
     Unknown(&'static str),
     Fault,
 }
 
 impl DataKept {
-    /// `None` if the application had nothing in the store that it has to keep.
+    /// Compares the inventories. `None` if the application had nothing in the store that it has to keep.
     pub fn check(&self) -> Option<CheckResult> {
         let expected = shortfall::stable_items(&inventories(&self.before), &self.transient);
         if expected.iter().all(|item| item.kind == Kind::Database && item.size == 0) {
@@ -127,7 +127,7 @@ impl DataKept {
         }
     }
 
-    /// How much the item may shrink during the faults, by how it shrinks without one.
+    /// How much the item may shrink during the faults, estimated from how fast it shrinks without a fault.
     fn usual_shrinkage(&self, item: &Item) -> u64 {
         let disturbed_us = match (self.before.last(), self.after.first()) {
             (Some(before), Some(after)) => after.at_us.saturating_sub(before.at_us),

@@ -34,13 +34,13 @@ pub fn is_of_gauntlet(key: &str) -> bool {
 /// The key spaces of one database, while its keys are being counted.
 #[derive(Debug, Default)]
 pub struct KeySpaces {
-    /// By prefix. That of the other keys is empty.
+    /// The key spaces by prefix. Keys without a prefix are under the empty string.
     spaces: BTreeMap<String, BTreeMap<Kind, Item>>,
     is_merged: bool,
 }
 
 impl KeySpaces {
-    /// The item that counts this key, whose size the caller raises.
+    /// The item that this key belongs to. The caller increases the item's size.
     pub fn item(&mut self, key: &str, kind: Kind) -> &mut Item {
         if self.spaces.len() > MOST_SPACES {
             self.merge();

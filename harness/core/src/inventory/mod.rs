@@ -1,6 +1,6 @@
 //! The inventory of a store: what the application has there, with the size of each item and without any value.
-//! Gauntlet's own test data is not part of it. Every kind of store answers in this shape, so the checks are written
-//! once.
+//! Gauntlet's own test data is not part of it. Every kind of store reports in this form, so all stores share the same
+//! checks.
 //!
 //! - [`key_space`]: how keys are grouped into items
 //! - [`row_sample`]: which rows a table has, without their values
@@ -38,15 +38,15 @@ pub struct Inventory {
 #[serde(default, deny_unknown_fields)]
 pub struct Item {
     pub kind: Kind,
-    /// The database or the stream that it belongs to; empty if there is none.
+    /// The database or the stream that the item belongs to; empty if there is none.
     pub parent: String,
     pub name: String,
-    /// In the unit that its [`Kind`] names.
+    /// The size, in the unit of the item's [`Kind`].
     pub size: u64,
     /// Whether the size comes from statistics or from a sample.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_estimate: bool,
-    /// The number of servers that hold it, if the store tells that.
+    /// The number of servers that hold the item, if the store reports that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub copies: Option<u64>,
     pub retention: Retention,
@@ -55,7 +55,7 @@ pub struct Item {
     pub position: Option<u64>,
     /// How many entries the store has counted as deleted. A restart of the server may reset the count.
     pub deleted: u64,
-    /// Only of a table, and only if it was asked for.
+    /// A sample of the rows. Only tables have one, and only if it was requested.
     #[serde(skip_serializing_if = "RowSample::is_empty")]
     pub sample: RowSample,
 }
@@ -63,12 +63,12 @@ pub struct Item {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
-    /// Its size is the number of its tables.
+    /// A database. The size is the number of its tables.
     Database,
-    /// Its size is in rows.
+    /// A table. The size is the number of its rows.
     #[default]
     Table,
-    /// Its size is its last value.
+    /// A sequence. The size is its last value.
     Sequence,
     /// All large objects of a database. The size is their number.
     LargeObjects,
@@ -78,7 +78,7 @@ pub enum Kind {
     Collections,
     /// The keys of a key space that have a TTL or a lease. The size is their number.
     ExpiringKeys,
-    /// Its size is in messages.
+    /// A stream. The size is the number of its messages.
     Stream,
     /// A key-value or object store. Its size is in entries.
     Bucket,
@@ -93,7 +93,8 @@ pub enum Retention {
     /// Entries stay until the application deletes them.
     #[default]
     Permanent,
-    /// The application removes entries from items of this type, and the store does not tell from which.
+    /// The application may remove entries from items of this type, but the store does not report which items are
+    /// affected.
     MaybeConsumed,
     /// The size goes down by design, as that of a work queue does. The item itself has to stay.
     Consumed,
@@ -121,19 +122,19 @@ impl Item {
         Self { kind, parent: parent.to_owned(), name: name.to_owned(), size, ..Self::default() }
     }
 
-    /// Its name in reports and in the contract, such as `shop/public.orders`.
+    /// The item's name in reports and in the contract, such as `shop/public.orders`.
     pub fn path(&self) -> String {
         if self.parent.is_empty() { self.name.clone() } else { format!("{}/{}", self.parent, self.name) }
     }
 
-    /// Whether one of the patterns matches its path or its parent.
+    /// Whether one of the patterns matches the item's path or its parent.
     pub fn is_among(&self, patterns: &[String]) -> bool {
         let names = [self.path(), self.parent.clone()];
         let mut names = names.iter().filter(|name| !name.is_empty());
         names.any(|name| patterns.iter().any(|pattern| crate::pattern::matches(pattern, name)))
     }
 
-    /// For example `the table shop/public.orders`.
+    /// The item's description in messages, such as `the table shop/public.orders`.
     fn title(&self) -> String {
         let noun = match self.kind {
             Kind::Database => "the database",
@@ -148,7 +149,7 @@ impl Item {
         format!("{noun} {}", self.path())
     }
 
-    /// For example `1,990 rows`.
+    /// The item's size in words, such as `1,990 rows`.
     fn amount(&self) -> String {
         let about = if self.is_estimate { "about " } else { "" };
         format!("{about}{}", self.kind.amount(self.size))

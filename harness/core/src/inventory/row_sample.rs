@@ -1,10 +1,10 @@
 //! A sample of the rows of a table: those with the smallest hashes. Two copies of a table choose the same rows, so the
-//! samples show that old rows are missing from a copy even if new ones make up its size.
+//! samples show that old rows are missing from a copy even if new rows bring the copy to the same size.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// A sample of this many rows notices the loss of 2 % of a table 99 times in 100.
+/// The size of a sample. This many rows detect the loss of 2% of a table 99 times out of 100.
 pub const SAMPLED_ROWS: usize = 256;
 
 /// The smallest 32-bit hashes of a table's primary keys, or of its whole rows if it has no primary key.
@@ -23,14 +23,14 @@ impl RowSample {
         self.0.is_empty()
     }
 
-    /// The sample of two parts of a table together. `None` unless both have rows, and none in common.
+    /// Combines the samples of two parts of a table. `None` unless both samples have rows and share none.
     pub fn joined(&self, other: &Self) -> Option<Self> {
         let are_parts = !self.is_empty() && !other.is_empty() && self.0.is_disjoint(&other.0);
         are_parts.then(|| Self(self.0.union(&other.0).copied().take(SAMPLED_ROWS).collect()))
     }
 
-    /// How many of the rows that were unchanged from `before` to `after` this copy lacks. `None` if it has none of
-    /// them: then its values were changed on purpose, or its server writes them in another way.
+    /// How many of the rows that were unchanged from `before` to `after` this copy lacks. `None` if the copy has none
+    /// of these rows, which means that its values were changed on purpose or that its server formats them differently.
     pub fn lacking(&self, before: &Self, after: &Self) -> Option<Lacking> {
         let largest = self.0.last().filter(|_| self.0.len() >= SAMPLED_ROWS).copied().unwrap_or(i64::MAX);
         let unchanged: Vec<&i64> = before.0.intersection(&after.0).filter(|hash| **hash <= largest).collect();

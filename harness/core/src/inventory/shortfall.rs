@@ -1,10 +1,11 @@
-//! What an inventory lacks of the items that a store had all along, and how much an item changes by itself.
+//! Finds the items that a store had throughout but that an inventory lacks, and measures how much an item changes
+//! without a fault.
 
 use super::row_sample::Lacking;
 use super::{Inventory, Item, Kind, Retention};
 use crate::words::count;
 
-/// The most items that one message names.
+/// The maximum number of items that one message names.
 const NAMED: usize = 5;
 
 /// The items that all of the inventories have, each with its smallest size and position. Caches and the items that
@@ -26,7 +27,7 @@ pub(super) fn stable_items(inventories: &[&Inventory], declared: &[String]) -> V
     wanted.filter_map(smallest).collect()
 }
 
-/// How many entries of the item were seen to go from each of these inventories to the next.
+/// How many entries of the item disappeared between consecutive inventories.
 pub(super) fn turnover(item: &Item, inventories: &[&Inventory]) -> u64 {
     let covering = inventories.iter().filter(|inventory| inventory.covers(item));
     let states: Vec<Option<&Item>> = covering.map(|inventory| inventory.find(item)).collect();
@@ -40,7 +41,7 @@ pub(super) fn turnover(item: &Item, inventories: &[&Inventory]) -> u64 {
     states.windows(2).map(gone).fold(0, u64::saturating_add)
 }
 
-/// An item of which an inventory has less than it should.
+/// An item that is missing from an inventory, or smaller than expected.
 pub(super) struct Shortfall<'a> {
     pub expected: &'a Item,
     pub found: Option<&'a Item>,
@@ -67,7 +68,8 @@ impl<'a> Shortfall<'a> {
         self.expected.is_estimate || self.found.is_some_and(|found| found.is_estimate)
     }
 
-    /// Whether no deletion of entries can explain it: the item itself is gone, or its position has gone back.
+    /// Whether no deletion of entries can explain the shortfall: the item itself is gone, or its position has gone
+    /// back.
     pub fn is_beyond_deletion(&self) -> bool {
         match self.found {
             None => !self.expected.kind.is_group(),
@@ -75,7 +77,7 @@ impl<'a> Shortfall<'a> {
         }
     }
 
-    /// For example `the table shop/public.orders had 1,990 rows, and the backup has 10 rows`.
+    /// Describes the shortfall, as in `the table shop/public.orders had 1,990 rows, and the backup has 10 rows`.
     fn sentence(&self, holder: &str) -> String {
         let Self { expected, found, sampled } = self;
         let copies = match expected.copies {
@@ -109,7 +111,7 @@ pub(super) fn sentences(shortfalls: &mut [Shortfall<'_>], holder: &str) -> Vec<S
     sentences
 }
 
-/// The line of a contract that declares the first of these items to be what `declaration` says.
+/// A line to suggest for the contract, which lists the first of these items under `declaration`.
 pub(super) fn contract_line(workload: &str, shortfalls: &[Shortfall<'_>], declaration: &str) -> String {
     let entry = |shortfall: &Shortfall<'_>| {
         let name = shortfall.expected.path().replace('\'', "''");

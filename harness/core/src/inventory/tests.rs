@@ -1,4 +1,4 @@
-//! The verdicts on inventories.
+//! Tests of the checks on inventories.
 
 use super::backed_up::{BACKUP_COMPLETE, BackupComplete, OtherBackup};
 use super::kept::{APPLICATION_DATA_KEPT, DataKept, Sample};

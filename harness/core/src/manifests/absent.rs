@@ -5,7 +5,7 @@ use super::workload::Workload;
 use super::{Manifest, Manifests, is_of_kubernetes, rights};
 use std::collections::BTreeSet;
 
-/// The custom resources without a definition, and those of which no workload may be the operator.
+/// The custom resources that have no CRD in the manifests, or whose operator cannot be any of the workloads.
 pub fn resources<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
     let kind = |manifest: &'a Manifest| (manifest.group(), manifest.kind());
     let undefined: BTreeSet<(&str, &str)> = manifests.undefined().map(kind).collect();
@@ -19,7 +19,8 @@ pub fn resources<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
     custom().filter(|manifest| kinds.contains(&kind(manifest))).collect()
 }
 
-/// Dashboards and backup tools have permissions in all groups, so with those a workload must also look the part.
+/// Whether the workload may be the operator of this kind. Dashboards and backup tools have permissions on all API
+/// groups, so a workload with such broad permissions must also resemble the operator.
 fn may_operate(manifests: &Manifests<'_>, workload: &Workload<'_>, (group, kind): (&str, &str)) -> bool {
     let has =
         |group: &str| rights::names_group(manifests, (workload.namespace, service_account(workload.spec())), group);

@@ -9,7 +9,7 @@ pub(super) const KEPT: &str = "gauntlet.test/kept";
 /// The kinds of owners for which Kubernetes itself creates pods.
 pub const MANAGED_BY: [&str; 6] = ["DaemonSet", "Job", "Node", "ReplicaSet", "ReplicationController", "StatefulSet"];
 
-/// Whether it is a pod that is meant to stay: it is always restarted, or it reports when it can serve.
+/// Whether the object is a pod that is meant to stay: it is always restarted, or it reports when it can serve.
 pub fn is_long_running(object: &Value) -> bool {
     let spec = &object["spec"];
     object["kind"] == "Pod"
@@ -17,8 +17,8 @@ pub fn is_long_running(object: &Value) -> bool {
             || list(spec, "containers").any(|container| container["readinessProbe"].is_object()))
 }
 
-/// The name of the workload of all pods whose names are generated like this one, such as `web-pods` for `web-x7k2p`.
-/// `prefix` is the pod's `generateName`. `None` for a pod that is expected back under its own name.
+/// The workload name for a group of pods with generated names, such as `web-pods` for `web-x7k2p`. `prefix` is the
+/// pod's `generateName`. `None` for a pod that is expected back under its own name.
 pub fn group_name(name: &str, prefix: Option<&str>) -> Option<String> {
     let is_generated = |part: &str| match part.contains(|character: char| character.is_ascii_digit()) {
         true => part.len() >= 3 && part.parse::<u8>().is_err(),
@@ -37,8 +37,8 @@ pub fn group_of(pod: &Value) -> Option<String> {
     group_name(pod["metadata"]["name"].as_str()?, pod["metadata"]["generateName"].as_str())
 }
 
-/// Created objects in which long-running pods are workloads. Those of one group become one pod that has the group's
-/// name, their common labels, and their number as `spec.replicas`.
+/// Turns the long-running pods among the created objects into workloads. The pods of one group become a single pod with
+/// the group's name, their common labels, and their number as `spec.replicas`.
 pub fn as_workloads(created: Vec<Value>) -> Vec<Value> {
     let (pods, others): (Vec<Value>, Vec<Value>) = created.into_iter().partition(is_long_running);
     let mut workloads: Vec<Value> = Vec::new();

@@ -1,11 +1,11 @@
-//! The kinds that the API server serves without any add-on, for what happens before or without one: plans, `init` and
-//! `lint`. A test compares the list with a running server.
+//! The kinds that the API server serves without any add-on, for features that work without an API server: plans, `init`
+//! and `lint`. A test compares the list with a running server.
 
 /// The list of `kubectl api-resources`, in each served version. A kind that not every supported version of Kubernetes
 /// has is followed by the first minor version that serves it, and by the last one if it was removed.
 const KINDS: &str = include_str!("built_in_kinds.txt");
 
-/// Those of Kubernetes 1.`minor`, each as `GROUP/VERSION/KIND`, or `v1/KIND` in the core group.
+/// The kinds that Kubernetes 1.`minor` serves, each as `GROUP/VERSION/KIND`, or `v1/KIND` in the core group.
 pub fn served_by(minor: u32) -> impl Iterator<Item = &'static str> {
     KINDS.lines().filter_map(move |line| {
         let bound = |at: usize| line.split(' ').nth(at).and_then(|word| word.parse::<u32>().ok());
@@ -14,7 +14,7 @@ pub fn served_by(minor: u32) -> impl Iterator<Item = &'static str> {
     })
 }
 
-/// The names of those of the newest version, such as `Deployment`.
+/// The names of the kinds that the newest Kubernetes version serves, such as `Deployment`.
 pub fn names() -> impl Iterator<Item = &'static str> {
     served_by(u32::MAX).filter_map(|kind| kind.rsplit('/').next())
 }

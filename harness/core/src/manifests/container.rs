@@ -15,13 +15,13 @@ pub struct Container<'a> {
     pub spec: &'a Value,
 }
 
-/// A value that a container is given. It has no `Debug`, since it may be a password.
+/// A value that a container is given. This type has no `Debug`, since the value may be a password.
 #[derive(Clone, Default)]
 pub struct ConfigValue {
-    /// `None` if it is in an object that the manifests lack, or encrypted.
+    /// The text of the value. `None` if the value is in an object that the manifests lack, or encrypted.
     pub text: Option<String>,
     pub source: Source,
-    /// A word with which a shell in the container gets the value, without naming one that is secret.
+    /// A shell word that expands to the value inside the container. The word never contains a secret value itself.
     pub shell: String,
 }
 
@@ -30,13 +30,14 @@ pub enum Source {
     /// The pod's specification or a ConfigMap.
     #[default]
     Plain,
-    /// All of a Secret's key.
+    /// The entire value of one key of a Secret.
     Secret { name: String, key: String },
     /// A part of a Secret's key, or a source that is not known.
     Hidden,
 }
 
-/// The two kinds of objects, each with its field in `valueFrom`, in `envFrom` and in a volume.
+/// Secret and ConfigMap, each with the names of the fields that refer to it in `valueFrom`, in `envFrom` and in a
+/// volume.
 const SOURCES: [[&str; 4]; 2] =
     [["Secret", "secretKeyRef", "secretRef", "secret"], ["ConfigMap", "configMapKeyRef", "configMapRef", "configMap"]];
 
@@ -49,7 +50,7 @@ impl<'a> Container<'a> {
         self.spec["name"].as_str().unwrap_or_default()
     }
 
-    /// The last part of its image's name.
+    /// The last part of the container's image name.
     pub fn image(&self) -> &'a str {
         image::program(self.spec["image"].as_str().unwrap_or_default())
     }
@@ -59,7 +60,7 @@ impl<'a> Container<'a> {
         super::arguments(self.spec)
     }
 
-    /// Whether its command line, or a script in it, starts one of these programs.
+    /// Whether the container's command line, or a script in it, starts one of these programs.
     pub fn starts(&self, programs: &[&str]) -> bool {
         let first = ["command", "args"].into_iter().filter_map(|key| self.spec[key][0].as_str());
         let scripts = self.arguments().filter(|argument| argument.contains([' ', '\n']));
@@ -68,7 +69,8 @@ impl<'a> Container<'a> {
         started.any(|path| programs.contains(&path.rsplit('/').next().unwrap_or(path)))
     }
 
-    /// The first of these variables that has a value: its own, or that of the file that `NAME_FILE` names.
+    /// The value of the first of these variables that is set, either directly or through a file that `NAME_FILE` points
+    /// to.
     pub fn variable(&self, names: &[&str]) -> Option<ConfigValue> {
         let of_file = |name: &str| self.file(&self.set(&format!("{name}_FILE"))?.text?);
         let has_value = |given: &ConfigValue| given.text.as_deref() != Some("");
@@ -116,13 +118,13 @@ impl<'a> Container<'a> {
         })
     }
 
-    /// Whether its command line, a variable or a mounted file has this text.
+    /// Whether the container's command line, a variable or a mounted file has this text.
     pub fn mentions(&self, part: &str) -> bool {
         self.texts().into_iter().filter_map(|setting| setting.text).any(|text| text.contains(part))
     }
 
-    /// Whether its pods have a PVC that is not only another container's.
-    /// An unmounted PVC was meant for this one.
+    /// Whether the pod has a PVC that this container may use. A PVC that only other containers mount does not count. A
+    /// PVC that no container mounts is assumed to be meant for this one.
     pub fn has_pvc(&self) -> bool {
         let templates = list(&self.workload.manifest.object["spec"], "volumeClaimTemplates");
         let pvcs = list(self.workload.spec(), "volumes").filter(|volume| volume["persistentVolumeClaim"].is_object());

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 const ARGO: &str = "argoproj.io";
 
-/// The workloads that may create further ones.
+/// The workloads whose RBAC permissions allow them to create other workloads.
 pub fn find<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
     entitled(manifests, &["create"], &rights::RUN_PODS)
 }
@@ -25,7 +25,8 @@ fn entitled<'a>(manifests: &Manifests<'a>, verbs: &[&str], resources: &[&str]) -
         .collect()
 }
 
-/// Whether a custom resource is only settings: a workload may read it, and is not meant to report on it.
+/// Whether a custom resource only holds configuration: a workload may read it, but is not expected to update its
+/// status.
 pub fn is_settings(manifests: &Manifests<'_>, resource: &Manifest) -> bool {
     if (resource.group(), resource.kind()) == (ARGO, "AppProject") {
         return true;

@@ -52,7 +52,7 @@ pub fn has_custom_owner(object: &Value) -> bool {
     versions.any(|(group, _)| !is_of_kubernetes(group))
 }
 
-/// Whether it is a pod that its controller is expected to bring back. Such a pod is a workload of its own.
+/// Whether the object is a pod that its controller is expected to recreate. Such a pod is a workload of its own.
 pub fn is_kept_pod(object: &Value) -> bool {
     bare_pods::is_long_running(object)
         && (has_custom_owner(object) || object["metadata"]["annotations"][bare_pods::KEPT].is_string())
@@ -63,8 +63,8 @@ pub fn is_transient(object: &Value) -> bool {
     object["kind"] == "Job" || (object["kind"] == "Pod" && !bare_pods::is_long_running(object))
 }
 
-/// Whether a controller of the deployment has created a new object: it is in no manifest, and is none of those that
-/// Kubernetes creates for others.
+/// Whether a controller of the deployment created this object: the object is in no manifest, and Kubernetes itself did
+/// not create it.
 pub fn is_created(live: &Manifest, manifests: &[Manifest]) -> bool {
     let is_applied = |manifest: &Manifest| {
         (manifest.kind(), manifest.namespace(), manifest.name()) == (live.kind(), live.namespace(), live.name())

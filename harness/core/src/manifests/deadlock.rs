@@ -1,4 +1,5 @@
-//! Pods that need an object which is applied only once they are up. The first sync then never ends.
+//! Finds pods that need an object which is applied only after those pods are ready. In that case the first sync never
+//! finishes.
 
 use super::pod_template::service_account;
 use super::workload::Workload;
@@ -7,7 +8,7 @@ use std::collections::BTreeSet;
 
 pub struct Deadlock<'a> {
     pub workload: Workload<'a>,
-    /// What its pods need, such as `Secret db`.
+    /// The object that the pods need, such as `Secret db`.
     pub object: String,
     /// The definitions of that object, or its sources, such as a SealedSecret.
     pub definitions: Vec<&'a Manifest>,

@@ -22,15 +22,16 @@ pub struct Endpoint {
     pub suggested_url: Option<String>,
     /// The address of the host, if it is not a Service and cannot be resolved through DNS alone.
     pub address: Option<String>,
-    /// Whether its Service has no address, so that clients find its pods through DNS.
+    /// Whether the Service has no cluster IP, so that clients find its pods through DNS.
     pub is_headless: bool,
-    /// Whether requests to it end at the first failure: it is the address of a pod, which another pod may get.
+    /// Whether the client stops at the first failed request. This is set if the address is a pod's IP, which may be
+    /// reassigned to another pod.
     pub ends_at_failure: bool,
-    /// The controller of the deployment through which it is reached, if any.
+    /// The deployment's own ingress controller through which clients reach the endpoint, if any.
     pub entrance: Option<Entrance>,
     /// The certificate required if the URL uses TLS.
     pub certificate: ServerCertificate,
-    /// The controller's reason for not serving the host.
+    /// The ingress controller's reason for not serving the host.
     pub denied: Option<String>,
     /// The expected HTTP status.
     pub expect: Option<u16>,
@@ -38,27 +39,27 @@ pub struct Endpoint {
     pub token: Option<String>,
     /// Whether an error response counts as a failure: the request comes from a contract, or passes a controller.
     pub is_from_contract: bool,
-    /// The promise that it answers, if it is a port of a workload of the contract.
+    /// The promise that the endpoint responds, if the endpoint is a port of a workload in the contract.
     pub promise: Option<String>,
     /// The request rate, if a contract sets one.
     pub requests_per_second: Option<u32>,
     /// Labels of the pods that answer.
     pub labels: BTreeMap<String, String>,
-    /// Further labels that its Service selects, and that those pods get only at run time, such as that of a leader.
+    /// Further labels that the Service selects and that the pods get only at run time, such as a leader label.
     pub role: BTreeMap<String, String>,
     /// The number of those pods.
     pub replicas: u64,
 }
 
 impl Endpoint {
-    /// The host of its URL.
+    /// The host of the endpoint's URL.
     pub fn host(&self) -> &str {
         let rest = self.url.split("://").nth(1).unwrap_or(&self.url);
         rest.split(['/', ':']).next().unwrap_or(rest)
     }
 
-    /// Its URL for a client in another namespace. The name of a headless Service is looked up there, and so needs its
-    /// namespace. Other Services are reached by their address.
+    /// The endpoint's URL for a client in another namespace. The name of a headless Service is looked up there, and so
+    /// needs its namespace. Other Services are reached by their address.
     pub fn resolvable_url(&self) -> String {
         let Self { service, namespace, url, .. } = self;
         match self.is_headless && self.host() == service {
@@ -67,7 +68,7 @@ impl Endpoint {
         }
     }
 
-    /// The port of its URL.
+    /// The port of the endpoint's URL.
     pub fn port(&self) -> Option<u64> {
         let (scheme, rest) = self.url.split_once("://")?;
         let stated = rest.split('/').next()?.rsplit_once(':').map(|(_, port)| port.parse().ok());
@@ -102,9 +103,9 @@ pub struct Entrance {
 pub struct Members {
     pub service: String,
     pub namespace: String,
-    /// Labels of its pods.
+    /// Labels of the Service's pods.
     pub labels: BTreeMap<String, String>,
-    /// The number of their port, or its name.
+    /// The pods' port, by number or by name.
     pub port: Value,
 }
 
@@ -133,8 +134,8 @@ pub fn headless(objects: &[Value]) -> Vec<Members> {
     found.collect()
 }
 
-/// All pods behind these endpoints' Services, on the ports that clients use: one pod of many that does not listen fails
-/// too few requests to stand out from noise.
+/// All pods behind these endpoints' Services, on the ports that clients use. Each pod is tested directly, because one
+/// pod among many that does not listen fails too few requests to stand out from noise.
 pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
     let mut found: Vec<Members> = Vec::new();
     for endpoint in endpoints.iter().filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless) {
@@ -192,8 +193,8 @@ pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
     services.collect()
 }
 
-/// One endpoint for each Service that selects the pods of one of these workloads only if they get further labels at
-/// run time. Whether any pod has them shows only on a cluster.
+/// One endpoint for each Service that selects the pods of one of these workloads only if they get further labels at run
+/// time. Only a running cluster shows whether any pod gets those labels.
 pub fn of_roles(manifests: &Manifests<'_>, workloads: &[&Workload<'_>]) -> Vec<Endpoint> {
     let to_endpoint = |service: &Manifest, workload: &Workload<'_>| {
         let labels = workload.labels();
@@ -236,7 +237,7 @@ pub fn is_headless(service: &Manifest) -> bool {
 /// Leaves out the headless Services that no request names, and that probably only let pods find each other.
 ///
 /// A headless Service stays if its pods are not those of a store, have no Service with a cluster IP, and declare its
-/// port. A further one for the same pods must also lead to another port, and only to ready pods.
+/// port. A second headless Service for the same pods must also lead to another port, and only to ready pods.
 pub fn without_peer_discovery(
     mut endpoints: Vec<Endpoint>,
     objects: &[Value],
@@ -265,7 +266,7 @@ pub fn without_peer_discovery(
 
 /// The other TCP ports of the Services of these endpoints: each has to accept connections, too.
 pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint> {
-    /// Low, because these ports only get a connection check and some Services have a dozen.
+    /// The rate is low, because these ports only get a connection check and some Services have a dozen.
     const REQUESTS_PER_SECOND: u32 = 5;
     let to_endpoints = |service: &Value| {
         let metadata = &service["metadata"];
@@ -326,7 +327,7 @@ fn suggested_url(service: &Manifest, url: &str) -> Option<String> {
     if is_named("dns") || port["port"] == 53 {
         return Some(format!("dns://{address}"));
     }
-    // Nearly every server answers this path without work, unlike its start page.
+    // Nearly every server answers `/robots.txt` cheaply, unlike its start page.
     let is_http = is_named("http") || is_named("web") || port["port"] == 80 || port["port"] == 8080;
     is_http.then(|| format!("http://{address}/robots.txt"))
 }

@@ -1,4 +1,4 @@
-//! The way through an ingress controller that a deployment brings itself.
+//! Endpoints that go through an ingress controller which is part of the deployment itself.
 
 use super::endpoint::{Endpoint, Entrance};
 use super::pod_template::service_account;
@@ -45,8 +45,8 @@ pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value
     found
 }
 
-/// The workload that may watch Ingresses and has a Service for HTTP, if the class of the Ingress is among
-/// the manifests. Of several, the one whose name resembles that of the class.
+/// Finds the controller of an Ingress whose IngressClass is among the manifests: a workload that may watch Ingresses
+/// and has a Service for HTTP. If there are several, the one whose name resembles the class name is chosen.
 fn controller<'a, 'm>(
     manifests: &'m Manifests<'a>,
     ingress: &Manifest,
@@ -74,7 +74,7 @@ fn port(service: &Manifest, usual: u64) -> Option<u64> {
     ports.find(|port| port["port"] == usual || names.iter().any(|name| port["name"] == *name))?["port"].as_u64()
 }
 
-/// The URL at which clients request a route.
+/// The URL through which clients reach a route of an Ingress.
 struct RouteUrl {
     url: String,
     /// Whether the request must succeed: the path is that of the backend's probe, and no annotation changes it.

@@ -4,7 +4,7 @@ use super::Manifest;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// A field of an object in the manifests. It need not exist: its absence may be the cause.
+/// A field of an object in the manifests. The field need not exist, since its absence may be the cause of a failure.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Field {
@@ -14,7 +14,8 @@ pub struct Field {
     /// Keys joined by dots, with the name or the index of a list's item in brackets: `containers[web].livenessProbe`.
     /// Outer keys may be left out. Empty for the whole object.
     pub path: String,
-    /// Its rendered value, which tells a patch from what it overrides. It is not recorded, since it may be secret.
+    /// The field's rendered value, which distinguishes a patch from the line that it overrides. The value is not
+    /// recorded, since it may be secret.
     #[serde(skip)]
     pub value: Option<String>,
 }

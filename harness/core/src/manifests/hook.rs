@@ -9,7 +9,7 @@ use serde_json::Value;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sleep {
     pub seconds: u64,
-    /// Whether the command does nothing else.
+    /// Whether the sleep is the whole command.
     pub is_all: bool,
 }
 

@@ -28,9 +28,9 @@ pub struct Source {
     /// As shown to users.
     pub file: String,
     pub text: String,
-    /// The kinds and names of the objects that are known to come from it.
+    /// The kinds and names of the objects that are known to come from this file.
     pub objects: Vec<[String; 2]>,
-    /// Whether it is a kustomization or one of its patches.
+    /// Whether the file is a kustomization or one of its patches.
     pub has_patches: bool,
 }
 
@@ -41,15 +41,15 @@ type Numbered<'a> = (usize, &'a str);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Fit {
     Template,
-    /// It lacks a prefix or a suffix, and has this many letters.
+    /// The document's name matches except for a prefix or a suffix, and is this long.
     Part(usize),
     Exact,
 }
 
-/// A YAML document that may be that of an object.
+/// A YAML document that may define a given object.
 struct Document<'a> {
     lines: Vec<Numbered<'a>>,
-    /// The number of the line with its name.
+    /// The number of the line that has the document's `name`.
     named_on: usize,
     fit: Fit,
     has_namespace: bool,
@@ -125,7 +125,7 @@ fn documents<'a>(text: &'a str, [kind, name, namespace]: [&str; 3]) -> Vec<Docum
     of_kind.filter_map(document).collect()
 }
 
-/// The least indented name from the outermost `metadata` on. Others are those of labels,
+/// Finds the object's own name: the least indented `name` after the outermost `metadata`. Other names belong to labels,
 /// containers or referenced objects.
 fn own_name<'a>(lines: &[Numbered<'a>]) -> Option<Numbered<'a>> {
     let has_metadata = |at: &usize| values(lines[*at].1, "metadata").next().is_some();
@@ -169,8 +169,7 @@ fn follow(document: &Document<'_>, field: &Field) -> FieldLine {
     }
 }
 
-/// The index after the lines that belong to the key or the list item at `start`;
-/// that of the whole document if `is_all`.
+/// The index just past the lines of the key or list item at `start`, or past the whole document if `is_all` is set.
 fn block_end(lines: &[Numbered<'_>], start: usize, is_all: bool) -> usize {
     let own = indent(lines[start].1);
     let is_item = lines[start].1.trim_start().starts_with('-');

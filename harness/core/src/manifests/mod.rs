@@ -285,7 +285,8 @@ impl<'a> Manifests<'a> {
         most.chain(workload.scaled_from).chain([workload.replicas()]).collect()
     }
 
-    /// The labels that a workload's pods keep. Those in which the pods of one custom resource differ may be roles.
+    /// The labels of a workload's pods that do not change at run time. Labels that differ between the pods of one
+    /// custom resource are excluded, since they may mark roles such as the primary.
     pub fn stable_labels(&self, workload: &Workload<'a>) -> selector::Labels {
         let owners = |other: &Workload<'a>| &other.manifest.object["metadata"]["ownerReferences"];
         let is_sibling = |other: &&Workload<'a>| {
@@ -343,7 +344,8 @@ pub fn protocol(port: &Value) -> &str {
     port["protocol"].as_str().unwrap_or("TCP")
 }
 
-/// A number of replicas. One that the API refuses as too large is cut to the largest, so that sums cannot overflow.
+/// A number of replicas. A number that the API would reject as too large is clamped to `i32::MAX`, so that sums cannot
+/// overflow.
 pub fn count(value: &Value) -> Option<u64> {
     value.as_u64().map(|count| count.min(i32::MAX as u64))
 }

@@ -16,7 +16,7 @@ const MAX_NODES: u64 = 16;
 pub const HOSTNAME: &str = "kubernetes.io/hostname";
 pub const ZONE: &str = "topology.kubernetes.io/zone";
 
-/// A workload of which a further pod fits only on the spare node of [`nodes_needed`].
+/// A workload for which one more pod fits only on the spare node that [`nodes_needed`] adds.
 #[derive(Clone, Copy)]
 pub struct NeedsSpareNode<'a> {
     pub workload: Workload<'a>,
@@ -55,7 +55,7 @@ fn nodes_taken(manifests: &Manifests<'_>) -> u64 {
     apart.chain(filled).max().unwrap_or_default()
 }
 
-/// A DaemonSet has one pod on each node, however many there are.
+/// The workloads whose pods can move between nodes. DaemonSets are excluded, since they have one pod on every node.
 fn movable<'m, 'a>(manifests: &'m Manifests<'a>) -> impl Iterator<Item = &'m Workload<'a>> {
     manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.kind != "DaemonSet")
 }

@@ -14,7 +14,7 @@ pub fn services<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
     manifests.by_kind("Service").filter(|service| !hosts(&service.object).is_empty()).collect()
 }
 
-/// The Service that answers for a name outside of the cluster.
+/// The Service that replaces this external host name.
 pub fn service_for<'a>(manifests: &Manifests<'a>, name: &str) -> Option<&'a Manifest> {
     let covering =
         manifests.by_kind("Service").filter_map(|service| Some((closeness(&service.object, name)?, service)));
@@ -46,7 +46,7 @@ pub fn check(manifests: &Manifests<'_>) -> Result<(), String> {
         let problem = if manifest.kind() != "Service" || !has_selector {
             "belongs on a Service with a selector".to_owned()
         } else if hosts.is_empty() || !hosts.iter().all(|host| is_outside(host)) {
-            // The value may be a URL with a password.
+            // Do not quote the value, which may be a URL with a password.
             "takes names outside of the cluster, such as db.example.com: no URL, port or IP address".to_owned()
         } else if let Some(host) = hosts.into_iter().find(|host| !taken.insert(host.clone())) {
             format!("names {host}, which is replaced already")
@@ -59,7 +59,7 @@ pub fn check(manifests: &Manifests<'_>) -> Result<(), String> {
     Ok(())
 }
 
-/// Whether it is a domain that a Service can replace.
+/// Whether the host is an external domain that a Service can replace.
 pub fn is_outside(host: &str) -> bool {
     let is_top_level = |label: &str| label.starts_with(char::is_alphabetic) && !label.contains('*');
     dns::is_subdomain(&host.replace('*', "x"))
@@ -68,8 +68,8 @@ pub fn is_outside(host: &str) -> bool {
         && !["cluster.local", "*.local"].iter().any(|zone| host.ends_with(zone))
 }
 
-/// The NetworkPolicies that treat replacements as the hosts that they stand for. No policy of their namespace
-/// restricts them, and an egress rule for any `ipBlock` covers them on its ports.
+/// NetworkPolicies under which a replacement Service behaves like the external host that it replaces: no policy of its
+/// namespace restricts it, and an egress rule for any `ipBlock` allows it on that rule's ports.
 pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
     let given: Vec<&Manifest> =
         manifests.by_kind("NetworkPolicy").filter(|policy| policy.group() == "networking.k8s.io").collect();
@@ -100,8 +100,8 @@ pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
     specs.into_iter().enumerate().map(policy).collect()
 }
 
-/// The rules that keep a workload from all of these ports of a Service at every address outside of the cluster, such
-/// as `the egress rules of NetworkPolicy web`.
+/// The rules that block a workload's calls to all of these Service ports at every external address, such as
+/// `the egress rules of NetworkPolicy web`.
 pub fn denial(manifests: &Manifests<'_>, caller: &Workload<'_>, ports: &[&Value]) -> Option<String> {
     let restricts = |policy: &&Manifest| {
         (policy.group(), policy.namespace()) == ("networking.k8s.io", caller.namespace)

@@ -5,7 +5,7 @@ use super::{Manifests, list};
 use std::fmt::Write as _;
 
 pub struct Settings {
-    /// Options read like lines of a file, variables as `NAME=value`.
+    /// All settings as one text, in which options are written like lines of a file, and variables as `NAME=value`.
     pub text: String,
     /// The text in lower case with dots between words, so that files, options and variables are spelled alike.
     spelled: String,
@@ -78,7 +78,7 @@ impl Settings {
         self.spelled.contains(option)
     }
 
-    /// What an option is set to, to the end of its line.
+    /// The value of an option, up to the end of its line.
     pub fn value(&self, option: &str) -> Option<&str> {
         let lines = self.spelled.lines().filter_map(|line| line.split_once(option));
         let mut set = lines.filter_map(|(_, rest)| rest.trim_start_matches(['"', '\'', ' ']).strip_prefix(['=', ':']));
@@ -89,7 +89,7 @@ impl Settings {
         self.spelled.contains("jetstream") || self.text.split_whitespace().any(|word| word == "js" || word == "-js")
     }
 
-    /// The word after an option, wherever it stands.
+    /// The word after an option, anywhere in the settings.
     pub fn word_after(&self, option: &str) -> Option<&str> {
         self.text
             .split(option)

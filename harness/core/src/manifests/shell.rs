@@ -35,7 +35,7 @@ pub fn tokens(script: &str) -> Vec<Token> {
         match next {
             '\n' | ';' | '&' | '|' | '(' | ')' => {
                 let token = operator(next, &mut rest);
-                // Empty lines end nothing, and after `&&` a command goes on.
+                // An empty line does not end a command, and neither does a line break after `&&`.
                 if token != End || matches!(tokens.last(), Some(Word(_) | Bracket)) {
                     tokens.push(token);
                 }

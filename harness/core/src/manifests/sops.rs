@@ -24,13 +24,13 @@ pub fn has_ciphertext(object: &Value) -> bool {
     is_anywhere(object) || encoded.any(|(_, value)| is_ciphertext(value))
 }
 
-/// Whether more than values is encrypted, so that no object can take the place of this one.
+/// Whether SOPS encrypted more than the object's values, so that no substitute for the object can be generated.
 pub fn is_unreadable(object: &Value) -> bool {
     has_ciphertext(object) && has_ciphertext(&with_values(object, &|_| String::new()))
 }
 
-/// An object without the metadata of SOPS, in which `value` gives a text, by its name, for each encrypted entry of a
-/// Secret or a ConfigMap, variable and annotation. Other fields stay encrypted.
+/// A copy of the object without SOPS metadata. Each encrypted variable, annotation, and entry of a Secret or ConfigMap
+/// is replaced by `value(name)`. Other fields stay encrypted.
 pub fn with_values(object: &Value, value: &dyn Fn(&str) -> String) -> Value {
     let mut plain = object.clone();
     let Some(fields) = plain.as_object_mut().filter(|_| has_ciphertext(object)) else { return plain };

@@ -16,9 +16,9 @@ pub enum Known {
     /// Redis Sentinels, which elect the primary; also when Redis runs in the same pod.
     Sentinels,
     JetStream,
-    /// A database of which one server has all data.
+    /// A database in which a single server has all the data.
     Primary,
-    /// Members that vote, of whatever kind.
+    /// Any other store whose members vote.
     Voting,
     /// Members that each hold a share of replicated data.
     Copies,

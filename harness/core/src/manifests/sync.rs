@@ -12,7 +12,7 @@ const HELM_HOOK: &str = "helm.sh/hook";
 const HELM_WEIGHT: &str = "helm.sh/hook-weight";
 const HELM_DELETE_POLICY: &str = "helm.sh/hook-delete-policy";
 
-/// As the API server generates names: it keeps so much of a prefix, and adds so many characters.
+/// As in the API server's `generateName`: how much of the prefix is kept, and how many characters are appended.
 const PREFIX_LENGTH: usize = 58;
 const SUFFIX_LENGTH: usize = 5;
 
@@ -50,7 +50,7 @@ pub fn is_hook(object: &Value) -> bool {
     annotation(object, HOOK).is_some() || annotation(object, HELM_HOOK).is_some_and(|events| events != "crd-install")
 }
 
-/// The wave of an object. One that is no number counts as absent.
+/// The wave of an object. An annotation that is not a number is ignored.
 pub fn wave(object: &Value) -> i64 {
     [WAVE, HELM_WEIGHT].iter().find_map(|name| annotation(object, name)?.parse().ok()).unwrap_or(0)
 }
@@ -75,19 +75,20 @@ fn has_policy(hook: &Value, policy: &str, of_helm: &str) -> bool {
     words(hook, DELETE_POLICY).contains(&policy) || words(hook, HELM_DELETE_POLICY).contains(&of_helm)
 }
 
-/// Whether it is a hook that is deleted once the whole sync has succeeded.
+/// Whether the object is a hook that is deleted once the whole sync has succeeded.
 pub fn is_deleted_afterwards(object: &Value) -> bool {
     is_hook(object) && has_policy(object, "HookSucceeded", "hook-succeeded")
 }
 
-/// Whether it is a hook that is a new object each time. Others are updated, so that a Job does not run again.
+/// Whether the object is a hook that is recreated on every sync. Other hooks are updated in place, so a Job among them
+/// does not run again.
 pub fn is_created_anew(object: &Value) -> bool {
     let has_other_policy = is_deleted_afterwards(object) || has_policy(object, "HookFailed", "hook-failed");
     let is_replaced = has_policy(object, "BeforeHookCreation", "before-hook-creation") || !has_other_policy;
     is_hook(object) && (is_replaced || object["metadata"]["generateName"].is_string())
 }
 
-/// Whether it is a hook that has ended or is gone after a sync.
+/// Whether the object is a hook that has ended or is gone after a sync.
 pub fn is_transient(object: &Value) -> bool {
     is_deleted_afterwards(object) || (is_hook(object) && (object["kind"] == "Job" || object["kind"] == "Pod"))
 }

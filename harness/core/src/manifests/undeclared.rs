@@ -1,5 +1,5 @@
-//! Ports that only a Service or a probe names. Containers need not declare their ports, so this is not necessarily a
-//! mistake; but only the real program can show whether it listens there.
+//! Ports that only a Service or a probe names. Containers need not declare their ports, so this is not necessarily an
+//! error; but only the real program can show whether it listens there.
 
 use super::endpoint::Endpoint;
 use super::workload::{PROBES, Workload, container_ports};

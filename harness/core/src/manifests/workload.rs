@@ -51,7 +51,7 @@ impl<'a> Workload<'a> {
         Some(Self { name: manifest.name(), namespace: manifest.namespace(), kind, manifest, scaled_from: None })
     }
 
-    /// Whether it is a Job that is deleted some time after it finishes.
+    /// Whether the workload is a Job that is deleted some time after it finishes.
     pub fn is_deleted_at_end(&self) -> bool {
         self.kind == "Job" && self.manifest.object["spec"]["ttlSecondsAfterFinished"].is_u64()
     }
@@ -83,7 +83,7 @@ impl<'a> Workload<'a> {
         &self.template()["spec"]
     }
 
-    /// An annotation of its pods.
+    /// An annotation of the workload's pods.
     pub fn annotation(&self, name: &str) -> Option<&'a str> {
         self.template()["metadata"]["annotations"][name].as_str()
     }
@@ -186,7 +186,7 @@ impl<'a> Workload<'a> {
         self.all_containers().map(line).collect::<Vec<String>>().join("\n")
     }
 
-    /// Secrets, ConfigMaps and PVCs that its pods cannot start without.
+    /// Secrets, ConfigMaps and PVCs that the workload's pods cannot start without.
     pub fn needs(&self) -> Vec<RequiredObject<'a>> {
         references(self.spec())
             .into_iter()

@@ -64,7 +64,7 @@ fn is_closed(probed: &Probed) -> bool {
     [Some(probed.seen), before, after].iter().all(|seen| *seen == Some(ProbeResult::Refused))
 }
 
-/// The outcome of a cell, with a finding if it did not hold. There is no outcome if the document leaves the cell open,
+/// The outcome of a cell, with a finding if it did not pass. There is no outcome if the document leaves the cell open,
 /// or if a policy rejection cannot be distinguished from a closed port. `must_listen`: the port is documented.
 pub fn judge(
     expected: &Expected,

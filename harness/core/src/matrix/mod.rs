@@ -44,7 +44,8 @@ pub struct Cell {
     pub expected: Expected,
     /// Probe counts by result.
     pub seen: BTreeMap<ProbeResult, u32>,
-    /// `None` if the document leaves the cell open: it is reported, not judged.
+    /// The cell's outcome. `None` if the document does not decide the connection, in which case the cell is only
+    /// reported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub outcome: Option<Outcome>,
     /// The reason for the outcome; absent if the result was as expected.

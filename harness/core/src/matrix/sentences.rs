@@ -3,7 +3,7 @@
 use super::{Cell, CellFinding, ConnectionEnd, Doubt, Effect, NotProbed, PolicyEffect, Tally};
 use crate::contract::network::Expected;
 
-/// `open` or `2 open, 1 timeout`.
+/// The probe results of a cell, such as `open` or `2 open, 1 timeout`.
 pub fn seen(cell: &Cell) -> String {
     match cell.seen.iter().next() {
         None => "not probed".to_owned(),
@@ -12,12 +12,12 @@ pub fn seen(cell: &Cell) -> String {
     }
 }
 
-/// `6379/tcp`
+/// The port and protocol of a cell, such as `6379/tcp`.
 pub fn port(cell: &Cell) -> String {
     format!("{}/{}", cell.port, cell.protocol)
 }
 
-/// `from → to 6379/tcp`
+/// The connection of a cell, such as `from → to 6379/tcp`.
 pub fn connection(cell: &Cell) -> String {
     format!("{} → {} {}", cell.from, cell.to, port(cell))
 }
@@ -35,7 +35,7 @@ pub fn tally(tally: &Tally) -> String {
     }
 }
 
-/// Why a cell did not hold; empty without a finding.
+/// Why a cell did not pass; empty without a finding.
 pub fn finding(finding: Option<&CellFinding>) -> String {
     match finding {
         None => String::new(),

@@ -5,8 +5,8 @@ use serde_json::{Map, Value};
 
 type Redact<'a> = &'a dyn Fn(&str) -> String;
 
-/// Applies `all` to every string, except that a finding whose values have no secret loses only `known` values from its
-/// sentences, and that a finding keeps its code.
+/// Redacts every string with `all`, except in findings: a finding's code is never changed, and if its values contain no
+/// secret, its sentences are only redacted with `known`.
 pub fn each_string(value: &mut Value, known: Redact<'_>, all: Redact<'_>) {
     match value {
         Value::String(text) => *text = all(text),

@@ -1,11 +1,13 @@
-//! Values in variables and ConfigMaps that look like keys, whatever they are called. Digests and commit ids are none.
+//! Finds values in variables and ConfigMaps that look like secret keys, regardless of their names. Digests and commit
+//! ids do not count.
 
 use super::compiled;
 use super::tokens;
 use regex::Regex;
 use std::sync::LazyLock;
 
-/// Public, though random: certificates and public keys, and digests after the name of their algorithm.
+/// Text that looks random but is public: certificates, public keys, and digests that follow the name of their
+/// algorithm.
 static PUBLIC: LazyLock<Regex> = LazyLock::new(|| {
     compiled(concat!(
         r"-----BEGIN (?:CERTIFICATE|PUBLIC KEY)-----[^-]*-----END [A-Z ]+-----",
@@ -13,18 +15,19 @@ static PUBLIC: LazyLock<Regex> = LazyLock::new(|| {
     ))
 });
 
-/// A word, capitals or digits: names consist of few long pieces, and keys of many short ones.
+/// Matches one piece of a name: a word, or a run of capitals or digits. Names consist of a few long pieces, and keys of
+/// many short ones.
 static PIECE: LazyLock<Regex> = LazyLock::new(|| compiled("[A-Z]?[a-z]+|[A-Z]+|[0-9]+"));
 
 static UUID: LazyLock<Regex> = LazyLock::new(|| compiled("^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$"));
 
-/// Last words of the name of a hexadecimal number that make it a commit id or a digest.
+/// If a setting's name ends with one of these words, its hexadecimal value is a commit id or a digest, and not a key.
 const OF_VERSIONS: [&str; 15] = [
     "build", "checksum", "commit", "commits", "digest", "git", "image", "ref", "release", "rev", "revision", "sha",
     "tag", "vcs", "version",
 ];
 
-/// Words anywhere in a name after which less randomness makes a key.
+/// If a setting's name contains one of these words, a less random value already counts as a key.
 const OF_SECRETS: [&str; 8] = ["key", "pass", "passwd", "password", "pepper", "salt", "secret", "token"];
 
 /// The keys in the value of a variable, or in the entry of a ConfigMap, with this name.
@@ -47,7 +50,8 @@ pub fn found(name: &str, value: &str) -> Vec<String> {
     keys
 }
 
-/// The parts of an address or path, so that the rest stays readable; or else the word without the names before it.
+/// The parts of a word that may be keys. An address or a path is split, so that its other parts stay readable. Any
+/// other word is taken without the names that precede its value.
 fn candidates(word: &str) -> Vec<&str> {
     if word.contains("://") || tokens::is_ordinary(word) {
         return word.split(['/', ':', '@', '=', '.', '#']).collect();
@@ -56,8 +60,8 @@ fn candidates(word: &str) -> Vec<&str> {
     tokens::values(word).filter(|value| !is_padding(value)).last().into_iter().collect()
 }
 
-/// Whether a number is called a version: by the word right `before` it, by the key of its value,
-/// or else by the `name` of all.
+/// Whether a number is labelled as a version: by the word directly `before` it, by the key whose value it is, or else
+/// by the `name` of the whole setting.
 fn is_named_version(name: &str, before: &str) -> bool {
     let key = before.trim_end_matches(|letter| !tokens::is_end(letter));
     let is_filler =
@@ -81,10 +85,11 @@ fn is_hex(run: &str) -> bool {
     run.bytes().all(|byte| byte.is_ascii_hexdigit()) && run.bytes().any(|byte| byte.is_ascii_alphabetic())
 }
 
-/// Whether letters and digits alternate as they do in no name, amount or time.
+/// Whether a run of letters and digits looks random, unlike a name, a quantity or a time.
 fn is_random(run: &str) -> bool {
     if run.len() >= 24 && PIECE.find(run).is_some_and(|piece| piece.len() == run.len()) {
-        // Digits, or letters of one case. Words that are written together have more vowels.
+        // The run is all digits, or all letters of one case. Concatenated words would have more vowels than a random
+        // key.
         return 10 * run.matches(|letter| "aeiouAEIOU".contains(letter)).count() < 3 * run.len();
     }
     if run.len() < 10 || run.bytes().filter(u8::is_ascii_alphabetic).count() < 4 {
@@ -98,7 +103,7 @@ fn is_random(run: &str) -> bool {
     }
 }
 
-/// Whether a word is a key that marks break into short runs, such as `x7-Kq!2mW_9z`.
+/// Whether a word is a key that punctuation breaks into short runs, such as `x7-Kq!2mW_9z`.
 fn is_random_with_marks(word: &str) -> bool {
     let classes: [fn(&u8) -> bool; 3] = [u8::is_ascii_lowercase, u8::is_ascii_uppercase, u8::is_ascii_digit];
     if word.len() < 10 || word.starts_with(['$', '%']) || !classes.iter().all(|is| word.as_bytes().iter().any(is)) {

@@ -25,7 +25,7 @@ pub struct Entry {
 #[derive(Debug)]
 pub struct Candidate {
     pub value: String,
-    /// Whether its name unambiguously denotes a secret.
+    /// Whether the value's name unambiguously denotes a secret.
     pub is_sure: bool,
 }
 
@@ -73,7 +73,7 @@ impl Learned {
                         ) => {
                             self.names.push(name.clone());
                         }
-                        // Its tag may be a commit id.
+                        // An image's tag may be a commit id.
                         ("image", Value::String(image)) => {
                             self.names.extend(image.split([':', '@']).chain([image.as_str()]).map(str::to_owned));
                         }

@@ -1,5 +1,5 @@
-//! Detects plaintext secrets in manifests. Redaction errs towards hiding, but a match here is reported as a mistake, so
-//! paths, references, code and sort keys are excluded.
+//! Detects plaintext secrets in manifests. Redaction errs towards hiding, but a match here is reported as a lint
+//! finding, so paths, references, code and sort keys are excluded.
 
 use super::{harmless, names, sentences, shape, url};
 

@@ -1,5 +1,5 @@
-//! Credentials that are written out in the requests of a contract: in `basicAuth`, headers, URLs and bodies.
-//! Also those in the containers of its clients.
+//! Credentials that are written out in the requests of a contract: in `basicAuth`, headers, URLs and bodies. Also finds
+//! credentials in the containers of its clients.
 
 use super::learned::Candidate;
 use super::{names, shape};

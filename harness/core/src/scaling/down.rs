@@ -105,8 +105,8 @@ impl ScaleDown {
         }
     }
 
-    /// Judges one step by the lowest count with which each policy's period may have begun. A period that may have begun
-    /// before `before` does sets no limit.
+    /// Checks one scale-down step against the policies, using the lowest replica count at which each policy's period
+    /// may have begun. A period that may have begun before the first entry of `before` sets no limit.
     fn too_fast(&self, before: &[(Duration, u32)], (at, pods): (Duration, u32)) -> Option<ScaledDown> {
         let allowed = self.policies.iter().map(|policy| {
             let began = at.saturating_sub(Duration::from_secs(policy.period));

@@ -3,7 +3,7 @@
 //! Rules: kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale, "Configurable scaling behavior".
 //!
 //! - [`up`]: under load
-//! - [`down`]: after it
+//! - [`down`]: after the load has ended
 
 pub mod down;
 pub mod up;
@@ -40,7 +40,7 @@ impl Policy {
     }
 }
 
-/// The replica count at a time. `course` has each count with the time when it was first seen.
+/// The replica count at a time. `course` lists each replica count with the time when it was first seen.
 fn pods_at(course: &[(Duration, u32)], time: Duration) -> Option<u32> {
     course.iter().rev().find(|(at, _)| *at <= time).map(|(_, pods)| *pods)
 }

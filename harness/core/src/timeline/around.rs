@@ -35,7 +35,7 @@ pub struct ObservedOperation {
     /// The reply or the error message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reply: Option<String>,
-    /// It was acknowledged, and is lost.
+    /// Whether the operation is an acknowledged write that was lost.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_lost: bool,
 }

@@ -5,10 +5,10 @@ use gauntlet_histories::history::{Attempt, History, Observation, Operation};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// No scenario lasts so long: the history has wrong times.
+/// One day. No scenario lasts this long, so a longer loss means that the history has wrong timestamps.
 const LONGEST_US: u64 = 86_400_000_000;
 
-/// How long before a fault its last lost write may have been acknowledged, or how long after it.
+/// How far before or after a fault its last lost write may have been acknowledged.
 const IN_FLIGHT_US: u64 = 2_000_000;
 
 /// The acknowledged writes of one client that are lost. Times are those of acknowledgements,
@@ -18,7 +18,7 @@ const IN_FLIGHT_US: u64 = 2_000_000;
 pub struct Loss {
     pub from_ms: u64,
     pub to_ms: u64,
-    /// Their number in each second, from the whole second that has `from_ms`.
+    /// The number of lost writes in each second, starting with the second that contains `from_ms`.
     pub per_second: Vec<u32>,
     /// Acknowledged writes before the first lost one.
     pub others_before: usize,
@@ -30,8 +30,8 @@ pub struct Loss {
 }
 
 impl Loss {
-    /// `lost_us` are the times at which the lost writes were acknowledged. `None` if there are none,
-    /// or they are more than a day apart.
+    /// Summarizes the lost writes of a history. `lost_us` are the times at which the lost writes were acknowledged.
+    /// `None` if there are none, or they are more than a day apart.
     pub fn from_history(history: &History, lost_us: &[u64]) -> Option<Self> {
         let lost: BTreeSet<u64> = lost_us.iter().copied().collect();
         let first = *lost.first()?;
@@ -53,8 +53,8 @@ impl Loss {
         })
     }
 
-    /// Whether the writes were lost during this time: the loss ends in it, and later writes survive. When the lost
-    /// writes were acknowledged says nothing, since a fault may destroy data of any age.
+    /// Whether the writes were lost during this window: the run of lost writes ends in the window, and later writes
+    /// survive. The start of the run is ignored, since a fault may destroy data of any age.
     pub fn is_during(&self, time: TimeWindow) -> bool {
         let end = TimeWindow { from_us: self.to_ms * 1000, to_us: self.next_ms.unwrap_or(self.to_ms) * 1000 };
         end.overlaps(time.widened(IN_FLIGHT_US, IN_FLIGHT_US))
@@ -65,8 +65,8 @@ impl Loss {
     }
 }
 
-/// When the writes were acknowledged that are not `lost`. A change of a shared record counts only if the final state
-/// has its value: a later change may hide its loss.
+/// The acknowledgement times of the writes that are not `lost`. A change of a shared record counts only if the final
+/// state has its value: a later change may hide its loss.
 fn others_us(history: &History, lost: &BTreeSet<u64>) -> Vec<u64> {
     let mut kept: BTreeSet<&String> = BTreeSet::new();
     for seen in &history.observations {

@@ -25,7 +25,7 @@ pub struct Series {
     pub failed: Vec<u32>,
     /// Unknown outcomes, by when the client gave up; those of a client that died, by when they were begun.
     pub unknown: Vec<u32>,
-    /// Latency of successes in milliseconds; none where none succeeded.
+    /// The median latency of successful operations in milliseconds; `None` for a step without any.
     pub p50_ms: Vec<Option<f64>>,
     pub p95_ms: Vec<Option<f64>>,
     pub p99_ms: Vec<Option<f64>>,
@@ -33,7 +33,7 @@ pub struct Series {
 
 const STEP_MS: u64 = 1000;
 
-/// The whole client first, then its groups where there is more than one.
+/// The series for the whole client, followed by one for each group of operations if there are several.
 pub fn series(history: &History, client: &str, part: &str) -> Vec<Series> {
     let ends = history.attempts.iter().map(end_ms);
     let Some(first) = ends.clone().min() else { return vec![] };

@@ -1,4 +1,4 @@
-//! One failed request that stands for many.
+//! Picks one representative request from many failed ones.
 
 use super::around::what;
 use gauntlet_histories::history::{Attempt, Operation};
@@ -16,14 +16,15 @@ pub fn typical_failure<'a>(attempts: impl IntoIterator<Item = &'a Attempt>) -> O
     let first = by_kind.values().max_by_key(|alike| (alike.len(), Reverse(alike[0].invoked.wall_us)))?[0];
     let error = first.error.clone()?;
     Some(match first.op {
-        // The errors of a contract's templates begin with the request.
+        // Errors of requests from a contract's templates already begin with the request's method and URL.
         Operation::WriteRecord { .. } | Operation::ReadRecord { .. } | Operation::JobSubmit { .. } => error,
         Operation::Shared { .. } if begins_with_request(&error) => error,
         _ => format!("{}: {error}", what(&first.op)),
     })
 }
 
-/// Shared records are those of an HTTP API or of a store.
+/// Whether an error begins with an HTTP method. This distinguishes shared records behind an HTTP API from those in a
+/// store.
 fn begins_with_request(error: &str) -> bool {
     ["GET ", "POST ", "PUT ", "PATCH ", "DELETE "].iter().any(|method| error.starts_with(method))
 }

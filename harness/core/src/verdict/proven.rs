@@ -1,7 +1,8 @@
-//! Which failed checks are proven failures. A missing proof casts doubt on what happened from then on, and on nothing
-//! before.
+//! Decides which failed checks are proven failures. If a proof about a fault is missing, failures from that point on
+//! are in doubt, but earlier failures still count.
 //!
-//! Histories are judged when a scenario ends, so a result counts from its moment, if it has one.
+//! Histories are only judged at the end of a scenario, so a result is dated by the moment of its failure, if that is
+//! known.
 
 use super::{FaultRecord, Observations};
 use crate::check::{CheckResult, Situation};
@@ -12,7 +13,7 @@ impl Observations {
         result.is_failed() && (has_cause || self.without_fault || is_without_fault(result)) && !self.is_in_doubt(result)
     }
 
-    /// Whether a fault that lacks a proof may be why this result fails.
+    /// Whether this result may have failed because of a fault that lacks a proof.
     pub fn is_in_doubt(&self, result: &CheckResult) -> bool {
         !is_without_fault(result) && self.faults.iter().any(|fault| casts_doubt(fault, result))
     }
@@ -25,12 +26,13 @@ fn is_without_fault(result: &CheckResult) -> bool {
 fn casts_doubt(fault: &FaultRecord, result: &CheckResult) -> bool {
     let moment = result.moment.as_ref();
     let happened_ms = moment.map(|moment| moment.at_ms).or(result.recorded_ms);
-    // The moment of a loss is that of the write. It shows only in the final read, from which a fault that is still in
-    // place may hide data.
+    // A lost write is dated by the write, but the loss is only detected in the final read. A fault that is still in
+    // place may hide data from that read, so the time of recording is used.
     let seen_ms = if moment.is_some_and(|moment| moment.loss.is_some()) { result.recorded_ms } else { happened_ms };
     let is_by = |at_ms: Option<u64>, limit_ms: u64| at_ms.is_some_and(|at_ms| at_ms <= limit_ms);
     let has_effect = fault.effect.is_shown() || is_by(happened_ms, fault.at_ms);
-    // Clients that have problems without a fault may have had them at any moment of their history.
+    // If the control was not clean, the clients' problems may have occurred at any time in their history, regardless of
+    // the fault.
     let has_control = fault.control.is_clean() || is_by(result.recorded_ms, fault.at_ms);
     let is_healed = fault.healed.is_shown() || is_by(seen_ms, fault.healing_ms.unwrap_or(u64::MAX));
     !(has_effect && has_control && is_healed)

@@ -8,7 +8,8 @@ use std::fmt;
 use std::marker::PhantomData;
 use std::ops::Deref;
 
-/// Asked for a newtype of this name, the deserializer of nodes answers with a sequence: line, column and value.
+/// A marker name. When asked for a newtype struct of this name, the node deserializer returns a sequence of line,
+/// column and value.
 pub(super) const WITH_POSITION: &str = "$Located";
 
 /// A value and its position in its file.
@@ -39,12 +40,12 @@ impl<T> Located<T> {
         Self { value, line: 0, column: 0 }
     }
 
-    /// Whether it is from a file, and no default.
+    /// Whether the value was written in a file, and is not a default.
     pub const fn is_written(&self) -> bool {
         self.line > 0
     }
 
-    /// A mistake at this value.
+    /// Creates a problem at this value's position.
     pub fn problem(&self, file: &str, message: impl Into<String>) -> Problem {
         Problem {
             file: file.to_owned(),
@@ -76,7 +77,7 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for LocatedVisitor<T> {
         Ok(Located { value, line, column })
     }
 
-    /// Other formats know no positions.
+    /// Other deserializers do not provide positions.
     fn visit_newtype_struct<D: Deserializer<'de>>(self, deserializer: D) -> Result<Self::Value, D::Error> {
         T::deserialize(deserializer).map(Located::nowhere)
     }

@@ -6,7 +6,7 @@ use crate::suggest;
 use serde::de::{Error, Expected, Unexpected};
 use std::fmt::Display;
 
-/// A problem that learns its position and its file on the way to the caller.
+/// A deserialization error. Its position and file are filled in as it propagates to the caller.
 #[derive(Debug, thiserror::Error)]
 #[error("{}", .0.message)]
 pub(super) struct Mismatch(Box<Problem>);
@@ -16,12 +16,12 @@ impl Mismatch {
         Self(Box::new(Problem { file: String::new(), line: 0, column: 0, message, suggestion }))
     }
 
-    /// Does not quote what was found, which may be a secret.
+    /// An error that says what was expected. It does not quote the actual value, which may be a secret.
     pub fn expected(what: &str) -> Self {
         Self::new(format!("{what} is expected here"), None)
     }
 
-    /// Places it at this node, unless it has the position of a node further in.
+    /// Sets the error's position to this node, unless it already has the position of a more deeply nested node.
     pub fn at(mut self, node: &Node) -> Self {
         if self.0.line == 0 {
             self.0.line = node.line;

@@ -63,7 +63,7 @@ impl<'a> Document<'a> {
     /// The whole document. Unknown keys are refused by the types (`deny_unknown_fields`).
     ///
     /// # Errors
-    /// The first mistake, with its position and, for an unknown key or value, those that are allowed there.
+    /// The first error, with its position and, for an unknown key or value, those that are allowed there.
     pub fn read<T: DeserializeOwned>(&self) -> Result<T, Box<Problem>> {
         self.read_node(&self.root)
     }

@@ -15,7 +15,8 @@ pub(super) struct Node {
 
 pub(super) enum Content {
     Null,
-    /// The reader's type decides which counts: `1.10` has the value 1.1, and is also the text of a version.
+    /// A scalar keeps both its value and its text, and the target type decides which is used: `1.10` is the number 1.1,
+    /// but also the text of a version.
     Scalar {
         value: Value,
         text: String,
@@ -31,7 +32,7 @@ impl Node {
         serde_saphyr::from_str(source).map(|parsed| Self::new(parsed, &letters))
     }
 
-    /// One for each document of a file.
+    /// Parses a file into one node for each document.
     pub fn parse_each(source: &str) -> Result<Vec<Self>, serde_saphyr::Error> {
         let source = source.trim_start_matches('\u{feff}');
         let letters: Vec<char> = source.chars().collect();
@@ -66,7 +67,7 @@ impl Node {
         }
     }
 
-    /// The items of a list. A key without a value has an empty one.
+    /// The items of a list. A key without a value counts as an empty list.
     pub fn items(&self) -> Option<&[Self]> {
         match &self.content {
             Content::List(items) => Some(items),
@@ -75,7 +76,7 @@ impl Node {
         }
     }
 
-    /// The keys and values of a map. A key without a value has an empty one.
+    /// The keys and values of a map. A key without a value counts as an empty map.
     pub fn entries(&self) -> Option<&[(Self, Self)]> {
         match &self.content {
             Content::Map(entries) => Some(entries),
@@ -89,7 +90,7 @@ fn excerpt(source: &[char], span: Span) -> String {
     source.iter().skip(span.offset() as usize).take(span.len() as usize).collect()
 }
 
-/// What the library reports, which lacks the text of numbers and booleans.
+/// A node as the YAML library reports it, without the original text of numbers and booleans.
 enum Parsed {
     Scalar(Value),
     List(Vec<Spanned<Parsed>>),

@@ -22,7 +22,7 @@ pub fn parse_all(file: &str, text: &str) -> Result<Vec<Value>, Box<Problem>> {
 }
 
 fn documents(text: &str) -> Result<Vec<Value>, Error> {
-    // Each repair parses the text again.
+    // Each repair parses the text again, so larger texts get fewer repairs.
     let repairs = ((32 << 20) / (text.len() + 1)).clamp(4, 1_000);
     let parsed = |text: &str| serde_saphyr::from_multiple_with_options(text, manifest_options());
     let mut result = parsed(text);
@@ -51,7 +51,7 @@ fn manifest_options() -> serde_saphyr::Options {
     }
 }
 
-/// The text changed so that the library reads at the place of this error what `kubectl` reads there.
+/// Rewrites the text at the position of this error, so that the YAML library reads it the way `kubectl` does.
 fn repaired(text: &str, error: &Error) -> Option<String> {
     let error = error.without_snippet();
     let offset = usize::try_from(error.location()?.span().offset()).ok()?;
@@ -62,7 +62,8 @@ fn repaired(text: &str, error: &Error) -> Option<String> {
         Error::NonFiniteFloat { value, .. } if value.contains(|letter: char| letter.is_ascii_digit()) => {
             Some(format!("{before}'{value}'{}", after.strip_prefix(value.as_str())?))
         }
-        // Blanks at the start of such a line are no part of the string.
+        // Leading blanks on a continuation line of a quoted string are not part of the string, so adding some is
+        // harmless.
         _ if says("invalid indentation in multiline quoted") => Some(format!("{before}{:64}{after}", "")),
         _ if says("comments must be separated") => Some(format!("{before} {after}")),
         // As in `[kubectl, apply, -f, -]`.

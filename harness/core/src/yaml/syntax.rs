@@ -1,4 +1,4 @@
-//! The YAML library's errors in plain words. Those about types come from files that `kube` parses with it.
+//! The YAML library's errors in plain words. Errors about types come from files that `kube` parses with it.
 
 use crate::problem::Problem;
 use serde_saphyr::Error;

@@ -1,4 +1,4 @@
-//! Whether requests were served within their limits, whenever no outage was tolerated.
+//! Checks that requests met their limits on unavailability, errors and latency, except during tolerated outages.
 
 use super::Judgement;
 use super::outages::{PAUSE_US, StoreOutages, Tolerable, ToleratedOutage, is_lost_together};
@@ -24,30 +24,33 @@ findings! {
         => format!("an outage of {} is tolerated, since {reason}; otherwise {otherwise}", seconds(*us));
 }
 
-/// The share of requests that may fail once an application has had its time to follow its store. One that keeps
-/// sending to one lost member of three fails a third.
+/// The share of requests that may fail once an application has had time to adapt to a change in its store, such as a
+/// failover. For comparison, an application that keeps using one lost member out of three fails a third of its
+/// requests.
 const FAILED_AFTER_FOLLOWING_PERCENT: f64 = 15.0;
 
-/// The limits of some requests in a window.
+/// The availability limits that a client's requests must meet in a time window.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Demand {
-    /// The promise, the subject and the situation of its results.
+    /// The check from which the results take their promise, subject and situation.
     pub check: Check,
     pub client: String,
     /// As in [`Unavailability`].
     #[serde(default)]
     pub proxy: Option<String>,
-    /// The operations that count, or all of the client.
+    /// The group of operations to check; `None` for all operations of the client.
     pub group: Option<OperationGroup>,
     pub window: TimeWindow,
-    /// The keys of the workloads that answer.
+    /// The keys of the workloads that serve the requests.
     pub servers: BTreeSet<String>,
-    /// No outage is tolerated for a fault that takes all of the servers' replicas at once, whatever else it takes.
+    /// Whether the replicas must be spread out. If so, no outage is tolerated for a fault that takes down all of them
+    /// at once, whatever else that fault hits.
     pub needs_spread: bool,
     /// The longest time without a success, in microseconds.
     pub unavailable_us: Limit<u64>,
     pub failed_percent: Option<Limit<f64>>,
-    /// Whether the faults hit only stores, and none of the servers. Few requests may fail then, even without a limit.
+    /// Whether the faults hit only stores, and none of the serving workloads. In that case only a few requests may
+    /// fail, even if no limit is set.
     #[serde(default)]
     pub follows_stores: bool,
     /// The 99th percentile of the latency, in microseconds.
@@ -57,7 +60,7 @@ pub struct Demand {
     pub depends_on: Vec<String>,
 }
 
-/// A limit, and when it does not apply.
+/// A limit, with the kinds of outage during which it does not apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limit<T> {
     pub at_most: T,
@@ -85,7 +88,8 @@ impl Demand {
         if let Some(failures) = self.failed_percent.map(failures) {
             results.push(unless_tolerated(failures.check(history), &failures.tolerated));
         } else if self.follows_stores && !results[0].is_failed() {
-            // A fault is healed once the application is served, which leaves too few requests to say that this holds.
+            // A fault is healed as soon as the application serves again. That leaves too few requests for this check to
+            // pass, so it is reported only if it fails.
             let limit = Limit { at_most: FAILED_AFTER_FOLLOWING_PERCENT, tolerable: Tolerable::Downtime };
             results.extend(Some(failures(limit).check(history)).filter(CheckResult::is_failed));
         }
@@ -141,7 +145,7 @@ impl Demand {
             depends_on: self.depends_on.clone(),
         };
         let mut result = input.check(histories);
-        // Nothing was measured if all the time is tolerated.
+        // A value of zero means that all the time was tolerated, so nothing was measured.
         result.metrics.retain(|metric| metric.value > 0.0);
         let Some((us, reason)) = outage else { return result };
         if result.outcome == Outcome::Passed {
@@ -150,7 +154,8 @@ impl Demand {
         result.with(Metric::seconds(names::TOLERATED_OUTAGE, us as f64 / 1e6))
     }
 
-    /// The tolerated length of the outage that has most of it, and the reason that began closest to it.
+    /// Finds the outage with the most tolerated time. Returns that time, and the reason of the tolerated window that
+    /// began closest to the outage.
     fn longest_tolerated(&self, history: &History, tolerated_outages: &[ToleratedOutage<'_>]) -> Option<(u64, String)> {
         let is_selected = |attempt: &Attempt| self.group.is_none() || attempt.group == self.group;
         let tolerated = windows(tolerated_outages);
@@ -175,7 +180,7 @@ fn windows(tolerated_outages: &[ToleratedOutage<'_>]) -> Vec<TimeWindow> {
     tolerated_outages.iter().map(|tolerated_outage| tolerated_outage.window).collect()
 }
 
-/// Not judged if tolerated outages leave too few requests for a result.
+/// Skips an inconclusive check if there were tolerated outages, which may have left too few requests for a result.
 fn unless_tolerated(result: CheckResult, tolerated: &[TimeWindow]) -> CheckResult {
     if result.outcome == Outcome::Inconclusive && !tolerated.is_empty() {
         result.check.skipped(AllTolerated)

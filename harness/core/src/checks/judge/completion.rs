@@ -1,5 +1,5 @@
-//! Whether accepted jobs succeed while pods are only shut down gracefully. A job that ends as failed is not lost, and
-//! its submission is no failed request, so no other check sees it.
+//! Checks that accepted jobs succeed while pods are only shut down gracefully. No other check notices a job that ends
+//! in a failed state: the job is not lost, and the request that submitted it succeeded.
 
 use super::outages::{StoreOutages, Tolerable};
 use super::{Judgement, SETTLES_WITHIN_US};
@@ -29,7 +29,7 @@ const INTERRUPTED_PERCENT: usize = 5;
 /// How the jobs of a pipeline have to end.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Completion {
-    /// The promise and the subject of its result.
+    /// The check from which the result takes its promise and subject.
     pub check: Check,
     pub client: String,
     pub done_state: String,
@@ -37,7 +37,7 @@ pub struct Completion {
 }
 
 impl Completion {
-    /// Judges the time of acceptance and the final state of each job. `None` if all have succeeded.
+    /// Checks `jobs`, each given as its time of acceptance and its final state. `None` if all have succeeded.
     pub(super) fn check(&self, judgement: &Judgement, jobs: &[(u64, &str)]) -> Option<CheckResult> {
         let has_failed = |job: &&(u64, &str)| !job.1.eq_ignore_ascii_case(&self.done_state);
         let windows = self.untolerated(judgement);
@@ -55,7 +55,8 @@ impl Completion {
         )
     }
 
-    /// When jobs were accepted that met only graceful shutdowns. Any workload may have a part in a job.
+    /// The windows in which an accepted job can only have been affected by graceful shutdowns. Faults on all workloads
+    /// count, since any workload may take part in a job.
     fn untolerated(&self, judgement: &Judgement) -> Vec<TimeWindow> {
         let targets = || judgement.faults.iter().flat_map(|fault| &fault.targets);
         let settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);

@@ -23,13 +23,14 @@ check_kinds! {
 /// A client that writes.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Writer {
-    /// The promise and the subject of its results.
+    /// The check from which the results take their promise and subject.
     pub check: Check,
     pub client: String,
     pub data: Data,
 }
 
-/// What a client writes. An application may lose nothing that it has acknowledged, whatever its stores may.
+/// The kind of data that a client writes. An application must not lose acknowledged data, even if its stores are
+/// allowed to.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Data {
@@ -49,14 +50,14 @@ pub enum Data {
 pub struct StoreData {
     /// The key of the store's workload.
     pub workload: String,
-    /// The keys of all its workloads, if it has several.
+    /// The keys of all workloads of the store, if it has several.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub members: BTreeSet<String>,
     pub model: Model,
     pub tolerance: Tolerance,
     /// Whether the client asks replicas to confirm some of its writes.
     pub confirms_by_replica: bool,
-    /// The stream of its messages, if it publishes any.
+    /// The stream to which the client publishes messages, if it publishes any.
     pub stream: String,
     pub consumer: Option<DurableConsumer>,
 }
@@ -65,9 +66,9 @@ pub struct StoreData {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DurableConsumer {
     pub name: String,
-    /// What a member has confirmed within this time may be lost with it.
+    /// Acknowledgements that a member confirmed within this time before it was lost may be lost too.
     pub replicated_within: Duration,
-    /// How long a leader goes on without a quorum.
+    /// How long a leader keeps acting as the leader after it has lost its quorum.
     pub leads_alone_for: Duration,
 }
 
@@ -90,18 +91,21 @@ impl Writer {
     }
 }
 
-/// When runs of jobs may have been interrupted. Without a fault that is unknown: an earlier one may still have effects.
+/// The windows in which faults may have interrupted running jobs. `None` (unknown) if there is no fault, since an
+/// earlier fault may still have effects.
 fn interruptions(judgement: &Judgement) -> Option<Vec<TimeWindow>> {
     let is_called = |target: &Target| judgement.workloads.values().any(|role| role.calls.contains(&target.key()));
     let targets = judgement.faults.iter().flat_map(|fault| &fault.targets);
-    // A worker that is kept down loses its runs at once, and troubles nobody afterwards.
+    // A worker that is kept down loses its running jobs at once, and affects no others later unless another workload
+    // calls it.
     let lingering = targets.filter(|target| target.impact != Impact::KeptDown || is_called(target));
     let lingering = lingering.map(|target| target.window.widened(0, SETTLES_WITHIN_US));
     let windows: Vec<TimeWindow> = judgement.faults.iter().map(|fault| fault.window).chain(lingering).collect();
     (!windows.is_empty()).then_some(windows)
 }
 
-/// Registers and changed keys have one check of their reads, which gets the worse of their results.
+/// Merges a result for reads into `results`. Registers and changed keys share one check of their reads, which keeps the
+/// worse result.
 fn add_reads(results: &mut Vec<CheckResult>, new: CheckResult) {
     let severity = |result: &CheckResult| (result.is_failed(), result.outcome != Outcome::Passed);
     match results.iter_mut().find(|result| result.check.is(READS_CURRENT)) {
@@ -112,14 +116,14 @@ fn add_reads(results: &mut Vec<CheckResult>, new: CheckResult) {
 }
 
 impl StoreData {
-    /// Whether these faults may cost the store all its data, so that its durability is not judged.
+    /// Whether these faults may destroy all of the store's data, in which case durability is not checked.
     pub fn may_lose_all(&self, faults: &[FaultInterval]) -> bool {
         self.tolerance.may_lose_all_in(faults, &self.workload, &self.members)
     }
 
     fn check(&self, writer: &Writer, hits: &[Hit<'_>], history: Option<&History>) -> Vec<CheckResult> {
         match (self.model, self.tolerance.loss_windows(hits)) {
-            // A stream that is lost begins its sequence again.
+            // A stream that has lost all its data restarts its sequence numbers, so its messages cannot be checked.
             (Model::Messages, None) => vec![],
             (Model::Messages, Some(windows)) => self.messages(writer, hits, windows, history),
             (_, Some(windows)) => self.writes(writer, windows, history),
@@ -148,7 +152,7 @@ impl StoreData {
             tolerated: windows.unsynced,
         };
         let mut results = writes.check(history);
-        // A loss of writes that is already reported also takes overwrites and deletes back.
+        // Lost writes also revert overwrites and deletes. If a loss is already reported, do not report these as well.
         let without_loss = history.filter(|_| !results.iter().any(CheckResult::is_failed));
         // A store with revisions promises one order of all operations (etcd, "API guarantees").
         let is_ordered = matches!(self.model, Model::Revisions) && !may_lose;
@@ -173,7 +177,7 @@ impl StoreData {
         windows: LossWindows,
         history: Option<&History>,
     ) -> Vec<CheckResult> {
-        // A consumer loses its position with the messages.
+        // If unsynced messages may be lost, so may the consumer's position.
         let consumer = self.consumer.as_ref().filter(|_| windows.unsynced.is_empty());
         let messages = Messages {
             check: writer.check.named(MESSAGES_INTACT),

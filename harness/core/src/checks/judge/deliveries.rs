@@ -23,7 +23,8 @@ findings! {
     NothingSent = "nothing-sent" => "no message was published";
 }
 
-/// How long after a fault servers may still replace their routes. Both sides dial, and one connection is then closed.
+/// How long after a fault the servers may still be replacing the routes between them. Both sides connect, and one of
+/// the two connections is then closed.
 const ROUTES_SETTLE_US: u64 = 5_000_000;
 
 pub(super) fn check(check: &Check, judgement: &Judgement, history: Option<&History>) -> CheckResult {
@@ -44,8 +45,8 @@ pub(super) fn check(check: &Check, judgement: &Judgement, history: Option<&Histo
     }
 }
 
-/// A pair has recovered from a fault with its first message that is published after the fault and arrives. Whether it
-/// recovers in time is another check.
+/// The messages that were lost outside of faults. For each pair of servers, a fault lasts until the first message that
+/// is published after it and arrives. A separate check limits how long that recovery takes.
 fn lost_outside<'a>(attempts: &'a [Attempt], faults: &[TimeWindow]) -> Vec<&'a Attempt> {
     let mut last_delivered_us = BTreeMap::new();
     let mut lost = Vec::new();

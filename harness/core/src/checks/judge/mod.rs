@@ -1,5 +1,5 @@
-//! The one judge: a pure function of histories, fault intervals and what stores tolerate. It does not know the
-//! scenario, so a fault has the same verdict wherever it occurs.
+//! The judge, which all scenarios share: a pure function from client histories, fault intervals and the tolerances of
+//! stores to check results. The judge does not know the scenario, so a fault is judged the same way in every scenario.
 //!
 //! - `data`: integrity and durability; `tolerance`: which writes a store may lose
 //! - `availability`: the limits of requests; `outages`: when a workload may be down
@@ -32,36 +32,37 @@ pub use tolerance::{Failover, Persistence, Replicas, Share, Tolerance, WRITTEN_B
 /// a liveness probe with default settings takes as long to restart a program that does not reconnect.
 const SETTLES_WITHIN_US: u64 = 60_000_000;
 
-/// How long an application may take to follow its store: after the loss of a member that the store can spare, and
-/// after each time in which the store did not serve Gauntlet's own client. DNS keeps an address that long.
+/// How long an application may take to adapt to a change in its store. The time counts from the loss of a member that
+/// the store can do without, and from the end of each period in which the store did not serve Gauntlet's own client.
+/// DNS caches an address for this long.
 pub const FOLLOWS_STORE_WITHIN: Duration = Duration::from_secs(30);
 
-/// Everything that the judge needs beside the histories.
+/// Everything that the judge needs besides the histories.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Judgement {
-    /// The faults that the clients have met.
+    /// The faults that were injected while the clients ran.
     pub faults: Vec<FaultInterval>,
-    /// The scenario's words for them, each from a time on.
+    /// The situations by which the scenario describes the faults, each with its start time.
     pub situations: Vec<(u64, Situation)>,
-    /// By [`workload_key`](crate::interval::workload_key).
+    /// The role of each workload, by [`workload_key`](crate::interval::workload_key).
     pub workloads: BTreeMap<String, Role>,
     pub writers: Vec<Writer>,
     pub demands: Vec<Demand>,
-    /// One for each writer of jobs.
+    /// One entry for each client that submits jobs.
     #[serde(default)]
     pub completions: Vec<Completion>,
 }
 
 impl Judgement {
-    /// The clients whose histories it reads.
+    /// The names of the clients whose histories the judge reads.
     pub fn clients(&self) -> Vec<&str> {
         let writers = self.writers.iter().map(|writer| writer.client.as_str());
         let others = self.demands.iter().map(|demand| demand.client.as_str());
         writers.chain(others).collect::<BTreeSet<_>>().into_iter().collect()
     }
 
-    /// Judges the histories. Where nothing has happened to the deployment, only failed results are returned:
-    /// data that met no fault says nothing of durability.
+    /// Judges the histories. If nothing has happened to the deployment, only failed results are returned, because data
+    /// that survived without a fault proves nothing about durability.
     pub fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Vec<CheckResult> {
         let data = self.writers.iter().flat_map(|writer| writer.check(self, histories(&writer.client)));
         let data = data.map(|result| self.attributed(result));
@@ -75,7 +76,8 @@ impl Judgement {
         data.chain(availability).chain(jobs).filter(|result| result.is_failed() || !is_undisturbed).collect()
     }
 
-    /// Gives a result with lost writes the situation of the faults during which they were lost, if that is one.
+    /// For a result with lost writes, sets the situation to that of the faults during which the writes were lost, if
+    /// there is exactly one such situation.
     fn attributed(&self, mut result: CheckResult) -> CheckResult {
         let Some(loss) = result.moment.as_ref().and_then(|moment| moment.loss.as_ref()) else { return result };
         let situation_of = |fault: &FaultInterval| {
@@ -100,7 +102,7 @@ struct Hit<'a> {
     lost: usize,
 }
 
-/// Every time that a workload was hit, or one of the `members` of its store.
+/// All hits of faults on `workload`, or on one of the `members` of its store.
 fn hits<'a>(faults: &'a [FaultInterval], workload: &str, members: &BTreeSet<String>) -> Vec<Hit<'a>> {
     let targets = faults.iter().flat_map(|fault| fault.targets.iter().map(move |target| (fault, target)));
     let is_own = |key: String| key == workload || members.contains(&key);

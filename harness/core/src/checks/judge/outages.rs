@@ -1,4 +1,4 @@
-//! When a workload is allowed not to answer, and with it those that call it.
+//! Computes tolerated outages: when a workload, and the workloads that call it, are allowed not to respond.
 
 use super::tolerance::Failover;
 use super::{Data, FOLLOWS_STORE_WITHIN, Hit, Judgement, SETTLES_WITHIN_US, hits};
@@ -11,23 +11,23 @@ use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A node may learn of the deletion of a pod this much sooner than Gauntlet.
+/// A node may learn that a pod was deleted this much earlier than Gauntlet does.
 const NOTICED_WITHIN_US: u64 = 1_000_000;
 
-/// A shorter time without a success, in which nothing failed either, is no outage.
+/// A period without a success is not an outage if it is shorter than this and no request failed in it.
 pub(super) const PAUSE_US: u64 = 2_000_000;
 
 /// The times in which a store did not serve Gauntlet's own client, by the key of each of its workloads.
 pub(super) type StoreOutages = BTreeMap<String, Vec<TimeWindow>>;
 
-/// What others may expect of a workload, and what it needs.
+/// A workload's place in the deployment: which workloads it calls, and how it fails over.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Role {
-    /// The keys of the workloads that it calls.
+    /// The keys of the workloads that this workload calls.
     pub calls: BTreeSet<String>,
-    /// Set if its pods are not interchangeable, as those of a store.
+    /// Set if the workload's pods are not interchangeable, as in a store with a primary.
     pub failover: Option<Failover>,
-    /// The keys of all workloads of its store, if that has several.
+    /// The keys of all workloads of the same store, if the store has several.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub members: BTreeSet<String>,
 }
@@ -37,13 +37,13 @@ pub struct Role {
 #[serde(rename_all = "kebab-case")]
 pub enum Tolerable {
     Nothing,
-    /// A fault takes the network, the DNS or the disk space of the server, or of something that it calls.
+    /// A fault impairs the network, DNS or disk space of the server, or of a workload that the server calls.
     Impairment,
-    /// A fault takes the server's only replica, or something that it calls is allowed to be down.
+    /// A fault takes down the server's only replica, or a workload that the server calls is allowed to be down.
     Downtime,
     /// The server is a store that fails over.
     Failover,
-    /// The requests go to one particular pod, and a fault hits any of the workload's.
+    /// The requests go to one particular pod, and a fault hits any pod of its workload.
     LossOfMember,
 }
 
@@ -56,7 +56,7 @@ pub(super) struct ToleratedOutage<'a> {
 }
 
 impl ToleratedOutage<'_> {
-    /// `db-0 was killed`
+    /// Why the outage is tolerated, such as `db-0 was killed`.
     pub fn reason(&self) -> String {
         let Target { pods, impact, .. } = self.target;
         format!("{} {} {}", list(pods), was(pods.len() as u64), impact.participle())
@@ -64,7 +64,8 @@ impl ToleratedOutage<'_> {
 }
 
 impl Judgement {
-    /// An outage of one shard or stream counts as one of its store.
+    /// The periods in which each store did not serve Gauntlet's own client. An outage of one shard or stream counts as
+    /// an outage of the whole store.
     pub(super) fn store_outages<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> StoreOutages {
         let always = TimeWindow {
             from_us: self.faults.iter().map(|fault| fault.window.from_us).min().unwrap_or(0),
@@ -73,7 +74,8 @@ impl Judgement {
         let mut outages = StoreOutages::new();
         for writer in &self.writers {
             let (Data::Store(store), Some(history)) = (&writer.data, histories(&writer.client)) else { continue };
-            // That client uses each server, so its failures do not show that the others cannot serve.
+            // A client that tests deliveries uses every server, so its failures do not show that the remaining servers
+            // are down.
             if store.model == Model::Deliveries {
                 continue;
             }
@@ -118,13 +120,13 @@ impl Judgement {
         tolerated_outages
     }
 
-    /// These workloads, and the others of their stores.
+    /// These workloads, plus the other workloads of the stores that they belong to.
     fn with_members(&self, workloads: &BTreeSet<String>) -> BTreeSet<String> {
         let roles = workloads.iter().filter_map(|workload| self.workloads.get(workload));
         roles.flat_map(|role| &role.members).chain(workloads).cloned().collect()
     }
 
-    /// The workloads that these call, directly or through others.
+    /// The workloads that `callers` call, directly or indirectly.
     fn callees(&self, callers: &BTreeSet<String>) -> BTreeSet<String> {
         let mut callees = BTreeSet::new();
         let mut open: Vec<&String> = callers.iter().collect();
@@ -136,8 +138,9 @@ impl Judgement {
     }
 }
 
-/// When requests need not be served because of this hit. `followed` is set for the callers of the workload, and has
-/// the outages of its store. The hit `is_last` if it takes the last pod that the requests can reach.
+/// The windows in which this hit makes an outage tolerable. `followed` holds the outages of the hit workload's store,
+/// and is set only when judging that workload's callers. `is_last` says that the hit takes down the last pod that the
+/// requests can reach.
 fn downtimes(
     hit: &Hit<'_>,
     tolerable: Tolerable,
@@ -164,8 +167,9 @@ fn downtimes(
     }
 }
 
-/// When the callers of a store need not answer, although the store can spare the member that is hit: while they follow
-/// its loss, its return, and those `outages` of the store that are `near` the hit.
+/// The windows in which the callers of a store may fail although the store can do without the member that was hit.
+/// Callers need time to adapt to the member's loss, to its return, and to any of the store's `outages` that are `near`
+/// the hit.
 fn following(hit: &Hit<'_>, outages: &[TimeWindow], near: TimeWindow) -> Vec<TimeWindow> {
     let away = hit.target.window;
     let changes = match hit.target.impact.is_absence() {
@@ -183,7 +187,7 @@ fn following(hit: &Hit<'_>, outages: &[TimeWindow], near: TimeWindow) -> Vec<Tim
         .collect()
 }
 
-/// Whether no placement and no strategy of rollouts could have kept one of the workload's replicas.
+/// Whether the fault leaves the workload without a replica, regardless of pod placement and rollout strategy.
 fn leaves_no_replica(hit: &Hit<'_>) -> bool {
     let target = hit.target;
     match target.impact {

@@ -17,7 +17,7 @@ fn window(from: u64, to: u64) -> TimeWindow {
     TimeWindow { from_us: from * SECOND, to_us: to * SECOND }
 }
 
-/// A fault from 100 to 200 that hits so many `pods`. The workload is back at 210.
+/// A fault from 100 to 200 that hits this number of `pods`. The workload is back at 210.
 fn fault(workload: &str, impact: Impact, pods: usize, replicas: usize) -> FaultInterval {
     let target = Target {
         namespace: "shop".to_owned(),
@@ -268,8 +268,7 @@ fn without_a_fault_only_a_loss_is_a_result() {
     assert_eq!(durability(single(EVERY_SECOND), vec![], 5..6), FAILED);
 }
 
-/// The results of requests to `server`. `web` calls `api`, which calls the store `db`.
-/// A demand on `server`, where `web` calls `api`, and `api` calls the store `db`.
+/// The input for judging requests to `server`, where `web` calls `api`, and `api` calls the store `db`.
 fn judgement(server: &str, tolerable: Tolerable, fault: FaultInterval) -> Judgement {
     let caller = |callee: &str| Role { calls: [callee.to_owned()].into(), ..Role::default() };
     let store = Role { failover: Some(FAILOVER), ..Role::default() };

@@ -9,54 +9,55 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Linux writes back older data by itself (`vm.dirty_expire_centisecs`). A store that syncs no sooner may lose all that
-/// a test has written.
+/// Linux writes dirty pages to disk after this time (`vm.dirty_expire_centisecs`). A store that syncs no more often
+/// than this may lose everything that a test has written.
 pub const WRITTEN_BACK: Duration = Duration::from_secs(30);
-/// An interval between syncs starts when the last one has finished, and a busy disk takes longer.
-/// Redis falls a second behind before it blocks its clients.
+/// Extra time on top of a store's sync interval: the interval starts only when the previous sync has finished, and a
+/// busy disk takes longer. Redis falls a second behind before it blocks its clients.
 const SYNC_LAG: Duration = Duration::from_secs(1);
-/// Writes of this time may not have reached an asynchronous replica.
+/// Writes from this long before a fault may not have reached an asynchronous replica.
 const REPLICATION_LAG_US: u64 = 1_000_000;
 
-/// The settings of a store that decide what a fault may cost.
+/// The settings of a store that determine which writes it may lose in a fault.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Tolerance {
     pub persistence: Persistence,
-    /// `None` if no member has a copy of another's data.
+    /// How the store replicates; `None` if no member has a copy of another's data.
     pub replicas: Option<Replicas>,
-    /// The contract's limit. It never allows a loss that the settings do not explain.
+    /// The contract's limit on lost writes. The limit only applies to losses that the store's settings explain.
     pub share: Option<Share>,
 }
 
-/// When a server has an acknowledged write on disk.
+/// When a server persists an acknowledged write to disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Persistence {
-    /// It is a cache.
+    /// The server is a cache, and persists nothing.
     Never,
-    /// It saves a snapshot when it is shut down gracefully.
+    /// The server saves a snapshot when it is shut down gracefully.
     AtStop,
-    /// It writes at once, and syncs within this time; zero means before it acknowledges.
+    /// The server writes to its files at once, and syncs them within this time. Zero means that it syncs before it
+    /// acknowledges.
     SyncedWithin(Duration),
 }
 
-/// How members stand in for each other.
+/// How the members of a replicated store take over from each other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Replicas {
     pub failover: Failover,
-    /// A member that is away for less than this is not replaced.
+    /// The failure detection timeout: no failover happens if a member is down for less than this.
     pub detects_after: Duration,
-    /// How long a member acknowledges writes that reach no other: zero if replication is synchronous,
-    /// `None` if the settings have no limit.
+    /// How long a member acknowledges writes that reach no other member: zero if replication is synchronous, `None` if
+    /// the settings have no limit.
     pub acknowledges_alone_for: Option<Duration>,
 }
 
-/// When a store must answer although members are away.
+/// How many members a store can lose, and how soon it must then serve again.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failover {
-    /// It serves without any so many members.
+    /// The number of members that the store can lose and still serve.
     pub spare: usize,
-    /// The time until it does.
+    /// The time within which the store must serve again.
     pub within: Duration,
 }
 
@@ -67,27 +68,27 @@ pub struct Share {
     pub promise: String,
 }
 
-/// When writes were acknowledged that may be lost.
+/// The time windows whose acknowledged writes may be lost.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct LossWindows {
-    /// They may have reached no disk, whoever has confirmed them.
+    /// Writes in these windows may not have reached any disk, even if a replica confirmed them.
     pub unsynced: Vec<TimeWindow>,
-    /// They may be lost up to the [`Share`].
+    /// Writes in these windows may be lost up to the limit of the [`Share`].
     pub tolerated: Vec<TimeWindow>,
 }
 
-/// The time before a power loss whose writes a store may lose, if it syncs within this time.
+/// For a store that syncs within `synced_within`: how far back before a power loss its writes may be lost.
 pub fn unsynced_time(synced_within: Duration) -> Duration {
     if synced_within.is_zero() { Duration::ZERO } else { synced_within + SYNC_LAG }
 }
 
 impl Tolerance {
-    /// Whether these faults may cost all its data to the store that has the keys of these workloads.
+    /// Whether these faults may destroy all data of the store that runs in `workload` and `members`.
     pub fn may_lose_all_in(&self, faults: &[FaultInterval], workload: &str, members: &BTreeSet<String>) -> bool {
         self.loss_windows(&super::hits(faults, workload, members)).is_none()
     }
 
-    /// `None` if everything may be lost.
+    /// The windows whose acknowledged writes these hits may destroy. `None` if all data may be lost.
     pub(super) fn loss_windows(&self, hits: &[Hit<'_>]) -> Option<LossWindows> {
         let is_cache = self.persistence == Persistence::Never && self.replicas.is_none();
         let mut windows = LossWindows::default();
@@ -99,7 +100,7 @@ impl Tolerance {
         for hit in hits {
             windows.tolerated.extend(self.replicas.iter().flat_map(|replicas| replicas.unreplicated(hit)));
             let Some(time) = self.unsynced(hit) else { continue };
-            // With replicas, the share is that of a failover.
+            // For a store with replicas, the contract's limit applies to failovers, and not to unsynced writes.
             let is_limited = self.share.is_some() && self.replicas.is_none();
             let list = if is_limited { &mut windows.tolerated } else { &mut windows.unsynced };
             list.push(onset(hit).widened(micros(time), 0));
@@ -112,7 +113,7 @@ impl Tolerance {
         match (self.persistence, hit.target.impact) {
             (Persistence::SyncedWithin(_), _) => self.unsynced(hit).is_some_and(|time| time >= WRITTEN_BACK),
             (_, Impact::Partitioned) | (Persistence::AtStop, Impact::Stopped) => false,
-            // A primary that returns empty before it is replaced empties its replicas too.
+            // If a primary restarts empty before a failover has replaced it, its replicas copy the empty data set.
             (_, Impact::KeptDown | Impact::Paused | Impact::Unreachable) => {
                 !is_replaced || self.is_beyond_failover(hit)
             }
@@ -124,7 +125,7 @@ impl Tolerance {
         self.replicas.is_none_or(|replicas| hit.lost > replicas.failover.spare)
     }
 
-    /// The time before the hit whose writes may be on no disk and in no memory.
+    /// How far back before the hit writes may be lost because they were not yet synced to disk.
     fn unsynced(&self, hit: &Hit<'_>) -> Option<Duration> {
         let Persistence::SyncedWithin(within) = self.persistence else { return None };
         let takes_over = |replicas: Replicas| replicas.is_synchronous() || has_lasted(hit, replicas.failover.within);
@@ -138,13 +139,14 @@ impl Replicas {
         self.acknowledges_alone_for == Some(Duration::ZERO)
     }
 
-    /// When a primary may have acknowledged writes that its successor lacks.
+    /// The windows in which a primary may have acknowledged writes that the new primary never received.
     fn unreplicated(&self, hit: &Hit<'_>) -> Vec<TimeWindow> {
         let whole = hit.target.window.widened(REPLICATION_LAG_US, SETTLES_WITHIN_US);
         match (hit.target.impact, self.acknowledges_alone_for) {
             _ if self.is_synchronous() => vec![],
             (Impact::Partitioned, Some(limit)) => vec![onset(hit).widened(REPLICATION_LAG_US, micros(limit))],
-            // It acknowledges nothing while it is away, and takes itself for the primary when it returns.
+            // The old primary acknowledges nothing while it is down, but still acts as the primary for a while after it
+            // returns.
             (impact, _) if impact.is_absence() => {
                 vec![onset(hit).widened(REPLICATION_LAG_US, 0), TimeWindow { from_us: hit.fault.window.to_us, ..whole }]
             }

@@ -15,19 +15,19 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The share of requests that may fail without a fault. More is not noise: a Service that also routes to pods that do
-/// not listen fails half.
+/// The share of requests that may fail when there is no fault. A higher share is not noise: for example, half of the
+/// requests fail if half of a Service's pods do not listen.
 pub const FAILED_WITHOUT_FAULT_PERCENT: u64 = 15;
 
 /// One wait for the recovery of a client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recovery {
     pub client: String,
-    /// Each with the group of operations that it covers; `None` stands for all.
+    /// The checks, each with the group of operations that it covers (`None` for all operations).
     pub checks: Vec<(Check, Option<OperationGroup>)>,
     /// The share of a sample that may fail.
     pub may_fail_percent: u64,
-    /// The groups that have had failures without a fault. They need not do better after one.
+    /// The groups that already had failures before the fault. They are allowed to have failures after it too.
     pub unreliable: Vec<OperationGroup>,
     pub readings: Vec<Reading>,
 }
@@ -35,14 +35,15 @@ pub struct Recovery {
 /// The counters of a client at one moment.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reading {
-    /// Microseconds since the wait began.
+    /// The time of the reading, in microseconds since the wait began.
     pub after_us: u64,
-    /// The error says nothing about the deployment: the client could not be asked.
+    /// The counters by group. An error means that the client could not be queried, and says nothing about the
+    /// deployment.
     pub tallies: Result<Vec<(OperationGroup, Tally)>, String>,
 }
 
 impl Recovery {
-    /// The groups of operations that are not served so far.
+    /// The groups of operations that have not recovered yet.
     ///
     /// # Errors
     /// The last reading failed, or the client has no operations.
@@ -67,7 +68,7 @@ impl Recovery {
         self.may_fail_percent.max(noise)
     }
 
-    /// A failure quotes the last error of the `history`.
+    /// Checks that each group recovered. A failed result quotes the last error in `history`.
     pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
         let after_us = self.readings.last().map_or(0, |reading| reading.after_us);
         let finding = |last_seen| Finding::from(TimedOut { after_us, limit_us: None, last_seen });
@@ -97,7 +98,7 @@ mod tests {
         OperationGroup::Service(name.to_owned())
     }
 
-    /// `web` has had so many successes and no failures, and `api` only failures.
+    /// A reading in which `web` has `count` successes, and `api` has `count` failures.
     fn reading(count: u64) -> Reading {
         let tallies = [("web", Tally { ok: count, failed: 0 }), ("api", Tally { ok: 0, failed: count })];
         Reading { after_us: count, tallies: Ok(tallies.map(|(name, tally)| (service(name), tally)).into()) }

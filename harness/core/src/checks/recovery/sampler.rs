@@ -1,24 +1,25 @@
-//! Decides from the counters of a group of operations whether it is served again. Pure.
+//! Decides from the counters of a group of operations whether the group is served again. Does no I/O.
 //!
-//! Operations are cut into samples. Where a few in a hundred keep failing, some short sample is clean by luck, so each
-//! sample that fails lengthens the next.
+//! Operations are divided into consecutive samples. If a few percent of them keep failing, a short sample will
+//! eventually be clean by luck, so each failed sample makes the next one longer.
 
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// The fewest successes of a sample.
+/// The minimum number of successes in a sample.
 pub const SAMPLE: u64 = 20;
 
-/// The same for requests of which none may fail and some have. With one failure in ten, one sample in 200 is clean.
+/// The minimum number of successes in a sample if no request may fail and some already have. At a failure rate of 10%,
+/// only one such sample in 200 is clean.
 const SAMPLE_AFTER_FAILURES: u64 = 50;
 
-/// A sample has so many times the successes of the longest one that has failed.
+/// A sample needs this many times as many successes as the longest sample that failed.
 const GROWTH: u64 = 4;
 
-/// A sample of this length needs only [`SAMPLE`] successes.
+/// A sample that has lasted this long needs only [`SAMPLE`] successes.
 const LONGEST_SAMPLE: Duration = Duration::from_secs(20);
 
-/// The operations of a group that have ended.
+/// The counts of a group's completed operations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
     pub ok: u64,
@@ -40,7 +41,7 @@ impl Sampler {
         Self { may_fail_percent, before, began: Duration::ZERO, needed, has_recovered: false }
     }
 
-    /// Takes the tally of a moment, counted from the first one.
+    /// Whether the group has recovered, given its counters `now`. `at` is the time since the first reading.
     pub fn has_recovered(&mut self, now: Tally, at: Duration) -> bool {
         let ok = now.ok.saturating_sub(self.before.ok);
         let failed = now.failed.saturating_sub(self.before.failed);

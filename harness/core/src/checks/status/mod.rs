@@ -1,5 +1,5 @@
-//! The checks of a store's [status](crate::status). Each is a function of the samples that were taken during one wait,
-//! and also says when that wait is over.
+//! The checks of a store's [status](crate::status). Each check is computed from the status samples taken while Gauntlet
+//! waits for a condition, and also decides when that wait can end.
 //!
 //! - `replicas`: replicas are in sync, and catch up
 //! - `primaries`: a replica takes over, and there is one primary at a time
@@ -34,7 +34,7 @@ findings! {
 pub struct StatusCheck {
     pub check: Check,
     pub condition: Condition,
-    /// When the time for the condition began, since 1970.
+    /// When the wait began, in microseconds since 1970.
     pub from_us: u64,
     pub limit_us: u64,
     pub samples: Vec<Sample>,
@@ -44,31 +44,33 @@ pub struct StatusCheck {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Condition {
-    /// Each group has one primary, which all other members follow. Only a failure has a result.
+    /// Each group has one primary, which all other members follow. A result is reported only if the check fails.
     Replicating,
-    /// The same, and what a primary had in one sample is on its replicas in the next.
+    /// Like `Replicating`, and the writes that a primary has in one sample are on its replicas in the next.
     WritesArrive,
     /// The members that vote form one cluster, and all have the current data.
     MembersAgree,
-    /// The same after a fault.
+    /// Like `MembersAgree`, but after a fault.
     CaughtUp,
-    /// Each of these groups has at some time as many members in sync as it had before a fault.
+    /// Each of these groups regains, at some point, as many members in sync as it had before a fault.
     Copies(BTreeMap<String, usize>),
-    /// These groups get a primary that is none of the lost members.
+    /// Each of these groups gets a primary that is not one of the lost members.
     Takeover { groups: Vec<String>, lost: Vec<String> },
-    /// Every shard has a primary that is none of the lost members. The `obstacle` was known before the fault.
+    /// Every shard has a primary that is not one of the lost members. `obstacle` is a reason, known before the fault,
+    /// why this may not happen.
     SlotsServed { lost: Vec<String>, obstacle: Option<String> },
     /// This member is a replica in sync.
     Rejoined(String),
-    /// A member answers as a primary. Only a failure has a result.
+    /// A member responds as a primary. A result is reported only if the check fails.
     PrimaryAnswers,
-    /// No group has several primaries in the end. If it is `throughout`, none had several in any earlier sample.
+    /// No group has several primaries in the last sample or, if `throughout` is set, in any sample.
     OnePrimary { throughout: bool },
     /// A warning if a group has several primaries.
     NoSecondPrimary,
-    /// All Sentinels know the primary, its replicas and each other, and a failover can do without one of them.
+    /// All Sentinels know the primary, its replicas and each other, and a failover is still possible if one Sentinel is
+    /// lost.
     SentinelsToSpare,
-    /// No Sentinel has a quorum. Only a failure has a result.
+    /// No Sentinel has a quorum. A result is reported only if the check fails.
     SentinelsWithoutQuorum,
     /// All Sentinels know the primary, its replicas and each other.
     SentinelsAgree,
@@ -76,8 +78,8 @@ pub enum Condition {
     CommitsConfirmed,
     /// Every server runs with these values.
     Values(Vec<PromisedValue>),
-    /// These streams have as many replicas as that of Gauntlet's client. If `warns`, other streams of the application
-    /// should have three.
+    /// The `promised` streams have as many replicas as the stream of Gauntlet's client. If `warns` is set, any other
+    /// stream of the application with fewer than three replicas gets a warning.
     StreamReplicas { promised: Vec<String>, warns: bool },
 }
 
@@ -92,7 +94,7 @@ pub struct Decision {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum State {
     Met,
-    /// A later sample may meet the condition. The words say what is missing.
+    /// A later sample may meet the condition. The string says what is missing.
     Pending(String),
     /// No later sample can meet the condition.
     Failed,
@@ -154,7 +156,7 @@ impl StatusCheck {
         Metric::seconds(metric, self.elapsed_us() as f64 / 1e6).limit(self.limit_us as f64 / 1e6)
     }
 
-    /// The check fails if the wait ends while this is missing.
+    /// A pending decision that fails the check if the wait ends now. `missing` says what is not yet true.
     fn late(&self, missing: impl Into<String>) -> Decision {
         let missing = missing.into();
         let after_us = self.elapsed_us();
@@ -163,7 +165,7 @@ impl StatusCheck {
         Decision::pending(missing, self.check.failed(finding).at(self.deadline_ms()))
     }
 
-    /// The check is unknown if the wait ends without an answer.
+    /// A pending decision that makes the check inconclusive if the wait ends now.
     fn inconclusive(&self, why: impl Into<String>) -> Decision {
         let why = why.into();
         Decision::pending(why.clone(), self.check.inconclusive(StatusUnknown { why }))

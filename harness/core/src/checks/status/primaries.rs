@@ -1,4 +1,5 @@
-//! Checks of the role of the primary: a replica takes it over, the old primary gives it up, and no two have it.
+//! Checks of a store's primary: a replica takes over, the old primary steps down, and there are never two primaries at
+//! once.
 
 use super::{Decision, StatusCheck};
 use crate::finding::{AsExpected, Finding, Took};
@@ -44,7 +45,8 @@ impl StatusCheck {
                 _ => self.late("no other member is a primary"),
             };
         };
-        // The takeover happened at some time between two samples, so only one that lacks it shows that it was late.
+        // The takeover happened at an unknown time between two samples. It is only proven late by a sample after the
+        // deadline that still has no new primary.
         let shows_delay = |sample: &Sample| {
             sample.asked_us > self.from_us.saturating_add(self.limit_us)
                 && sample.status.silence().is_none()
@@ -59,7 +61,8 @@ impl StatusCheck {
         }])
     }
 
-    /// A lost primary counts as working until the others' timeout has passed, so its slots only seem to be served.
+    /// Checks that every slot has a working primary. A lost primary still counts as working until the other members'
+    /// timeout has passed, so its slots may only appear to be served.
     pub(super) fn slots_served(&self, status: &Status, lost: &[String], obstacle: Option<&str>) -> Decision {
         let Some(slots) = status.slots else { return self.inconclusive(status.silence().unwrap_or_default()) };
         if slots.is_majority() && status.groups.iter().all(|group| group.successor(lost).is_some()) {
@@ -110,8 +113,8 @@ fn several_primaries(status: &Status) -> Option<Vec<String>> {
     status.loaded().map(Group::primaries).find(|primaries| primaries.len() > 1)
 }
 
-/// The servers that were certainly primaries at the same time. A server that answers as a primary twice without a
-/// restart was one throughout: from its first answer until the last question.
+/// The servers that were certainly primaries at the same time. A server that responds as a primary twice without
+/// restarting was a primary the whole time from its first response until the last query was sent.
 fn concurrent_primaries(samples: &[Sample]) -> Vec<String> {
     let mut terms: BTreeMap<(&str, &str), TimeWindow> = BTreeMap::new();
     for sample in samples {

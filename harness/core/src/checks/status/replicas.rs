@@ -1,5 +1,5 @@
-//! Checks that replicas have the data of their primary. Their pods are ready without it if their probes only ask for
-//! an answer.
+//! Checks that replicas have their primary's data. Pod readiness does not show this, since a probe may only test that
+//! the server responds.
 
 use super::primaries::{ONE_PRIMARY, Primaries};
 use super::{Decision, State, StatusCheck};
@@ -114,7 +114,7 @@ impl StatusCheck {
         behind.unwrap_or_else(|| Decision::met([self.check.passed(AsExpected).with(self.time(metric))]))
     }
 
-    /// Says why not every member of a group that votes has its current data.
+    /// Says why not every member of a consensus group has the current data.
     fn behind(&self, group: &Group) -> Option<Decision> {
         let lagging = group.members.iter().find(|member| !self.has_caught_up(&group.name, &member.pod));
         let lagging = lagging.map(|member| format!("{}: {} has not caught up", group.name, member.pod));
@@ -149,8 +149,9 @@ impl StatusCheck {
     }
 }
 
-/// A shard is named after its first slot, so a move of slots may rename it. Whether `group` is missing although every
-/// slot is served, and each missing group has a new shard with as many members in sync in its place.
+/// Whether `group` was only renamed. A shard is named after its first slot, so moving slots may rename it. This is
+/// assumed if `group` is missing although every slot is served, and each missing group is matched by a new shard with
+/// as many members in sync.
 fn is_renamed(status: &Status, before: &BTreeMap<String, usize>, group: &str) -> bool {
     let now = status.copies();
     let missing = before.keys().filter(|name| !now.contains_key(*name));

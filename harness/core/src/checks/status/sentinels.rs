@@ -17,7 +17,7 @@ findings! {
         => format!("a failover needs all {of} Sentinels, and one of them is lost with the pod of the primary");
 }
 
-/// `None` if no Sentinel answers.
+/// The number of Sentinels that a failover needs; `None` if no Sentinel responds.
 fn needed(status: &Status) -> Option<usize> {
     status.sentinels.iter().filter_map(|sentinel| sentinel.needed).max()
 }

@@ -36,7 +36,7 @@ findings! {
         => format!("{} with at least 3 each", list(streams));
 }
 
-/// The fewest replicas with which a stream outlasts the loss of one.
+/// The minimum number of replicas with which a stream survives the loss of one.
 const WITH_SPARE: usize = 3;
 
 /// A setting that the contract promises for every server.
@@ -46,7 +46,7 @@ pub struct PromisedValue {
     /// The server's name for the setting.
     pub name: String,
     pub expected: String,
-    /// Another value that keeps the promise.
+    /// A stricter value, which also satisfies the promise.
     pub stricter: Option<String>,
 }
 
@@ -58,7 +58,7 @@ pub fn is_met_by(expected: &str, stricter: Option<&str>, found: &str) -> bool {
 }
 
 impl PromisedValue {
-    /// `None` if the kind of store does not report the setting.
+    /// Compares the servers' values with the promised one. `None` if the kind of store does not report the setting.
     pub(super) fn judge(&self, status: &Status) -> Option<CheckResult> {
         let values = status.settings.values.get(&self.name)?;
         let property = |pod: &str| format!("{} of {pod}", self.name);
@@ -89,7 +89,8 @@ impl StatusCheck {
         }
     }
 
-    /// Nothing is promised of the other streams, and an application may want few replicas for some of them.
+    /// Checks the replica counts of streams. Streams that are not `promised` cause at most a warning, since an
+    /// application may deliberately give some streams few replicas.
     pub(super) fn stream_replicas(&self, status: &Status, promised: &[String], warns: bool) -> Decision {
         let size_of = |group: &Group| match &group.holds {
             Holds::Stream(name) => Some((name.clone(), group.size)),

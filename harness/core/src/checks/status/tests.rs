@@ -6,8 +6,9 @@ use crate::status::{Agreement, Confirmation, Group, Health, Holds, Member, Posit
 
 const SECOND_US: u64 = 1_000_000;
 
-/// The members `a`, `b` and so on, by a word each. Its letter is `P` for a primary, `r` for a replica in sync, `l` for
-/// one that lags, `d` for a detached one and `s` for a silent one. A number after it is the position.
+/// Builds the status of a store with the members `a`, `b` and so on, from one word for each member. The word's letter
+/// is `P` for a primary, `r` for a replica in sync, `l` for a lagging one, `d` for a detached one and `s` for one that
+/// does not respond. A number after the letter is the member's position.
 fn store(words: &str) -> Status {
     let member = |(word, pod): (&str, char)| {
         let (role, health) = match &word[..1] {
@@ -24,7 +25,7 @@ fn store(words: &str) -> Status {
     Status { groups: vec![Group::of_everything(members)], ..Status::default() }
 }
 
-/// The samples are four seconds apart and take one, and the limit is ten.
+/// Samples are four seconds apart, each takes one second, and the time limit is ten seconds.
 fn decide(condition: Condition, statuses: impl IntoIterator<Item = Status>) -> Decision {
     let sample = |(status, number): (Status, u64)| Sample {
         asked_us: number * 4 * SECOND_US,
@@ -79,7 +80,7 @@ fn a_member_that_has_caught_up_may_lack_writes_in_flight() {
         ("P r r|P r d|P r l", Failed),
         ("P r s", Failed),
         ("r r r", Failed),
-        // It advances, and still falls behind.
+        // The replica advances, but still falls behind.
         ("P20 r20 r4|P31 r30 r19", Failed),
         ("P42 r41 r25|P53 r52 r51", Passed),
     ];

@@ -26,7 +26,8 @@ pub(super) fn check(validation: &mut Validation<'_>) {
     promises_of_other_overlays(validation);
 }
 
-/// Entries are not compared on overlays that lack their promise, so naming such an overlay would silently do nothing.
+/// Reports entries that name an overlay to which their promise does not apply. Such an entry would silently never be
+/// checked there.
 fn promises_of_other_overlays(validation: &mut Validation<'_>) {
     let c = validation.contract;
     let entries = (c.objects.iter().map(|x| (Some(&x.promise), &x.overlays)))

@@ -10,7 +10,7 @@ pub(super) fn check(validation: &mut Validation<'_>) {
     names_of_clients(validation);
 }
 
-/// The pods and the histories of clients are named after what they use.
+/// Validates the names from which the names of client pods and history files are derived.
 fn names_of_clients(validation: &mut Validation<'_>) {
     let c = validation.contract;
     let others = c.stores.iter().map(|x| x.name.as_str()).chain(c.pipelines.iter().map(|x| x.name.as_str()));

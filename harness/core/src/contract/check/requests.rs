@@ -25,7 +25,8 @@ fn with(known: &BTreeSet<String>, more: &[&str]) -> BTreeSet<String> {
     known.iter().cloned().chain(more.iter().map(|name| (*name).to_owned())).collect()
 }
 
-/// `allowed` are those of the keys about the response that the request may have.
+/// Validates one request template. `allowed` lists the keys about the response, such as `id`, that this request may
+/// set.
 fn request(validation: &mut Validation<'_>, request: &Located<Request>, known: &BTreeSet<String>, allowed: &[&str]) {
     request.problems(known).into_iter().for_each(|problem| validation.add(request, problem));
     let keys = [

@@ -74,8 +74,8 @@ fn namespaces<'a>(manifests: &Manifests<'a>, spec: &Value) -> BTreeSet<&'a str> 
     manifests.namespaces().into_iter().filter(is_meant).collect()
 }
 
-/// Whether it is an ExternalSecret whose operator is in the manifests, and whose values are generated passwords or in
-/// the manifest of a store.
+/// Whether the object is an ExternalSecret whose operator is in the manifests, and whose values are generated passwords
+/// or in the manifest of a store.
 pub(super) fn is_self_contained(manifests: &Manifests<'_>, manifest: &Manifest) -> bool {
     let spec = &manifest.object["spec"];
     let is_local = |entry: &Value| {

@@ -14,22 +14,22 @@ use crate::bytes;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// What the manifests say about one Secret. It has no `Debug`, since it may have passwords.
+/// What the manifests say about one Secret. This type has no `Debug`, since it may contain passwords.
 pub struct SecretSource<'a> {
-    /// The first object that supplies it.
+    /// The first object that supplies the Secret.
     pub manifest: &'a Manifest,
     /// Further objects that write to the same Secret, and a plain Secret of its name.
     pub merged: Vec<&'a Manifest>,
     pub namespace: &'a str,
     pub name: &'a str,
-    /// What has the Secret's `type` and `metadata`; null if nothing states them.
+    /// The part of the manifest that gives the Secret's `type` and `metadata`; null if there is none.
     pub template: &'a Value,
     pub keys: BTreeMap<String, Vec<Part>>,
     /// Whether the Secret has no other keys.
     pub is_complete: bool,
     /// Where the values of other keys are kept.
     place: String,
-    /// It only adds to a Secret that something else creates.
+    /// Whether this source only adds keys to a Secret that something else creates.
     is_addition: bool,
 }
 
@@ -40,7 +40,7 @@ pub enum Part {
     Hidden(Hidden),
 }
 
-/// Identifies a value that the manifests do not show. Equal ones stand for the same value.
+/// Identifies a value that the manifests do not show. Equal identifiers stand for the same value.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Hidden {
     /// A key of a vault, or the name of a Secret.
@@ -124,7 +124,8 @@ impl<'a> SecretSource<'a> {
         source
     }
 
-    /// The values of an addition count, and otherwise those of `other` that are not empty.
+    /// Merges another source of the same Secret into this one. The values of a source that only adds keys take
+    /// precedence; otherwise the non-empty values of `other` do.
     fn merge(&mut self, other: Self) {
         for (key, parts) in other.keys {
             let is_weaker = self.is_addition || parts == [Part::Plain(String::new())];

@@ -5,7 +5,7 @@ use super::{Part, SecretSource, entries};
 use crate::manifests::sops;
 use std::collections::BTreeMap;
 
-/// Functions that change no text of letters and digits.
+/// Template functions that leave alphanumeric text unchanged.
 const WITHOUT_EFFECT: [&str; 3] = ["toString", "trim", "urlquery"];
 
 /// The keys of the source's template. Their values refer to the keys that the source has so far.
