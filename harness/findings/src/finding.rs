@@ -1,8 +1,8 @@
-//! Findings: everything that a run states about a deployment. What a check observed, the proof of a fault,
-//! a lint finding, a remark and the reason for a skip are all a code, its values and its message.
+//! Findings: everything that a run reports about a deployment. An observation of a check, the proof of a fault, a lint
+//! finding, a remark and the reason for a skip all have the same form: a code, values and a message.
 //!
-//! Each kind of finding is declared with [`findings!`](crate::findings) beside the rule that makes it. Code compares
-//! codes and reads values, and never parses a message. Only findings that many rules make are declared here.
+//! Each kind of finding is declared with [`findings!`](crate::findings) next to the code that produces it. Code
+//! compares codes and reads values, and never parses a message. Only findings that many rules make are declared here.
 
 use crate::duration::micros;
 use crate::words::{self, seconds};
@@ -13,16 +13,17 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-/// One statement of a run.
+/// One observation that a run reports, as a code, values and a message.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub struct Finding {
-    /// The kind of finding, such as `timed-out`. Once runs were recorded with it, it does not change.
+    /// The kind of finding, such as `timed-out`. A code must not change once runs have been recorded with it.
     pub code: String,
     /// What was observed. Names that end in `_us` are times in microseconds; absent values are left out.
     pub values: BTreeMap<String, Value>,
     /// The values as a sentence, in lower case and without a full stop. Further lines have details and hints.
     pub message: String,
-    /// How to say in one sentence that a check fails by this finding, with the placeholders of its kind.
+    /// A one-sentence summary for a check that fails with this finding. It may use the placeholders of the check's
+    /// kind, such as `{subject}`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub summary: Option<String>,
 }
@@ -33,7 +34,7 @@ pub trait Kind {
 }
 
 impl Finding {
-    /// For [`findings!`](crate::findings).
+    /// Creates a finding. Used by the [`findings!`](crate::findings) macro.
     #[doc(hidden)]
     pub fn new(code: &str, values: Vec<(&str, Value)>, message: String) -> Self {
         let values = values.into_iter().filter(|(_, value)| !value.is_null());
@@ -41,12 +42,12 @@ impl Finding {
         Self { code: code.to_owned(), values, message, summary: None }
     }
 
-    /// What an API, a store or a program answered, or an error message.
+    /// A finding that quotes an error message, or the response of an API, a store or a program.
     pub fn quote(text: impl Into<String>) -> Self {
         Quoted { text: text.into() }.into()
     }
 
-    /// A condition was met after this time.
+    /// A finding that a condition was met after this time.
     pub fn took(time: Duration, limit: Option<Duration>) -> Self {
         Took { us: micros(time), limit_us: limit.map(micros) }.into()
     }
@@ -66,7 +67,8 @@ impl Finding {
         Self { summary: Some(summary.into()), ..self }
     }
 
-    /// Adds one of the things that the finding counts, if there is any: as the value `example`, and as a line.
+    /// Adds an example of what the finding counts, if one is given, both as the value `example` and as a line of the
+    /// message.
     #[must_use]
     pub fn example(mut self, example: Option<String>) -> Self {
         if let Some(example) = example {
@@ -89,15 +91,16 @@ impl fmt::Display for Finding {
     }
 }
 
-/// For [`findings!`](crate::findings). What JSON cannot represent is recorded as the reason for that.
+/// Serializes a value for the [`findings!`](crate::findings) macro. If JSON cannot represent the value, the error
+/// message is recorded instead.
 #[doc(hidden)]
 pub fn value(value: &impl Serialize) -> Value {
     serde_json::to_value(value).unwrap_or_else(|error| error.to_string().into())
 }
 
-/// Declares kinds of findings: each a struct with the values, a code, and an expression that words them.
-/// The expression sees the values by reference. A second `=>` gives the [summary](Finding::summary).
-/// Derive `Deserialize` to [read](Finding::read) the values back.
+/// Declares kinds of findings: each has a struct with its values, a code, and an expression that builds the message.
+/// The expression sees the values by reference. A second `=>` gives the [summary](Finding::summary). Derive
+/// `Deserialize` to [read](Finding::read) the values back.
 ///
 /// ```
 /// use gauntlet_findings::{Finding, findings};
@@ -149,7 +152,7 @@ findings! {
     pub Quoted { text: String } = "quoted" => text;
     pub Took { us: u64, limit_us: Option<u64> } = "took"
         => format!("after {}{}", seconds(*us), words::allowed(*limit_us));
-    /// A condition was not met in time. On an overloaded machine, such a result may be unknown.
+    /// A condition was not met in time. On an overloaded machine, such a result may be inconclusive.
     #[derive(Deserialize)]
     pub TimedOut {
         after_us: u64,

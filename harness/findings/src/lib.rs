@@ -1,5 +1,5 @@
-//! How Gauntlet states what it has found. `gauntlet-core` re-exports all of it; it is a crate of its own so that the
-//! checkers of histories build without contracts and manifests.
+//! The types in which Gauntlet reports what it has found. `gauntlet-core` re-exports all of them. This is a separate
+//! crate so that the history checkers can be built without the code for contracts and manifests.
 //!
 //! - [`finding`]: a statement as a code, its values and its message; [`Outcome`]: what it means for a check
 //! - [`words`]: numbers, times and lists in sentences

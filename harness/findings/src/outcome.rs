@@ -8,14 +8,16 @@ use serde::{Deserialize, Serialize};
 pub enum Outcome {
     Passed,
     Failed,
-    /// Probably a failure. It is reported and decides nothing; a run with `--strict` records it as a failure.
+    /// A probable defect. A warning is reported but does not affect the verdict; a run with `--strict` records it as a
+    /// failure.
     Warning,
     /// The outcome could not be determined.
     Inconclusive,
-    /// No person has confirmed the promise, so what was seen is reported and decides nothing.
+    /// No person has confirmed the promise, so the result is reported but does not affect the verdict.
     Unconfirmed,
-    /// Failed, as expected. It decides nothing.
+    /// The check failed, but is listed as an expected failure, so it does not affect the verdict.
     ExpectedFailure,
-    /// A stub ran, and only the real program could decide: it is reported and decides nothing.
+    /// The check could not be applied, for example because a stub ran in place of the real program. It is reported but
+    /// does not affect the verdict.
     Skipped,
 }

@@ -4,7 +4,7 @@ use crate::duration::HumanDuration;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// `2,310`
+/// Formats a number with thousands separators, as in `2,310`.
 pub fn count(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
@@ -17,7 +17,7 @@ pub fn count(number: u64) -> String {
     text
 }
 
-/// `12 s`, `0.4 s`
+/// Formats microseconds as seconds, as in `12 s` or `0.4 s`.
 pub fn seconds(us: u64) -> String {
     HumanDuration(Duration::from_micros(us)).in_words()
 }
@@ -30,7 +30,7 @@ pub fn seconds_beside(us: u64, limit_us: u64) -> String {
     }
 }
 
-/// `320 ms`
+/// Formats microseconds as milliseconds, rounded up, as in `320 ms`.
 pub fn milliseconds(us: u64) -> String {
     format!("{} ms", us.div_ceil(1000))
 }
@@ -42,7 +42,7 @@ pub fn number(value: f64) -> String {
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
 
-/// `1 check`, `2 checks`
+/// Formats a count with its noun, as in `1 check` or `2 checks`.
 pub fn plural(n: usize, word: &str) -> String {
     if n == 1 { format!("1 {word}") } else { format!("{} {word}s", count(n as u64)) }
 }
@@ -76,7 +76,7 @@ pub fn sentence(text: &str) -> String {
     letters.next().map_or(String::new(), |first| first.to_uppercase().chain(letters).collect())
 }
 
-/// `a`, `a and b`, `a, b and c`
+/// Joins names for a sentence: `a`, `a and b`, or `a, b and c`.
 pub fn list(names: &[String]) -> String {
     match names {
         [] => String::new(),
@@ -85,7 +85,7 @@ pub fn list(names: &[String]) -> String {
     }
 }
 
-/// `, 12 s allowed`, or nothing without a limit.
+/// The suffix that states a limit, as in `, 12 s allowed`; empty if there is no limit.
 pub fn allowed(limit_us: Option<u64>) -> String {
     limit_us.map_or(String::new(), |limit| format!(", {} allowed", seconds(limit)))
 }
@@ -100,7 +100,7 @@ pub fn lines(texts: &BTreeMap<String, String>) -> String {
     texts.iter().map(|(name, text)| format!("{name}: {text}")).collect::<Vec<String>>().join("\n")
 }
 
-/// `2 RuntimeClass, 1 Service`
+/// Formats counts by kind, as in `2 RuntimeClass, 1 Service`.
 pub fn by_kind(kinds: &BTreeMap<String, usize>) -> String {
     let kinds: Vec<String> = kinds.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
     kinds.join(", ")
