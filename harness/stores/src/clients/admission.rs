@@ -1,4 +1,4 @@
-//! The NetworkPolicies that admit clients, on a cluster.
+//! Applies and removes the NetworkPolicies that let Gauntlet's clients reach their targets.
 
 use super::client::Client;
 use super::{inferred, pods};
@@ -15,7 +15,7 @@ use kube::api::{Api, DeleteParams, ListParams};
 use serde_json::Value;
 use std::time::Duration;
 
-/// Admits clients to the targets of these, and to the endpoints that they ask.
+/// Creates NetworkPolicies that let `clients` reach their targets and the endpoints in `asked`.
 ///
 /// # Errors
 /// Policies could not be read or created.
@@ -39,11 +39,11 @@ async fn policies(ctx: &InspectionContext) -> Result<Vec<Value>, Error> {
     list.items.into_iter().map(|policy| serde_json::to_value(policy).with_context(|| "cannot read a policy")).collect()
 }
 
-/// Deletes the NetworkPolicies that admit fleets' clients. They outlive a fleet, and must not be mistaken for the
-/// system's policies.
+/// Deletes the NetworkPolicies that admit Gauntlet's clients. These policies outlive the clients, and must not be
+/// mistaken for the system's own.
 ///
 /// # Errors
-/// They could not be removed.
+/// The policies could not be deleted.
 pub async fn remove_policies(ctx: &InspectionContext) -> Result<(), Error> {
     let doing = || "cannot remove the policies of earlier clients";
     let list = ListParams::default().labels(&format!("{}=clients,{RUN_LABEL}={}", AGENT_LABEL, ctx.run));

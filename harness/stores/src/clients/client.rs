@@ -18,13 +18,14 @@ use std::time::Duration;
 #[derive(Debug, Clone, Copy)]
 pub enum Client<'a> {
     Store(&'a Store),
-    /// A client of a store that uses one endpoint only, so that it is partitioned together with it.
+    /// A store client that uses only one endpoint, so that a network partition isolates the client together with that
+    /// server.
     Pinned(&'a Store, &'a str),
     /// A client of a store that connects only to a proxy in front of it.
     Proxied(&'a Store, &'a Proxy),
     Jobs(&'a Pipeline),
     Records(&'a Records),
-    /// The user's program, which writes records too.
+    /// A client program that the user supplies. Like the built-in records client, it writes and reads records.
     Own(&'a OwnClient),
     /// One client that sends requests to every Service.
     Services,
@@ -52,7 +53,7 @@ impl<'a> Client<'a> {
         deployment.records().map(Self::Records).chain(deployment.entries().map(Self::Own)).collect()
     }
 
-    /// A client for each endpoint of each store of messages.
+    /// One pinned client for each endpoint of each message broker.
     pub fn pinned(deployment: OverlayContract<'a>) -> Vec<Self> {
         let stores = deployment.stores().filter(|store| driver::for_store(store).model() == Model::Messages);
         stores.flat_map(|store| store.endpoints.iter().map(|at| Self::Pinned(store, at.as_str()))).collect()
@@ -71,7 +72,7 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// The store that it uses.
+    /// The store that this client uses.
     pub fn store(&self) -> Option<&'a Store> {
         match self {
             Self::Store(store) | Self::Pinned(store, _) | Self::Proxied(store, _) => Some(store),
@@ -79,13 +80,14 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// The consumer with which it also reads what it publishes, if its store has a cluster that keeps one.
+    /// The durable consumer with which this client reads back what it publishes, if its store is a cluster that
+    /// supports one.
     pub fn consumer(&self, deployment: OverlayContract<'_>) -> Option<DurableConsumer> {
         let Self::Store(store) = self else { return None };
         driver::for_store(store).consumer(deployment, store)
     }
 
-    /// The operations of its history.
+    /// Which kinds of operations this client's history contains.
     pub fn model(&self) -> Model {
         match self {
             Self::Store(store) | Self::Pinned(store, _) | Self::Proxied(store, _) => driver::for_store(store).model(),
@@ -95,7 +97,7 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// Its kind, as the argument of `agent client`.
+    /// The argument of `agent client` that selects this kind of client.
     pub fn subcommand(&self) -> &'static str {
         match self {
             Self::Store(store) | Self::Pinned(store, _) | Self::Proxied(store, _) => {
@@ -118,7 +120,7 @@ impl<'a> Client<'a> {
     }
 }
 
-/// The name and the settings that the clients of a fleet have in common.
+/// The name and settings shared by a fleet, which is the set of clients that a scenario runs together.
 #[derive(Debug, Clone)]
 pub struct Session {
     /// The fleet's name, unique on its cluster.
@@ -128,16 +130,16 @@ pub struct Session {
     pub seed: Seed,
     /// How long an accepted job may take to finish, if the contract sets a limit.
     pub settled_within: Option<HumanDuration>,
-    /// What the client of the Services requests.
+    /// The endpoints to which the Services client sends requests.
     pub endpoints: Vec<Endpoint>,
-    /// Service addresses by endpoint name, and by the hosts of records. DNS is not part of a deployment,
-    /// so clients do not depend on it.
+    /// Service addresses, keyed by endpoint name or by the host in a record's URL. Clients connect by address, because
+    /// cluster DNS is not part of the deployment under test.
     pub addresses: BTreeMap<String, String>,
     /// The header with a valid token and its value, for each entry of the contract's `tokens`.
     pub tokens: BTreeMap<String, (String, String)>,
 }
 
-/// How fast and how patient a fleet's clients are.
+/// The request rate and the timeout of a fleet's clients.
 #[derive(Debug, Clone, Copy)]
 pub struct Load {
     /// Milliseconds between two operations of one worker of a client that writes.
@@ -147,7 +149,7 @@ pub struct Load {
 }
 
 impl Load {
-    /// Reads, writes and jobs, an operation of each worker every so many milliseconds.
+    /// A load in which each worker pauses `pause_ms` milliseconds between its reads, writes or jobs.
     pub const fn every_ms(pause_ms: u64) -> Self {
         Self { pause_ms, timeout: None }
     }
@@ -159,7 +161,7 @@ impl Load {
 }
 
 impl Session {
-    /// Without endpoints, addresses and tokens.
+    /// Creates a session that has no endpoints, addresses or tokens yet.
     pub fn new(fleet: &str, load: Load, seed: Seed) -> Self {
         Self {
             fleet: fleet.to_owned(),
@@ -172,7 +174,7 @@ impl Session {
         }
     }
 
-    /// What the names of keys begin with, for the fleets whose names begin like this.
+    /// The prefix of the keys written by every fleet whose name starts with `fleet`.
     pub fn prefix(fleet: &str) -> String {
         format!("gauntlet-{fleet}-")
     }

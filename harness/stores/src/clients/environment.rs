@@ -20,21 +20,22 @@ pub const TLS: &str = "/gauntlet-tls";
 /// The timeout of requests for records. Real writes take longer than probes.
 pub const RECORDS_WAIT: Duration = Duration::from_secs(10);
 
-/// How long the last reads of records go on without an answer. The application has had its time to recover by then.
+/// How long the final reads of records are retried without an answer. The application has already had time to recover.
 const RECORDS_VERIFIED_WITHIN: Duration = Duration::from_secs(30);
 
 /// A user's own client writes more slowly if its processes cannot keep up.
 const OWN_WRITES_PER_SECOND: u32 = 10;
 
-/// Shorter than the wait for a recovery, so that a client that hangs is not taken for a system that does not recover.
+/// When a user's client counts as hung. This is shorter than the wait for recovery, so that a hung client is not
+/// mistaken for a system that does not recover.
 const OWN_CLIENT_HANGS_AFTER: Duration = Duration::from_secs(30);
 
-/// The variable that has the value of a placeholder under `secrets`.
+/// The name of the environment variable that holds the value of a placeholder from the contract's `secrets`.
 pub fn variable_of(placeholder: &str) -> String {
     format!("SECRET_{placeholder}")
 }
 
-/// The variables of a client, which serve all its sessions.
+/// The environment variables of a client's pod, which all its sessions share.
 pub fn environment(deployment: OverlayContract<'_>, client: &Client<'_>) -> Vec<Value> {
     let value = |name: &str, value: String| json!({"name": name, "value": value});
     let from_secret = |variable: &str, secret: &str, key: &str| {
@@ -155,7 +156,7 @@ pub fn settings(deployment: OverlayContract<'_>, client: &Client<'_>, session: &
     settings
 }
 
-/// The settings of the session, and those of the operations.
+/// The settings of a records client: first for its HTTP session, then for its operations.
 fn records_settings(records: &Records, session: &Session) -> (Value, Value) {
     let Records { name, write, read, list, prepare, headers, basic_auth, writes_per_second, .. } = records;
     let secrets: Value = records.secrets.keys().map(|name| (name.clone(), variable_of(name))).collect();

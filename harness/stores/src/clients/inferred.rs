@@ -1,5 +1,5 @@
-//! What clients of an inferred store need from the cluster: the settings that its pods are given now,
-//! and admission by policies.
+//! Reads from the cluster what clients of an inferred store (one that no contract lists) need: the servers' current
+//! settings, and the pods to which NetworkPolicies must admit the clients.
 
 use gauntlet_core::Error;
 use gauntlet_core::contract::OverlayContract;
@@ -15,7 +15,7 @@ use kube::api::{Api, ListParams};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-/// The pods of the store in the release that runs, the newest first.
+/// The store's pods in the running release, newest first.
 pub fn pods(ctx: &DeploymentContext, store: &Store) -> Vec<Arc<Pod>> {
     let snapshot = ctx.view().snapshot();
     let namespace = namespace(ctx.overlay_contract(), store);
@@ -33,7 +33,7 @@ fn namespace<'a>(deployment: OverlayContract<'a>, store: &Store) -> &'a str {
     deployment.workload(&store.workload.value).map_or("default", |workload| &workload.namespace.value)
 }
 
-/// The container of its server.
+/// The container that runs the store's server.
 pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Container<'a>> {
     let workload = manifests.workloads.iter().find(|workload| workload.name == store.workload.value)?;
     let name = &store.inferred.as_ref()?.container;
@@ -44,7 +44,7 @@ pub fn server<'a>(manifests: &'a Manifests<'a>, store: &Store) -> Option<Contain
 /// the cluster now.
 ///
 /// # Errors
-/// They cannot be read.
+/// The objects cannot be read from the cluster.
 pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Vec<Manifest>, Error> {
     let client = &ctx.access().client;
     let namespace = namespace(ctx.overlay_contract(), store);
@@ -69,8 +69,8 @@ pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Ve
     Ok([all, Manifest::rendered(&live)].concat())
 }
 
-/// The pods that clients of inferred stores connect to: the members, their proxies, and those behind the Services of
-/// their endpoints.
+/// The pods that clients of inferred stores connect to: the members, their proxies, and the pods behind the stores'
+/// Services.
 pub fn targets(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<Endpoint> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);

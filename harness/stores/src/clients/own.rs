@@ -22,7 +22,7 @@ fn namespace<'a>(deployment: OverlayContract<'a>, client: &OwnClient) -> &'a str
     deployment.workload(&client.workload).map_or("default", |workload| &workload.namespace.value)
 }
 
-/// The spec of its pod. It runs as the user that its container or its image names.
+/// The pod spec for a user's client. The pod runs as the user that the container or its image specifies.
 pub fn spec(deployment: OverlayContract<'_>, client: &OwnClient, agent_image: &str) -> Value {
     let mount = json!({"name": "agent", "mountPath": DIRECTORY});
     let mut install = agent_pod::guest_container("install", agent_image);
@@ -37,15 +37,15 @@ pub fn spec(deployment: OverlayContract<'_>, client: &OwnClient, agent_image: &s
         "initContainers": [install],
         "containers": [container],
         "volumes": [{"name": "agent", "emptyDir": {}}, {"name": "history", "emptyDir": {}}],
-        // Servers may tell their clients short names, as the members of a replica set do.
+        // Servers may advertise short host names to their clients, as the members of a replica set do.
         "dnsConfig": {"searches": [format!("{}.svc.cluster.local", namespace(deployment, client))]},
     })
 }
 
-/// Copies of the Secrets and ConfigMaps that its variables refer to.
+/// Copies of the Secrets and ConfigMaps that the client's environment variables refer to.
 ///
 /// # Errors
-/// One that is not optional does not exist, or cannot be read.
+/// A required Secret or ConfigMap does not exist or cannot be read.
 pub async fn settings(ctx: &InspectionContext, client: &OwnClient) -> Result<Vec<Value>, Error> {
     let namespace = namespace(ctx.overlay_contract(), client);
     let spec = client.pod_spec();
@@ -66,7 +66,7 @@ pub async fn settings(ctx: &InspectionContext, client: &OwnClient) -> Result<Vec
     Ok(copies)
 }
 
-/// The pods of its workload, to which policies have to admit it.
+/// The pods of the client's workload, to which NetworkPolicies must admit the client.
 pub fn targets(ctx: &InspectionContext, client: &OwnClient) -> Vec<Endpoint> {
     let all = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&all);

@@ -15,14 +15,14 @@ use std::sync::LazyLock;
 
 pub const CONTROL_PORT: u16 = 7070;
 
-/// The Secret with the variables with which the client of a store or of records logs in.
+/// The name of the Secret that holds the credentials of a store client or records client, as environment variables.
 const CREDENTIALS: &str = "credentials";
 
-/// Moves a client's objects into a namespace of their own, adds that, and returns its name. In the system's namespace
-/// the pod would be subject to quotas and defaults. Equal objects get the same name, so that a client is started once,
-/// and again if one of its Secrets has changed.
+/// Moves a client's objects into a dedicated namespace, adds the Namespace to `objects`, and returns its name. In the
+/// system's namespace, the pod would be subject to quotas and defaults. The name is a hash of the objects, so a running
+/// client is reused unless one of its Secrets has changed.
 pub fn add_namespace(run: &str, client: &Client<'_>, objects: &mut Vec<Value>) -> String {
-    // With a random key, the name tells nothing about the Secrets.
+    // The hash is keyed randomly, so that the name reveals nothing about the Secrets.
     static KEY: LazyLock<RandomState> = LazyLock::new(RandomState::new);
     let digest = KEY.hash_one(json!(objects).to_string()) as u32;
     let name = ownership::name(run, &format!("{}-{digest:08x}", client.subcommand()));

@@ -1,5 +1,5 @@
-//! What clients of records need from the cluster: the Services behind their hosts, and their secrets.
-//! They send nothing to a host that the deployment does not serve.
+//! Reads from the cluster what records clients need: the Services behind their hosts, and their secrets. These clients
+//! never send a request to a host outside the deployment.
 
 use super::environment::variable_of;
 use gauntlet_core::contract::records::Records;
@@ -12,10 +12,10 @@ use kube::Api;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// An endpoint for the host of each request, named after it. The first is that of `write`.
+/// One endpoint for each host in the requests, named after the host. The host of `write` comes first.
 ///
 /// # Errors
-/// A host is neither a Service of the deployment nor that of an endpoint.
+/// A host belongs neither to a Service of the deployment nor to an endpoint.
 pub async fn hosts(ctx: &DeploymentContext, records: &Records) -> Result<Vec<Endpoint>, Error> {
     let mut hosts: Vec<Endpoint> = Vec::new();
     for host in records.requests().map(|request| request.host()) {
@@ -67,7 +67,7 @@ fn service_name(object: &Value) -> Option<(&str, &str)> {
     Some((metadata["namespace"].as_str().unwrap_or("default"), metadata["name"].as_str()?))
 }
 
-/// The one of these Services that a host names, alone or with a pod in front.
+/// Finds the Service that `host` names, either directly or as `POD.SERVICE`.
 fn service_of<'a>(host: &str, services: &[(&'a str, &'a str)]) -> Result<(&'a str, &'a str), Error> {
     let is_named = |service: &&(&str, &str)| {
         dns::service_of(host).is_some_and(|(name, namespace)| {

@@ -1,4 +1,5 @@
-//! A pod of the agent. That of a client stays on its cluster, for the sessions of fleets and for one-off commands.
+//! A pod that runs the agent. A client's pod stays on the cluster, and is reused for load sessions and one-off
+//! commands.
 
 use super::client::Client;
 use super::{admission, own, pods, record_hosts};
@@ -37,7 +38,7 @@ impl<'a> ToolPod<'a> {
         Self::find_or_start(ctx, client).await
     }
 
-    /// A pod that is admitted to a store, and knows nothing of it. All stores share it.
+    /// A pod that NetworkPolicies admit to a store, but that has no credentials for it. All stores share this pod.
     ///
     /// # Errors
     /// The pod does not start.
@@ -46,7 +47,7 @@ impl<'a> ToolPod<'a> {
         Self::find_or_start(ctx, &Client::Services).await
     }
 
-    /// The pod of a client with the Secrets that the system has now.
+    /// Returns the pod of a client, and starts one unless a pod with the system's current Secrets is running.
     pub async fn find_or_start(ctx: &'a InspectionContext, client: &Client<'a>) -> Result<Self, Error> {
         let mut objects = secrets(ctx, client).await?;
         objects.push(pods::pod(
@@ -59,14 +60,14 @@ impl<'a> ToolPod<'a> {
         let pod = Self { ctx, namespace, name: pods::name(client) };
         match ctx.view().snapshot().pod(&pod.namespace, &pod.name) {
             Some(found) if ready::is_ready(found) => return Ok(pod),
-            // No controller replaces it after an eviction.
+            // No controller replaces this pod after an eviction.
             Some(found) if ready::is_finished(found) => pod.remove().await?,
             _ => {}
         }
         pod.start(objects).await
     }
 
-    /// Starts a pod on this node that only exists, for connections that prove a fault.
+    /// Starts an idle pod on `node`, for test connections that prove that a fault took effect.
     ///
     /// # Errors
     /// The pod does not start.
@@ -119,7 +120,7 @@ impl<'a> ToolPod<'a> {
         printed(words, exec::exec(self.ctx.access(), self.place(), &command(words), within).await)
     }
 
-    /// Like `exec`, with a line of input, which no audit log shows.
+    /// Like `exec`, and passes `line` on stdin, where the audit log does not record it.
     ///
     /// # Errors
     /// The command failed or timed out.
@@ -140,7 +141,7 @@ impl<'a> ToolPod<'a> {
     }
 }
 
-/// The Secrets that a client needs: its credentials, and copies of those of the system.
+/// The Secrets that a client needs: its credentials, and copies of the system's Secrets.
 async fn secrets(ctx: &InspectionContext, client: &Client<'_>) -> Result<Vec<Value>, Error> {
     let mut objects = match client {
         Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => {

@@ -9,10 +9,11 @@ use std::collections::BTreeSet;
 
 const MOST_CREDENTIAL_SETS: usize = 64;
 
-/// Of certificates, and of prefixes.
+/// The maximum number of certificates, and of key prefixes, to try.
 const MOST_OTHERS: usize = 12;
 
-/// Callers come before the server's list of users, since they show which account the application uses.
+/// The order in which credentials are tried. Containers that call the server come before the server's own list of
+/// users, since they show which account the application uses.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     NamedByCaller,
@@ -67,7 +68,7 @@ pub fn find(rules: &dyn CredentialRules, first: &[Credentials], all: &[Given]) -
     }
 }
 
-/// `None` if it is for something else.
+/// The rank of the credentials in `found`; `None` if they are meant for another program.
 fn rank(rules: &dyn CredentialRules, relation: Relation, found: &Found) -> Option<Rank> {
     let mut words = found.label.split(|character: char| !character.is_ascii_alphanumeric());
     let is_named = words.any(|word| rules.names().iter().any(|name| word.starts_with(name)));
@@ -79,7 +80,8 @@ fn rank(rules: &dyn CredentialRules, relation: Relation, found: &Found) -> Optio
     }
 }
 
-/// Every password with every user: a server may know only a hash, and a caller have the user's name in its code.
+/// Combines every password with every user. The server may know only a password's hash, and a caller may have the user
+/// name in its code.
 fn recombined(found: &[Credentials]) -> Vec<Credentials> {
     let users = distinct(found.iter().map(|credentials| credentials.user.clone()), MOST_CREDENTIAL_SETS, Option::clone);
     let passwords = found.iter().filter(|credentials| credentials.password.is_some()).take(MOST_CREDENTIAL_SETS);
@@ -93,7 +95,7 @@ fn distinct<T, K: Ord>(all: impl IntoIterator<Item = T>, most: usize, key: impl 
     all.into_iter().filter(|item| seen.insert(key(item))).take(most).collect()
 }
 
-/// The credentials with the values that are `now` where their own were found.
+/// Updates `credentials` with the values that are `now` in the places where they were first found.
 pub fn renewed(credentials: &Credentials, now: &Candidates) -> Credentials {
     let mut credentials = credentials.clone();
     let same: Vec<&Credentials> = now

@@ -1,9 +1,9 @@
-//! The certificates that a container has the keys of.
+//! Finds the certificates for which a container has the private key.
 
 use super::given::Given;
 use gauntlet_core::credentials::Identity;
 
-/// Each key with the certificates whose names are most like its own. A server refuses the wrong ones among them.
+/// Pairs each private key with the certificates whose file names are most similar. The server will reject wrong pairs.
 pub fn identities(given: &Given) -> Vec<Identity> {
     let with =
         |mark: &'static str| given.files.iter().chain(&given.variables).filter(move |source| source.1.contains(mark));

@@ -1,10 +1,10 @@
-//! The command that asks a server from its own container. No secret is among its arguments: the container reads what
-//! it has itself, and gets the rest as input.
+//! Builds the command that queries a server from inside its own container. No secret appears in the arguments: the
+//! container reads the secrets that it already has, and gets the others on stdin.
 
 use super::given::Given;
 use gauntlet_core::credentials::{Credentials, Identity, VARIABLE};
 
-/// The files of a certificate that the container lacks are pipes, since it may have nowhere to write.
+/// Passes a certificate that the container lacks through pipes, since the container may have no writable directory.
 const PIPED: &str = r#"certificate=/proc/self/fd/3 key=/proc/self/fd/0
 printf %b "$certificate_text" | { printf %b "$key_text" | ask "$@"; } 3<&0"#;
 
@@ -42,7 +42,7 @@ pub(super) fn new(command: &str, credentials: &Credentials, server: &Given) -> C
     }
 }
 
-/// A word with which a shell in the container gets a value.
+/// A shell expression that yields `value` inside the server's container, if the container already has that value.
 fn reference(value: &str, server: &Given) -> Option<String> {
     if value.is_empty() {
         return Some(String::new());

@@ -10,7 +10,7 @@ static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("it is valid")
 });
 
-/// References may multiply a text, so longer values are not put in their place.
+/// Longer values are not substituted for references, since repeated substitution could make a text grow without bound.
 const LONGEST_VALUE: usize = 4096;
 
 /// Longer files are data, such as dashboards, and would take long to search.
@@ -20,16 +20,17 @@ const LONGEST_FILE: usize = 200_000;
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Relation {
     Server,
-    /// In the same pod.
+    /// The container is in the server's pod.
     Neighbour,
-    /// Its settings name a Service of the server.
+    /// The container's settings name a Service of the server.
     Caller,
-    /// It may call through a proxy or a Sentinel, or be another member.
+    /// Any other container. It may call the server through a proxy or a Sentinel, or be another member of the store.
     #[default]
     Other,
 }
 
-/// It has no `Debug`, since it has secrets.
+/// The variables, arguments and files that one container is given. Does not derive `Debug`, since these contain
+/// secrets.
 #[derive(Clone, Default)]
 pub struct Given {
     /// `WORKLOAD/CONTAINER`
@@ -37,7 +38,7 @@ pub struct Given {
     pub relation: Relation,
     pub variables: Vec<(String, String)>,
     pub arguments: Vec<String>,
-    /// By path.
+    /// The path and the content of each file.
     pub files: Vec<(String, String)>,
 }
 
@@ -55,13 +56,13 @@ impl Given {
         given
     }
 
-    /// Its variables, its command line and its files, each with its name.
+    /// The container's variables, command line and files, each as a name and a text.
     pub fn texts(&self) -> Vec<(&str, String)> {
         let named = self.variables.iter().chain(&self.files).map(|(name, text)| (name.as_str(), text.clone()));
         named.chain([("arguments", self.arguments.join(" "))]).collect()
     }
 
-    /// The text with the values that it refers to. Unknown references stay.
+    /// Substitutes the references to variables and files in `text`. Unknown references are left as they are.
     pub fn expanded(&self, text: &str) -> String {
         let value = |found: &Captures<'_>| {
             let name = found.iter().skip(1).flatten().next().map_or("", |capture| capture.as_str());
@@ -82,13 +83,13 @@ impl Given {
         self.files.iter().find(|(_, known)| is_same(known)).map(|(path, _)| path.as_str())
     }
 
-    /// Whether one of these is a label of a host name in its settings.
+    /// Whether a host name in the container's settings contains one of these DNS labels.
     pub fn mentions(&self, labels: &[&str]) -> bool {
         let is_separator = |character: char| !character.is_ascii_alphanumeric() && character != '-';
         self.texts().iter().any(|(_, text)| text.split(is_separator).any(|word| labels.contains(&word)))
     }
 
-    /// From items `NAME=VALUE`, `/PATH=TEXT` and arguments. It is for tests.
+    /// Builds a container for tests from items of the form `NAME=VALUE`, `/PATH=TEXT`, or plain arguments.
     pub fn from_items(relation: Relation, items: &[&str]) -> Self {
         let mut given = Self { relation, ..Self::default() };
         for item in items {

@@ -15,19 +15,19 @@ use serde_json::json;
 
 const ORIGIN: &str = "the contract";
 
-/// How clients log in to a store. Its Secrets are in the namespace of the workload.
+/// How clients log in to a store. The Secrets must be in the namespace of the workload.
 #[derive(Debug, Clone, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct StoreCredentials {
     /// The workload of the servers.
     pub workload: Ref,
-    /// The user. Without it, the password is that of the default user, or for NATS a token.
+    /// The user name. If unset, the password belongs to the default user, or is a token for NATS.
     #[serde(default)]
     pub user: Option<String>,
     /// The Secret key that holds the password. For NATS it may hold the seed of an nkey, or a credentials file.
     #[serde(default)]
     pub password: Option<SecretKey>,
-    /// The Secret with the `tls.crt` and `tls.key` that clients present. They accept any certificate of the servers.
+    /// The Secret with the `tls.crt` and `tls.key` that clients present. Clients accept any certificate of the servers.
     #[serde(default)]
     pub client_tls: Option<String>,
     /// The overlays to which this entry applies; empty means all.

@@ -1,4 +1,4 @@
-//! The credentials in a container's settings, whatever kind of store they are for: in URLs, and under telling names.
+//! Finds credentials for any kind of store in a container's settings: in URLs, and under names such as `DB_PASSWORD`.
 
 use super::given::Given;
 use gauntlet_core::credentials::Credentials;
@@ -6,13 +6,14 @@ use percent_encoding::percent_decode_str;
 use regex::Regex;
 use std::sync::LazyLock;
 
-/// The scheme, the credentials and the first segment of the path. Go's client of MySQL has no scheme.
+/// Matches a URL's scheme, credentials and first path segment. The scheme is optional, since Go's MySQL driver uses
+/// none.
 static URL: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"(?:([a-z0-9+]+)://([^[:space:]@"',]+)@|([^[:space:]@"'=]+)@tcp\()[^[:space:]/"',]*/?([[:word:]-]*)"#)
         .expect("it is valid")
 });
 
-/// The database of a URL that leaves its credentials to other settings, as those of JDBC do.
+/// Matches the database in a URL without credentials, such as a JDBC URL.
 static DATABASE_URL: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"(?:postgres|postgresql|mysql|mariadb)://[^[:space:]/@"']+/([[:word:]-]+)"#).expect("it is valid")
 });
@@ -44,20 +45,20 @@ const ENDINGS: [(Role, &[&str]); 4] = [
     (Role::Database, &["database", "dbname", "db_name", "db"]),
 ];
 
-/// Values under such names that are switches.
+/// Values that mark a setting as an on/off switch, even if its name suggests a user or a password.
 const SWITCHES: [&str; 7] = ["", "yes", "no", "true", "false", "on", "off"];
 
 /// Credentials, which may lack their user or their password.
 pub struct Found {
     pub credentials: Credentials,
-    /// The scheme of its URL, or the name of its setting.
+    /// The scheme of the URL, or the name of the setting, in which the credentials were found.
     pub label: String,
-    /// Whether it is for another program unless its label says otherwise, as URLs and most tokens are.
+    /// Whether the credentials are tried only if `label` names this kind of store. True for URLs and most tokens.
     pub is_specific: bool,
 }
 
 struct Setting {
-    /// Its name without the ending that tells its role.
+    /// The setting's name without the suffix that gives its role, such as `PASSWORD`.
     stem: String,
     role: Role,
     value: String,
@@ -65,7 +66,7 @@ struct Setting {
 
 impl Setting {
     fn new(name: &str, value: &str) -> Option<Self> {
-        // A shell's working directories.
+        // These are a shell's working directories, not passwords.
         if ["PWD", "OLDPWD"].contains(&name) {
             return None;
         }
@@ -101,7 +102,7 @@ fn databases_of_urls(given: &Given) -> Vec<String> {
     databases
 }
 
-/// A user without a database is first tried with each of these.
+/// If `found` has a user but no database, returns a copy for each of `databases`, followed by the original.
 fn with_databases(found: Found, databases: &[String]) -> Vec<Found> {
     let is_open = found.credentials.user.is_some() && found.credentials.database.is_none();
     let with = |database: &String| Found {
@@ -138,7 +139,7 @@ fn in_text(given: &Given, text: &str) -> Vec<Setting> {
             let Some(found) = VALUE.captures(&line[name.end()..]) else { continue };
             let value = given.expanded(found[2].trim_matches(['"', '\'']));
             let is_option = name.as_str().starts_with('-') && !found[2].starts_with('-');
-            // What still begins with `$` is a hash, or a variable of a script.
+            // A value that still begins with `$` is a password hash or a script's variable.
             if (found.get(1).is_some() || is_option) && !value.starts_with('$') {
                 all.extend(Setting::new(name.as_str(), &value));
             }
@@ -147,7 +148,8 @@ fn in_text(given: &Given, text: &str) -> Vec<Setting> {
     all
 }
 
-/// Each password with the users before and after it whose names have the same stem; and each user by itself.
+/// Pairs each password with the users before and after it whose setting names have the same stem. Each user is also
+/// returned without a password.
 fn paired(origin: &str, settings: &[Setting]) -> Vec<Found> {
     let mut all = Vec::new();
     for (place, Setting { stem, role, value }) in settings.iter().enumerate() {

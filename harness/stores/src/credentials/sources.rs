@@ -1,4 +1,5 @@
-//! Reads on a cluster what a store's server and the other containers of the deployment are given.
+//! Reads from the cluster the variables, arguments and files of a store's server and of the deployment's other
+//! containers.
 
 use super::cli::{self, Cli};
 use super::given::{Given, Relation};
@@ -27,7 +28,8 @@ const READ_WITHIN: Duration = Duration::from_secs(10);
 /// The most containers in which files are read.
 const MOST_READ: usize = 12;
 
-/// Prints the name and the text of each file of settings at or below its arguments, and what the first process has got.
+/// A script that prints the name and content of each configuration file at or below its arguments, and the settings of
+/// the container's first process.
 const READ: &str = r#"for it; do for file in "$it" "$it"/* "$it"/*/*; do
   case $file in *.conf | *.acl | *.crt | *.key | *.pem | *.creds | *.nk | *.env | *password | */secrets/*)
     [ -f "$file" ] && [ $((count += 1)) -le 64 ] && printf '\0%s\0' "$file" && head -c 200000 "$file" | tr -d '\0' ;;
@@ -40,7 +42,7 @@ printf '\0command\0'; tr '\0' ' ' < /proc/1/cmdline"#;
 pub struct Sources<'a> {
     ctx: &'a ResultContext,
     rules: &'a dyn CredentialRules,
-    /// Those of the contract, and the one that the server was set up with.
+    /// The credentials to try first: the contract's, and those that the server was set up with.
     first: Vec<Credentials>,
     /// Sorted by relation.
     containers: Vec<(Given, Option<Running>)>,
@@ -51,7 +53,7 @@ struct Running {
     namespace: String,
     pod: String,
     container: String,
-    /// Where it may have files that no manifest shows.
+    /// Paths at which the container may have files that no manifest shows.
     paths: BTreeSet<String>,
 }
 
@@ -59,7 +61,7 @@ impl<'a> Sources<'a> {
     /// Reads the specifications of pods, and their Secrets and ConfigMaps, for the server in this container.
     ///
     /// # Errors
-    /// They cannot be read.
+    /// The objects cannot be read from the cluster.
     pub async fn read(
         ctx: &'a ResultContext,
         store: &'a Store,
@@ -109,7 +111,7 @@ impl<'a> Sources<'a> {
         self.containers.push((given, running));
     }
 
-    /// Adds what the server and its callers have written or were handed since they started.
+    /// Adds the settings that the server and its callers have written or received since their containers started.
     pub async fn read_containers(&mut self) {
         let mut reads = Vec::new();
         for (given, running) in &mut self.containers {
@@ -119,7 +121,7 @@ impl<'a> Sources<'a> {
         join_all(reads).await;
     }
 
-    /// What may be tried on the server. The redactor knows all of it.
+    /// The credentials to try on the server. All of them are registered with the redactor, which hides them in output.
     pub fn candidates(&self) -> Candidates {
         let all: Vec<Given> = self.containers.iter().map(|(given, _)| given.clone()).collect();
         let found = candidates::find(self.rules, &self.first, &all);

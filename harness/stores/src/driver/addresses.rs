@@ -1,4 +1,4 @@
-//! Which pods an address leads to, and the addresses that lead to a pod. Pure.
+//! Maps addresses to pods, and pods to addresses, without I/O.
 
 use gauntlet_core::dns;
 use gauntlet_core::manifests::selector::carries;
@@ -22,7 +22,7 @@ pub fn leads_to(address: &str, pod: &Pod, services: &[Service]) -> bool {
         || services.iter().any(|service| is_service(service) && selects(service, pod))
 }
 
-/// Whether an address can only mean pods in the namespace of this one. A Service without a selector may lead anywhere.
+/// Whether an address can only lead to pods in the namespace of `pod`. A Service without a selector may lead anywhere.
 pub fn is_local(address: &str, pod: &Pod, services: &[Service]) -> bool {
     dns::service_of(host(address)).is_some_and(|(name, namespace)| {
         let mut named =

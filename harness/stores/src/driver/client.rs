@@ -7,20 +7,20 @@ use serde_json::Value;
 /// The durable consumer of a fleet's stream.
 pub const CONSUMER: &str = "gauntlet";
 
-/// One client of a store.
+/// Describes how one client connects to a store.
 pub struct Connection<'a> {
     pub store: &'a Store,
-    /// `host:port` of the members that it may use; at least one.
+    /// `host:port` of the members that the client may use; at least one.
     pub endpoints: Vec<&'a str>,
     /// Whether the endpoint is that of a proxy, which chooses the server for the client.
     pub is_proxied: bool,
-    /// The name of its session, unique on its cluster.
+    /// The name of the client's session, unique on the cluster.
     pub session: String,
-    /// The name of its fleet.
+    /// The name of the client's fleet.
     pub fleet: &'a str,
     /// The fleet's name as an identifier in upper case, for its stream or table.
     pub identifier: String,
-    /// Whether it also consumes what it publishes.
+    /// Whether the client also consumes the messages that it publishes.
     pub consumes: bool,
     pub seed: Seed,
 }
@@ -43,6 +43,6 @@ pub struct ClientSpec {
     /// The prefix of the variables `_TLS_CA`, `_TLS_CERT` and `_TLS_KEY`, which name the files of
     /// the store's `clientTls`.
     pub tls: Option<&'static str>,
-    /// The settings of its client, under `store`.
+    /// The store-specific settings, which go under `store` in the client's configuration.
     pub settings: Option<Value>,
 }

@@ -1,28 +1,28 @@
-//! What a kind of store knows about its credentials.
+//! The rules by which credentials are found and used for each kind of store.
 
 use gauntlet_core::credentials::{Candidates, Credentials};
 use gauntlet_core::manifests::container::Container;
 
 pub trait CredentialRules: Sync {
-    /// What the schemes of its URLs, or a word in the names of its clients' settings, begin with.
+    /// The prefixes that identify this kind of store in a URL scheme, or in a word of a setting's name.
     fn names(&self) -> &'static [&'static str];
 
-    /// The password with which images set a server up.
+    /// The password with which the server's image initializes the server.
     fn password(&self, _server: &Container<'_>) -> Option<String> {
         None
     }
 
-    /// The users and the patterns that a text has in this kind's own syntax.
+    /// Extracts users and key patterns from a text in this store's own configuration syntax.
     fn stated(&self, _text: &str) -> Candidates {
         Candidates::default()
     }
 
-    /// The complete credentials that may be meant by those which lack a user or a database.
+    /// Fills in a missing user or database, and returns each plausible combination.
     fn completed(&self, credentials: Credentials) -> Vec<Credentials> {
         vec![credentials]
     }
 
-    /// How a server is asked from its own container, if scenarios do that.
+    /// The commands that query a server from inside its own container; `None` if no scenario needs them.
     fn cli(&self, _credentials: &Credentials, _port: u16) -> Option<CliScripts> {
         None
     }
@@ -31,7 +31,7 @@ pub trait CredentialRules: Sync {
 /// Shell commands that pass their arguments on to a store's own client. They find the credentials in `$user`,
 /// `$password` and `$database`, and the paths of its files in `$certificate` and `$key`.
 pub struct CliScripts {
-    /// The best first.
+    /// The commands, in order of preference.
     pub commands: Vec<String>,
     /// Arguments with which a command that works prints `answer`.
     pub question: &'static [&'static str],

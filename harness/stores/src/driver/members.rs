@@ -18,7 +18,7 @@ use std::time::Duration;
 pub struct Members<'a> {
     pub ctx: &'a InspectionContext,
     pub store: &'a Store,
-    /// The first of its workloads.
+    /// The store's first workload.
     pub workload: &'a WorkloadEntry,
 }
 
@@ -49,7 +49,7 @@ impl<'a> Members<'a> {
         entry.map_or_else(Vec::new, |entry| ready::pods_of(entry, &self.ctx.view().snapshot()))
     }
 
-    /// `None` for a pod of the first workload.
+    /// The store's part (workload and container) to which a pod belongs; `None` for a pod of the first workload.
     fn part(&self, pod: &str) -> Option<&'a Part> {
         self.store.others.iter().find(|part| self.pods_of(&part.workload).iter().any(|member| member.name_any() == pod))
     }
@@ -93,7 +93,7 @@ impl<'a> Members<'a> {
         names
     }
 
-    /// Whether the node of the member with this name may be disturbed.
+    /// Whether the named member runs on a worker node, where faults may be injected.
     pub fn is_on_worker(&self, name: &str) -> bool {
         self.node_of(name).is_some_and(|node| self.ctx.cluster().workers().contains(&node))
     }

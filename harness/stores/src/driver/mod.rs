@@ -1,13 +1,14 @@
-//! What scenarios know of a kind of store: the [`Driver`] trait, which each directory of `stores` implements.
+//! The [`Driver`] trait, through which scenarios use any kind of store. Each directory of `stores` implements it.
 //!
 //! - [`members`]: the pods of a store
 //! - [`client`]: how a client connects; [`credentials`]: where its credentials are found
-//! - [`recognition`]: how its servers are found in manifests; [`proxies`]: how its proxies are
+//! - [`recognition`]: how servers are found in manifests; [`proxies`]: how proxies are found
 //! - [`stated`]: the settings that manifests state for a server
-//! - [`survey`]: what running servers say of themselves; [`addresses`]: the pods that they mean
+//! - [`survey`]: what running servers report about themselves; [`addresses`]: the pods behind an address
 //! - [`test_data`]: the test dataset of backups
-//! - [`tolerance`]: what a fault may cost
-//! - [`replicated`]: an optional ability: the status of its members; [`watch`]: waits for a condition of that
+//! - [`tolerance`]: the downtime and data loss that a fault may cause
+//! - [`replicated`]: the status of the members, for stores with replicas; [`watch`]: waits for a condition on that
+//!   status
 //! - [`placement`]: whether a store with shards can fail over without a node
 //! - [`restore`]: restoring its dumps into an empty server
 //! - [`setting`]: server settings that the contract specifies
@@ -48,25 +49,25 @@ use test_data::TestData;
 
 /// One kind of store, with the settings that the contract gives under `kind`.
 pub trait Driver: Any + Send + Sync {
-    /// The name of its directory in the agent's `stores`.
+    /// The name of this store's module in the agent's `stores` directory.
     fn protocol(&self) -> &'static str;
 
-    /// How its dumps are recognised and restored.
+    /// How dumps of this store are recognised and restored.
     fn restores(&self) -> &dyn restore::Restores;
 
-    /// The operations of its client.
+    /// Which kinds of operations the store's client performs.
     fn model(&self) -> Model;
 
-    /// Its image, and what diagnostics ask its members.
+    /// The store's image, and the queries that diagnostics send to its members.
     fn kind(&self) -> StoreKind;
 
-    /// The directory in which a server keeps its data, from its answers to the queries of diagnostics.
-    /// By default it is the first line that is a path.
+    /// Extracts a server's data directory from its answers to the diagnostic queries. The default takes the first line
+    /// that is a path.
     fn data_directory<'a>(&self, status: &'a str) -> Option<&'a str> {
         status.lines().map(str::trim).find(|line| line.starts_with('/') && !line.contains(' '))
     }
 
-    /// What these answers show of a server that does not write its data to disk as it acknowledges it.
+    /// Describes the problem if the diagnostic answers show that a server acknowledges data without writing it to disk.
     fn unsaved(&self, _status: &str) -> Option<&'static str> {
         None
     }
@@ -78,19 +79,19 @@ pub trait Driver: Any + Send + Sync {
 
     fn credentials(&self) -> &dyn credentials::CredentialRules;
 
-    /// Whether its client goes to addresses that servers name. The agent's `probe` then takes those of the members,
-    /// and refuses others.
+    /// Whether the client follows addresses that servers advertise. If so, the agent's `probe` is given the members'
+    /// addresses, and refuses any other.
     fn follows_addresses(&self) -> bool {
         false
     }
 
-    /// The proxies that forward only its protocol, by the names of their images. Their configuration is often in a
-    /// Secret, so it does not have to name the store.
+    /// The image names of proxies that are specific to this protocol, such as `pgbouncer`. Such a proxy is considered
+    /// even if its manifests do not name the store, since its configuration is often in a Secret.
     fn proxy_programs(&self) -> &'static [&'static str] {
         &[]
     }
 
-    /// How the servers of an inferred store are asked what they are.
+    /// How to ask the servers of an inferred store for their roles and peers.
     fn survey(&self) -> &dyn Survey;
 
     /// The longest time between acknowledging a write and syncing it to disk. Zero if writes are synced before they are
@@ -99,22 +100,23 @@ pub trait Driver: Any + Send + Sync {
         Some(Duration::ZERO)
     }
 
-    /// What a fault may cost, and when it must answer. By default no member can stand in for another.
+    /// The downtime and data loss that are tolerated during a fault. The default assumes that no member can replace
+    /// another.
     fn tolerance(&self, _deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         tolerance::without_replicas(store)
     }
 
-    /// The durable consumer of its client, under a load that has one.
+    /// The durable consumer that the store's client uses, under a load that consumes messages.
     fn consumer(&self, _deployment: OverlayContract<'_>, _store: &Store) -> Option<DurableConsumer> {
         None
     }
 
-    /// Whether its client asks replicas to confirm some of the writes.
+    /// Whether the store's client asks replicas to confirm some of the writes.
     fn confirms_by_replica(&self) -> bool {
         false
     }
 
-    /// What a container needs from its manifests; `None` unless it is a server of this kind.
+    /// What a server needs from its manifests, for `lint`; `None` unless the container is a server of this kind.
     fn needs(&self, server: &Container<'_>) -> Option<gauntlet_lint::Needs>;
 
     /// The TCP ports on which other members call this container.
@@ -122,7 +124,7 @@ pub trait Driver: Any + Send + Sync {
         self.needs(server).map(|needs| needs.peer_ports).unwrap_or_default()
     }
 
-    /// Whether its members vote, so that an objective under `consensus` applies to it.
+    /// Whether the members vote, so that an objective under `consensus` applies to the store.
     fn votes(&self) -> bool {
         false
     }
@@ -135,18 +137,18 @@ pub trait Driver: Any + Send + Sync {
     /// Reports other contradictions between the store's entry and its kind.
     fn validate(&self, _store: &Store, _validation: &mut Validation<'_>) {}
 
-    /// The settings that its servers must have.
+    /// The settings that the contract requires of the store's servers.
     fn settings<'a>(&self, _deployment: OverlayContract<'a>, _store: &'a Store) -> Vec<Setting<'a>> {
         vec![]
     }
 
-    /// `None` if no member has a copy of another's data.
+    /// The store's replication interface; `None` if no member has a copy of another's data.
     fn replicated(&self, _deployment: OverlayContract<'_>, _store: &Store) -> Option<&dyn Replicated> {
         None
     }
 }
 
-/// The kind of a store that has this driver.
+/// Wraps a driver as the `kind` of a store.
 pub fn bind(driver: impl Driver) -> StoreKind {
     let kind = driver.kind();
     let driver: Box<dyn Driver> = Box::new(driver);
@@ -172,12 +174,12 @@ pub fn is<D: Driver>(store: &Store) -> bool {
     downcast::<D>(store).is_some()
 }
 
-/// Whether it keeps anything. A broker may only pass messages on.
+/// Whether the store keeps any data. A broker may only forward messages.
 pub fn has_data(store: &Store) -> bool {
     for_store(store).model() != Model::Deliveries
 }
 
-/// The id of the promise that the store keeps its data, or else that of the built-in check.
+/// The id of the store's durability promise, or else the id of the built-in check.
 pub fn durability(store: &Store) -> &str {
     store.durability().map_or(built_in_check::KEEPS_DATA.id, |promise| promise.as_str())
 }

@@ -1,4 +1,4 @@
-//! On which nodes the members of a store with shards run, and whether it fails over when one of them is lost.
+//! Determines on which nodes the members of a sharded store run, and whether the store can fail over if a node is lost.
 //!
 //! Anti-affinity spreads pods without knowing their roles, and `redis-cli --cluster create` assigns roles by address.
 //! So a primary may share a node with its replica, or with most other primaries.
@@ -14,10 +14,10 @@ use gauntlet_engine::InspectionContext;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// On fewer nodes, one has most primaries wherever they are placed.
+/// With fewer nodes, some node always hosts a majority of the primaries.
 const MIN_NODES: usize = 3;
 
-/// A store whose primaries elect each other's successors, as it was before a fault.
+/// The placement, before a fault, of a store in which the remaining primaries elect a failed primary's successor.
 pub struct Placement<'a> {
     members: Members<'a>,
     /// The time that a failover may take.
@@ -25,10 +25,11 @@ pub struct Placement<'a> {
     layout: Layout,
 }
 
-/// The placement of each such store. One whose replicas are not in sync gets a result instead.
+/// The placement of each sharded store. A store whose replicas are not in sync is left out, and a result is recorded
+/// for it.
 ///
 /// # Errors
-/// Such a store has no workload.
+/// A sharded store has no workload.
 pub async fn all(ctx: &InspectionContext) -> Result<Vec<Placement<'_>>, Error> {
     let deployment = ctx.overlay_contract();
     let mut placements = Vec::new();
@@ -48,7 +49,8 @@ pub async fn all(ctx: &InspectionContext) -> Result<Vec<Placement<'_>>, Error> {
     Ok(placements)
 }
 
-/// Names a node without which such a store cannot fail over. Earlier failovers may have gathered its primaries there.
+/// Names a node without which a sharded store cannot fail over. Earlier failovers may have moved the store's primaries
+/// onto that node.
 pub async fn why_node_is_needed(ctx: &InspectionContext) -> Option<String> {
     let stores = match all(ctx).await {
         Ok(stores) => stores,
@@ -65,8 +67,8 @@ impl Placement<'_> {
         self.layout.obstacle(nodes).is_none()
     }
 
-    /// Checks that the members on other nodes serve everything, at the latest one failover from now. Records nothing if
-    /// the lost nodes had no primary.
+    /// Checks that the members on the remaining nodes serve all shards within the time allowed for a failover. Records
+    /// nothing if the lost nodes had no primary.
     pub async fn check_served(&self, nodes: &[String], situation: &Situation) {
         let lost = self.layout.pods_on(nodes);
         if !self.layout.status.primaries().iter().any(|primary| lost.contains(primary)) {
@@ -84,7 +86,7 @@ impl Placement<'_> {
 /// The roles and the nodes of a store's members.
 pub struct Layout {
     status: Status,
-    /// By the name of the pod.
+    /// The node of each member, by pod name.
     nodes: BTreeMap<String, String>,
 }
 
@@ -98,8 +100,8 @@ impl Layout {
         self.nodes.iter().filter(|(_, node)| nodes.contains(node)).map(|(pod, _)| pod.clone()).collect()
     }
 
-    /// Why no replica can take over if these nodes are lost: a primary has none elsewhere, or the remaining primaries
-    /// are not the majority that elects it.
+    /// Why no replica can take over if these nodes are lost: a primary has no replica on another node, or the remaining
+    /// primaries lack the majority to elect one.
     pub fn obstacle(&self, nodes: &[String]) -> Option<String> {
         let lost = self.pods_on(nodes);
         let nodes = nodes.join(" and ");
@@ -120,7 +122,8 @@ mod tests {
     use super::*;
     use gauntlet_core::status::{Member, Role};
 
-    /// Members 0 to 2 are primaries, and 3 to 5 their replicas in that order. A letter for each is its node.
+    /// Members 0 to 2 are primaries, and 3 to 5 their replicas in that order. `nodes` has one letter for each member's
+    /// node.
     fn layout(nodes: &str) -> Layout {
         let member =
             |number: usize| Member::new(&format!("r-{number}"), if number < 3 { Role::Primary } else { Role::Replica });

@@ -1,4 +1,4 @@
-//! Recognises in manifests the workloads that may be proxies of a store. Pure.
+//! Recognises in manifests the workloads that may be proxies of a store, without I/O.
 
 use gauntlet_core::contract::store::Proxy;
 use gauntlet_core::manifests::endpoint::is_headless;
@@ -15,7 +15,7 @@ const GENERAL_PROXIES: &[&str] = &["haproxy", "envoy"];
 pub struct Suggestion {
     pub proxy: Proxy,
     pub port: u64,
-    /// Whether it runs a proxy of the store's protocol, and its settings name the store too.
+    /// Whether the workload runs a proxy for the store's protocol, and its settings also name the store.
     pub is_certain: bool,
 }
 
@@ -24,8 +24,8 @@ pub fn runs_any(container: &Value, programs: &[&str]) -> bool {
     programs.iter().any(|name| program(container).contains(name))
 }
 
-/// The ports at which a workload may be a proxy of a store, which has these
-/// [proxy programs](super::Driver::proxy_programs), this port and these names of Services.
+/// The ports at which a workload may be a proxy of a store. The store is described by its [proxy
+/// programs](super::Driver::proxy_programs), its port and the names of its Services.
 pub fn suggested<'a>(
     manifests: &Manifests<'a>,
     workload: &Workload<'a>,

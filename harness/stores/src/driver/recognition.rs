@@ -1,4 +1,4 @@
-//! What the kinds of stores share to recognise their servers in manifests, and to find the addresses that lead to them.
+//! Helpers with which drivers recognise their servers in manifests, and find the servers' addresses.
 
 use gauntlet_core::contract::candidate::{Candidate, Redundancy};
 use gauntlet_core::contract::store::Inferred;
@@ -8,26 +8,27 @@ use gauntlet_core::manifests::workload::{PROBES, container_ports};
 use gauntlet_core::manifests::{Manifest, list, target_port};
 use serde_json::{Value, json};
 
-/// No store has more members, and a manifest may state any number.
+/// An upper bound on a store's members, since a manifest may state any number of replicas.
 const MOST_MEMBERS: u64 = 1_000;
 
 pub const TOO_FEW_VOTERS: &str = "its pods are not three or more with names from a headless Service";
 pub const UNKNOWN_PRIMARY: &str = "cannot determine which member is the primary";
 
-/// What suggests that a container is a server of one kind. Any one sign makes it a candidate.
+/// The signs that a container is a server of one kind of store. Any one sign makes the container a candidate.
 pub struct ServerSignature {
     /// The names of the server's process.
     pub programs: &'static [&'static str],
-    /// Names of its ports and images.
+    /// Typical names of the server's ports and images.
     pub names: &'static [&'static str],
-    /// Programs that its probes run.
+    /// Programs that the server's probes typically run.
     pub probes: &'static [&'static str],
-    /// Its usual port.
+    /// The server's default port.
     pub port: u16,
 }
 
 impl ServerSignature {
-    /// The container as a single server, without its `kind`. `None` if it shows no sign or has no port.
+    /// Describes the container as a candidate for a single-server store, without a `kind`. `None` if the container
+    /// matches no sign or has no port.
     pub fn candidate(&self, server: &Container<'_>) -> Option<Candidate> {
         // Some images have the release in their name, such as `postgresql-16`.
         let image = server.image().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-');
@@ -45,7 +46,7 @@ impl ServerSignature {
         })
     }
 
-    /// The port of a container that is such a server, and not a helper with the same image.
+    /// The port on which the container serves; `None` unless it is a server, rather than a helper with the same image.
     pub fn served_port(&self, server: &Container<'_>) -> Option<u16> {
         let is_first = server.workload.containers().next().is_some_and(|first| std::ptr::eq(first, server.spec));
         let is_started =
@@ -59,7 +60,7 @@ impl ServerSignature {
         let unlisted = server.manifests.ports(server.workload).into_iter().filter(|port| !listed.contains(port));
         let ports: Vec<(String, u16)> = container_ports(server.spec).chain(unlisted).collect();
         let commands = PROBES.map(|probe| server.spec[probe]["exec"].to_string()).concat();
-        // Applications ask their database in probes too, but seldom have a PVC.
+        // An application's probes may also query its database, but an application seldom has a PVC.
         let is_probed = server.has_pvc() && self.probes.iter().any(|program| commands.contains(program));
         let usual = ports.iter().find(|(_, port)| *port == self.port);
         let named = || ports.iter().find(|(name, _)| self.names.contains(&name.trim_start_matches("tcp-")));
@@ -67,7 +68,7 @@ impl ServerSignature {
     }
 }
 
-/// `host:port` of a Service that leads to this port and to no other workload; one with a cluster IP if there is any.
+/// `host:port` of a Service that leads to this port and to no other workload. Prefers a Service with a cluster IP.
 fn service(server: &Container<'_>, port: u16) -> Option<String> {
     let Container { manifests, workload, .. } = *server;
     let is_own = |service: &&Manifest| {
@@ -104,8 +105,8 @@ pub fn members(server: &Container<'_>, port: u16) -> Option<Vec<String>> {
     )
 }
 
-/// The text of the first of these variables that is set. One that the manifests do not contain becomes
-/// the candidate's doubt.
+/// The value of the first of these variables that is set. If the manifests do not contain the value, that is noted in
+/// the candidate's `doubt`.
 pub fn setting(server: &Container<'_>, names: &[&str], candidate: &mut Candidate) -> Option<String> {
     let text = server.variable(names)?.text;
     if text.is_none() {
@@ -114,12 +115,12 @@ pub fn setting(server: &Container<'_>, names: &[&str], candidate: &mut Candidate
     text
 }
 
-/// The doubt about a server whose password is not found.
+/// The text of a candidate's `doubt` when the server's password is not found.
 pub fn no_password(variable: &str) -> String {
     format!("the manifests do not specify its {variable}: add `password: {{secret: NAME, key: KEY}}`")
 }
 
-/// The usual limits of a failover that takes this `budget`.
+/// The default objective for a failover that may take as long as `budget`.
 pub fn failover(budget: Value, plain_loss_percent: u8, rejoin_within: &str) -> Redundancy {
     Redundancy::Failover(vec![
         ("budget", budget),
@@ -129,7 +130,8 @@ pub fn failover(budget: Value, plain_loss_percent: u8, rejoin_within: &str) -> R
     ])
 }
 
-/// The candidate as a store whose members vote, with the usual limits, if it has three and clients can reach each.
+/// Makes the candidate a consensus store with the default objective, if it has at least three members and clients can
+/// reach each.
 pub fn voting(server: &Container<'_>, candidate: Candidate) -> Candidate {
     let Some(endpoints) = members(server, candidate.port).filter(|members| members.len() >= 3) else {
         let is_replicated = server.workload.replicas() > 1;
@@ -139,7 +141,7 @@ pub fn voting(server: &Container<'_>, candidate: Candidate) -> Candidate {
     Candidate { endpoints, redundancy: Some(consensus()), ..candidate }
 }
 
-/// The usual limits of a store whose members vote.
+/// The default objective for a store whose members vote.
 pub fn consensus() -> Redundancy {
     Redundancy::Consensus(vec![
         ("resume", json!({"elections": 2, "plus": "6s", "atMost": "30s"})),

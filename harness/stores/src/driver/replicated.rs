@@ -1,5 +1,5 @@
-//! The ability of a store with replicas: it reports its [`Status`]. All checks of roles, replication and quorums are
-//! written once, for that status.
+//! The interface through which a store with replicas reports its [`Status`]. The checks of roles, replication and
+//! quorums use only that status, so they work for every kind of store.
 
 use super::members::Members;
 use super::tolerance;
@@ -16,20 +16,19 @@ findings! {
     pub NoCli { store: String } = "no-cli" => format!("the contract does not say how to query {store} (`cli`)");
 }
 
-/// The longest that a leader may go on without a majority. That of NATS checks every 10 s whether it heard from one
-/// in the last 10 s, and steps down if not (nats-server, `raft.go`, `lostQuorumCheck` and `lostQuorumInterval`).
-/// Until then it keeps confirming, and its health check shows nothing.
+/// The longest that a leader may go on without a majority. A NATS leader checks every 10 s whether it heard from a
+/// majority in the last 10 s, and steps down if not (nats-server, `raft.go`, `lostQuorumCheck` and
+/// `lostQuorumInterval`). Until then it keeps confirming, and its health check shows nothing.
 pub const LOST_QUORUM: Duration = Duration::from_secs(20);
 
-/// The default time for members to catch up. It outlasts the caches of DNS, a failover and the full sync of a test's
-/// data.
+/// The default time for members to catch up. It covers DNS caching, a failover and a full sync of the test data.
 const REJOINS_WITHIN: Duration = Duration::from_secs(120);
 
 #[async_trait]
 pub trait Replicated: Sync {
     fn election(&self, deployment: OverlayContract<'_>, store: &Store) -> Election;
 
-    /// Asks the members. One that does not answer is part of the status, and no error.
+    /// Queries the members. A member that does not answer is reported in the status, and is not an error.
     async fn status(&self, question: Question<'_>) -> Status;
 
     /// How long clients may have to wait, given the settings of the running servers.
@@ -41,7 +40,7 @@ pub trait Replicated: Sync {
         )
     }
 
-    /// Why it cannot be tested for the loss of a member, or of its quorum.
+    /// Why the store cannot be tested for the loss of a member, or for the loss of its quorum.
     fn obstacle(&self, _deployment: OverlayContract<'_>, _store: &Store, _loses_quorum: bool) -> Option<Obstacle> {
         None
     }
@@ -52,7 +51,7 @@ pub trait Replicated: Sync {
     }
 }
 
-/// Who chooses the primary.
+/// Who chooses a store's primary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Election {
     /// Nobody: the primary keeps its role.
@@ -78,9 +77,9 @@ impl Election {
 pub struct Question<'a> {
     pub members: Members<'a>,
     pub detail: Detail,
-    /// The pods that a fault has taken. They are not asked, since that would only run into a timeout.
+    /// The pods that a fault has made unreachable. Querying them would only time out, so they are skipped.
     pub lost: &'a [String],
-    /// The clients that run. A store whose members vote is asked through its client.
+    /// The running clients. A store whose members vote is queried through its client.
     pub clients: Option<&'a dyn RunningClients>,
 }
 
@@ -98,18 +97,18 @@ pub trait RunningClients: Sync {
     /// The answer of the store's client to the command `peers`.
     fn peers<'a>(&'a self, store: &'a str) -> BoxFuture<'a, Result<String, String>>;
 
-    /// The name of the stream to which they publish.
+    /// The name of the stream to which the clients publish.
     fn test_stream(&self) -> String;
 }
 
 impl Question<'_> {
     /// # Errors
-    /// The store has no client, or that does not answer.
+    /// The store has no client, or the client does not answer.
     pub async fn peers(&self) -> Result<String, String> {
         self.clients.ok_or("no client runs that could ask the members")?.peers(&self.members.store.name).await
     }
 
-    /// The answer of one member, unless a fault has taken it.
+    /// Queries one member, unless a fault has made it unreachable.
     ///
     /// # Errors
     /// The member does not answer.
@@ -144,18 +143,18 @@ impl Budget {
 
 /// Why a store gets no experiment.
 pub enum Obstacle {
-    /// It lacks what the experiment is about, such as a third member.
+    /// The experiment does not apply, for example because the store has no third member.
     Impossible(Finding),
-    /// It has that, and cannot be tested.
+    /// The experiment applies to the store, but Gauntlet cannot run it.
     Untestable(Finding),
 }
 
-/// The ability of a store, if it has several members.
+/// The [`Replicated`] interface of a store, if the store has several members.
 pub fn of<'a>(deployment: OverlayContract<'_>, store: &'a Store) -> Option<&'a dyn Replicated> {
     super::for_store(store).replicated(deployment, store).filter(|_| tolerance::members(deployment, store) > 1)
 }
 
-/// As [`of`], if its members can be asked.
+/// Like [`of`], but only if the store's members can be queried.
 pub fn observable<'a>(deployment: OverlayContract<'_>, store: &'a Store) -> Option<&'a dyn Replicated> {
     of(deployment, store).filter(|replicated| !replicated.needs_cli() || !store.cli.is_empty())
 }
@@ -165,12 +164,12 @@ pub fn election(deployment: OverlayContract<'_>, store: &Store) -> Option<Electi
     observable(deployment, store).map(|replicated| replicated.election(deployment, store))
 }
 
-/// The stores whose members can be asked, and whose election is one of the wanted.
+/// The stores whose members can be queried, and whose kind of election `is_wanted` accepts.
 pub fn stores(deployment: OverlayContract<'_>, is_wanted: impl Fn(Election) -> bool) -> Vec<&Store> {
     deployment.stores().filter(|store| election(deployment, store).is_some_and(&is_wanted)).collect()
 }
 
-/// The id of the promise that the store outlasts the loss of a member.
+/// The id of the promise that the store survives the loss of a member.
 pub fn promise<'a>(deployment: OverlayContract<'a>, store: &'a Store) -> &'a str {
     let of_failover = deployment.failover(&store.name).map(|objective| &objective.promise);
     let of_consensus = deployment.consensus(&store.name).map(|objective| &objective.promise);
@@ -181,7 +180,7 @@ pub fn promise<'a>(deployment: OverlayContract<'a>, store: &'a Store) -> &'a str
     }
 }
 
-/// The time for a member to be in sync again, from when it may start.
+/// How long a member may take to be in sync again, counted from when it is allowed to start.
 pub fn rejoins_within(deployment: OverlayContract<'_>, store: &Store) -> Duration {
     let of_failover = deployment.failover(&store.name).map(|objective| objective.rejoin_within.0);
     let of_consensus = deployment.consensus(&store.name).map(|objective| objective.whole_within.0);

@@ -1,6 +1,6 @@
 //! How a kind of store recognises dumps by their content, and restores them into an empty server.
 //!
-//! Its agent has the commands `seed`, `contents` and `inventory`.
+//! The agent reads and writes the data with its commands `seed`, `contents` and `inventory`.
 
 use async_trait::async_trait;
 use gauntlet_core::dataset::Snapshot;
@@ -14,7 +14,7 @@ pub type Files = BTreeMap<String, Vec<u8>>;
 /// What a server holds.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Contents {
-    /// The test dataset in each database. A kind without databases has one without a name.
+    /// The test dataset in each database. A store without databases has a single entry with an empty name.
     pub datasets: BTreeMap<String, Snapshot>,
     /// The application's data.
     pub inventory: Inventory,
@@ -23,14 +23,14 @@ pub struct Contents {
 /// What is restored into one server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Dump {
-    /// Where the job has left it.
+    /// The path at which the backup Job left the dump.
     pub path: String,
-    /// Under the names that the restore expects.
+    /// The dump's files, under the names that the restore expects.
     pub files: Files,
 }
 
 impl Dump {
-    /// A dump for each of the files that fit, in which that file has this name.
+    /// Makes a dump of each file whose content `fits`. Within its dump, the file is renamed to `name`.
     pub fn of_each(files: &Files, name: &str, fits: impl Fn(&[u8]) -> bool) -> Vec<Self> {
         let found = files.iter().filter(|(_, bytes)| fits(bytes));
         found
@@ -48,11 +48,11 @@ pub fn opens_with(bytes: &[u8], texts: &[&str]) -> bool {
 /// Why a dump was not restored.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NotRestored {
-    /// Nobody could restore it.
+    /// The dump is damaged, so that nobody could restore it.
     Damaged(String),
-    /// It has rows for tables that it does not create.
+    /// The dump has rows for tables that it does not create.
     NeedsDefinitions(String),
-    /// With more knowledge it may be possible.
+    /// The dump may be valid, but Gauntlet does not know how to restore it.
     Unknown(String),
 }
 
@@ -66,38 +66,38 @@ pub const NEEDS_DEFINITIONS: i32 = 66;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Image {
     Store,
-    /// The Job's, if it is another release of the store's; else the store's.
+    /// The backup Job's image, if that is another version of the store's image; otherwise the store's image.
     Job,
     Agent,
 }
 
-/// A pod without data. Its containers share `/work`, and the files of the dump are in `/work/dump`. Those of a dump
-/// with the definitions for it are in `/work/dump/definitions`. `$EXTENSIONS` has the libraries that the store's own
-/// server has loaded, separated by commas.
+/// A pod without data, into which a dump is restored. Its containers share `/work`, and the dump's files are in
+/// `/work/dump`. If a separate dump has the table definitions, its files are in `/work/dump/definitions`. `$EXTENSIONS`
+/// lists the libraries that the store's real server has loaded, separated by commas.
 #[async_trait]
 pub trait EmptyServer: Sync {
     /// Runs a command once.
     async fn run(&self, image: Image, command: &[&str]) -> Result<(), NotRestored>;
 
-    /// What the server on loopback holds. Waits for it to answer.
+    /// Waits for the pod's server to answer on loopback, and returns its contents.
     async fn contents(&self) -> Result<Contents, NotRestored>;
 }
 
-/// The databases that are known without asking.
+/// The database names that are known without querying a server.
 #[derive(Debug, Clone, Copy)]
 pub struct Databases<'a> {
-    /// The one that the server's settings or the contract name.
+    /// The database that the server's settings or the contract name.
     pub configured: &'a str,
-    /// The one that every server has.
+    /// The database that every server has.
     pub built_in: &'a str,
 }
 
 #[async_trait]
 pub trait Restores: Sync {
-    /// The dumps among files that are neither compressed nor archives.
+    /// Finds the dumps among `files`, which are already decompressed and unpacked.
     fn dumps(&self, files: &Files) -> Vec<Dump>;
 
-    /// How the paths of a running server's own files end, if they look like dumps.
+    /// Path suffixes of a running server's own data files that could be mistaken for dumps.
     fn live_files(&self) -> &'static [&'static str] {
         &[]
     }
@@ -112,7 +112,8 @@ pub trait Restores: Sync {
         &[]
     }
 
-    /// Whether a backup names parts that only the application creates, and the agent's `supply` can do so instead.
+    /// Whether a backup depends on objects that only the application creates, such as streams, and the agent's `supply`
+    /// can create them instead.
     fn supplies_parts(&self) -> bool {
         false
     }

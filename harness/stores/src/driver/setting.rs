@@ -20,7 +20,7 @@ pub struct Setting<'a> {
     pub promise: Option<&'a Ref>,
     /// The server's value where its configuration has none.
     pub default: String,
-    /// Another value that keeps the promise.
+    /// Another value that also satisfies the promise.
     pub stricter: Option<&'static str>,
     /// A directive that must be `yes` for the setting to have an effect.
     pub enabled_by: Option<&'static str>,

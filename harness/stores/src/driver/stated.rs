@@ -1,4 +1,5 @@
-//! The settings that manifests state for one server, without those of its neighbours and of files that it never reads.
+//! Collects the settings that manifests state for one server. Ignores other containers and files that the server never
+//! reads.
 
 use gauntlet_core::manifests::container::Container;
 use gauntlet_core::manifests::list;
@@ -19,7 +20,7 @@ impl Stated {
             text.extend(Container { spec, ..*server }.arguments().flat_map(|word| [word, " "]));
         }
         let mut files = files(server);
-        // If no file is named, the image knows which one to read.
+        // If the command names no file, the image reads a default one, so all files count.
         let reads_all = !files.iter().any(|(name, _)| text.contains(name));
         while let Some(at) = files.iter().position(|(name, _)| reads_all || text.contains(name)) {
             text = format!("{}\n{text}", files.remove(at).1);
@@ -82,7 +83,7 @@ fn files<'a>(server: &Container<'a>) -> Vec<(&'a str, &'a str)> {
     files
 }
 
-/// The data directory of a server's image: that of the official one, unless a volume is mounted for Bitnami's.
+/// The data directory of a server's image: the official image's, unless a volume is mounted at one of Bitnami's paths.
 pub fn usual_directory<'a>(server: &Container<'_>, official: &'a str, of_bitnami: &[&'a str]) -> &'a str {
     let mounts = || list(server.spec, "volumeMounts").filter_map(|mount| mount["mountPath"].as_str());
     of_bitnami

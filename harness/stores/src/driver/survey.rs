@@ -1,4 +1,4 @@
-//! What running servers say of themselves, and the store that those form which name each other.
+//! Asks running servers for their roles and peers, and describes the store that a group of peers forms.
 
 use super::members::Members;
 use super::recognition::{TOO_FEW_VOTERS, consensus};
@@ -21,13 +21,13 @@ findings! {
         => format!("it has {members} members, of which only {pods} are known to be pods of the deployment");
 }
 
-/// How one protocol finds out what its servers are.
+/// How the servers of one protocol are asked for their roles and peers.
 #[async_trait]
 pub trait Survey: Sync {
     /// Asks the server in one pod of a candidate, and changes nothing.
     ///
     /// # Errors
-    /// It does not answer yet.
+    /// The server does not answer yet.
     async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String>;
 
     /// Whether a replica answers without credentials, and has the users of its primary.
@@ -35,38 +35,39 @@ pub trait Survey: Sync {
         false
     }
 
-    /// The store that these servers are. At least one of them is a primary.
+    /// Describes the store that these servers form. At least one of the servers is a primary.
     ///
     /// # Errors
-    /// They are none that clients can use. Several servers are then asked again, as they may still find each other.
+    /// The servers do not form a store that clients can use. A group of several servers is then asked again, as they
+    /// may still be discovering each other.
     fn describe(&self, group: &Group<'_>) -> Result<Shape, Unusable>;
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
-    /// It accepts writes, as every member of a store that votes does.
+    /// The server accepts writes. Every member of a consensus store has this role.
     Primary,
     Replica,
-    /// It has no data, and chooses the primary.
+    /// The server holds no data and chooses the primary, as a Sentinel does.
     Manager,
 }
 
-/// What one server says.
+/// What one server reports about itself.
 #[derive(Debug, Clone)]
 pub struct Answer {
     pub role: Role,
-    /// The addresses of the servers that it works with or is configured to.
+    /// The addresses of the servers that this one works with, or is configured to work with.
     pub peers: Vec<String>,
-    /// The addresses of those with which it shares its data now; `None` if it does not tell.
+    /// The addresses of the servers with which this one currently shares data; `None` if it does not report them.
     pub links: Option<Vec<String>>,
-    /// What its own [`Survey::describe`] needs.
+    /// Protocol-specific data for [`Survey::describe`].
     pub facts: Value,
 }
 
 /// A server that has answered.
 #[derive(Clone)]
 pub struct Server {
-    /// The candidate of its container.
+    /// The candidate store that was recognised in this server's container.
     pub store: Store,
     pub pod: Arc<Pod>,
     pub answer: Answer,
@@ -74,28 +75,28 @@ pub struct Server {
 
 impl Server {
     /// # Errors
-    /// They have another form.
+    /// The facts do not deserialize as `T`.
     pub fn facts<T: DeserializeOwned>(&self) -> Result<T, Unusable> {
         let read = T::deserialize(&self.answer.facts);
         read.map_err(|error| untestable(format!("cannot read the answer of {}: {error}", self.pod.name_any())))
     }
 
-    /// Whether the pod is one of its peers.
+    /// Whether this server lists `pod` among its peers.
     pub fn names(&self, pod: &Pod, services: &[Service]) -> bool {
         self.pod.namespace() == pod.namespace()
             && self.answer.peers.iter().any(|peer| addresses::leads_to(peer, pod, services))
     }
 }
 
-/// Servers that name each other.
+/// Servers that list each other as peers.
 pub struct Group<'a> {
     /// At least one, sorted by role and name.
     pub servers: Vec<&'a Server>,
-    /// Those of their namespace. None selects other servers.
+    /// The Services of the servers' namespace, except those that also select other servers.
     pub services: &'a [Service],
 }
 
-/// What follows from the answers.
+/// The description of a store, as derived from its servers' answers.
 pub struct Shape {
     pub kind: StoreKind,
     pub endpoints: Vec<String>,
@@ -117,7 +118,7 @@ impl<'a> Group<'a> {
         self.with_role(Role::Primary).iter().any(|server| server.store.is_cache())
     }
 
-    /// `host:port` of a Service that leads to these servers and no others; one with a cluster IP if there is any.
+    /// `host:port` of a Service that leads to these servers and no others. Prefers a Service with a cluster IP.
     pub fn service(&self, servers: &[&Server]) -> Option<String> {
         let first = servers.first()?;
         let is_wanted = |pod: &Pod| servers.iter().any(|server| server.pod.name_any() == pod.name_any());
@@ -148,13 +149,15 @@ impl<'a> Group<'a> {
     }
 
     /// # Errors
-    /// The servers say that they are more `members` than they have pods, so writes would reach foreign servers.
+    /// The servers report more `members` than the deployment has pods, so writes would reach servers outside the
+    /// deployment.
     pub fn ensure_deployed(&self, members: usize) -> Result<(), Unusable> {
         let pods = self.servers.len();
         if members > pods { Err(Unusable::Untestable(ForeignMembers { members, pods }.into())) } else { Ok(()) }
     }
 
-    /// A store whose servers vote, and say that they are so many `members`. Each endpoint begins with its pod's name.
+    /// Describes a consensus store whose servers report this number of `members`. Each endpoint begins with its pod's
+    /// name.
     ///
     /// # Errors
     /// Writes would reach servers that the run has not deployed, or clients cannot tell the members apart.
@@ -179,7 +182,8 @@ pub fn untestable(why: impl Into<String>) -> Unusable {
     Unusable::Untestable(Finding::quote(why.into()))
 }
 
-/// Whether a cluster may have stores of which the manifests show nothing.
+/// Whether the cluster may turn out to have stores that the manifests do not show, such as those that an operator
+/// creates.
 pub fn may_appear(deployment: OverlayContract<'_>) -> bool {
     deployment.contract.origin.has_operators
 }

@@ -1,4 +1,4 @@
-//! What a kind of store adds to the agent's commands `fill`, `dump`, `wipe` and `probe` of the test dataset.
+//! Store-specific behavior of the agent's test dataset commands: `fill`, `dump`, `wipe` and `probe`.
 
 use super::members::Members;
 use async_trait::async_trait;
@@ -27,12 +27,13 @@ pub trait TestData: Sync {
         None
     }
 
-    /// Further arguments of an agent's command. The names of the scenario's clients begin with `load`.
+    /// Extra arguments for an agent command. `load` is the prefix of the names of the scenario's clients.
     fn arguments(&self, _command: &str, _load: &str) -> Vec<String> {
         vec![]
     }
 
-    /// What the store lacks right after the dataset was written, so that a comparison would show too little.
+    /// Describes what is missing from the dataset right after it was written, if that would make a later comparison too
+    /// weak.
     fn gap(&self, _filled: &Snapshot) -> Option<String> {
         None
     }
@@ -57,7 +58,7 @@ pub trait TestData: Sync {
         &[]
     }
 
-    /// Whether it has point-in-time recovery, and the agent the command `moment`.
+    /// Whether the store supports point-in-time recovery. If so, the agent has the command `moment` for it.
     fn recovers_to_moment(&self) -> bool {
         false
     }

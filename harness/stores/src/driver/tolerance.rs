@@ -1,4 +1,5 @@
-//! The tolerances that several kinds of stores share. The judge applies them to the faults that have hit a store.
+//! Builds the tolerances (allowed downtime and data loss) that several kinds of stores share. Checks apply them to the
+//! faults that have hit a store.
 
 use gauntlet_core::checks::input::Allowance;
 use gauntlet_core::checks::judge::{Failover, Persistence, Replicas, Share, Tolerance};
@@ -11,14 +12,14 @@ pub const FAILS_OVER_WITHIN: Duration = Duration::from_secs(60);
 /// The default of Sentinel's `down-after-milliseconds`, and of Patroni's `ttl`.
 pub const DETECTS_AFTER: Duration = Duration::from_secs(30);
 
-/// A store in which no member has a copy of another's data.
+/// The tolerance of a store in which no member has a copy of another's data.
 pub fn without_replicas(store: &Store) -> Tolerance {
     let synced_within = super::for_store(store).synced_within().filter(|_| !store.is_cache());
     let persistence = synced_within.map_or(Persistence::Never, Persistence::SyncedWithin);
     Tolerance { persistence, replicas: None, share: None }
 }
 
-/// A store that acknowledges a write once most of so many `voters` have it.
+/// The tolerance of a store that acknowledges a write once a majority of its `voters` have it.
 pub fn with_consensus(deployment: OverlayContract<'_>, store: &Store, voters: u32) -> Tolerance {
     let within =
         deployment.consensus(&store.name.value).map_or(FAILS_OVER_WITHIN, |objective| objective.resume.at_most.0);
@@ -27,11 +28,12 @@ pub fn with_consensus(deployment: OverlayContract<'_>, store: &Store, voters: u3
     Tolerance { replicas: (voters > 1).then_some(replicas), ..without_replicas(store) }
 }
 
-/// A database with one primary. Replicas may lack its last writes, unless the contract promises otherwise.
+/// The tolerance of a database with one primary. Replicas may lack the last writes, unless the contract promises
+/// otherwise.
 pub fn with_primary(deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
     let keeps_all =
         store.durability().map(|promise| Share { allowance: Allowance::NONE, promise: promise.value.clone() });
-    // Where no manager was seen and no operator can be one, the primary must return with all its data.
+    // If no failover manager was seen and no operator could act as one, the primary must return with all its data.
     let is_fixed = store.has_observed_members()
         && deployment.failover(&store.name).is_none()
         && !deployment.contract.origin.has_operators;
@@ -42,7 +44,8 @@ pub fn with_primary(deployment: OverlayContract<'_>, store: &Store) -> Tolerance
     }
 }
 
-/// Replicas that follow a primary. One must take over only if the store has an objective under `failover`.
+/// Describes asynchronous replicas. A replica is required to take over only if the store has an objective under
+/// `failover`.
 pub fn asynchronous(deployment: OverlayContract<'_>, store: &Store, detects_after: Duration) -> Replicas {
     let objective = deployment.failover(&store.name.value);
     let promised = objective.filter(|objective| !objective.is_inferred).map(|objective| objective.budget.at_most.0);

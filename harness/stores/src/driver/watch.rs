@@ -16,12 +16,12 @@ use std::time::Duration;
 /// Longer than the first sync of a small dataset, and than a manager needs to turn a second primary into a replica.
 pub const IN_SYNC_WITHIN: Duration = Duration::from_secs(60);
 
-/// The time in which the Sentinels of a store with this status notice a change, and act on it.
+/// How long the store's Sentinels may take to notice a change and act on it.
 pub fn sentinels_within(status: &Status) -> Duration {
     status.settings.detects_after.unwrap_or_default().saturating_add(IN_SYNC_WITHIN)
 }
 
-/// A wait for a condition that begins now, and may take so long.
+/// Creates a check that `condition` is met `within` the given time from now.
 pub fn expect(check: Check, condition: Condition, within: Duration) -> StatusCheck {
     StatusCheck { check, condition, from_us: now_us(), limit_us: micros(within), samples: vec![] }
 }
@@ -65,7 +65,7 @@ impl<'a> Question<'a> {
         Sample { asked_us, answered_us: now_us(), status }
     }
 
-    /// Adds samples until the condition is decided, at most for the time of `patience`. Records nothing.
+    /// Samples the status until the condition is decided or `patience` has elapsed. Records no result.
     pub async fn wait(self, expected: StatusCheck, patience: Duration) -> StatusCheck {
         let what = format!("evidence that {}", expected.check.title());
         let expected = Mutex::new(expected);
@@ -78,7 +78,7 @@ impl<'a> Question<'a> {
                 State::Met | State::Failed => Ok(()),
             }
         };
-        // The samples show what was missing at the end.
+        // A timeout needs no handling: the last samples show what was still missing.
         let _ = self.members.ctx.poll_until(&what, patience, look).await;
         expected.into_inner()
     }
@@ -89,7 +89,7 @@ impl<'a> Question<'a> {
         record(self.members.ctx, self.wait(expected, patience).await)
     }
 
-    /// Waits until the store is one primary with its replicas, and records a result only if it is not.
+    /// Waits until the store has one primary with all its replicas. Records a result only if that does not happen.
     pub async fn is_replicating(self, promise: &str) -> bool {
         let check = self.check(REPLICAS_IN_SYNC, promise).when(Situation::NoFault);
         self.judge(expect(check, Condition::Replicating, IN_SYNC_WITHIN)).await
@@ -103,14 +103,14 @@ pub fn record(ctx: &InspectionContext, sampled: StatusCheck) -> bool {
     is_met
 }
 
-/// Checks that the replicas of every store with a primary are in sync. Otherwise it is not in its steady state, even
-/// if its pods are ready.
+/// Checks that the replicas of every store with a primary are in sync. Otherwise the store is not in its steady state,
+/// even if its pods are ready.
 ///
 /// # Errors
 /// Such a store has no workload.
 pub async fn check_replication(ctx: &InspectionContext) -> Result<(), Error> {
     let deployment = ctx.overlay_contract();
-    // Without a failover, only members that were seen to follow each other are meant to.
+    // Without a failover objective, replication is expected only of members that were seen to replicate.
     let is_meant = |store: &Store| deployment.failover(&store.name).is_some() || store.has_observed_members();
     for store in replicated::stores(deployment, |election| election != Election::ByMembers) {
         if is_meant(store) && !store.cli.is_empty() {

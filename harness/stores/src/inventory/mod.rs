@@ -1,4 +1,4 @@
-//! Asks a store for its [`Inventory`]. The agent of every kind of store has the command `inventory`.
+//! Asks a store for its [`Inventory`]. The agent has an `inventory` command for every kind of store.
 //!
 //! - [`section`]: the contract's `data`, which says what need not be kept or backed up
 
@@ -42,7 +42,7 @@ async fn ask(ctx: &InspectionContext, store: &Store, words: &[&str], within: Dur
 /// Parses the output of the agent's `inventory`.
 ///
 /// # Errors
-/// It is no inventory.
+/// The output is not a valid inventory.
 pub fn parse(printed: &str) -> Result<Inventory, String> {
     serde_json::from_str(printed).map_err(|error| format!("cannot parse the agent's output: {error}"))
 }

@@ -16,20 +16,20 @@ pub struct DataDeclaration {
     /// The name that a result prints, such as `shop/public.sessions`, `db0/cart:*` or `ORDERS`. `*` stands for any
     /// text, and the name of a database or a stream covers everything in it.
     pub name: String,
-    /// What is not demanded of it.
+    /// Which requirement is waived for this data.
     pub is: Declared,
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
 }
 
-/// What is not demanded of a part of the data.
+/// Which requirement is waived for a part of the data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Declared {
-    /// It is a cache or a queue. It may shrink or vanish during an experiment, and needs no backup.
+    /// The data is a cache or a queue. It may shrink or vanish during an experiment, and needs no backup.
     Transient,
-    /// Backups leave it out on purpose. It still has to outlast every experiment.
+    /// Backups leave the data out on purpose. It must still survive every experiment.
     NotBackedUp,
 }
 
@@ -52,7 +52,7 @@ impl Entry for DataDeclaration {
     }
 }
 
-/// The patterns of the names in a store that are declared as one of these.
+/// The name patterns of a store's data that the contract declares as one of `declared`.
 pub fn patterns(deployment: OverlayContract<'_>, store: &Store, declared: &[Declared]) -> Vec<String> {
     let entries = deployment.entries::<DataDeclaration>();
     let meant = entries.filter(|entry| store.runs_in(&entry.workload) && declared.contains(&entry.is));

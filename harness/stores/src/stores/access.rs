@@ -24,10 +24,10 @@ findings! {
         => format!("clients use TLS with {workload}; whether its callers trust its certificate is not tested");
 }
 
-/// Longer than the agent tries credentials.
+/// Longer than the agent spends on trying credentials.
 const TRIED_WITHIN: Duration = Duration::from_secs(75);
 
-/// Why no credentials suffice, and the best of those that were accepted.
+/// Why none of the credentials are sufficient, and the best credentials that the server did accept.
 struct Refused {
     why: String,
     best: Option<Box<Granted>>,
@@ -39,7 +39,8 @@ impl fmt::Display for Refused {
     }
 }
 
-/// The candidate with its best credentials, and a `cli` that uses them. They may be unable to write: replicas need not.
+/// Returns the candidate with the best working credentials, and with a `cli` that uses them. The credentials may be
+/// read-only, which is enough for a replica.
 pub async fn log_in(ctx: &InspectionContext, candidate: &Store) -> Result<Result<Store, Finding>, Error> {
     let container = candidate.inferred.as_ref().map_or("", |inferred| &inferred.container);
     let mut sources = Sources::read(ctx, candidate, &candidate.workload, container).await?;
@@ -82,7 +83,8 @@ async fn attempt(
     }
 }
 
-/// The store with the first of its driver's commands that works. If none does, the first one will show why.
+/// Sets the store's `cli` to the first of the driver's commands that works. If none works, uses the first, whose error
+/// will later show why.
 async fn with_cli(
     ctx: &InspectionContext,
     candidate: &Store,

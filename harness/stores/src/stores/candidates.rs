@@ -1,4 +1,5 @@
-//! The servers that may run on a cluster: those that the manifests suggest, their managers, and those of operators.
+//! Lists the candidates for stores on a cluster: servers that the manifests suggest, their failover managers, and
+//! servers that operators have created.
 
 use super::section::SECTION;
 use crate::clients::inferred;
@@ -45,7 +46,7 @@ pub(super) fn is_same_protocol(one: &Store, other: &Store) -> bool {
     driver::for_store(one).protocol() == driver::for_store(other).protocol()
 }
 
-/// The model with a store for each candidate, and with their workloads.
+/// The contract, extended with a store and a workload for each candidate.
 pub(super) fn all(ctx: &ResultContext) -> Result<Contract, Error> {
     let planned = ctx.overlay_contract();
     let deployed = Manifest::rendered(ctx.deployed_objects());
@@ -84,7 +85,7 @@ fn add<'a>(
         let entry = unlisted_entry(workload, manifests, &[SECTION]);
         contract.workloads.push(entry.map_err(|problem| Error::harness(problem.to_string()))?);
     }
-    // A client that is pinned to a pod has the name of that pod.
+    // Avoid a name clash: a client that is pinned to a pod is named after that pod.
     if workload.kind == "Pod" {
         candidate.name.value.push_str("-store");
     }
@@ -99,7 +100,7 @@ fn recognised(ctx: &ResultContext, manifests: &Manifests<'_>) -> Result<Vec<Stor
     Ok(contract.stores)
 }
 
-/// The host of the server that a candidate's manifests say to replicate.
+/// The host from which a candidate replicates, according to its manifests.
 pub(super) fn followed_host(ctx: &ResultContext, candidate: &Store) -> Option<String> {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
@@ -107,7 +108,7 @@ pub(super) fn followed_host(ctx: &ResultContext, candidate: &Store) -> Option<St
     Some(host)
 }
 
-/// Names the servers in pods of operators that are no workloads.
+/// Reports servers that run in an operator's transient pods, which belong to no workload.
 pub(super) fn remark_on_transient(ctx: &ResultContext) {
     let namespaces = &ctx.overlay_contract().contract.prerequisites.namespaces;
     let is_server = |pod: &Pod| {
@@ -148,7 +149,7 @@ async fn is_replaced(ctx: &ResultContext, store: &Store) -> Result<bool, Error> 
     Ok(image.is_some_and(|image| has_stub(image, &ctx.overlay_contract().contract.images)))
 }
 
-/// The store as it is recognised with the cluster's Secrets, which may hold the names of its user and its database.
+/// Recognises the store again with the cluster's live Secrets, which may hold its user name and database name.
 async fn with_live_settings(ctx: &ResultContext, planned: &Store) -> Result<Option<Store>, Error> {
     let all = inferred::live_manifests(ctx, planned).await?;
     // During an upgrade, the planned store is that of the next release.
@@ -163,8 +164,8 @@ async fn with_live_settings(ctx: &ResultContext, planned: &Store) -> Result<Opti
     Ok(found.map(|store| Store { name: planned.name.clone(), ..store }))
 }
 
-/// A proxy speaks the protocol too, and may lead to a store that the run has not deployed. In an image without a shell,
-/// the command or the image has to name the server.
+/// Checks that the pod runs a real server. A proxy speaks the same protocol, but may lead to a store that the run has
+/// not deployed. If the image has no shell to list processes with, the command or the image must name the server.
 async fn runs_server(ctx: &ResultContext, pod: &Pod, signs: &Inferred) -> Result<(), String> {
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();

@@ -1,5 +1,5 @@
-//! Finds out which stores a cluster has: the servers of all candidates are asked, those that name each other are
-//! joined, and each store must accept a write. Clients use only those that do.
+//! Finds out which stores a cluster has. Queries the servers of all candidates, groups the servers that list each other
+//! as peers, and tries a write on each group. Clients use only the stores that accept the write.
 
 use super::access::{causes, explained, log_in};
 use super::candidates::{self, ANSWERS_WITHIN, STARTS_WITHIN, is_manager, is_same_protocol};
@@ -40,7 +40,7 @@ findings! {
 /// A store with its default objective.
 type Described = (Store, Option<Redundancy>);
 
-/// The model with the stores as they run.
+/// Returns the contract with the stores that were found running on the cluster.
 pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error>> {
     Box::pin(async move {
         candidates::remark_on_transient(ctx);
@@ -91,7 +91,8 @@ fn are_replicas(ctx: &InspectionContext, group: &[Server], listed: &Store, servi
         && own.is_ok_and(|pods| pods.len() == 1 && joining::follows_another(group, &pods, services))
 }
 
-/// A replica may not say whom it follows.
+/// Treats a read-only store as a replica if another store of its protocol is usable. A replica does not always report
+/// its primary.
 fn or_replica(why: Unusable, store: &Store, usable: &[Store]) -> Unusable {
     let has_primary = usable.iter().any(|other| is_same_protocol(other, store));
     match why {
@@ -116,7 +117,7 @@ async fn services(ctx: &InspectionContext, candidates: &[Store]) -> Result<Vec<S
     Ok(services)
 }
 
-/// The servers that answer, and the candidates of the others.
+/// Queries all servers. Returns the servers that answer, and the candidates whose servers do not.
 async fn survey(
     ctx: &InspectionContext,
     candidates: Vec<Store>,
@@ -183,7 +184,7 @@ async fn logged_in(ctx: &InspectionContext, candidate: Store) -> Result<Result<S
     Ok(Ok(candidate))
 }
 
-/// A candidate for which the manifests show no endpoint is asked at its pods.
+/// If the manifests show no endpoint for a candidate, uses the addresses of its pods.
 fn with_addresses(ctx: &InspectionContext, mut candidate: Store, services: &[Service]) -> Store {
     let is_near = |service: &&Service| service.namespace().as_deref() == namespace(ctx, &candidate);
     let near: Vec<Service> = services.iter().filter(is_near).cloned().collect();
@@ -197,7 +198,8 @@ fn with_addresses(ctx: &InspectionContext, mut candidate: Store, services: &[Ser
     candidate
 }
 
-/// The store that a group of servers is, or why clients cannot use it. `silent` are the candidates without answers.
+/// Describes the store that a group of servers forms, or why clients cannot use it. `silent` are the candidates that
+/// did not answer.
 async fn confirmed(
     ctx: &InspectionContext,
     group: &[Server],
@@ -230,7 +232,8 @@ async fn confirmed(
     })
 }
 
-/// A failover by a manager that is not known would look like the loss of the primary.
+/// Finds a failover manager of this group that did not answer. If it were ignored, its failovers would look like the
+/// loss of the primary.
 fn silent_manager(ctx: &InspectionContext, group: &[Server], silent: &[(Store, Unusable)]) -> Option<Finding> {
     let has = |role: Role| group.iter().any(|server| server.answer.role == role);
     let own = &group.first().filter(|_| has(Role::Replica) && !has(Role::Manager))?.store;
@@ -251,7 +254,7 @@ async fn describe_again(
     joining::describe(&ask_again(ctx, group).await?, services)
 }
 
-/// The servers with their latest answers, and what keeps them apart after they have had time to find each other.
+/// Gives the servers time to discover each other. Returns their latest answers, and any split that remains.
 async fn once_connected(
     ctx: &InspectionContext,
     servers: Vec<Server>,
@@ -268,7 +271,7 @@ async fn once_connected(
         *latest.lock() = now;
         split.map_or(Ok(()), |split| Err(split.finding.to_string()))
     };
-    // The latest answers show what was missing at the end.
+    // A timeout needs no handling: the latest answers show what was still missing.
     let _ = ctx.poll_until("the servers to form one system", STARTS_WITHIN, look).await;
     let servers = latest.into_inner();
     let splits = splits::find(&servers, services, proxies);
@@ -279,7 +282,7 @@ async fn ask_again(ctx: &InspectionContext, servers: &[Server]) -> Result<Vec<Se
     let mut servers = servers.to_vec();
     for Server { store, pod, answer } in &mut servers {
         let members = Members::new(ctx, store).map_err(|error| untestable(error.message))?;
-        // A manager may have labelled it with its role by now.
+        // Reload the pod, since a manager may have labelled it with its role by now.
         if let Some(now) = ctx.view().snapshot().pod(members.namespace(), &pod.name_any()) {
             *pod = now.clone();
         }

@@ -1,4 +1,4 @@
-//! Asks a server what it is through the agent, for stores whose images may have no client.
+//! Asks a server for its role and peers through the agent, for stores whose images may contain no command-line client.
 
 use crate::clients::Client;
 use crate::clients::tool::ToolPod;
@@ -16,7 +16,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 /// What the agent's `describe` prints.
 #[derive(Deserialize)]
 struct Described {
-    /// The error of a connection that ended without an answer. There is nothing else then.
+    /// The error, if the connection ended without an answer. The other fields are then empty.
     closed: Option<String>,
     #[serde(default)]
     is_replica: bool,
@@ -41,7 +41,8 @@ impl From<String> for NoAnswer {
     }
 }
 
-/// The answer of the server in this pod. It is asked by a name if it has one, which its certificate may cover.
+/// Queries the server in this pod. Uses the pod's DNS name if it has one, since the certificate may cover only the
+/// name.
 pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
     let store = members.store;
     let named = store.endpoints.iter().find(|endpoint| members.pod_at(endpoint) == Some(pod.name_any()));
@@ -59,7 +60,7 @@ pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, 
     Ok(Answer { role, links: Some(peers.clone()), peers, facts })
 }
 
-/// What tells the server that answers at this address from all others. `None` if its protocol has no such thing.
+/// A unique id of the server that answers at this address; `None` if the protocol has no such id.
 pub(super) async fn server_id(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<Option<String>, NoAnswer> {
     let described = describe(tool, store, address).await?;
     Ok(described.facts["server_id"].as_str().map(str::to_owned))

@@ -1,4 +1,4 @@
-//! Joins the servers that name each other into stores. Pure.
+//! Groups servers that list each other as peers into stores, without I/O.
 
 use super::candidates::is_same_protocol;
 use crate::driver::survey::{Answer, Group, Role, Server, Shape};
@@ -20,7 +20,7 @@ findings! {
     StoreWithoutService = "store-without-service" => "no Service leads to it";
 }
 
-/// The servers of each store, in the order of their first ones. Managers that name no server are left out.
+/// Groups the servers by store, ordered by each group's first server. Managers that name no server are left out.
 pub(super) fn groups(mut servers: Vec<Server>, services: &[Service]) -> Vec<Vec<Server>> {
     let belong_together = |one: &Server, other: &Server| {
         let are_peers = one.names(&other.pod, services) || other.names(&one.pod, services);
@@ -40,8 +40,9 @@ pub(super) fn groups(mut servers: Vec<Server>, services: &[Service]) -> Vec<Vec<
     groups
 }
 
-/// Adds replicas whose primary has a name in their namespace that leads to none of the `pods` to the only store that
-/// they can have meant. Its scenarios then report that they never attached.
+/// Attaches stray replicas to a store. A replica is stray if its primary's address is in its own namespace but leads to
+/// none of the `pods`. If only one store can be meant, the replica joins that store, whose scenarios then report that
+/// it never attached.
 pub(super) fn with_strays(mut groups: Vec<Vec<Server>>, pods: &[Arc<Pod>], services: &[Service]) -> Vec<Vec<Server>> {
     let is_stray = |server: &Server| {
         let Answer { role, peers, .. } = &server.answer;
@@ -69,14 +70,14 @@ fn is_outside(group: &[Server], pod: &Pod) -> bool {
     group.iter().all(|server| server.pod.name_any() != pod.name_any())
 }
 
-/// Whether they are all replicas of one of the `pods` that has not answered.
+/// Whether all servers in `group` are replicas of one of the `pods` that has not answered.
 pub(super) fn follows_another(group: &[Server], pods: &[Arc<Pod>], services: &[Service]) -> bool {
     let is_followed = |pod: &Pod| is_outside(group, pod) && group.iter().any(|server| server.names(pod, services));
     group.iter().all(|server| server.answer.role != Role::Primary) && pods.iter().any(|pod| is_followed(pod))
 }
 
-/// The Services of the group's namespace through which no write can reach another of the `pods`.
-/// A headless one that selects others still gives names to the members, and only loses its selector.
+/// The Services in the group's namespace through which no write can reach `pods` outside the group. A headless Service
+/// that also selects other pods is kept without its selector, since it still gives the members DNS names.
 pub(super) fn own_services(group: &[Server], pods: &[Arc<Pod>], services: &[Service]) -> Vec<Service> {
     let is_serving = |pod: &Pod| {
         let is_of_job = pod.owner_references().iter().any(|owner| owner.kind == "Job");
@@ -100,7 +101,7 @@ pub(super) fn sorted<'a>(servers: &'a [Server], services: &'a [Service]) -> Grou
     Group { servers, services }
 }
 
-/// The candidate of the first server, with the workloads of the others.
+/// Merges a group into one store: the first server's candidate, plus the workloads of the other servers.
 pub(super) fn joined(group: &Group<'_>) -> Store {
     let mut store = group.first().store.clone();
     let signs = store.inferred.get_or_insert_default();
@@ -131,7 +132,7 @@ pub(super) fn parts<'a>(servers: impl IntoIterator<Item = &'a Server>) -> Vec<Pa
     parts
 }
 
-/// The store that the servers are, with its default objective.
+/// Describes the store that the servers form, with its default objective.
 pub(super) fn describe(servers: &[Server], services: &[Service]) -> Result<(Store, Option<Redundancy>), Unusable> {
     let group = sorted(servers, services);
     let first = group.first();
@@ -170,7 +171,7 @@ mod tests {
         }
     }
 
-    /// The workloads and endpoints of each store, or why it is none.
+    /// The workloads and endpoints of each store, or why the servers form no store.
     fn stores(servers: Vec<Server>) -> Vec<String> {
         let service = |name: &str, selector: Value, ip: &str| -> Service {
             let spec = json!({"selector": selector, "clusterIP": ip, "ports": [{"port": 9, "targetPort": 1}]});

@@ -1,6 +1,6 @@
 //! The kinds of stores, a directory for each with its [driver](crate::driver).
 //!
-//! `confirmation` finds the stores of a cluster, from `candidates` by `joining` their servers.
+//! `candidates` lists the possible servers on a cluster, `joining` groups them, and `confirmation` tests each group.
 //! `proxies` finds the workloads in front of them. `splits` finds servers that should be one store and are not.
 //! [`warnings`] is about servers that look replicated and are not.
 
@@ -33,7 +33,7 @@ use gauntlet_core::contract::store::StoreKind;
 use gauntlet_core::manifests::container::Container;
 use serde::Deserialize;
 
-/// The kind of a store, with what its clients and checks have to know of it.
+/// The kind of a store, with the settings that its clients and checks need.
 #[derive(Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 #[schemars(rename = "StoreKind")]
@@ -44,8 +44,8 @@ enum Kind {
     Redis(redis::Single),
     /// A Redis primary and its replicas in one workload, with Sentinel. `endpoints` lead to the Sentinels.
     RedisSentinel(redis::Sentinel),
-    /// PostgreSQL: one server, or several of which one is the primary. `endpoints` then lead to that one, whichever it
-    /// is.
+    /// PostgreSQL: one server, or several of which one is the primary. `endpoints` must then lead to the current
+    /// primary.
     Postgres(postgres::Postgres),
     /// NATS servers with JetStream.
     NatsJetstream(nats::JetStream),

@@ -34,10 +34,12 @@ findings! {
         => "{finding}";
 }
 
-/// Settings with which a proxy may also close the connections of a client that lacks TLS or the right address.
+/// Words in a proxy's settings that suggest that it may deliberately reject a client without TLS or from the wrong
+/// address.
 const CHOOSY: [&str; 4] = ["ssl", "tls", "reject", "rbac"];
 
-/// A proxy that chooses among two servers at random is seen to reach both, except in 0.2 % of the runs.
+/// With this many connections, a proxy that chooses randomly between two servers is seen to reach both in 99.8 % of
+/// runs.
 const CONNECTIONS: usize = 10;
 
 /// A port of a proxy at which only primaries have answered.
@@ -119,8 +121,8 @@ fn check(ctx: &InspectionContext, proxy: &Proxy) -> Check {
         .about(Subject::client(&proxy.service))
 }
 
-/// The result for a proxy whose ports all gave these `answers` in place of a server's. It is only a warning if the
-/// proxy may serve other clients, since a connection pooler can have users and databases of its own.
+/// The result for a proxy at whose ports no server answered; `answers` has what happened instead. The result is only a
+/// warning if the proxy may serve other clients, since a connection pooler can have its own users and databases.
 fn unreached(check: &Check, store: &Store, workload: &str, settings: &str, answers: &[NoAnswer]) -> CheckResult {
     let is_choosy = CHOOSY.iter().any(|word| settings.to_lowercase().contains(word));
     let is_certain = answers.iter().all(|answer| answer.is_closed) && !settings.is_empty() && !is_choosy;
@@ -133,8 +135,8 @@ fn unreached(check: &Check, store: &Store, workload: &str, settings: &str, answe
     }
 }
 
-/// Those ports of one workload at which only these primaries answer, with the credentials of `store`.
-/// If no server answers at any port, the inner error has what each one answered instead.
+/// Finds the ports of one workload at which only these primaries answer, using the credentials of `store`. If no server
+/// answers at any port, the inner error says what happened at each port.
 async fn ask(
     ctx: &InspectionContext,
     store: &Store,

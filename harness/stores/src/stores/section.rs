@@ -51,7 +51,7 @@ fn validate(validation: &mut Validation<'_>) {
     }
 }
 
-/// The store's workload must have a fitting number of replicas in each of its overlays.
+/// The store's workload must have a replica count that is valid for the store's kind, in each overlay.
 fn sizes(store: &Store, validation: &mut Validation<'_>) {
     let contract = validation.contract;
     let deployments =

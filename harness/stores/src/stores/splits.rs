@@ -1,8 +1,8 @@
-//! Finds servers that clients take for one store, and that do not form one. Pure.
+//! Finds servers that clients treat as one store, but that are not connected to each other. Does no I/O.
 //!
 //! Servers that accept writes must be connected, directly or through others, if one Service or proxy balances over
 //! them, or if one is configured to join the other. Otherwise a client misses what another has written. Replicas are
-//! judged by the [status](gauntlet_core::status) of their store.
+//! checked through the [status](gauntlet_core::status) of their store.
 
 use super::proxies::Reached;
 use crate::driver::addresses;
@@ -59,7 +59,8 @@ pub(super) fn find(servers: &[Server], services: &[Service], proxies: &[Reached]
     meant.filter_map(|(service, members)| split(service, &members, servers, services)).collect()
 }
 
-/// Whether one client may reach any of its pods. Clients of a headless Service choose for themselves, as for shards.
+/// Whether the Service balances a client over all its pods. Clients of a headless Service choose a pod themselves, for
+/// example to select a shard.
 fn balances(service: &Service) -> bool {
     let Some(spec) = &service.spec else { return false };
     !addresses::is_headless(service)
@@ -67,7 +68,7 @@ fn balances(service: &Service) -> bool {
         && spec.session_affinity.as_deref() != Some("ClientIP")
 }
 
-/// `None` if the members are connected, or one of them does not tell.
+/// Describes how the members are split; `None` if they are connected, or if one does not report its connections.
 fn split(service: Option<String>, members: &[&Server], all: &[Server], services: &[Service]) -> Option<Split> {
     let first = members.first()?;
     let members: Vec<&Server> =
@@ -91,7 +92,7 @@ fn split(service: Option<String>, members: &[&Server], all: &[Server], services:
     Some(Split { pods, finding: SeparateSystems { service, links }.into() })
 }
 
-/// The other servers with which one has a connection, whichever side reports it.
+/// The servers that are connected to `server`, whichever side reports the connection.
 fn linked<'a>(server: &Server, all: &'a [Server], services: &[Service]) -> Vec<&'a Server> {
     let reports = |one: &Server, other: &Server| {
         let mut links = one.answer.links.iter().flatten();
@@ -110,7 +111,8 @@ mod tests {
     use serde_json::{Value, from_value, json};
     use std::sync::Arc;
 
-    /// `peers` and `links` have a digit for each pod that is meant. A link `?` is unknown.
+    /// Builds a server. `peers` and `links` list pods by their numbers, one digit each. `?` means that the links are
+    /// unknown.
     fn server(number: usize, (role, peers, links): (Role, &str, &str)) -> Server {
         let name = format!("db-{number}");
         let pod = json!({"metadata": {"name": name, "uid": name, "namespace": "n", "labels": {"app": "db"}}});

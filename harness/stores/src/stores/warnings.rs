@@ -1,5 +1,6 @@
-//! Reports servers that look like a store with replicas, and have none. That is a warning if the manifests may be meant
-//! to make a copy, or shards of a cache. It is a failure for a server that is both set up and named as a replica.
+//! Reports servers that look like a store with replicas, but do not replicate. This is a warning if the manifests may
+//! be meant as a one-time copy or as shards of a cache. It is a failure if a server is both configured and named as a
+//! replica.
 
 use super::{candidates, redis};
 use crate::clients::inferred;
@@ -20,12 +21,13 @@ findings! {
         => format!("{store} has primaries without a replica, whose keys are away whenever their pod is");
 }
 
-/// The words by which the name of a workload calls it a replica.
+/// Words that mark a workload's name as that of a replica.
 const REPLICA_WORDS: [&str; 7] = ["replica", "slave", "standby", "follower", "secondary", "read", "readonly"];
 /// The commands that end replication on purpose.
 const PROMOTION: &str = r"(?i:(?:replicaof|slaveof) no one)|pg_promote|pg_ctl\b.*\bpromote";
 
-/// The host that the manifests of a store's primary say to follow, if it leads only to pods outside of that store.
+/// The host from which the store's primary should replicate according to its manifests, if that host leads only to pods
+/// outside the store.
 pub(super) fn stated_primary(ctx: &InspectionContext, store: &Store, services: &[Service]) -> Option<String> {
     let host = candidates::followed_host(ctx, store)?;
     let is_meant = |pod: &Pod| addresses::leads_to(&host, pod, services);
@@ -68,7 +70,8 @@ fn must_replicate(ctx: &InspectionContext, store: &Store) -> bool {
     !is_managed && !is_promoted && primary.is_some_and(|host| is_named_as_replica(&store.workload.value, host))
 }
 
-/// A word that the host of the primary has too belongs to the name of the application.
+/// Whether the workload's name contains a word such as `replica`. A word that also occurs in the primary's host name is
+/// ignored, since it is part of the application's name.
 fn is_named_as_replica(workload: &str, primary: &str) -> bool {
     let has = |name: &str, word: &str| name.split(['-', '.']).any(|part| part.trim_end_matches('s') == word);
     REPLICA_WORDS.into_iter().any(|word| has(workload, word) && !has(primary, word))

@@ -15,14 +15,15 @@ findings! {
     pub VolumeMoved { node: String } = "volume-moved" => format!("a pod took the volume to another node, {node}");
 }
 
-/// The scheduler's reason for a node that a volume is not on, in its two wordings.
+/// The two wordings with which the scheduler rejects a node because the pod's volume is on another node.
 const CONFLICTS: [&str; 2] = ["volume node affinity conflict", "PersistentVolume's node affinity"];
 
 pub fn class(pvc: &PersistentVolumeClaim) -> Option<&str> {
     pvc.spec.as_ref()?.storage_class_name.as_deref()
 }
 
-/// `Ok(true)` if the pod has a node, `Ok(false)` if its volume keeps it from one. The error is any other state.
+/// `Ok(true)` if the pod is scheduled, `Ok(false)` if its volume's node affinity prevents that. Any other state is an
+/// error.
 pub fn is_scheduled(pod: &Pod) -> Result<bool, String> {
     if pod.spec.as_ref().is_some_and(|spec| spec.node_name.is_some()) {
         return Ok(true);

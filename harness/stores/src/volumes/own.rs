@@ -53,8 +53,8 @@ impl<'a> OwnVolumes<'a> {
         self.apply("PersistentVolumeClaim", name, spec).await
     }
 
-    /// Starts a pod on a node that records in the note `lost` what its disk loses in a power loss. The note exists once
-    /// the container has restarted.
+    /// Starts a pod on `node` that measures what its disk loses in a power loss. The pod writes the result to the file
+    /// `lost` after its container has restarted.
     pub async fn unsynced(&self, name: &str, pvc: &str, node: &str) -> Result<(), Error> {
         let mut container = agent_pod::container(CONTAINER, self.ctx.cluster().agent_image());
         container["args"] = json!(["unsynced", MOUNT]);
@@ -96,7 +96,7 @@ impl<'a> OwnVolumes<'a> {
         snapshot.pod(&self.namespace, name).cloned()
     }
 
-    /// Reads a note from a pod's volume; `None` if the pod cannot read it.
+    /// Reads a marker file from a pod's volume; `None` if the pod cannot read it.
     pub async fn read(&self, pod: &str, note: &str) -> Result<Option<String>, Error> {
         let command = ["/gauntlet", "agent", "dataset", "read-note", MOUNT, note];
         let output = exec::exec_read_only(self.ctx.access(), self.place(pod), &command, ANSWERS_WITHIN).await?;

@@ -1,4 +1,4 @@
-//! Parses and evaluates the status that etcd members report about themselves and their leader. Pure.
+//! Parses and evaluates the status that etcd members report about themselves and their leader. Does no I/O.
 
 use gauntlet_core::status::{self, Group, Health, Position, Role};
 use serde::Deserialize;
@@ -22,7 +22,7 @@ struct Member {
     id: String,
     #[serde(default)]
     leader: String,
-    /// The last revision that it has.
+    /// The member's latest revision.
     #[serde(default)]
     revision: u64,
     #[serde(default)]
@@ -30,13 +30,13 @@ struct Member {
 }
 
 impl Member {
-    /// The name of its pod, which its endpoint begins with.
+    /// The name of the member's pod, which is the first part of its endpoint.
     fn pod(&self) -> &str {
         let address = self.endpoint.rsplit("//").next().unwrap_or_default();
         address.split(['.', ':']).next().unwrap_or_default()
     }
 
-    /// Its role and health, given the leader that a majority follows.
+    /// The member's role and health, given the leader that a majority follows.
     fn beside(&self, elected: Option<&Self>) -> status::Member {
         let health =
             match (&self.error, elected.filter(|leader| leader.cluster == self.cluster && leader.id == self.leader)) {
@@ -71,7 +71,7 @@ impl EtcdStatus {
     /// The pod of the leader that all `members` follow.
     ///
     /// # Errors
-    /// Why they are not one cluster with a leader.
+    /// The members do not form one cluster with one leader.
     pub fn leader(&self, members: u32) -> Result<String, String> {
         if let Some((member, why)) = self.members.iter().find_map(|member| Some((member, member.error.as_ref()?))) {
             return Err(format!("{} does not answer: {why}", member.pod()));
@@ -91,7 +91,7 @@ impl EtcdStatus {
         leader.map(|leader| leader.pod().to_owned()).ok_or_else(|| "they follow no common leader".to_owned())
     }
 
-    /// The members as one group, which must have so many.
+    /// The members as one group, whose expected number of members is `size`.
     pub fn group(&self, size: u32) -> Group {
         let leader = self.elected();
         let elected = self.members.iter().find(|member| Some(member.pod()) == leader.as_deref());

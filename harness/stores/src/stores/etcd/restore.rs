@@ -1,4 +1,4 @@
-//! Restores snapshots of etcd. Its images have no shell.
+//! Restores snapshots of etcd. The etcd images have no shell.
 
 use crate::driver::restore::{Contents, Dump, EmptyServer, Files, Image, NotRestored, Restores};
 use async_trait::async_trait;
@@ -19,7 +19,7 @@ impl Restores for Snapshots {
         &["/member/snap/db"]
     }
 
-    /// A proxy that nobody calls: no other program of the image just waits.
+    /// Keeps the container running as an unused proxy, since the image has no program that only waits.
     fn container(&self) -> Value {
         json!({"command": ["etcd", "gateway", "start"]})
     }
@@ -29,13 +29,14 @@ impl Restores for Snapshots {
     }
 
     async fn restore(&self, server: &dyn EmptyServer) -> Result<Contents, NotRestored> {
-        // `etcdutl` came with 3.5, and `etcdctl` restores up to that release.
+        // `etcdutl` was added in etcd 3.5. Earlier releases restore with `etcdctl`.
         let is_new = server.run(Image::Store, &["etcdutl", "version"]).await.is_ok();
         let program = if is_new { "etcdutl" } else { "etcdctl" };
         let restore = [program, "snapshot", "restore", "/work/dump/db", "--data-dir=/work/data"];
         match server.run(Image::Store, &restore).await {
             Err(NotRestored::Unknown(why)) if why.contains("expected sha256") => return Err(NotRestored::Damaged(why)),
-            // A copy of a member's own file has no checksum (etcd, "Disaster recovery"). Nor has a truncated snapshot.
+            // A copy of a member's own file has no checksum (etcd, "Disaster recovery"). A truncated snapshot has none
+            // either.
             Err(NotRestored::Unknown(why)) if why.contains("missing hash") => {
                 let unchecked = [&restore[..], &["--skip-hash-check"]].concat();
                 server.run(Image::Store, &unchecked).await.map_err(|_| NotRestored::Damaged(why))?;

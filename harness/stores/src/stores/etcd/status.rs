@@ -25,8 +25,8 @@ findings! {
 /// (etcd, `Tuning`).
 const SLOWEST_ELECTION: Duration = Duration::from_secs(2);
 
-/// If the contract promises no times: two elections, and time for requests in flight. After the loss of the quorum,
-/// members have to start first.
+/// The default if the contract promises no times: two elections, plus time for requests in flight. After a loss of
+/// quorum, members also need time to start.
 const USUAL: Budget = Budget { resume: Duration::from_secs(10), restore: Duration::from_secs(40) };
 
 #[async_trait]

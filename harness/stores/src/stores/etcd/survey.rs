@@ -1,4 +1,4 @@
-//! What the members of an etcd say of their cluster.
+//! Describes an etcd cluster from what its members report.
 
 use super::Etcd;
 use crate::driver::survey::{Answer, Group, Shape, Survey};
@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 #[derive(Deserialize)]
 struct Facts {
-    /// Those that have started at some time.
+    /// The number of members that have ever started.
     members: usize,
 }
 
@@ -22,7 +22,8 @@ impl Survey for Etcd {
     }
 
     fn describe(&self, group: &Group<'_>) -> Result<Shape, Unusable> {
-        // Pods that are separate clusters remain one store, for `etcd.member-loss` to report.
+        // Pods that form separate clusters are still treated as one store, so that `etcd.member-loss` reports the
+        // split.
         group.voting(bind(Self), group.first().facts::<Facts>()?.members)
     }
 }

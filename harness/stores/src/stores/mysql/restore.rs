@@ -4,7 +4,7 @@ use super::Mysql;
 use crate::driver::restore::{Contents, Databases, Dump, EmptyServer, Files, Image, NotRestored, Restores, opens_with};
 use async_trait::async_trait;
 
-/// The last two are those of dumps without comments.
+/// How a dump begins. The last two entries match dumps that were written without comments.
 const OPENINGS: &[&str] = &["-- MySQL dump", "-- MariaDB dump", "/*!40101 SET @", "/*M!999999"];
 
 #[async_trait]

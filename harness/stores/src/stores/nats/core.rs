@@ -20,7 +20,7 @@ pub struct CoreNats {
     pub servers: usize,
 }
 
-/// Only the answers of its servers tell it from JetStream, so they are asked in the same way.
+/// Core NATS is surveyed like JetStream, since only the servers' answers tell the two apart.
 static SURVEY: JetStream =
     JetStream { servers: 1, stream_replicas: 1, streams: vec![], sync_interval: None, misnamed: vec![] };
 
@@ -68,7 +68,7 @@ impl Driver for CoreNats {
         None
     }
 
-    /// Any server can stand in for another at once.
+    /// Any server can replace another immediately.
     fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
         let spare = tolerance::members(deployment, store).saturating_sub(1) as usize;
         let failover = Failover { spare, within: Duration::ZERO };

@@ -38,7 +38,7 @@ pub struct JetStream {
     /// is assumed.
     #[serde(default)]
     sync_interval: Option<String>,
-    /// The servers of an inferred one whose certificates, unlike those of the others, are for another name.
+    /// For an inferred store: the servers whose certificates do not cover their names, although the other servers' do.
     #[serde(skip)]
     misnamed: Vec<NameNotCovered>,
 }

@@ -37,11 +37,12 @@ fn streams_directory(store_dir: &str) -> String {
     format!("{}/jetstream", store_dir.trim_end_matches('/'))
 }
 
-/// For how long a server hands its clients over, which includes `lame_duck_grace_period`. SIGTERM ends it at once.
+/// How long a server in lame duck mode takes to hand over its clients, including `lame_duck_grace_period`. SIGTERM
+/// stops the server immediately, without this mode.
 fn lame_duck(server: &Container<'_>, stated: &Stated) -> Option<Duration> {
     let lifecycle = server.spec["lifecycle"].to_string();
     let is_asked = ["ldm", "USR2"].iter().any(|signal| lifecycle.contains(signal));
-    // The default holds unless a file in a Secret has the setting.
+    // The default applies unless a file in a Secret has the setting.
     let elsewhere = server.option("lame_duck_duration").and_then(|setting| setting.text);
     let time = stated.value("lame_duck_duration").or(elsewhere.as_deref()).unwrap_or("2m");
     HumanDuration::parse(time).map(|duration| duration.0).filter(|_| is_asked)

@@ -1,5 +1,5 @@
-//! Reads what the client of JetStream reports of the servers, and of each stream and consumer as its leader sees it.
-//! Pure.
+//! Parses the JetStream client's report on the servers, and on each stream and consumer as seen by its leader. Does no
+//! I/O.
 
 use gauntlet_core::certificate_names::NameNotCovered;
 use gauntlet_core::status::{Group, Health, Holds, Member, Role};
@@ -20,7 +20,7 @@ pub struct Peers {
 pub struct Server {
     pub endpoint: String,
     pub name: Option<String>,
-    /// The names in its certificate, in rustls's format. Set only if the endpoint's name is not among them.
+    /// The names in the server's certificate, in rustls's format. Set only if the endpoint's name is not among them.
     #[serde(default)]
     other_names: Option<Vec<String>>,
 }
@@ -48,10 +48,10 @@ pub struct Stream {
 #[derive(Debug, Clone, Deserialize)]
 pub struct RaftGroup {
     pub name: String,
-    /// The configured number. For a consumer, 0 means that of its stream.
+    /// The configured number of replicas. For a consumer, 0 means as many as its stream has.
     #[serde(default)]
     pub replicas: usize,
-    /// A server that is in no cluster reports none.
+    /// The leader and replicas; `None` on a server that is not in a cluster.
     group: Option<Leadership>,
     error: Option<String>,
 }
@@ -94,7 +94,7 @@ impl Peers {
         servers.map(|(server, names)| NameNotCovered::new(server.pod(), server.host(), names)).collect()
     }
 
-    /// The group of a stream, which `holds` this, and those of its consumers.
+    /// The Raft groups of a stream and of its consumers. `holds` says what the stream contains.
     pub fn groups(&self, stream: &Stream, holds: Holds) -> Vec<Group> {
         let Stream { own, consumers } = stream;
         let of_consumer = |consumer: &RaftGroup| Group {

@@ -10,7 +10,8 @@ use serde_json::json;
 pub(super) const SIGNS: ServerSignature =
     ServerSignature { programs: &["nats-server"], names: &["nats"], probes: &[], port: 4222 };
 
-/// Without JetStream, NATS stores nothing. A cluster of it still has to deliver messages between its servers.
+/// Without JetStream, NATS stores nothing. A cluster without JetStream still has to deliver messages between its
+/// servers.
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     let mut candidate = voting(server, SIGNS.candidate(server)?);
     let settings = Settings::from_workload(server.manifests, server.workload);
@@ -31,7 +32,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     if settings.is_jetstream() || server.mentions("jetstream") {
         return Some(candidate);
     }
-    // Its settings may be in the image, or in a Secret that only the cluster has.
+    // The JetStream settings may be in the image, or in a Secret that exists only on the cluster.
     candidate.obstacle = Some("the manifests do not show that it has JetStream".to_owned());
     (!candidate.inferred.is_cache || servers > 1 || server.mentions("routes")).then_some(candidate)
 }

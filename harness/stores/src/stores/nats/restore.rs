@@ -10,7 +10,7 @@ const URL: &str = "nats://127.0.0.1:4222";
 /// The magic bytes of an S2 stream.
 const MAGIC: &[u8] = b"\xff\x06\x00\x00S2sTwO";
 
-/// What a server says of an archive that it cannot read.
+/// Words in a server's error that mean that the archive is damaged.
 const DAMAGE: [&str; 4] = ["EOF", "corrupt", "checksum", "crc"];
 
 pub struct Snapshots;
@@ -59,7 +59,7 @@ impl Restores for Snapshots {
     }
 }
 
-/// The settings and the state of a stream, which lie beside its archive.
+/// Parses the file beside a stream's archive that has the stream's configuration and state.
 fn description(bytes: &[u8]) -> Option<Value> {
     serde_json::from_slice(bytes)
         .ok()

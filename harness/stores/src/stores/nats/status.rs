@@ -22,10 +22,10 @@ findings! {
 /// The slowest election: followers become candidates 4 to 9 s after the last heartbeat (nats-server, `raft.go`).
 const SLOWEST_ELECTION: Duration = Duration::from_secs(9);
 
-/// If the contract promises no times: those that `gauntlet init` proposes.
+/// The default if the contract promises no times. `gauntlet init` proposes the same values.
 const USUAL: Budget = Budget { resume: Duration::from_secs(24), restore: Duration::from_secs(40) };
 
-/// The streams of Gauntlet's clients begin with this.
+/// The name prefix of the streams that Gauntlet's clients create.
 const OF_TESTS: &str = "GAUNTLET_";
 
 #[async_trait]
@@ -58,7 +58,7 @@ impl Replicated for JetStream {
 }
 
 impl JetStream {
-    /// The streams of earlier clients are left out.
+    /// Builds the status from `peers`, leaving out the streams of earlier clients.
     fn status_of(&self, peers: &Peers, test_stream: &str, pods: Vec<String>) -> Status {
         let mut groups = vec![servers(peers)];
         for stream in &peers.streams {
@@ -83,7 +83,8 @@ impl JetStream {
         }
     }
 
-    /// That of the cluster, or of the smallest stream that can spare a replica: a PDB does not know where those are.
+    /// The quorum of the cluster, or of the smallest stream that can spare a replica. A PDB must protect the latter,
+    /// since it does not know which pods hold that stream's replicas.
     fn quorum(&self, pods: Vec<String>, groups: &[Group]) -> Quorum {
         let servers = self.servers as usize;
         let of_cluster = Quorum::from_majority(pods, servers, "a majority has to elect a leader");

@@ -1,4 +1,4 @@
-//! What NATS servers say of themselves to a client, and on their monitoring port if they have one.
+//! Describes NATS from what its servers report to a client, and on their monitoring port if they have one.
 
 use super::JetStream;
 use super::core::CoreNats;
@@ -29,13 +29,13 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 #[derive(Deserialize)]
 struct Facts {
     has_jetstream: bool,
-    /// Whether it has a certificate for its pod or its Service.
+    /// Whether the server's certificate covers the name of its pod or its Service.
     #[serde(default)]
     is_named: bool,
-    /// The names in a certificate that is for neither.
+    /// The names in the certificate, if it covers neither the pod nor the Service.
     other_names: Option<Vec<String>>,
     cluster: Option<String>,
-    /// The number of servers to which it has a route.
+    /// The number of other servers to which this server has a route.
     #[serde(default)]
     routes: usize,
     sync_interval: Option<String>,
@@ -75,7 +75,8 @@ impl Survey for JetStream {
     }
 }
 
-/// One server has no peer to lose, and the requests to its Service already publish and receive.
+/// Describes a NATS cluster without JetStream. A single server is not treated as a store: it has no peer to lose, and
+/// the requests to its Service already test publishing and receiving.
 fn without_jetstream(group: &Group<'_>, first: &Facts) -> Result<Shape, Unusable> {
     let pods = group.servers.len();
     if pods == 1 {
@@ -85,7 +86,8 @@ fn without_jetstream(group: &Group<'_>, first: &Facts) -> Result<Shape, Unusable
     Ok(Shape { kind: bind(CoreNats { servers: pods }), endpoints: group.endpoints(&group.servers), redundancy: None })
 }
 
-/// The servers whose certificates lack their names. If all do, clients may know them by a name that is not known here.
+/// The servers whose certificates do not cover their names. Empty if that is true of all servers, since clients then
+/// probably use a name that Gauntlet does not know.
 fn misnamed(group: &Group<'_>, all: &[Facts]) -> Vec<NameNotCovered> {
     let servers = group.servers.iter().zip(all).filter(|_| all.iter().any(|facts| facts.is_named));
     let found = servers.filter_map(|(server, facts)| {
@@ -95,7 +97,7 @@ fn misnamed(group: &Group<'_>, all: &[Facts]) -> Vec<NameNotCovered> {
     found.collect()
 }
 
-/// `None` if the server has no monitoring port with plain HTTP.
+/// Fetches `path` from the monitoring port; `None` if the server has no such port with plain HTTP.
 async fn monitored(members: Members<'_>, pod: &Pod, path: &str) -> Option<Value> {
     let named = members.workload.ports.iter().find(|port| port.name.contains("monitor"));
     let number = named.map_or(MONITOR, |port| port.port.value);

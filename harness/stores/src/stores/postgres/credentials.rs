@@ -38,7 +38,7 @@ impl CredentialRules for Postgres {
         pairs.map(complete).into()
     }
 
-    /// The superuser comes first, since it sees all of replication.
+    /// The superuser comes first, since only it can see the full replication status.
     fn cli(&self, _: &Credentials, port: u16) -> Option<CliScripts> {
         let of_superuser = "${POSTGRES_POSTGRES_PASSWORD:-${POSTGRESQL_POSTGRES_PASSWORD:-$password}}";
         let ways = [

@@ -32,7 +32,7 @@ use gauntlet_core::manifests::container::Container;
 use serde::Deserialize;
 use serde_json::json;
 
-/// Connection poolers. They have the port and the variables of a server, and are none.
+/// Connection poolers. They have the same port and variables as a server, but must not be mistaken for one.
 const POOLERS: &[&str] = &["pgbouncer", "pgpool", "pgcat", "odyssey"];
 
 /// A PostgreSQL database.

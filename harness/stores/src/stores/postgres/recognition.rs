@@ -15,7 +15,7 @@ pub(super) const SIGNS: ServerSignature = ServerSignature {
     port: 5432,
 };
 
-/// The variables of the official image, and of those of Bitnami, Red Hat, Patroni and Spilo.
+/// The variables that name the user, in the official image and in the Bitnami, Red Hat, Patroni and Spilo images.
 const USERS: &[&str] =
     &["POSTGRES_USER", "POSTGRESQL_USERNAME", "POSTGRESQL_USER", "PATRONI_SUPERUSER_USERNAME", "PGUSER_SUPERUSER"];
 const PASSWORDS: &[&str] =
@@ -45,7 +45,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     Some(candidate)
 }
 
-/// The usual limits: longer than Patroni's default 30 s lease plus its next check.
+/// The default failover objective, which allows longer than Patroni's default 30 s lease plus its next check.
 pub(super) fn managed_failover(may_lose: bool) -> Redundancy {
     recognition::failover(json!({"atMost": "60s"}), may_lose.into(), "2m")
 }

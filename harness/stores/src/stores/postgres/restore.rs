@@ -63,7 +63,7 @@ impl Restores for Postgres {
     }
 }
 
-/// Removes the files of a directory, and returns them in another one.
+/// Removes the files below `directory` from `files`, and returns them with paths below `into`.
 fn take(files: &mut Files, directory: &str, into: &str) -> Files {
     let (taken, rest): (Files, Files) =
         std::mem::take(files).into_iter().partition(|(path, _)| path.starts_with(directory));

@@ -13,7 +13,7 @@ const PSQL: [&str; 5] = ["psql", "-U", "postgres", "-d", "postgres"];
 pub struct Servers<'a>(pub Members<'a>);
 
 impl Servers<'_> {
-    /// Replicas have the users of their primary, whose `cli` is tried if their own fails.
+    /// Runs `sql` in a pod. If a replica's own `cli` fails, tries the primary's, since replicas have the same users.
     ///
     /// # Errors
     /// The query failed.

@@ -19,7 +19,7 @@ findings! {
     IndependentServers = "independent-servers" => "each of its servers is a primary with data of its own";
 }
 
-/// Prints the lines of `survey.sh`. Only privileged users see whom a standby follows.
+/// Prints the same lines as `survey.sh`. Only privileged users can see which server a standby follows.
 const QUERY: &str = r"SELECT 'standby' WHERE pg_is_in_recovery()
     UNION ALL SELECT 'follows ' || substring(setting from '\mhost=''?([^ '']+)') FROM pg_settings
     WHERE name = 'primary_conninfo'";
@@ -36,8 +36,8 @@ pub struct PostgresSurvey;
 
 #[async_trait]
 impl Survey for PostgresSurvey {
-    /// The container of a standby may have no credentials, and an image no shell. A server of which neither way tells
-    /// anything counts as a primary, and then has to accept a write.
+    /// Tries both a query and a script, since a standby's container may have no credentials, and an image may have no
+    /// shell. If neither works, the server is assumed to be a primary, and must then accept a write.
     async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
         let name = pod.name_any();
         let said = Servers(members).query(&name, QUERY).await;
@@ -69,7 +69,7 @@ impl Survey for PostgresSurvey {
     }
 }
 
-/// A standby that does not tell whom it follows may have that in a variable.
+/// Parses the survey's output. If a standby does not report its primary, the pod's variables may name it.
 fn answer(printed: &str, pod: &Pod) -> Answer {
     let has = |word: &str| printed.lines().any(|line| line == word);
     let facts = json!({"has_manager": has("manager")});
@@ -88,8 +88,8 @@ fn answer(printed: &str, pod: &Pod) -> Answer {
     Answer { role: Role::Replica, peers, links: None, facts }
 }
 
-/// The address that leads to whichever server is the primary. For one workload of Patroni the manifests show it, with
-/// the pooler in front of it.
+/// The address that always leads to the current primary. For a single Patroni workload, the manifests show this
+/// address, including any pooler in front of it.
 fn following_primary(group: &Group<'_>) -> Option<String> {
     let store = &group.first().store;
     let has_siblings = group.servers.iter().skip(1).any(|server| server.store.name.value == store.name.value);

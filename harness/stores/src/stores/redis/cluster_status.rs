@@ -64,7 +64,7 @@ impl Cluster {
         values
     }
 
-    /// An inferred cluster has told its node timeout before, unless `CONFIG` is disabled.
+    /// For an inferred cluster, the survey has already read the node timeout, unless `CONFIG` is disabled.
     async fn live_settings(&self, members: Members<'_>, primary: Option<&String>) -> Settings {
         let live = match primary.filter(|_| !members.store.is_inferred()) {
             Some(pod) => Nodes(members).setting(pod, NODE_TIMEOUT).await,
@@ -123,7 +123,7 @@ fn from_answers(answers: &[Answer], size: usize, pod_of: impl Fn(&Node) -> Optio
     let mut primaries: Vec<&Node> = view.primaries().collect();
     primaries.sort_by_key(|primary| &primary.slots);
     let shard = |primary: &Node| {
-        // A shard is known by its first slot, which outlasts a failover.
+        // A shard is identified by its first slot, which stays the same in a failover.
         let slot = primary.slots.first().map_or(0, |(from, _)| *from);
         let elected = topology::elected(&views, &primary.slots).and_then(|id| pod_of(view.node(&id)?));
         let hosts = std::iter::once(primary.address.clone()).chain(primary.hostname.clone()).collect();
@@ -145,8 +145,8 @@ fn from_answers(answers: &[Answer], size: usize, pod_of: impl Fn(&Node) -> Optio
     }
 }
 
-/// The `nodes` that most members count to the shard, and those that accept its writes by their own view. A failing node
-/// without a pod is the leftover of one that was replaced.
+/// The members of a shard: the `nodes` that the majority view assigns to it, plus any node that believes it owns the
+/// shard's slots. A failing node without a pod is a leftover entry for a node that was replaced.
 fn members_of_shard<'a>(
     slot: u16,
     nodes: impl Iterator<Item = &'a Node>,

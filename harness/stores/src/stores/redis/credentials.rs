@@ -29,7 +29,7 @@ impl CredentialRules for Rules {
         found
     }
 
-    /// A name without a password may be a user that takes any.
+    /// A name without a password may be a `nopass` user, which accepts any password.
     fn completed(&self, credentials: Credentials) -> Vec<Credentials> {
         let password = credentials.password.clone().or_else(|| credentials.user.as_ref().map(|_| "any".to_owned()));
         vec![Credentials { password, database: None, ..credentials }]
@@ -52,7 +52,7 @@ impl CredentialRules for Rules {
     }
 }
 
-/// A line of a configuration, of a script that writes one, or a command line.
+/// Extracts credentials from one line of a configuration file, of a script that writes one, or of a command.
 fn add_line(line: &str, found: &mut Candidates) {
     let line = line.replace(r"\n", " ");
     let words: Vec<&str> = line.split_whitespace().map(|word| word.trim_matches(['"', '\'', '\\', ';'])).collect();
@@ -83,7 +83,7 @@ fn add_line(line: &str, found: &mut Candidates) {
     }
 }
 
-/// A beginning with which any key matches a rule such as `~orders:*`.
+/// A key prefix that satisfies an ACL rule such as `~orders:*`, whatever follows the prefix.
 fn prefix(rule: &str) -> Option<String> {
     let pattern = rule.trim_start_matches("%RW").strip_prefix('~')?.strip_suffix('*')?;
     // A hash tag would put all keys into one slot.

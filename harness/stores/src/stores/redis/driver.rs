@@ -19,10 +19,10 @@ use gauntlet_core::manifests::container::Container;
 use serde_json::json;
 use std::time::Duration;
 
-/// That of `appendfsync everysec`, the default.
+/// The sync interval of `appendfsync everysec`, the default.
 const SYNC_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The first ones are for every server, and the others for the nodes of a cluster.
+/// The diagnostic queries. Those for every server come first, followed by those for cluster nodes only.
 const STATUS: &[StatusQuery] = &[
     StatusQuery::Cli(&["CONFIG", "GET", "dir"]),
     StatusQuery::Cli(&["INFO"]),
@@ -152,7 +152,8 @@ impl Driver for Single {
         if own.persistence == Persistence::Never && self.saves {
             own.persistence = Persistence::AtStop;
         }
-        // The limit of drains covers every fault if it is for the promise of this server.
+        // The contract's loss limit for drains applies to every fault, if it refers to this server's durability
+        // promise.
         let covers = |share: &Share| {
             self.append_only && store.durability().is_some_and(|promise| promise.value == share.promise)
         };
@@ -168,7 +169,7 @@ impl Driver for Single {
         settings::append_only_settings(self.append_only, store)
     }
 
-    /// The replicas of a listed store are known only as its further members.
+    /// For a store that the contract lists, replicas are known only from its additional members.
     fn replicated(&self, _: OverlayContract<'_>, store: &Store) -> Option<&dyn Replicated> {
         (self.replicas > 0 || (!store.is_inferred() && !store.others.is_empty())).then_some(self)
     }
@@ -218,7 +219,7 @@ impl Driver for Sentinel {
     }
 }
 
-/// Primaries with so many replicas each.
+/// The tolerance of a Redis in which each primary has this number of `replicas`.
 fn replicated(deployment: OverlayContract<'_>, store: &Store, replicas: u32, detects_after: Duration) -> Tolerance {
     Tolerance {
         replicas: (replicas > 0).then(|| tolerance::asynchronous(deployment, store, detects_after)),

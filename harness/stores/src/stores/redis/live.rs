@@ -7,7 +7,8 @@ use std::time::Duration;
 
 pub const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
-/// How long a primary takes to notice that it is alone. Replicas report once a second, and it counts them as often.
+/// How long a primary takes to notice that it is alone. Replicas report once a second, and the primary counts them once
+/// a second.
 pub const NOTICED_WITHIN: Duration = Duration::from_secs(2);
 
 /// The servers of one store.
@@ -67,7 +68,7 @@ fn value_of<'a>(answer: &'a str, name: &str) -> Option<&'a str> {
     words.next()
 }
 
-/// A server by its answer to `INFO replication`.
+/// Builds a member's status from its answer to `INFO replication`.
 pub fn member(pod: &str, info: &Result<String, String>) -> Member {
     let info = match info {
         Ok(info) => info,

@@ -1,7 +1,7 @@
 //! Redis and Valkey: as a cluster, with Sentinel, or as a single primary.
 //!
 //! - `driver`, `test_data`: the three kinds
-//! - `recognition`, `survey`: what manifests and servers show of an inferred one
+//! - `recognition`, `survey`: what manifests and servers show of an inferred Redis
 //! - [`topology`]: one node's view of its cluster, and what several views agree on
 //! - `live`, `sentinels`: querying the nodes and the Sentinels
 //! - `status`: the status of a Redis with one primary; `cluster_status`: that of a cluster
@@ -40,7 +40,7 @@ pub struct Cluster {
     replicas_per_primary: u32,
     /// The configured `cluster-node-timeout`, in milliseconds. The failover budget is computed from the live value.
     node_timeout_ms: u64,
-    /// Whether it writes an append-only file and syncs it at least every second. Otherwise it is a cache, which may
+    /// Whether Redis writes an append-only file and syncs it at least every second. Otherwise it is a cache, which may
     /// lose all data.
     append_only: bool,
 }
@@ -50,16 +50,16 @@ pub struct Cluster {
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(rename = "Redis")]
 pub struct Single {
-    /// Whether it writes an append-only file and syncs it at least every second. Otherwise it is a cache, which may
+    /// Whether Redis writes an append-only file and syncs it at least every second. Otherwise it is a cache, which may
     /// lose all data.
     append_only: bool,
-    /// Whether an inferred one has a PVC, and saves a snapshot when it is stopped.
+    /// For an inferred store: whether the server has a PVC, and saves a snapshot on graceful shutdown.
     #[serde(skip)]
     saves: bool,
-    /// How many servers of an inferred one say that they are replicas.
+    /// For an inferred store: how many servers report that they are replicas.
     #[serde(skip)]
     replicas: u32,
-    /// Whether several of them say that they are primaries. Clients then use the first.
+    /// Whether several servers report that they are primaries. Clients then use the first.
     #[serde(skip)]
     is_sharded: bool,
 }
@@ -71,14 +71,14 @@ pub struct Single {
 pub struct Sentinel {
     /// The number of replicas; at least 1.
     replicas: u32,
-    /// Whether it writes an append-only file and syncs it at least every second.
+    /// Whether Redis writes an append-only file and syncs it at least every second.
     append_only: bool,
-    /// The live `down-after-milliseconds` of an inferred one.
+    /// For an inferred store: the live value of `down-after-milliseconds`.
     #[serde(skip)]
     down_after: Option<Duration>,
 }
 
-/// Whether the servers of an inferred store say that they are several primaries, and not each has a replica.
+/// Whether an inferred store has several primaries and lacks replicas for them.
 pub(super) fn has_lone_primaries(store: &Store) -> bool {
     let is_lone = |cluster: &Cluster| cluster.primaries > 1 && cluster.replicas_per_primary == 0 && store.is_inferred();
     downcast(store).is_some_and(is_lone)

@@ -8,7 +8,7 @@ use gauntlet_lint::{Needs, Siblings};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-/// The cluster bus is this far above the port of clients, unless `cluster-port` is set.
+/// The offset of the cluster bus port from the client port, unless `cluster-port` is set.
 const BUS_OFFSET: u16 = 10_000;
 
 pub fn needs(server: &Container<'_>) -> Option<Needs> {
@@ -25,7 +25,7 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
     let stated = Stated::from_server(server);
     let is_on = |names| stated.value(names) == Some("yes");
     let is_cluster = is_on("cluster-enabled") || stated.value("REDIS_NODES|VALKEY_NODES").is_some();
-    // A server with both ports may have its peers on either one.
+    // A server with both a plain and a TLS port may use either for its peers.
     let secure = stated.value("tls-port").and_then(|port| port.parse::<u16>().ok());
     let port_for = |setting| {
         let is_listed = |secure: &u16| container_ports(server.spec).any(|(_, port)| port == *secure);

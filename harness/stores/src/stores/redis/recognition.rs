@@ -100,7 +100,7 @@ fn as_cluster(server: &Container<'_>, candidate: &mut Candidate, append_only: bo
     candidate.redundancy = Some(cluster_failover(timeout_ms));
 }
 
-/// The usual limits of a cluster with this node timeout.
+/// The default failover objective of a cluster with this node timeout.
 pub(super) fn cluster_failover(timeout_ms: u64) -> Redundancy {
     // `atMost` must not cap the sum of the factor and `plus`, however long the node timeout is.
     let at_most = timeout_ms.saturating_mul(2).saturating_add(2_000).div_ceil(1_000).clamp(15, 86_400);
@@ -121,7 +121,7 @@ fn with_sentinel(sentinel: &Container<'_>, candidate: &mut Candidate, append_onl
     candidate.redundancy = Some(sentinel_failover());
 }
 
-/// The usual limits: twice Sentinel's default `down-after-milliseconds`.
+/// The default failover objective: twice Sentinel's default `down-after-milliseconds`.
 pub(super) fn sentinel_failover() -> Redundancy {
     failover(json!({"atMost": "60s"}), 1, "2m")
 }
@@ -156,7 +156,8 @@ pub(super) fn password(server: &Container<'_>) -> Option<ConfigValue> {
     server.option("requirepass").or_else(of_variable).filter(|password| password.text.as_deref() != Some(""))
 }
 
-/// The container reads the password itself, so that no command has it.
+/// The command that queries the server. It reads the password inside the container, so that no command line contains
+/// it.
 fn cli(server: &Container<'_>, candidate: &Candidate) -> Vec<String> {
     let is_valkey = server.starts(&["valkey-server"]) || server.image() == "valkey";
     let program = if is_valkey { "valkey-cli" } else { "redis-cli" };

@@ -1,4 +1,4 @@
-//! Restores RDB files. Each has one shard, which a single server loads.
+//! Restores RDB files. Each file holds one shard, which a single server can load.
 
 use crate::driver::restore::{Contents, Dump, EmptyServer, Files, Image, NotRestored, Restores};
 use async_trait::async_trait;
@@ -7,7 +7,8 @@ pub struct Snapshots;
 
 #[async_trait]
 impl Restores for Snapshots {
-    /// A copy of a data directory with append-only files is one dump, since those have the later writes.
+    /// A copy of a data directory with append-only files counts as one dump, since those files are newer than its RDB
+    /// file.
     fn dumps(&self, files: &Files) -> Vec<Dump> {
         let manifests =
             files.iter().filter(|(path, content)| path.ends_with(".manifest") && content.starts_with(b"file "));

@@ -12,7 +12,7 @@ use gauntlet_core::status::{Quorum, Sentinel, Status};
 use kube::ResourceExt;
 use std::time::Duration;
 
-/// How many of so many Sentinels a failover needs: the `quorum` to begin it, and a majority to elect its leader.
+/// How many of the `sentinels` a failover needs: `quorum` to start it, and a majority to elect its leader.
 fn needed(quorum: usize, sentinels: usize) -> usize {
     quorum.max(sentinels / 2 + 1)
 }
@@ -22,10 +22,10 @@ fn needed(quorum: usize, sentinels: usize) -> usize {
 struct View {
     name: String,
     host: String,
-    /// It does not take the primary for down, and no failover is under way.
+    /// Whether the Sentinel considers the primary up, with no failover in progress.
     is_calm: bool,
     replicas: usize,
-    /// The Sentinels that it knows, with itself.
+    /// The number of Sentinels that this one knows, including itself.
     sentinels: usize,
     quorum: usize,
     down_after_ms: u64,
@@ -54,7 +54,7 @@ impl View {
 pub struct Sentinels<'a>(pub Members<'a>);
 
 impl Sentinels<'_> {
-    /// Asks each of them, and adds their answers to the status of the servers.
+    /// Asks each Sentinel, and adds their answers to the status of the servers.
     pub async fn add_to(&self, status: &mut Status) {
         let all = self.each();
         let answers = join_all(all.iter().map(|(pod, part)| self.ask(status, pod, part, all.len()))).await;
@@ -68,7 +68,7 @@ impl Sentinels<'_> {
         }
     }
 
-    /// One of `count` Sentinels, with its `down-after-milliseconds`.
+    /// Queries one of `count` Sentinels, and also returns its `down-after-milliseconds`.
     async fn ask(&self, servers: &Status, pod: &str, part: &Part, count: usize) -> (Sentinel, Option<Duration>) {
         let silent = Sentinel { pod: pod.to_owned(), container: part.container.clone(), ..Sentinel::default() };
         let view = match self.view(pod, part).await {
@@ -93,7 +93,7 @@ impl Sentinels<'_> {
         (sentinel, Some(Duration::from_millis(view.down_after_ms)))
     }
 
-    /// Their containers. Those of a listed store are taken from the manifests.
+    /// The Sentinels' containers. For a store that the contract lists, they are taken from the manifests.
     fn parts(&self) -> Vec<Part> {
         if self.0.store.is_inferred() { self.0.store.managers().to_vec() } else { Vec::from_iter(self.stated()) }
     }
@@ -114,7 +114,7 @@ impl Sentinels<'_> {
         })
     }
 
-    /// The name of each one's pod, with its container.
+    /// The pod name and the container of each Sentinel.
     fn each(&self) -> Vec<(String, Part)> {
         let of_part =
             |part: Part| self.0.pods_of(&part.workload).into_iter().map(move |pod| (pod.name_any(), part.clone()));
@@ -122,16 +122,16 @@ impl Sentinels<'_> {
     }
 
     /// # Errors
-    /// It does not answer, or watches nothing.
+    /// The Sentinel does not answer, or monitors no primary.
     async fn view(&self, pod: &str, part: &Part) -> Result<View, String> {
         let answer = self.query(pod, part, &["SENTINEL", "MASTERS"]).await?;
         View::parse(&answer).ok_or_else(|| format!("the Sentinel in {pod} names no primary: {}", answer.trim()))
     }
 
-    /// Whether it reaches enough others for a failover of the primary with this name.
+    /// Whether this Sentinel reaches enough other Sentinels to fail over the primary called `name`.
     ///
     /// # Errors
-    /// It does not answer.
+    /// The Sentinel does not answer.
     async fn has_quorum(&self, pod: &str, part: &Part, name: &str) -> Result<bool, String> {
         match self.query(pod, part, &["SENTINEL", "CKQUORUM", name]).await {
             Ok(answer) if answer.starts_with("OK") => Ok(true),

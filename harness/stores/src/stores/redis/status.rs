@@ -62,7 +62,8 @@ async fn of_servers(question: Question<'_>) -> Status {
     Status { groups: vec![Group::of_everything(join_all(pods.iter().map(ask)).await)], ..Status::default() }
 }
 
-/// Adds what `min-replicas-to-write` of the primary decides (Sentinel documentation, "Consistency under partitions").
+/// Adds the effects of the primary's `min-replicas-to-write` to the status (Sentinel documentation, "Consistency under
+/// partitions").
 async fn add_settings(status: &mut Status, nodes: Nodes<'_>) {
     let Some(primary) = status.primaries().pop() else { return };
     let Ok(info) = nodes.replication(&primary).await else { return };

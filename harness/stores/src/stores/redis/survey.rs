@@ -74,7 +74,7 @@ fn cluster(group: &Group<'_>, view: &Topology, facts: &Facts) -> Result<Shape, U
     }
     let primaries = count(view.primaries().count().max(1));
     let replicas_per_primary = (count(group.servers.len()) / primaries).saturating_sub(1);
-    // The server may not read what its manifests state, so that can only prolong the budget.
+    // The server may ignore the timeout in its manifests, so that value may lengthen the default but never shorten it.
     let stated = driver::downcast::<Cluster>(&group.first().store).map_or(0, |cluster| cluster.node_timeout_ms);
     let node_timeout_ms = facts.timeout_ms.unwrap_or(stated.max(NODE_TIMEOUT_MS));
     Ok(Shape {

@@ -11,7 +11,7 @@ use gauntlet_core::dataset::keys::OWN;
 use gauntlet_histories::history::SLOTS;
 use serde_json::Value;
 
-/// Types that every shard must hold for a comparison to show anything.
+/// The number of data types that every shard must hold for a comparison to be meaningful.
 const KINDS: usize = 6;
 
 impl TestData for Single {}
