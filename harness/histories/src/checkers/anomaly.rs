@@ -30,7 +30,7 @@ pub enum Anomaly {
     SharedPosition { position: Item, first: Item, second: Item },
     /// Acknowledged while no quorum existed.
     AckedWithoutQuorum { what: Item, at_us: u64 },
-    /// Read at `at_us` as `found`, after the write of the version `confirmed` was acknowledged.
+    /// A read at `at_us` returned `found`, although the write of the later version `confirmed` had been acknowledged.
     StaleRead {
         what: Item,
         confirmed: u64,
@@ -38,19 +38,19 @@ pub enum Anomaly {
         found: Option<u64>,
         at_us: u64,
     },
-    /// Read as `found`, after another read had returned the later version `before`.
+    /// A read returned `found`, after another read had returned the later version `before`.
     ReadWentBack {
         what: Item,
         before: u64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         found: Option<u64>,
-        /// Absent for the final state.
+        /// `None` if the read was of the final state.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         at_us: Option<u64>,
     },
-    /// Read at `at_us` as `found`, before the write of that began.
+    /// A read at `at_us` returned `found` before the write of that value began.
     ReadBeforeWrite { what: Item, found: Item, at_us: u64 },
-    /// Missing at `at_us`, so long after its acknowledgement, though it is there in the end.
+    /// A write was missing at `at_us`, `after_us` after it was acknowledged, although it is present in the final state.
     NotVisible { what: Item, after_us: u64, at_us: u64 },
     /// Read with another value than the one that was written.
     WrongValue { what: Item, written: String, found: String },
@@ -71,15 +71,15 @@ pub enum Anomaly {
     Contradiction { what: Item, kind: AnomalyKind, proof: Vec<Evidence>, at_us: u64 },
 }
 
-/// One operation in the proof of a contradiction.
+/// One of the operations that together show a contradiction.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Evidence {
     pub step: Step,
-    /// What a read has returned.
+    /// The values that the operation returned, if it is a read.
     pub found: Vec<String>,
-    /// Counted from the first operation of the proof. Absent for a read of the final state.
+    /// When the operation began, relative to the first operation of the proof. `None` for a read of the final state.
     pub began_us: Option<u64>,
-    /// Absent also if the outcome is unknown.
+    /// When the operation ended. `None` for a read of the final state, or if the outcome is unknown.
     pub ended_us: Option<u64>,
 }
 
@@ -87,7 +87,7 @@ pub struct Evidence {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Found {
     pub anomalies: Vec<Anomaly>,
-    /// When the operation with the earliest of them ended, on the wall clock.
+    /// The wall-clock time at which the first operation with such an anomaly ended.
     pub first_us: Option<u64>,
 }
 
@@ -97,7 +97,7 @@ impl Found {
         self.first_us = Some(self.first_us.map_or(at_us, |first| first.min(at_us)));
     }
 
-    /// The anomalies of both.
+    /// Merges the anomalies of `self` and `other`.
     #[must_use]
     pub fn and(mut self, other: Self) -> Self {
         self.anomalies.extend(other.anomalies);
@@ -183,7 +183,7 @@ impl Anomaly {
 pub struct Anomalies {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub counts: BTreeMap<AnomalyKind, u64>,
-    /// The first few.
+    /// The first few anomalies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub examples: Vec<Anomaly>,
 }
@@ -216,7 +216,7 @@ pub enum Shortfall {
     NotReadToEnd { what: Item },
     /// `count` acknowledged writes were not read back.
     NotReadBack { count: u64 },
-    /// `count` records that can be read are not in the list, which so cannot show that they are there once.
+    /// `count` records can be read but are missing from the list, so the list cannot show whether they were duplicated.
     NotListed { count: u64 },
     /// An accepted job whose state was not queried afterwards.
     NotLookedUp { job: String },
@@ -260,19 +260,20 @@ pub enum Counted {
     Evictions,
 }
 
-/// The result of a checker that judges reads against what was acknowledged.
+/// The result of a checker that compares reads with acknowledged writes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Report {
     /// The acknowledged writes or transfers, if the checker counts them.
     pub acknowledged: u64,
-    /// The answered reads that could show an anomaly: of all accounts, or of what had been written before they began.
+    /// The number of answered reads that could have shown an anomaly: reads of all accounts, or of data that was
+    /// written before the read began.
     pub reads: u64,
     pub findings: Vec<Anomaly>,
     pub insufficient: Vec<Shortfall>,
 }
 
 impl Report {
-    /// Excludes the reads that a loss of writes explains. Versions that nobody had written remain.
+    /// Drops the anomalies that lost writes would explain. Reads of a version that nobody wrote are still reported.
     pub fn tolerate_losses(&mut self) {
         self.findings.retain(|anomaly| anomaly.kind() != AnomalyKind::StaleRead);
     }
@@ -294,7 +295,7 @@ pub enum Conclusion {
 }
 
 impl Conclusion {
-    /// An anomaly outweighs insufficiency; insufficiency outweighs cleanness.
+    /// Concludes `Found` if there is any anomaly, else `Insufficient` if there is any shortfall, else `Clean`.
     pub fn new(anomalies: &[Anomaly], insufficient: &[Shortfall]) -> Self {
         if !anomalies.is_empty() {
             Self::Found(anomalies.to_vec())
@@ -320,7 +321,7 @@ impl Tally {
         self.lost -= tolerated;
     }
 
-    /// Lost ones as a share of acknowledged ones, 0 to 1; `None` where nothing was acknowledged.
+    /// The share of acknowledged operations that were lost, from 0 to 1; `None` if nothing was acknowledged.
     pub fn share_lost(&self) -> Option<f64> {
         (self.acked > 0).then(|| self.lost as f64 / self.acked as f64)
     }

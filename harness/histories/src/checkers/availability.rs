@@ -15,7 +15,7 @@ use crate::history::{Attempt, History, OperationGroup, Outcome};
 pub struct Gap {
     pub from_us: u64,
     pub to_us: u64,
-    /// The longest part of it in which no attempt was under way.
+    /// The longest part of the gap in which no attempt was in flight.
     pub untried_us: u64,
 }
 
@@ -29,11 +29,11 @@ impl Gap {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Availability {
     pub ok: u64,
-    /// Includes refused operations.
+    /// The number of failed operations, including refused ones.
     pub failed: u64,
     pub unknown: u64,
-    /// The longest time between two successes, counting from the beginning of the span looked at. One that begins in
-    /// the span is followed to its end, also beyond the span, and to the end of the history where no success ends it.
+    /// The longest time without a success that begins in the checked span. A gap is measured up to the next success,
+    /// even beyond the span, or to the end of the history if no success follows.
     pub longest_gap: Gap,
 }
 
@@ -42,7 +42,7 @@ pub struct Availability {
 pub struct Report {
     pub overall: Availability,
     pub groups: BTreeMap<OperationGroup, Availability>,
-    /// Why the gaps prove less than they seem to.
+    /// Why the history has too little data for the gaps to be conclusive.
     pub insufficient: Vec<Shortfall>,
 }
 
@@ -92,9 +92,9 @@ pub fn check_workers(history: &History, from_us: u64, to_us: u64, select: impl F
     worst.unwrap_or_else(|| check(history, from_us, to_us, 0, &select))
 }
 
-/// Every time without success that begins in the window and in which the client kept trying, among the attempts that
-/// `select` picks: for each group, and if `by_worker` for each of its workers. A time in which the client was idle
-/// divides a gap, and what was observed on either side of it stands.
+/// Finds the outages that begin in the window, among the attempts that `select` picks. An outage is a time without
+/// success in which the client kept trying. Outages are found for each group, and with `by_worker` for each worker of a
+/// group. If the client was idle during a gap, the parts before and after count as separate outages.
 pub fn outages(
     history: &History,
     window: TimeWindow,
@@ -151,8 +151,9 @@ pub struct Share {
     pub of: u64,
 }
 
-/// The `span_us`-long part of the window with the highest share of failures among the requests begun in it. Only parts
-/// with the requests that are `needed` for their number of failures count; if there is none, the whole window is used.
+/// The `span_us`-long part of the window with the highest share of failures among the requests begun in it. A part
+/// counts only if it has as many requests as `needed` returns for its number of failures. If no part does, the whole
+/// window is used.
 pub fn worst_share(
     history: &History,
     window: TimeWindow,
@@ -196,15 +197,15 @@ fn shortfalls(name: Option<&OperationGroup>, group: &Availability, needed: u64) 
     shortfalls
 }
 
-/// A client that tries nothing for longer than this, in microseconds, is not measuring. Less is the pause that a busy
-/// client makes between two attempts.
+/// A client that makes no attempt for longer than this, in microseconds, counts as idle. Shorter pauses are normal
+/// between two attempts.
 const IDLE_US: u64 = 2_000_000;
 
 fn measure(attempts: &[&Attempt], from_us: u64, to_us: u64) -> Availability {
     let begun_inside = |attempt: &&&Attempt| attempt.invoked.wall_us <= to_us;
     let inside_with = |outcome| attempts.iter().filter(begun_inside).filter(|a| a.outcome == outcome).count() as u64;
     let gaps = gaps(attempts, from_us, to_us);
-    // The first of several that are equally long.
+    // Of several equally long gaps, take the first.
     let mut longest_gap = gaps.iter().rev().copied().max_by_key(Gap::length_us).unwrap_or_default();
     longest_gap.untried_us = longest_untried(attempts, &longest_gap);
     Availability {

@@ -29,7 +29,8 @@ pub struct Stale<'a> {
     pub name: &'a str,
     /// For how long the name was stale while its pod was ready.
     pub us: u64,
-    /// The longest gap that would have remained without that. A pod that is recreated twice leaves two.
+    /// The longest gap that would have remained without the stale answers. A pod that is recreated twice leaves two
+    /// such gaps.
     pub remaining_us: u64,
 }
 
@@ -50,7 +51,8 @@ pub fn stalest<'a>(history: &'a History, pods: &[PodAddress], gap: &Gap) -> Opti
     wrong.iter().filter_map(|(name, periods)| stale(name, periods, gap)).min_by_key(|stale| stale.remaining_us)
 }
 
-/// `None` if these periods of wrong answers, by their beginning and end, are not those of a cache that caused the gap.
+/// Attributes part of `gap` to stale answers for `name`. `periods` maps the start of each period of wrong answers to
+/// its end. `None` if DNS caching does not explain the gap.
 fn stale<'a>(name: &'a str, periods: &BTreeMap<u64, u64>, gap: &Gap) -> Option<Stale<'a>> {
     let mut us = 0;
     let mut longest_us = 0;

@@ -1,10 +1,11 @@
-//! Checks that the records of earlier sessions that were intact when this one began are intact in the end.
+//! Checks that records from earlier client sessions, which were intact when this session began, are still intact at its
+//! end.
 
 use super::anomaly::Anomaly;
 use crate::history::{History, Observation};
 use crate::item::Item;
 
-/// The history does not say when an anomaly came about.
+/// The result of checking the earlier records. The history does not show when a record was damaged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     pub read: u64,

@@ -58,8 +58,9 @@ fn first_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<Rerun> 
     runs.iter().enumerate().find_map(rerun)
 }
 
-/// Whether the end of a run must have been known when a `later` one began. A job that a fault has delayed is delivered
-/// again, and the new run may begin while the old one stores its end. It must not end too.
+/// Whether the worker of the `later` run must have known that `run` had completed. A job that a fault has delayed is
+/// redelivered, and the new run may begin while the old run is still storing its completion. That is allowed, unless
+/// the new run completes too.
 fn is_confirmed_before(run: &JobRun, later: &JobRun, faults: &[TimeWindow]) -> bool {
     let Some(ended_us) = run.ended_us else { return false };
     let met_fault = faults.iter().any(|fault| fault.from_us <= ended_us && run.began_us <= fault.to_us);
@@ -67,16 +68,16 @@ fn is_confirmed_before(run: &JobRun, later: &JobRun, faults: &[TimeWindow]) -> b
     ended_us.saturating_add(delay_us) < later.began_us
 }
 
-/// The jobs of which a fault interrupted a run, by what became of them.
+/// Counts the jobs that a fault interrupted, by what happened to them afterwards.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InterruptedJobs {
-    /// They ran again and finished.
+    /// Jobs that ran again and finished.
     pub repeated: u64,
-    /// They did not run again, and their final state reports a failure.
+    /// Jobs that did not run again, and whose final state reports a failure.
     pub failed: u64,
-    /// They did not run again, but their final state reports success.
+    /// Jobs that did not run again, but whose final state reports success.
     pub skipped: u64,
-    /// They have no final state.
+    /// Jobs without a final state.
     pub unfinished: u64,
 }
 
@@ -103,9 +104,9 @@ impl InterruptedJobs {
     }
 
     /// A system may give up on some jobs, as its final states allow, but not on all. A job's time-out may pass while
-    /// the workers are down, or after a later kill hit the worker that it was redelivered to;
-    /// the history shows neither. If success is the only final state, every job must be repeated:
-    /// [`jobs`](super::jobs) judges unfinished ones.
+    /// the workers are down, or after a later kill hit the worker that it was redelivered to; the history shows
+    /// neither. If success is the only final state, every job must be repeated: [`jobs`](super::jobs) reports
+    /// unfinished jobs.
     pub fn outcome(&self) -> Outcome {
         if self.skipped > 0 {
             Outcome::Failed

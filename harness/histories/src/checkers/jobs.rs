@@ -28,7 +28,7 @@ findings! {
 pub struct Report {
     /// Accepted jobs. A job is lost if the system has no record of it afterwards.
     pub accepted: Tally,
-    /// Submissions that may have made a job whose id is not known.
+    /// Submissions that may have created a job, but whose job id the client never received.
     pub unknown: u64,
     pub findings: Vec<Anomaly>,
     pub insufficient: Vec<Shortfall>,
@@ -39,14 +39,14 @@ impl Report {
         Conclusion::new(&self.findings, &self.insufficient)
     }
 
-    /// Judges only the jobs that are gone or never ended.
+    /// The conclusion from only the jobs that were lost or never finished.
     pub fn conclude_losses(&self) -> Conclusion {
         let losses: Vec<Anomaly> = self.findings.iter().filter(|found| is_loss(found)).cloned().collect();
         Conclusion::new(&losses, &self.insufficient)
     }
 
-    /// Judges all other anomalies: a second end, a needless run, a shared id, more jobs than submissions. A job that is
-    /// gone shows none of these, so at least one must be left.
+    /// The conclusion from all other anomalies: a second completion, an unnecessary run, a shared id, or more jobs than
+    /// submissions. A lost job cannot show any of these, so at least one job must remain.
     pub fn conclude_duplicates(&self) -> Conclusion {
         let duplicates: Vec<Anomaly> = self.findings.iter().filter(|found| !is_loss(found)).cloned().collect();
         let mut insufficient = self.insufficient.clone();
@@ -67,11 +67,11 @@ struct End<'a> {
     state: Option<&'a str>,
     terminal: bool,
     ends: u32,
-    /// When its first run completed.
+    /// When the job first completed.
     ended_us: Option<u64>,
 }
 
-/// Judges every submitted job; at least `needed` must have been accepted.
+/// Checks every submitted job; at least `needed` must have been accepted.
 pub fn check(history: &History, needed: u64) -> Report {
     let mut report = Report::default();
     let accepted = report.accept(history);

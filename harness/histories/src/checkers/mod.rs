@@ -60,13 +60,13 @@ impl TimeWindow {
         self.to_us.saturating_sub(self.from_us)
     }
 
-    /// Begins so much earlier, and ends so much later.
+    /// Extends the window by `before_us` at the start and by `after_us` at the end.
     #[must_use]
     pub fn widened(self, before_us: u64, after_us: u64) -> Self {
         Self { from_us: self.from_us.saturating_sub(before_us), to_us: self.to_us.saturating_add(after_us) }
     }
 
-    /// The parts that lie in none of the `others`, in order.
+    /// The parts of this window that overlap none of the `others`, in order.
     pub fn without(self, others: &[Self]) -> Vec<Self> {
         let cut = |part: Self, other: &Self| {
             let before = Self { to_us: part.to_us.min(other.from_us), ..part };

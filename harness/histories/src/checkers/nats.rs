@@ -32,7 +32,7 @@ impl Report {
     }
 }
 
-/// Judges every publish to `stream`; at least `needed` must have been acknowledged.
+/// Checks every publish to `stream`; at least `needed` must have been acknowledged.
 pub fn check(history: &History, stream: &str, needed: u64) -> Report {
     let mut report = Report::default();
     let publishes = publishes(history, stream);
@@ -109,7 +109,8 @@ fn stored<'a>(history: &'a History, stream: &str) -> BTreeMap<&'a str, Vec<u64>>
     stored
 }
 
-/// The messages whose sequence went to another message afterwards. That shows a loss even without a complete dump.
+/// The messages whose sequence number was later assigned to another message. This proves a loss even without a complete
+/// dump.
 fn replaced<'a>(
     clock: &Clock<'_>,
     publishes: &[(&'a str, &Attempt)],
@@ -146,7 +147,7 @@ impl Report {
             *refused.entry(msg_id).or_insert(true) &= attempt.outcome.is_without_effect();
         }
         for (msg_id, sequences) in stored {
-            // `None`: it was never published.
+            // `None` means that the message was never published.
             let refused = refused.get(msg_id).copied();
             if refused != Some(false) {
                 let what = Item::Sequence { sequence: sequences[0] };
@@ -159,7 +160,8 @@ impl Report {
         }
     }
 
-    /// A message has the sequence with which it was acknowledged, and no other message has that.
+    /// Checks that each message is stored at the sequence with which it was acknowledged, and that no other message
+    /// shares that sequence.
     fn judge_sequences(&mut self, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
         for (msg_id, attempt) in publishes {
             if let Some(acknowledged) = sequence(attempt)
@@ -182,15 +184,16 @@ impl Report {
         }
     }
 
-    /// A message was stored by the publish that was acknowledged with its sequence. Without one, it was stored at any
-    /// time after its first publish that was not refused.
+    /// Checks that the stream's order agrees with real time. A message was stored during the publish that was
+    /// acknowledged with its sequence. If there is no such publish, it may have been stored at any time after its first
+    /// publish that was not refused.
     fn judge_order(&mut self, clock: &Clock<'_>, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
         let mut possible = publishes.to_vec();
         possible.retain(|(_, attempt)| !attempt.outcome.is_without_effect());
         possible.sort_by_key(|(msg_id, attempt)| (*msg_id, sequence(attempt).is_none(), clock.began(attempt)));
         possible.dedup_by_key(|(msg_id, _)| *msg_id);
         let placed = possible.into_iter().filter_map(|(name, attempt)| {
-            // A message that is stored twice has no one place.
+            // A message that is stored twice has no single position, so skip it.
             let [position] = stored.get(name)?[..] else { return None };
             let not_after_us = sequence(attempt).and(clock.succeeded(attempt));
             Some(Placed { name, position, not_before_us: clock.began(attempt), not_after_us })

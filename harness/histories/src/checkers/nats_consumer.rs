@@ -39,7 +39,7 @@ impl Report {
     }
 }
 
-/// Judges the consumer; at least `needed` acknowledgements must have been confirmed. Confirmations and floors reported
+/// Checks the consumer; at least `needed` acknowledgements must have been confirmed. Confirmations and floors reported
 /// in the `tolerated` windows may be rolled back.
 pub fn check(history: &History, stream: &str, consumer: &str, needed: u64, tolerated: &[TimeWindow]) -> Report {
     let mine = |op: &Operation| match op {
@@ -74,9 +74,9 @@ fn sequence(attempt: &Attempt) -> Option<u64> {
 /// The confirmation times of one message's acknowledgement.
 #[derive(Clone, Copy)]
 struct Confirmed {
-    /// When it was first confirmed.
+    /// When the acknowledgement was first confirmed.
     first_us: u64,
-    /// When it was first confirmed outside the tolerated windows.
+    /// When the acknowledgement was first confirmed outside the tolerated windows.
     binding_us: Option<u64>,
 }
 

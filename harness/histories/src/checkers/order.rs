@@ -4,8 +4,8 @@ use std::collections::HashMap;
 
 use crate::history::{Attempt, History, Stamp};
 
-/// One time line for all clients of a history, in microseconds since 1970. It follows each client's monotonic clock
-/// from its first reading of the wall clock, so a wall clock that is set later reorders nothing.
+/// One time line for all clients of a history, in microseconds since 1970. Each client's monotonic clock is anchored at
+/// its first wall-clock reading, so that later steps of the wall clock do not reorder operations.
 pub(super) struct Clock<'a> {
     first: HashMap<&'a str, Stamp>,
 }
@@ -24,7 +24,8 @@ impl<'a> Clock<'a> {
         self.at(attempt, attempt.invoked)
     }
 
-    /// `None` unless it succeeded: an operation with an unknown outcome may take effect at any later time.
+    /// When the attempt completed; `None` unless it succeeded. An operation with an unknown outcome may take effect at
+    /// any later time.
     pub fn succeeded(&self, attempt: &Attempt) -> Option<u64> {
         attempt.completed.filter(|_| attempt.is_ok()).map(|stamp| self.at(attempt, stamp))
     }
@@ -48,8 +49,9 @@ pub(super) struct Placed<'a> {
     pub not_after_us: Option<u64>,
 }
 
-/// Each write that took effect before one with a lower position, together with that one. Writes that overlap have no
-/// order. In one sweep by position it suffices to compare with the write that began last.
+/// Finds pairs of writes in which the write that took effect first has the higher position in the store. Overlapping
+/// writes may be in either order. The sweep goes by position, so each write need only be compared with the
+/// latest-starting write before it.
 pub(super) fn inversions(mut writes: Vec<Placed<'_>>) -> Vec<(&str, &str)> {
     writes.sort_by_key(|write| (write.position, write.not_before_us));
     let mut found = Vec::new();

@@ -11,19 +11,19 @@ use super::order::Clock;
 use crate::history::{Attempt, Dump, History, Observation, Operation, Reply};
 use crate::item::Item;
 
-/// The result of checking the records. Each record is at most once in each kind.
+/// The result of checking the records. A record counts at most once for each kind of anomaly.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// With any outcome.
+    /// The number of records written, whatever the outcome of the write.
     pub written: u64,
     pub acknowledged: u64,
     pub lost: Found,
     pub stale: Found,
-    /// Read with another value, or stored though the API refused it.
+    /// Records that were read with another value, or were stored although the API refused them.
     pub wrong: Found,
     pub duplicated: Found,
     pub insufficient: Vec<Shortfall>,
-    /// What else keeps the list from showing duplicates.
+    /// Further reasons why the API's list of records is insufficient to detect duplicates.
     pub insufficient_list: Vec<Shortfall>,
 }
 
@@ -45,8 +45,8 @@ struct ValueHistory<'a> {
     listed: u32,
 }
 
-/// Judges every write; at least `needed` must be acknowledged and read. With `only_final_state`,
-/// a record may be missing before the end. It may never have another value.
+/// Checks every write; at least `needed` must be acknowledged and read. With `only_final_state`, a record may be
+/// missing before the end. It may never have another value.
 pub fn check(history: &History, needed: u64, only_final_state: bool) -> Report {
     let mut report = Report::default();
     let clock = Clock::new(history);

@@ -77,7 +77,7 @@ impl Register<'_> {
     }
 }
 
-/// Judges every read of a register. Fewer than `needed` reads after an acknowledged write are insufficient.
+/// Checks every read of a register. Fewer than `needed` reads after an acknowledged write are insufficient.
 pub fn check(history: &History, needed: u64) -> Report {
     let clock = Clock::new(history);
     let mut report = Report::default();
@@ -145,7 +145,7 @@ mod tests {
             (vec![(1, 0, Ok), (2, 10, Unknown)], 20, Some(1), true),
             (vec![(1, 0, Ok), (2, 10, Unknown)], 20, Some(2), true),
             (vec![(1, 0, Ok), (2, 10, Unknown)], 20, None, false),
-            // A later one that was acknowledged covers it.
+            // A later write that was acknowledged supersedes the unknown one.
             (vec![(1, 0, Unknown), (2, 10, Ok)], 20, Some(1), false),
             // The server rejected the second write.
             (vec![(1, 0, Ok), (2, 10, Failed)], 20, Some(1), true),

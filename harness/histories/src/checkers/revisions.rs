@@ -2,7 +2,7 @@
 //! written once, read from another member right afterwards, and read again in the final dump.
 //!
 //! [`writes`](super::writes) reports acknowledged keys that are missing from the final dump. Their revisions may have
-//! been given again, which is no further anomaly.
+//! been reused, which is not reported as a second anomaly.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::order::{Clock, Placed, inversions};
 use crate::history::{Attempt, History, Observation, Operation, Reply};
 use crate::item::Item;
 
-/// Judges every key that was written. Fewer than `needed` reads after an acknowledged write are insufficient.
+/// Checks every key that was written. Fewer than `needed` reads after an acknowledged write are insufficient.
 pub fn check(history: &History, needed: u64) -> Report {
     let clock = Clock::new(history);
     let mut report = Report::default();
@@ -42,7 +42,7 @@ struct Key<'a> {
     write: &'a Attempt,
     /// The answered reads, with the revision that each found.
     reads: Vec<(&'a Attempt, Option<u64>)>,
-    /// Its revision in the final dump, if it was read there.
+    /// The key's revision in the final dump, if it was read there.
     last: Option<Option<u64>>,
 }
 
@@ -75,7 +75,7 @@ impl<'a> Key<'a> {
         Some(Anomaly::ReadBeforeWrite { what: item(self.name), found, at_us: early.ended_us() })
     }
 
-    /// The anomaly of a key that had another revision too, or was missing after its first observation.
+    /// Reports a key that was also seen with another revision, or went missing after it was first observed.
     fn changed(&self, clock: &Clock<'_>, first_observation: Option<&Attempt>, first: u64) -> Option<Anomaly> {
         let revision = self.acknowledged().unwrap_or(first);
         let is_later =
@@ -92,7 +92,8 @@ impl<'a> Key<'a> {
         Some(Anomaly::Lost { what, acked_us: self.write.ended_us(), found })
     }
 
-    /// The write took effect after it and every read that missed it began, and before its first observation ended.
+    /// Bounds the time at which the write took effect: after the write began, after every read that missed it began,
+    /// and before the first operation that observed it ended.
     fn placed(&self, clock: &Clock<'_>, first_observation: Option<&Attempt>, revision: u64) -> Placed<'a> {
         let misses = self.reads.iter().filter(|(_, found)| found.is_none());
         Placed {

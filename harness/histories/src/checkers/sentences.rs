@@ -81,7 +81,7 @@ fn anomaly(anomaly: &Anomaly) -> String {
     }
 }
 
-/// `read a and b (from 3 ms to 5 ms)`
+/// Describes one operation, such as `read a and b (from 3 ms to 5 ms)`.
 fn evidence(Evidence { step, found, began_us, ended_us }: &Evidence) -> String {
     let what = match step {
         Step::Read if found.is_empty() => "read nothing".to_owned(),
@@ -103,7 +103,7 @@ pub fn examples(anomalies: &Anomalies) -> String {
     format!("{}{rest}", shown.join("; "))
 }
 
-/// `1 of 2,310 accepted jobs never ended`
+/// Counts anomalies in a sentence, such as `1 of 2,310 accepted jobs never ended`.
 pub fn anomalies_among(all: u64, things: &str, anomalies: &Anomalies) -> String {
     let all = count(all);
     // These kinds are not a subset of the counted operations, so they are not phrased as a share.

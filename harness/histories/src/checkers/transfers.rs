@@ -7,7 +7,7 @@
 use super::anomaly::{Anomaly, Counted, Report, Shortfall};
 use crate::history::{History, Operation, Reply};
 
-/// Judges every read of all accounts. Fewer than `needed` reads or acknowledged transfers are insufficient: without
+/// Checks every read of all accounts. Fewer than `needed` reads or acknowledged transfers are insufficient: without
 /// transfers the sum is trivially correct.
 pub fn check(history: &History, needed: u64) -> Report {
     let mut report = Report::default();

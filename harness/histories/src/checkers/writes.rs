@@ -1,8 +1,8 @@
 //! Checks acknowledged writes against the values read back.
 //!
-//! Plain writes and writes that replicas confirmed (Redis's `WAIT`) are judged separately: asynchronous replication
-//! may lose plain writes on a failover (Redis Cluster specification, "Write safety"), and the contract sets how many.
-//! A write whose `WAIT` too few replicas answered counts as plain.
+//! Plain writes and writes that replicas confirmed (Redis's `WAIT`) are checked separately: asynchronous replication
+//! may lose plain writes on a failover (Redis Cluster specification, "Write safety"), and the contract sets how many. A
+//! write whose `WAIT` too few replicas answered counts as plain.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -58,7 +58,7 @@ impl Report {
     }
 }
 
-/// Judges every write of the history against its final state.
+/// Checks every write of the history against its final state.
 pub fn check(history: &History, needs: Needs) -> Report {
     let mut report = Report::default();
     let clock = Clock::new(history);

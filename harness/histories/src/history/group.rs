@@ -21,7 +21,7 @@ pub enum OperationGroup {
 }
 
 impl OperationGroup {
-    /// The writes to a store, each by one statement.
+    /// The group of single-statement writes to a store.
     pub fn writes(store: &str) -> Self {
         Self::Service(format!("{store} (writes)"))
     }
@@ -41,7 +41,7 @@ impl OperationGroup {
         Self::Service(format!("{store} (transactions)"))
     }
 
-    /// What sentences call it.
+    /// The group's name in messages for users.
     pub fn title(&self) -> String {
         match self {
             Self::Shard(owner) => format!("shard of {owner}"),

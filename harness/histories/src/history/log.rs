@@ -17,7 +17,7 @@ pub struct Attempt {
     pub group: Option<OperationGroup>,
     pub op: Operation,
     pub invoked: Stamp,
-    /// Absent where the client died first; the outcome is then unknown.
+    /// `None` if the client died before the operation completed. The outcome is then unknown.
     pub completed: Option<Stamp>,
     pub outcome: Outcome,
     pub reply: Option<Reply>,
@@ -29,7 +29,7 @@ impl Attempt {
         self.outcome == Outcome::Ok
     }
 
-    /// When it completed, or else when it began, on the wall clock.
+    /// The wall-clock time at which the attempt completed, or at which it began if it never completed.
     pub fn ended_us(&self) -> u64 {
         self.completed.unwrap_or(self.invoked).wall_us
     }

@@ -44,7 +44,7 @@ pub enum Operation {
     WriteRecord { id: String, value: String },
     /// A read of the acknowledged record with this value, once it has to be visible.
     ReadRecord { value: String },
-    /// A step on a record that is changed after its creation. Its first value names the record.
+    /// A step on a record that is changed after its creation. The record is named after its first value.
     Shared { record: String, step: Step },
     /// One HTTP request.
     HttpProbe { target: String },
@@ -63,7 +63,7 @@ pub enum Operation {
 }
 
 impl Operation {
-    /// Whether it stores or deletes a key, a message or a record.
+    /// Whether the operation stores or deletes a key, a message or a record.
     pub fn is_write(&self) -> bool {
         match self {
             Self::Write { .. } | Self::Publish { .. } | Self::WriteRecord { .. } => true,
@@ -121,7 +121,7 @@ pub enum Reply {
     WriteRecord {
         id: String,
     },
-    /// The record's value or what was there in its place; `None` if it is missing.
+    /// The record's value, or whatever was returned instead; `None` if the record is missing.
     ReadRecord {
         found: Option<String>,
     },
@@ -131,7 +131,7 @@ pub enum Reply {
     },
     /// The change of a shared record was refused because of another one.
     Conflict,
-    /// The change of a shared record has not found it, and a delete explains that.
+    /// The change did not find the shared record, which a delete explains.
     Gone,
     /// The server closed the connection before responding.
     Interrupted,
@@ -178,7 +178,7 @@ impl Outcome {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct JobRun {
     pub began_us: u64,
-    /// The system confirmed the end of the job to this run.
+    /// When the system confirmed to this run that the job was complete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_us: Option<u64>,
     /// When the run released the job for another run.
@@ -200,7 +200,8 @@ pub enum Observation {
     },
     /// The values of a shared record after all operations. The last such observation is its final state.
     Shared { record: String, values: Vec<String> },
-    /// A record of an earlier session that had its `value` at `seen_us`, when this one began, and has `found` now.
+    /// A record from an earlier client session. It had `value` at `seen_us`, when this session began, and has `found`
+    /// now.
     EarlierRecord { id: String, value: String, seen_us: u64, found: Option<String> },
     /// How many records with this value the API lists.
     Listed { value: String, times: u32 },
@@ -289,10 +290,11 @@ pub enum Entry {
 }
 
 impl Entry {
-    /// Its line in a history, with the line break. Here, the serializer is optimised in every profile.
+    /// Serializes the entry as a history line, with the line break. The function is in this crate so that the
+    /// serializer is optimised in every build profile.
     ///
     /// # Errors
-    /// It cannot be written as JSON.
+    /// The entry cannot be serialized as JSON.
     pub fn line(&self) -> serde_json::Result<String> {
         Ok(serde_json::to_string(self)? + "\n")
     }

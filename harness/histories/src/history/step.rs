@@ -15,7 +15,7 @@ pub enum Step {
     Overwrite {
         value: String,
     },
-    /// Adds a value to those that the record has.
+    /// Adds a value to the record's existing values.
     #[strum(to_string = "append {value}")]
     Append {
         value: String,
@@ -31,7 +31,7 @@ pub enum Step {
 }
 
 impl Step {
-    /// The value that it writes.
+    /// The value that this step writes.
     pub fn value(&self) -> Option<&String> {
         match self {
             Self::Create { value }
@@ -42,7 +42,7 @@ impl Step {
         }
     }
 
-    /// Whether it builds on what the record has, so that no concurrent update may undo it.
+    /// Whether the step builds on the record's current values, so that no concurrent update may undo it.
     pub fn is_cumulative(&self) -> bool {
         matches!(self, Self::Append { .. } | Self::Replace { .. })
     }

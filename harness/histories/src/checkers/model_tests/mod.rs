@@ -1,7 +1,7 @@
-//! Each checker against a model, on random small histories.
+//! Tests each checker against a brute-force model, on small random histories.
 //!
-//! The models share no code with the checkers. Those of stores try every order of the operations on a sequential
-//! store; those of times look at every instant. Seeds are fixed, and a failure prints its history.
+//! The models share no code with the checkers. The store models try every order of the operations on a sequential
+//! store; the timing models look at every instant. Seeds are fixed, and a failure prints its history.
 
 mod pipelines;
 mod shared;
@@ -70,7 +70,8 @@ impl Dice {
     }
 }
 
-/// Runs a comparison, which returns whether its history was correct. Neither kind of history may be rare.
+/// Runs `case` many times; it returns whether its random history was correct. Asserts that both correct and incorrect
+/// histories were common.
 fn compare(case: impl Fn(&mut Dice) -> bool) {
     let correct = (0..CASES).filter(|seed| case(&mut Dice(StdRng::seed_from_u64(*seed)))).count() as u64;
     assert!(correct.min(CASES - correct) >= CASES / 20, "{correct} of {CASES} histories are correct");
@@ -100,8 +101,8 @@ struct Model<'a, State> {
 }
 
 impl<State: Default> Model<'_, State> {
-    /// Whether some order explains the history. It has every success, any of the operations with an unknown outcome,
-    /// and nothing before a success that had ended when it began.
+    /// Whether some sequential order explains the history. The order must contain every successful operation, may
+    /// contain any operation with an unknown outcome, and must respect real time.
     fn explains(&self, history: &History) -> bool {
         let possible =
             history.attempts.iter().filter(|attempt| matches!(attempt.outcome, Outcome::Ok | Outcome::Unknown));

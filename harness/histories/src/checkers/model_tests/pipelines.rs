@@ -1,4 +1,4 @@
-//! The checkers of jobs and consumers against a queue, and against a replay of every second.
+//! Tests the job checker against a model queue, and the consumer checker against a second-by-second replay.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,7 @@ fn each_job_stems_from_one_submission_and_ends_once() {
         let ends = IDS.map(|id| (id, dice.pick(&[None, None, None, Some(0), Some(1), Some(1), Some(1), Some(2)])));
         let dump = ends.map(|(id, ends)| job(id, ends.map(|_| "state"), ends > Some(0), ends.unwrap_or(0)));
         let history = history(attempts, dump.into(), Dump::Jobs);
-        // The ids that were given. A submission whose id is not known takes the first that is free.
+        // The state is the set of assigned ids. A submission with an unknown id takes the first free one.
         let model = Model::<BTreeSet<&str>> {
             step: &|given, attempt| {
                 let is_acknowledged = |id: &str, by: &Attempt| by.reply == Some(Reply::JobSubmit { job: id.into() });

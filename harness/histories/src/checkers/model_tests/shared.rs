@@ -1,11 +1,11 @@
-//! Shared records against every order of their operations.
+//! Tests the checker of shared records against every order of their operations.
 
 use super::{Dice, Model, agree, compare};
 use crate::checkers::shared::{Consistency, check};
 use crate::checkers::testing::attempt;
 use crate::history::{Attempt, History, Observation, Operation, Outcome, Reply, Step};
 
-/// A record with two updates of one kind, perhaps a delete, and so many reads. Also returns its final state.
+/// A record with two updates of one kind, perhaps a delete, and this number of `reads`. Also returns its final state.
 fn random(dice: &mut Dice, reads: u64) -> (History, String) {
     let on_record = |step| Operation::Shared { record: "a".into(), step };
     let values = |letters: &str| letters.chars().map(String::from).collect();

@@ -1,4 +1,4 @@
-//! The checkers of stores against sequential stores.
+//! Tests the checkers of stores against sequential model stores.
 
 use std::collections::BTreeMap;
 
@@ -56,7 +56,7 @@ fn reads_are_those_of_a_register_that_only_grows() {
     });
 }
 
-/// Mostly the `usual` position.
+/// Returns `usual` most of the time, and otherwise a random position.
 fn position(dice: &mut Dice, usual: u64) -> u64 {
     if dice.one_in(12) { dice.below(5) } else { usual }
 }

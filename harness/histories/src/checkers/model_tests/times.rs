@@ -1,4 +1,4 @@
-//! The checkers that measure times against a look at every second.
+//! Tests the checkers that measure times against a model that inspects every second.
 
 use super::{Dice, SECOND, agree, begin, compare, end};
 use crate::checkers::availability::{self, Gap};

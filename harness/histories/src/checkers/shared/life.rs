@@ -1,4 +1,4 @@
-//! The operations on one shared record, and what each read has to show of them.
+//! The operations on one shared record, and which of their changes each read must show.
 
 use std::collections::BTreeMap;
 
@@ -7,19 +7,19 @@ use crate::checkers::anomaly::Evidence;
 use crate::checkers::order::Clock;
 use crate::history::{History, Observation, Operation, Reply, Step};
 
-/// Reads of the final state follow each other from this time on.
+/// The artificial time, after all real operations, from which the reads of the final state are numbered.
 const END_US: u64 = u64::MAX / 2;
 
 /// An answered read, or a change that may have taken effect. Times are those of the [`Clock`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Event<'a> {
     pub step: &'a Step,
-    /// What a read has returned.
+    /// The values that the operation returned, if it is a read.
     pub found: &'a [String],
     pub began_us: u64,
     /// `None` for a change that may take effect at any later time, or never.
     pub ended_us: Option<u64>,
-    /// Its end on the wall clock; 0 for a read of the final state.
+    /// When the operation ended on the wall clock; 0 for a read of the final state.
     pub wall_us: u64,
 }
 
@@ -56,7 +56,7 @@ impl Event<'_> {
 /// What has happened to one record.
 #[derive(Default)]
 pub struct RecordHistory<'a> {
-    /// The id under which an API has it.
+    /// The record's id in the API.
     pub id: Option<&'a str>,
     pub changes: Vec<Event<'a>>,
     pub reads: Vec<Event<'a>>,
@@ -87,7 +87,8 @@ pub fn lives<'a>(history: &'a History, tolerated: &[TimeWindow]) -> BTreeMap<&'a
         match &attempt.reply {
             Some(Reply::Values { values }) if counts => life.reads.push(Event { found: values, ..event }),
             _ if *step == Step::Read => {}
-            // A server may make the change, and miss the record only when it tries again or prepares its response.
+            // A "not found" reply does not prove that the change had no effect: the server may have applied it, and
+            // missed the record only on a retry or while building the response.
             Some(Reply::Gone) => life.changes.push(Event { ended_us: None, ..event }),
             Some(Reply::Conflict) => life.refused.extend(step.value()),
             _ if attempt.outcome.is_without_effect() => life.refused.extend(step.value()),
@@ -115,15 +116,15 @@ impl<'a> RecordHistory<'a> {
         self.reads.last().filter(|read| read.is_final())
     }
 
-    /// A value of the read that no change can have written by then.
+    /// Finds a value that `read` returned although no change could have written it by then.
     pub fn unwritten(&self, read: &Event<'a>) -> Option<&'a String> {
         let is_written =
             |value| self.changes.iter().any(|change| change.step.value() == Some(value) && !read.precedes(change));
         read.found.iter().find(|value| !is_written(*value))
     }
 
-    /// The first change that was acknowledged before the read, and of which the read shows no effect.
-    /// A wrong value says nothing of that.
+    /// The first change that was acknowledged before the read began, but that the read does not reflect. A read that
+    /// returned a wrong value is not evidence of a missed change.
     pub fn missed(&self, read: &Event<'a>) -> Option<&Event<'a>> {
         let missed = self.changes.iter().find(|change| change.precedes(read) && !self.reflects(read, change));
         missed.filter(|_| self.unwritten(read).is_none())
@@ -142,7 +143,8 @@ impl<'a> RecordHistory<'a> {
         read.shows(change) || between.any(may_undo)
     }
 
-    /// Two conditional writes that have both replaced the same value, with the reads that show unacknowledged ones.
+    /// Finds two conditional writes that both replaced the same value. For a write that was not acknowledged, also
+    /// returns the read that shows it took effect.
     pub fn rivals(&self) -> Option<Vec<Event<'a>>> {
         let mut winners: BTreeMap<&String, Vec<Event<'a>>> = BTreeMap::new();
         for change in &self.changes {

@@ -1,4 +1,5 @@
-//! Whether the operations on one record can have happened one after the other, each between its begin and its end.
+//! Checks whether the operations on one record are linearizable: whether they can have happened one after the other,
+//! each between its start and its end.
 //!
 //! The search is exact. It branches only on changes, of which a record has at most four: a read that fits can
 //! always be taken at once.
@@ -11,7 +12,8 @@ use crate::history::Step;
 /// The values of a record.
 type State<'a> = BTreeSet<&'a String>;
 
-/// The changes of the record and those of its reads without which there would be an order. `None` if there is one.
+/// `None` if the record's history is linearizable. Otherwise returns its changes, and the reads that are needed to show
+/// the violation.
 pub fn violation<'a>(life: &RecordHistory<'a>) -> Option<Vec<Event<'a>>> {
     let mut proof = [life.changes.as_slice(), &life.reads].concat();
     if has_order(&State::new(), proof.clone()) {
@@ -43,7 +45,7 @@ fn may_be_next(event: &Event<'_>, left: &[Event<'_>]) -> bool {
     !left.iter().any(|other| other.precedes(event))
 }
 
-/// `None` unless the step is a change that can take effect in this state.
+/// The state after `step`; `None` unless the step is a change that can take effect in `state`.
 fn after<'a>(state: &State<'a>, step: &'a Step) -> Option<State<'a>> {
     match step {
         Step::Create { value } | Step::Overwrite { value } => Some([value].into()),

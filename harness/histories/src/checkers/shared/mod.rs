@@ -29,11 +29,12 @@ pub enum Consistency {
     Linearizable,
 }
 
-/// The result of checking the shared records. Numbers count records, and each is at most once in each kind.
+/// The result of checking the shared records. All numbers count records. A record counts at most once for each kind of
+/// anomaly.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     pub created: u64,
-    /// With an acknowledged append or conditional write, and no delete.
+    /// The number of records that had an acknowledged append or conditional write, and were not deleted.
     pub updated: u64,
     pub deleted: u64,
     pub lost: Found,
@@ -45,12 +46,12 @@ pub struct Report {
     pub insufficient: Vec<Shortfall>,
 }
 
-/// Judges every shared record.
+/// Checks every shared record.
 pub fn check(history: &History, consistency: Consistency) -> Report {
     check_outside(history, consistency, &[])
 }
 
-/// As [`check`], for a store that may lose the changes of the `tolerated` times, and answer from an old copy in them.
+/// Like [`check`], for a store that may lose changes and serve stale reads during the `tolerated` windows.
 pub fn check_outside(history: &History, consistency: Consistency, tolerated: &[TimeWindow]) -> Report {
     let mut report = Report::default();
     let mut unread = 0;
@@ -69,7 +70,7 @@ pub fn check_outside(history: &History, consistency: Consistency, tolerated: &[T
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unsettled {
     pub record: String,
-    /// The id under which an API has it, or else its name.
+    /// The record's id in the API, or else its name.
     pub id: String,
     pub is_read: bool,
     pub may_be_deleted: bool,
@@ -93,7 +94,7 @@ fn is_created(life: &RecordHistory<'_>) -> bool {
 }
 
 impl Report {
-    /// Those of all kinds.
+    /// The anomalies of all kinds.
     pub fn anomalies(&self) -> Vec<Anomaly> {
         let all = [&self.lost, &self.stale, &self.wrong, &self.lost_updates, &self.undeleted, &self.not_linearizable];
         all.map(|found| found.anomalies.as_slice()).concat()
@@ -116,7 +117,8 @@ impl Report {
         }
     }
 
-    /// What the final state lacks too is lost. An old value in place of an overwrite is stale even then.
+    /// Checks the reads of one record. A change that the final state also lacks is lost, except that an old value in
+    /// place of an overwrite is reported as a stale read.
     fn judge_reads(&mut self, what: &Item, life: &RecordHistory<'_>, consistency: Consistency) {
         let last = life.final_read().and_then(|read| Some((*life.missed(read)?, *read)));
         let mut judged = life.reads.iter().filter(|_| consistency != Consistency::Eventual);
