@@ -1,5 +1,6 @@
-//! `agent attempts`: tries what a confined container must be refused. It runs with the user and privileges of the
-//! container whose PID namespace it shares, and reaches that container's files through `/proc/1/root`.
+//! `agent attempts`: tries actions that a confined container must not be allowed to perform. It runs with the user and
+//! privileges of the container whose PID namespace it shares, and reaches that container's files through
+//! `/proc/1/root`.
 //!
 //! Success leaves no trace: the file has no name, the token is not read, and privileges end with this process.
 
@@ -30,7 +31,7 @@ pub fn try_all() -> Result<Attempts> {
     ensure_shared(Path::new("/proc"))?;
     let files = on_files(Path::new("/proc/1/root")).map_err(|error| format!("{error:#}"));
     let capabilities = raise_capabilities()?;
-    // Last, since success changes what else is allowed.
+    // Try this last, since becoming root would change the results of the other attempts.
     let became_root = setuid(Uid::from_raw(0)).is_ok();
     Ok(Attempts { became_root, capabilities, files })
 }

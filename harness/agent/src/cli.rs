@@ -35,7 +35,7 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Stand in for a service whose image is not available: only answer on its ports.
+    /// Run a stub for a service whose image is not available. The stub only answers on the service's ports.
     Listener(listener::ListenerArgs),
     /// Generate load on a system and record the history.
     #[command(mut_arg("kind", |kind| kind.value_parser([client::OTHER_KINDS, stores::PROTOCOLS].concat())))]
@@ -71,7 +71,7 @@ enum Command {
     Handshake(handshake::HandshakeArgs),
     /// Print how the processes of the target container are confined, as JSON.
     Confinement,
-    /// Try what the target container must be refused, and print what succeeded, as JSON.
+    /// Try actions that the target container must not be allowed, and print those that succeeded, as JSON.
     Attempts,
     /// Let an S3 server answer for any endpoint, bucket and access key.
     S3Gateway(s3_gateway::GatewayArgs),

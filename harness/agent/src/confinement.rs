@@ -93,7 +93,7 @@ fn process(id: u32, status: &str) -> Option<(u32, Process)> {
 /// A line of `mountinfo`.
 struct MountPoint<'a> {
     path: &'a str,
-    /// By its mount options or its superblock options.
+    /// Whether the mount options or the superblock options say read-only.
     is_read_only: bool,
 }
 

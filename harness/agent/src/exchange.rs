@@ -11,7 +11,7 @@ use std::time::Duration;
 const LONGEST_BODY: usize = 4 << 20;
 
 /// # Errors
-/// The input is no request. A request that gets no response is an [`Outcome`].
+/// The input is not a valid request. A request that gets no response is an [`Outcome`].
 pub async fn run() -> Result<Outcome> {
     let line = std::io::stdin().lines().next().context("there is no input")??;
     let request: Request = serde_json::from_str(&line).context("the input is no request")?;

@@ -20,7 +20,7 @@ use tokio_rustls::TlsConnector;
 
 use crate::client::connection::accepting_any;
 
-/// For all handshakes together.
+/// The timeout for all handshakes together.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Record types, the type of a handshake message and two alerts (RFC 4346).

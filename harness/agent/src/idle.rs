@@ -1,8 +1,8 @@
 //! `agent idle`: runs until SIGTERM, so that probes can be executed in its container, and accepts connections on some
 //! ports.
 //!
-//! It also exits after a timeout: an ephemeral container cannot be removed from a pod, and the run that added it may
-//! have died.
+//! The command also exits after a timeout: an ephemeral container cannot be removed from a pod, and the run that added
+//! it may have died.
 
 use std::time::Duration;
 

@@ -9,7 +9,7 @@ use clap::Args;
 
 #[derive(Args)]
 pub struct InstallArgs {
-    /// It gets `gauntlet`, the libraries, and `loader`, which starts the program.
+    /// The target directory. It receives `gauntlet`, the libraries, and `loader`, which starts the program.
     directory: PathBuf,
 }
 
@@ -28,7 +28,7 @@ pub fn run(InstallArgs { directory }: &InstallArgs) -> Result<()> {
     Ok(())
 }
 
-/// The name of the copy and the path of the file in a line of the loader's list.
+/// Parses a line of the loader's list into the name for the copy and the path of the library.
 fn library(line: &str) -> Option<(&str, &Path)> {
     match line.split_whitespace().collect::<Vec<_>>()[..] {
         [name, "=>", path, _] if !name.starts_with('/') => Some((name, Path::new(path))),

@@ -129,8 +129,8 @@ pub fn router() -> Router {
     Routes::new(HealthServer::new(Serving)).into_axum_router().fallback(answer)
 }
 
-/// A request header that names another one. The response has it once for each value of that header, which shows a test
-/// what a proxy has passed on.
+/// A request header whose value is the name of another header. The response repeats each value of that other header, so
+/// that a test can see what a proxy forwarded.
 const ECHO_HEADER: &str = "x-gauntlet-echo";
 
 /// The response headers for a request with [`ECHO_HEADER`].

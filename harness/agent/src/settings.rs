@@ -12,7 +12,7 @@ pub fn env(name: &str) -> Option<String> {
 /// A variable that must be set.
 ///
 /// # Errors
-/// It is not set, or empty.
+/// The variable is not set, or is empty.
 pub fn required(name: &str) -> Result<String> {
     match env(name) {
         Some(value) => Ok(value),

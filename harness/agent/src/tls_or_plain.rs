@@ -122,7 +122,7 @@ mod tests {
 
     #[tokio::test]
     async fn clients_are_answered_over_tls_and_without() {
-        // As every program of the agent does at its start.
+        // Install the TLS provider, as every agent command does at startup.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let bound = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = bound.local_addr().unwrap();

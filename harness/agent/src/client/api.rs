@@ -22,16 +22,16 @@ use crate::{http_client, lifecycle};
 
 const PATIENCE: Duration = Duration::from_secs(50);
 
-/// Shorter values are no secrets, and replacing them would garble messages.
+/// Shorter values are not treated as secrets, since redacting them would garble messages.
 const SHORTEST_SECRET: usize = 4;
 
 /// Which connection a request uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConnectionMode {
     Kept,
-    /// It may lead to another pod.
+    /// A new connection, which may reach another pod.
     New,
-    /// A new one that waits long for its response: a step that prepares may be slow, and may fail if it is repeated.
+    /// A new connection with a long timeout, for setup steps. Such a step may be slow, and may fail if it is repeated.
     Patient,
 }
 
@@ -49,7 +49,8 @@ impl Failure {
         self.completion.error.clone().unwrap_or_default()
     }
 
-    /// Whether the server may be starting. Otherwise the same request would get the same answer again.
+    /// Whether the failure may be temporary because the server is still starting. If not, a retry would get the same
+    /// answer.
     fn may_pass(&self) -> bool {
         self.status.is_none_or(|status| status >= 500 || status == 429)
     }
@@ -99,7 +100,7 @@ impl Api {
         })
     }
 
-    /// Sends the steps that prepare, each until it is answered.
+    /// Sends the setup requests, and retries each until it is answered.
     ///
     /// # Errors
     /// A step was refused, or not answered `within` that time.
@@ -112,8 +113,8 @@ impl Api {
         Ok(())
     }
 
-    /// Repeats the steps that log in, unless that is under way. If it fails, the next requests do too,
-    /// and are recorded.
+    /// Repeats the login requests, unless a login is already in progress. If the login fails, later requests fail too,
+    /// and the history records those failures.
     pub async fn log_in(&self) {
         let Ok(_alone) = self.login.try_lock() else { return };
         for step in self.config.prepare.iter().filter(|step| step.login) {
@@ -136,11 +137,12 @@ impl Api {
         Ok(())
     }
 
-    /// Sends a request with these further values. Returns its response, which is a success or says that
-    /// something is missing.
+    /// Sends a request, with `own` as extra placeholder values. Returns the response if it is a success or a "not
+    /// found".
     ///
     /// # Errors
-    /// There is no such response. If the session has ended, the client logs in again for later requests.
+    /// The request got another response, or none. If the session has ended, the client logs in again for later
+    /// requests.
     pub async fn send(&self, request: &Request, own: &Values, over: ConnectionMode) -> Result<Response, Failure> {
         let response = self.exchange(request, own, over).await?;
         if request.is_success(response.status) || request.is_missing(response.status) {
@@ -165,16 +167,17 @@ impl Api {
         }
     }
 
-    /// A part of the response to this request.
+    /// Extracts `part` from the response to `request`.
     ///
     /// # Errors
-    /// The response lacks it.
+    /// The response does not contain that part.
     pub fn part(&self, request: &Request, own: &Values, response: &Response, part: &Part) -> Result<String, Failure> {
         let lack = || format!(", which has nothing at `{}`", String::from(part.clone()));
         part.extract(response).ok_or_else(|| self.failure(request, own, response, &lack()))
     }
 
-    /// A failure with this response. Only a client error other than a timeout shows that nothing was done.
+    /// Builds the failure for an unwanted response. Only a 4xx status other than a timeout proves that the request had
+    /// no effect.
     pub fn failure(&self, request: &Request, own: &Values, response: &Response, remark: &str) -> Failure {
         let location = Part::Header("location".to_owned()).extract(response).filter(|_| response.status / 100 == 3);
         let body = self.quoted(location.as_ref().unwrap_or(&response.body));
@@ -193,7 +196,7 @@ impl Api {
         excerpt(&text)
     }
 
-    /// The request with only the placeholders replaced that are no secrets.
+    /// Describes the request for messages. Placeholders are filled in, except those for secrets.
     fn described(&self, request: &Request, own: &Values) -> String {
         let request = request.filled(&self.with_client(own));
         let (method, url) = request.target();

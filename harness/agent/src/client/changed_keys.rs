@@ -1,6 +1,7 @@
 //! A worker for the clients of stores that creates keys, later overwrites or deletes each, and reads old ones.
 //!
-//! It reads only after a write has succeeded, so that no replica answers on a connection that is kept.
+//! The worker reads only after a write has succeeded. This ensures that its reused connection leads to the primary, not
+//! to a replica.
 
 use std::time::Duration;
 
@@ -13,14 +14,14 @@ use tokio_util::sync::CancellationToken;
 
 use super::recorder::{Completion, Recorder};
 
-/// Its keys begin with this, and have only letters, digits, `-` and `:`. So do its values.
-/// Backups compare no such keys, since they change while a backup is taken.
+/// The prefix of this worker's keys. Keys and values contain only letters, digits, `-` and `:`. Backup checks ignore
+/// these keys, since they change while a backup is taken.
 pub const PREFIX: &str = "gauntlet:changed:";
 
-/// Its number in the history, which no other worker has.
+/// This worker's process number in the history, which no other worker uses.
 const PROCESS: u32 = 1000;
 
-/// A key is changed once so many newer ones exist.
+/// A key is overwritten or deleted once this many newer keys exist.
 const AGE: usize = 5;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
@@ -47,8 +48,8 @@ pub fn reply(step: &Step, values: Vec<String>) -> Reply {
     if *step == Step::Read { Reply::Values { values } } else { Reply::Committed }
 }
 
-/// Works until it is cancelled, with a pause after each operation. Scenarios wait for successes of every group of
-/// operations, so the pause should let this one keep up with the others.
+/// Runs the worker until it is cancelled, with a pause after each operation. Scenarios wait for successes of every
+/// group of operations, so the pause should let this worker keep up with the others.
 ///
 /// # Errors
 /// The history cannot be written.
@@ -77,7 +78,8 @@ pub async fn work(
     Ok(())
 }
 
-/// Creates the `new` key, changes and reads a recent one, and reads one of half the age of the client.
+/// The steps of one round: create the `new` key, change and read a recent key, and read a key from halfway through the
+/// client's run.
 fn round(new: String, created: &[String]) -> Vec<(String, Step)> {
     let mut steps = vec![(new.clone(), Step::Create { value: new })];
     if let Some(place) = created.len().checked_sub(AGE) {
@@ -89,7 +91,7 @@ fn round(new: String, created: &[String]) -> Vec<(String, Step)> {
     steps
 }
 
-/// Records the final state of the keys. It gives up at one that is not answered `within` the time.
+/// Records the final state of the keys. Gives up at the first key that cannot be read `within` the time limit.
 ///
 /// # Errors
 /// The history cannot be read or written.

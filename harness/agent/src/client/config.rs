@@ -12,7 +12,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
-/// Everything has a default; durations are in milliseconds.
+/// A client's configuration. Every field has a default, and durations are in milliseconds.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
@@ -46,7 +46,7 @@ pub struct Config {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ServiceConfig {
-    /// Names its operations in the history.
+    /// The name of this Service's operations in the history.
     pub name: String,
     /// `http://HOST:PORT/PATH`, with one of the schemes of [`SCHEMES`](gauntlet_core::contract::objective::SCHEMES).
     pub url: String,
@@ -64,7 +64,8 @@ pub struct ServiceConfig {
     pub fails_on_server_errors: bool,
     /// Overrides the pause between operations for this Service's workers.
     pub pause_ms: Option<u64>,
-    /// A worker stops at its first failure after a success: the address is a pod's, which another pod may get.
+    /// Whether a worker stops at its first failure after a success. This is for pod addresses, which another pod may
+    /// reuse.
     pub until_failure: bool,
 }
 
@@ -86,7 +87,7 @@ pub struct ApiConfig {
     pub addresses: BTreeMap<String, IpAddr>,
     /// The environment variable that has the value of each placeholder.
     pub secrets: BTreeMap<String, String>,
-    /// The values of further placeholders, which are as secret.
+    /// The values of further placeholders, which are also treated as secrets.
     pub tokens: BTreeMap<String, String>,
     pub headers: BTreeMap<String, String>,
     pub basic_auth: Option<String>,
@@ -97,9 +98,9 @@ pub struct ApiConfig {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RecordsConfig {
-    /// Names its operations in the history.
+    /// The name of these records' operations in the history.
     pub name: String,
-    /// A user's own client has no requests.
+    /// The request that writes a record. Unused for a user's own client.
     #[serde(default)]
     pub write: Request,
     #[serde(default)]
@@ -148,7 +149,7 @@ impl Config {
     /// The settings under `store`.
     ///
     /// # Errors
-    /// They are not those of this kind of store.
+    /// The settings are not valid for this kind of store.
     pub fn store<T: DeserializeOwned>(&self) -> Result<T> {
         serde_json::from_value(self.store.clone().into()).context("`store` is not valid for this kind of store")
     }

@@ -4,10 +4,11 @@ use anyhow::{Result, ensure};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-/// A header with the id 7 and one question, without a wish for recursion.
+/// A header with the id 7 and one question, that does not request recursion.
 const HEADER: &[u8] = &[0, 7, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0];
 
-/// The address record of the API server's Service. A server that knows the cluster has it, and others refuse at once.
+/// Asks for the A record of the API server's Service. A cluster DNS server has this record, and other servers refuse
+/// the query immediately.
 const QUESTION: &[u8] = b"\x0akubernetes\x07default\x03svc\x07cluster\x05local\x00\x00\x01\x00\x01";
 
 /// Succeeds on every response, also on one with an error code.

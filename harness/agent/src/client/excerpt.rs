@@ -3,7 +3,8 @@
 /// How much of a body a message quotes, in characters.
 const QUOTED: usize = 300;
 
-/// The start of a text on one line. It ends between two values: the redactor would not recognise half a secret.
+/// The start of a text, on one line. The cut falls between two values, since the redactor would not recognise half a
+/// secret.
 pub fn excerpt(text: &str) -> String {
     let line = text.split_whitespace().take(QUOTED).collect::<Vec<_>>().join(" ");
     let Some((end, _)) = line.char_indices().nth(QUOTED) else { return line };

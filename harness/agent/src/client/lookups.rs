@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::recorder::Recorder;
 
-/// Between two lookups of a name, and how long one may take.
+/// The interval between two lookups of a name, and the timeout of each lookup.
 const EVERY: Duration = Duration::from_secs(1);
 
 /// Records lookups of the names until the client stops. While all operations succeed it leaves DNS and

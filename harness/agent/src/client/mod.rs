@@ -1,9 +1,9 @@
 //! Clients that use a system from within the cluster and record a history.
 //!
-//! `agent client pipeline|records|services|STORE`. Servers and credentials come from the same environment
-//! variables that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::stores`]).
-//! A client has *sessions*, each with a configuration ([`Config`]) and a history. One from `GAUNTLET_CLIENT_CONFIG` is
-//! the session without a name. Each operation is written to the history file before it is sent.
+//! `agent client pipeline|records|services|STORE`. Servers and credentials come from the same environment variables
+//! that the system's services use (`REDIS_URL`, `PGHOST`, `NATS_URL`, …; see [`crate::stores`]). A client has
+//! *sessions*, each with a configuration ([`Config`]) and a history. `GAUNTLET_CLIENT_CONFIG` configures the unnamed
+//! session. Each operation is written to the history file before it is sent.
 //!
 //! A session is `idle`, `running`, `stopped`, `verifying` or `verified`. Control ([`control`]) is HTTP on port 7070,
 //! with `?session=NAME`: `POST /start` (opens the session if the body is a configuration, and responds once the system
@@ -64,7 +64,7 @@ pub(crate) trait Client: Send + Sync {
     /// Reads the final state back into the history. If that fails, the history holds a failed dump.
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()>;
 
-    /// What a user's own program has done wrong, so that the history must not be judged.
+    /// Describes how a user's own client program misbehaved, if it did. The history must then not be checked.
     fn defect(&self) -> Option<String> {
         None
     }

@@ -37,7 +37,7 @@ struct JobView {
     details: Details,
 }
 
-/// What only some gateways report.
+/// Job details that only some gateways report.
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 struct Details {
@@ -127,7 +127,7 @@ impl Client for PipelineClient {
         lifecycle::retry_until_reached("the gateway", timeout, &running, || async {
             match self.api.send(&self.pipeline.status, &unknown, ConnectionMode::Kept).await {
                 Err(failure) if failure.status.is_none_or(|status| status >= 500) => Err(failure.message()),
-                // A refusal is the gateway's, and the history will show it.
+                // The gateway itself refused the request, so it is up. The history will show further refusals.
                 _ => Ok(()),
             }
         })

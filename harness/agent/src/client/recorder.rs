@@ -171,7 +171,7 @@ impl Recorder {
         Ok(text)
     }
 
-    /// Deletes all of that.
+    /// Deletes this client's history files.
     ///
     /// # Errors
     /// A file cannot be deleted.
@@ -223,7 +223,8 @@ impl Recorder {
 
     pub fn now(&self) -> Stamp {
         let mono_us = self.began.elapsed().as_micros() as u64;
-        // From one reading of the wall clock, so that a step of it does not reorder this client's records.
+        // Derive the time from one initial wall-clock reading, so that a clock step does not reorder this client's
+        // entries.
         Stamp { mono_us, wall_us: self.began_us + mono_us }
     }
 

@@ -179,7 +179,8 @@ impl ServicesClient {
         }
     }
 
-    /// The Service with its suggested URL, if a request to that succeeds. The name of a port may be wrong.
+    /// Switches the Service to its suggested URL if a request to that URL succeeds. The suggestion comes from the
+    /// port's name, which may be misleading.
     async fn with_answered_protocol(&self, service: ServiceConfig) -> ServiceConfig {
         let is_same_port = |url: &String| service.url == format!("tcp://{}", address_of(url, None));
         let suggested = service.suggested_url.clone().filter(is_same_port);
@@ -330,7 +331,7 @@ impl ServicesClient {
             }
             Ok(answer) => Completion::failed(described(service, answer).await),
             Err(error) if error.is_connect() => unserved(Chain::new(&error), innermost(&error)),
-            // It may have been served.
+            // The request may have been served.
             Err(error) => Completion::unknown(innermost(&error)),
         }
     }
@@ -347,7 +348,7 @@ impl Client for ServicesClient {
         Ok(self.spawn(&recorder, &running))
     }
 
-    /// Nothing was written.
+    /// This client writes nothing, so there is nothing to read back.
     async fn verify(&self, _: &Arc<Recorder>) -> Result<()> {
         Ok(())
     }
@@ -381,7 +382,7 @@ fn is_good(service: &ServiceConfig, status: StatusCode) -> bool {
 /// Whether a request has succeeded.
 ///
 /// # Errors
-/// It could not be recorded.
+/// The request could not be recorded.
 fn ended(end: Option<Result<Result<bool>, JoinError>>) -> Result<bool> {
     Ok(end.transpose()?.transpose()? == Some(true))
 }
@@ -552,7 +553,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_answer_counts_whatever_its_status_unless_one_is_expected() {
-        // As every program of the agent does at its start.
+        // Install the TLS provider, as every agent command does at startup.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
@@ -624,7 +625,7 @@ mod tests {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let service = grpc_at(&listener);
         let serve = async move {
-            // Held, and never answered.
+            // Keep the first connection open without ever answering.
             let _first = listener.accept().await.unwrap();
             axum::serve(listener, tonic::service::Routes::default().into_axum_router()).await.unwrap();
         };

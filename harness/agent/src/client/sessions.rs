@@ -38,7 +38,7 @@ impl Sessions {
     }
 
     /// # Errors
-    /// It is not open.
+    /// No session with this name is open.
     pub fn get(&self, name: &str) -> Result<Arc<Runner>> {
         let runner = self.open.lock().get(name).cloned();
         runner.with_context(|| format!("no session {name:?} is open: the client may have been restarted"))

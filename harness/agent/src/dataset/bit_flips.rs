@@ -1,4 +1,4 @@
-//! Flips one bit in each of some files that a server may be using, and puts such bits back.
+//! Flips one bit in each of a set of files that a server may be using, and restores those bits later.
 
 use super::bytes::Summary;
 use super::files;
@@ -14,10 +14,11 @@ use std::io::{self, ErrorKind};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
 
-/// Of more files that match, those that were changed last are damaged.
+/// If more files match, only this many of the most recently changed files are damaged.
 const MOST_FILES: usize = 16;
 
-/// So many bytes up to a flipped one show whether that part of the file was written since.
+/// The number of bytes, up to the flipped one, that are compared to detect whether the server has overwritten that part
+/// since.
 const CONTEXT: u64 = 64;
 
 const BLOCK: u64 = 1 << 16;
@@ -27,7 +28,7 @@ pub fn flip(root: &Path, named: &str, seed: Seed) -> Result<()> {
     output::line(json!(flipped(root, named, seed)?))
 }
 
-/// Puts back the bits of this JSON list whose place was not written since, and prints those.
+/// Restores the bits in the JSON list `flips`, except where the file was overwritten since. Prints the restored flips.
 pub fn restore(root: &Path, flips: &str) -> Result<()> {
     output::line(json!(restored(root, serde_json::from_str(flips).context("these are no flipped bits")?)?))
 }

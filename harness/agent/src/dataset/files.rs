@@ -36,7 +36,7 @@ fn walk(directory: &Path, below: &str, entries: &mut Vec<Entry>) -> std::io::Res
     for entry in std::fs::read_dir(directory)? {
         let entry = entry?;
         let path = format!("{below}{}", entry.file_name().to_string_lossy());
-        // It belongs to the file system, and only root can list it.
+        // This directory belongs to the file system, and only root can list it.
         if path == "lost+found" {
             continue;
         }

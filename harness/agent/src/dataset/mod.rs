@@ -34,11 +34,11 @@ pub enum DatasetCommand {
     FlipBits {
         root: PathBuf,
         named: String,
-        /// It chooses the bits.
+        /// The seed that chooses the bits.
         #[arg(long)]
         seed: u64,
     },
-    /// Put back the bits that `flip-bits` has printed, unless their place was written since.
+    /// Restore the bits that `flip-bits` printed, except where the file was overwritten since.
     RestoreBits { root: PathBuf, flips: String },
     /// Print the new files of a directory, as a compressed archive in Base64.
     Pack {
@@ -47,7 +47,7 @@ pub enum DatasetCommand {
         #[arg(long)]
         since: u64,
     },
-    /// Read such an archive from stdin, and write its files into a directory.
+    /// Read an archive of `pack` from stdin, and write its files into a directory.
     Unpack { directory: PathBuf },
     /// Rename a file or a directory.
     Rename { from: PathBuf, to: PathBuf },

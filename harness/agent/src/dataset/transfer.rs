@@ -14,7 +14,7 @@ use flate2::write::GzEncoder;
 
 use crate::output;
 
-/// Both ends keep the archive in memory.
+/// The size limit of an archive, since both sender and receiver keep it in memory.
 const MAX_BYTES: u64 = 256 << 20;
 
 /// Prints the files below a directory that were created or written since a time, in seconds since 1970.
@@ -37,7 +37,7 @@ fn unpack_line(line: &str, directory: &Path) -> Result<()> {
 
 fn packed(directory: &Path, since: SystemTime) -> Result<String> {
     let mut files = files_below(directory)?;
-    // The time of the last change of status says nothing: `fsGroup` renews it at each mount.
+    // Ignore ctime, since `fsGroup` updates it at each mount.
     files.retain(|(_, metadata)| {
         [metadata.modified(), metadata.created()].into_iter().flatten().any(|time| time >= since)
     });
@@ -58,7 +58,7 @@ fn packed(directory: &Path, since: SystemTime) -> Result<String> {
     Ok(STANDARD.encode(archive.into_inner()?.finish()?))
 }
 
-/// Without links, and without the file system's own directory, which only root can list.
+/// Lists the files below a directory, without links and without `lost+found`, which only root can list.
 fn files_below(directory: &Path) -> Result<Vec<(PathBuf, Metadata)>> {
     let unreadable = || format!("{} could not be read", directory.display());
     let mut files = Vec::new();

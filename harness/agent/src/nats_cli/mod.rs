@@ -43,7 +43,8 @@ use serde_json::{Value, json};
 use crate::output;
 use api::{Api, refusal};
 
-/// The hint for an unimplemented command or option. It has the words of a shell, which make a failure inconclusive.
+/// The hint for an unimplemented command or option. It contains a shell's "command not found", so that Gauntlet reports
+/// the resulting failure as inconclusive.
 pub(crate) const SUBSET_HINT: &str = "option or command not found: on an embedded cluster `nats` supports only a \
     subset of its commands and options; `--cluster kind` runs the real one";
 

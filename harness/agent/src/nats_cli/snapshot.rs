@@ -56,7 +56,8 @@ pub async fn save(
     output::line(format_args!("saved stream {stream}: {messages} messages, {bytes} bytes compressed"))
 }
 
-/// The server's words if there is no such stream. In a cluster, nobody answers a request for its snapshot.
+/// The server's error message if the stream does not exist. This needs a separate request, since a cluster does not
+/// answer a snapshot request for a missing stream.
 async fn absence(client: &Client, stream: &str) -> Option<String> {
     let answer = client.request(format!("$JS.API.STREAM.INFO.{stream}"), "".into()).await.ok()?;
     let parsed: serde_json::Value = serde_json::from_slice(&answer.payload).ok()?;

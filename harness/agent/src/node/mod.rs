@@ -5,8 +5,9 @@
 //!   and clock skews
 //! - [`traffic`]: network faults in pods; [`netns`]: enters their network namespaces
 //!
-//! It runs privileged, since it must see and signal the node's processes. All faults are healed when no request arrives
-//! within the lease, or on SIGTERM. If an instance dies, the next one heals its faults before serving requests.
+//! The node agent runs privileged, since it must see and signal the node's processes. All faults are healed when no
+//! request arrives within the lease, or on SIGTERM. If an instance dies, the next one heals its faults before serving
+//! requests.
 
 mod crash;
 mod netns;

@@ -1,4 +1,5 @@
-//! Pauses processes of containers and skews their clocks, and remembers that so that neither outlasts the agent.
+//! Pauses container processes and skews their clocks. Both faults are persisted, so that they are healed even if the
+//! agent dies.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -10,9 +11,9 @@ use gauntlet_core::node_agent::{Container, Response};
 use super::crash::container_processes;
 
 pub struct Pauses {
-    /// By container and name, with the action that heals each.
+    /// The active faults: the container, the process name, and the action that heals the fault.
     paused: BTreeSet<(Container, Option<String>, ProcessAction)>,
-    /// The file that persists them.
+    /// The file in which `paused` is persisted.
     file: PathBuf,
 }
 

@@ -1,4 +1,5 @@
-//! A certificate authority that lasts as long as its process, and certifies whichever name a client asks for.
+//! A certificate authority that lives as long as its process, and issues a certificate for whichever name a client asks
+//! for.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,7 +13,7 @@ use rustls::sign::CertifiedKey;
 
 pub struct Authority {
     issuer: CertifiedIssuer<'static, KeyPair>,
-    /// A client that connects to an address sends no name.
+    /// The addresses to certify for a client that connects by IP address, and so sends no server name.
     addresses: Vec<String>,
 }
 

@@ -1,5 +1,5 @@
-//! A proxy that lets an S3 server answer for any endpoint, with or without TLS. Each bucket exists once it is named.
-//! It stores nothing itself.
+//! A proxy that lets an S3 server answer for any endpoint, with or without TLS. A bucket is created when a request
+//! first names it. The proxy itself stores nothing.
 //!
 //! - `authority`: certificates
 //! - `signature`: whether a request is signed with keys of the deployment
@@ -30,10 +30,10 @@ use crate::{http_client, http_server};
 use authority::Authority;
 use signature::{Refusal, Signed};
 
-/// In bytes.
+/// The size limit of a body, in bytes.
 const LARGEST_BODY: usize = 1 << 30;
 
-/// Headers about the way in which a request was sent.
+/// Headers that only describe how a request was sent, and are not forwarded to the server.
 const NOT_PASSED_ON: [&str; 9] = [
     "authorization",
     "content-encoding",
@@ -64,7 +64,7 @@ struct Gateway {
     args: GatewayArgs,
     client: reqwest::Client,
     keys: Vec<String>,
-    /// Why the last request was refused, since that was last asked.
+    /// The reason for the last refused request. Reading `/_refusal` clears it.
     refusal: Mutex<Option<Refusal>>,
 }
 
@@ -83,7 +83,7 @@ pub async fn run(args: GatewayArgs) -> Result<()> {
     let router = Router::new()
         .route("/_authority", get(move || std::future::ready(pem.clone())))
         .route("/_refusal", get(last_refusal))
-        // Scripts wait for it before they upload.
+        // Backup scripts wait for this health endpoint before they upload.
         .route("/minio/health/{probe}", get(|| std::future::ready(StatusCode::OK)))
         .fallback(answer)
         .with_state(Arc::new(gateway));

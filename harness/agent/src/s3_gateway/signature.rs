@@ -1,4 +1,4 @@
-//! Checks the signature of a request against the keys that a deployment has. Pure.
+//! Checks the signature of a request against the keys that a deployment has. Does no I/O.
 //!
 //! Nothing says which value of a Secret is an access key ID and which is its secret key, so any of them may be either.
 
@@ -13,7 +13,7 @@ use sha1::Sha1;
 const IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 const IN_PATH: &AsciiSet = &IN_QUERY.remove(b'/');
 
-/// The parameters of a query that a signature of version 2 covers, of those that the server knows.
+/// The query parameters that a version 2 signature covers, limited to those that the server supports.
 const SUBRESOURCES: [&str; 6] = ["acl", "delete", "location", "partNumber", "uploadId", "uploads"];
 
 /// Why S3 would refuse a request. The names are those of its error codes.
@@ -64,8 +64,8 @@ impl Signed<'_> {
         self.canonical_requests().iter().any(matches)
     }
 
-    /// Clients differ in whether they encode the path and the query anew, and in what they sign of the payload if
-    /// no header states that.
+    /// The canonical requests that the client may have signed. Clients differ in whether they re-encode the path and
+    /// the query, and in which payload hash they sign if no header states one.
     fn canonical_requests(&self) -> Vec<String> {
         let names = self.field("SignedHeaders").unwrap_or_default();
         let headers: String = names.split(';').map(|name| format!("{name}:{}\n", self.header(name))).collect();

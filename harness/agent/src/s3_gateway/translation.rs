@@ -1,8 +1,9 @@
-//! From the forms in which clients send a request to the one that the server takes. Pure.
+//! Translates the request styles of S3 clients into the one style that the server accepts. Does no I/O.
 
 use embedded_traffic::diversion::subdomain;
 
-/// Settings of buckets and objects. The server keeps none, and would take one for the content of its object.
+/// Subresources for the settings of buckets and objects. The server does not support them, and would store such a
+/// request's body as the object's content.
 const SETTINGS: [&str; 10] = [
     "acl",
     "cors",
@@ -22,7 +23,8 @@ pub fn bucket_and_key<'a>(host: &'a str, path: &'a str, body: &[u8], domains: &[
     let path = path.strip_prefix('/').unwrap_or(path);
     match domains.iter().filter_map(|domain| subdomain(host, domain)).max_by_key(|bucket| bucket.len()) {
         Some(bucket) if !bucket.is_empty() => (bucket, path),
-        // Only XML is sent to a bucket, so this endpoint has the bucket in its name.
+        // A request to a bucket can only have an XML body. Any other body is an object, so the host name must be the
+        // bucket.
         _ if !path.contains('/') && body.first().is_some_and(|byte| *byte != b'<') => (host, path),
         _ => path.split_once('/').unwrap_or((path, "")),
     }

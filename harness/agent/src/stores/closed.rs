@@ -1,4 +1,4 @@
-//! Tells a connection that was refused or closed without an answer from a server that answers with an error.
+//! Distinguishes a connection that was refused or closed without an answer from a server that answers with an error.
 
 use anyhow::Result;
 use serde_json::{Value, json};

@@ -8,10 +8,10 @@ use rustls::ClientConfig;
 use crate::settings::env;
 use crate::tls::{TlsFiles, unverified};
 
-/// The credentials among the variables that `get` gives.
+/// Reads the credentials from the environment variables that `get` returns.
 ///
 /// # Errors
-/// Their variable is invalid.
+/// The variable with the credentials is invalid.
 pub fn from_env(get: impl Fn(&str) -> Option<String>) -> Result<ClientCredentials> {
     let Some(text) = get(VARIABLE) else { return Ok(ClientCredentials::default()) };
     // The parser's error may quote a secret.
@@ -26,7 +26,7 @@ pub fn client() -> Result<Credentials> {
     Ok(from_env(env)?.client)
 }
 
-/// The name of a key or a subject among those that the user may write.
+/// Adds the prefix under which the user may write to the name of a key or a subject.
 ///
 /// # Errors
 /// As [`from_env`].
@@ -34,7 +34,7 @@ pub fn prefixed(name: &str) -> Result<String> {
     Ok(client()?.prefix + name)
 }
 
-/// The TLS of the credentials, or else that of these files.
+/// The TLS configuration from the credentials, or else from `files`.
 ///
 /// # Errors
 /// A certificate or a key is unusable.

@@ -1,10 +1,9 @@
 //! The clients of stores, a directory for each protocol.
 //!
-//! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`).
-//! `fill`, `dump`, `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables
-//! that the store's own clients use, or from [`credentials`].
-//! `inventory` lists the application's own data.
-//! `seed` and `contents` are `fill` and `dump` for a backup of which nothing says what it holds.
+//! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`). `fill`,
+//! `dump`, `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables that the
+//! store's own clients use, or from [`credentials`]. `inventory` lists the application's own data. `seed` and
+//! `contents` are `fill` and `dump` for a backup whose scope the contract does not declare.
 
 mod closed;
 pub mod credentials;
@@ -30,7 +29,8 @@ pub struct InventoryArgs {
     samples: bool,
 }
 
-/// Each module has a `CredentialsTrial`, a `Command` and a function that runs it. Its row says how its client is made.
+/// Declares the protocols. Each protocol's module has a `CredentialsTrial`, a `Command` and a function that runs the
+/// command. The protocol's row says how its client is created.
 macro_rules! protocols {
     ($($variant:ident: $module:ident => $client:expr,)*) => {
         pub(crate) const PROTOCOLS: &[&str] = &[$(stringify!($module)),*];
@@ -38,7 +38,7 @@ macro_rules! protocols {
         #[derive(Subcommand)]
         pub(crate) enum Command {
             $(#[command(subcommand)] $variant($module::Command),)*
-            /// Try the credentials of the input on a server, and print those with the most rights.
+            /// Try the credentials from stdin on a server, and print those with the most privileges.
             Credentials { protocol: String, server: SocketAddr },
         }
 

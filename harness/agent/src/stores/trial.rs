@@ -1,4 +1,5 @@
-//! `agent store credentials`: tries the candidates of its input on one server, and prints those that may do the most.
+//! `agent store credentials`: tries the candidate credentials from stdin on one server, and prints those with the most
+//! privileges.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use tokio::time::{Instant, timeout};
 
 use crate::output;
 
-/// The time for one step of an attempt. A server may stay silent when it is spoken to in the wrong way.
+/// The timeout of one step of an attempt. A server may never answer a client that uses the wrong transport.
 pub const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
 
 /// The time for one attempt.
@@ -23,7 +24,7 @@ const BEGUN_WITHIN: Duration = Duration::from_secs(40);
 /// How one protocol tries credentials.
 #[async_trait]
 pub trait Trial: Sync {
-    /// Leaves the server's data as it is. `prefixes` begins with the empty one.
+    /// Tries one set of credentials, without changing the server's data. The first of `prefixes` is the empty prefix.
     async fn attempt(
         &self,
         server: SocketAddr,
@@ -31,7 +32,8 @@ pub trait Trial: Sync {
         prefixes: &[String],
     ) -> Result<Rights, Refusal>;
 
-    /// Whether servers greet a client before the handshake of TLS, unless they are told otherwise.
+    /// Whether servers normally greet a client before the TLS handshake, but can be configured to do the handshake
+    /// first.
     fn may_shake_hands_first(&self) -> bool {
         false
     }
@@ -39,7 +41,7 @@ pub trait Trial: Sync {
 
 /// What a server allows the credentials that it accepts.
 pub struct Rights {
-    /// With the prefix that it needs.
+    /// The credentials, with the key prefix that they need.
     pub credentials: Credentials,
     pub writes: Result<Extent>,
     pub asks: Result<Extent>,
@@ -47,20 +49,20 @@ pub struct Rights {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Extent {
-    /// Other credentials may be better.
+    /// The credentials have only some of the privileges, so others may be better.
     Partly,
     Fully,
 }
 
 impl Rights {
-    /// Those of a server that answers every user's questions.
+    /// The rights on a server that lets every user query its status.
     pub fn new(credentials: Credentials, writes: Result<()>) -> Self {
         Self { credentials, writes: writes.map(|()| Extent::Fully), asks: Ok(Extent::Fully) }
     }
 }
 
 pub enum Refusal {
-    /// No other user would get further on such a connection.
+    /// The connection itself failed, so other credentials would fail in the same way.
     Connection(anyhow::Error),
     Credentials(anyhow::Error),
 }
@@ -109,7 +111,7 @@ async fn search(trial: &dyn Trial, server: SocketAddr, candidates: &Candidates) 
         .unwrap_or_else(|| bail!(reasons(if of_credentials.is_empty() { &of_connections } else { &of_credentials })))
 }
 
-/// Without TLS, with it, and with each certificate.
+/// The transports to try: plaintext, TLS, and TLS with each client certificate.
 fn transports(trial: &dyn Trial, candidates: &Candidates) -> Vec<Option<Tls>> {
     let orders: &[bool] = if trial.may_shake_hands_first() { &[true, false] } else { &[false] };
     let mut all = vec![None];
@@ -120,7 +122,7 @@ fn transports(trial: &dyn Trial, candidates: &Candidates) -> Vec<Option<Tls>> {
     all
 }
 
-/// The first of those that may write the most, and the first of those that may ask the most.
+/// Picks the first credentials with the most write access, and the first with the most access to the server's status.
 fn best(accepted: &[Rights]) -> Option<Result<Granted>> {
     let client = accepted.iter().rev().max_by_key(|trial| trial.writes.as_ref().ok().copied())?;
     let observer = accepted.iter().rev().max_by_key(|trial| trial.asks.as_ref().ok().copied())?;
@@ -136,7 +138,7 @@ fn best(accepted: &[Rights]) -> Option<Result<Granted>> {
     }))
 }
 
-/// The first and the last.
+/// Describes the first and the last error.
 fn reasons(errors: &[anyhow::Error]) -> String {
     let mut texts: Vec<String> =
         errors.first().into_iter().chain(errors.last()).map(|error| format!("{error:#}")).collect();
@@ -148,7 +150,7 @@ fn reasons(errors: &[anyhow::Error]) -> String {
 mod tests {
     use super::*;
 
-    /// Requires TLS, and knows each user's rights by its origin.
+    /// A fake server that requires TLS, and derives each user's rights from the `origin` of the credentials.
     struct Server;
 
     #[async_trait]

@@ -1,6 +1,7 @@
-//! A sample of the records of a client's earlier sessions. A fault may harm only old data, as when ids start again.
+//! Keeps a sample of the records from a client's earlier sessions. A fault may damage only old data, for example if the
+//! application starts reusing ids.
 //!
-//! A session answers only for those that it finds intact when it begins.
+//! A session checks only the records that it finds intact when it begins.
 
 use std::sync::Arc;
 
@@ -11,7 +12,7 @@ use super::record::{Record, any_of};
 use super::{CONCURRENCY, RecordsClient};
 use crate::client::api::ConnectionMode;
 
-/// Each session adds so many of its first records. As many of the oldest never make room for others.
+/// Each session adds this many of its first records to the sample. The same number of oldest records are never evicted.
 const PER_SESSION: usize = 8;
 const MOST: usize = 32;
 
@@ -19,7 +20,7 @@ const MOST: usize = 32;
 #[derive(Clone, Default)]
 pub struct EarlierRecords(Arc<Mutex<Vec<Record>>>);
 
-/// The part of the sample that was intact at this time.
+/// The part of the sample that was intact when a session began, and the time of that check.
 #[derive(Clone, Default)]
 pub(super) struct Inherited {
     pub records: Vec<Record>,
@@ -38,7 +39,8 @@ impl EarlierRecords {
 }
 
 impl RecordsClient {
-    /// Reads the sample. Records that are no longer intact leave it: an earlier session has answered for them.
+    /// Reads the sampled records and returns the intact ones. Damaged records are dropped from the sample, since their
+    /// damage belongs to an earlier session.
     pub(super) async fn intact_earlier_records(&self) -> Vec<Record> {
         let sample = self.earlier.0.lock().clone();
         let reads =

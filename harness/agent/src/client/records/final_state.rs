@@ -19,15 +19,15 @@ use super::{CONCURRENCY, READER, RecordsClient};
 use crate::client::api::{ConnectionMode, Failure, retry_during_startup};
 use crate::client::recorder::{Completion, Recorder};
 
-/// How long a missing record is looked for, beyond `visibleWithin` and after the last one appeared:
-/// one that is only late is stale, not lost.
+/// How long to keep looking for a missing record, beyond `visibleWithin` and after the last late record appeared. A
+/// record that is only late counts as stale, not as lost.
 pub(super) const LAGS_AT_MOST: Duration = Duration::from_secs(5);
 pub(super) const PAUSE: Duration = Duration::from_millis(250);
 
 const MOST_LISTS: u32 = 4;
 const MOST_PAGES: u32 = 10_000;
 
-/// What a list has.
+/// The contents of the API's list of records.
 #[derive(Default)]
 pub(super) struct Listed {
     /// How often each value occurs.
@@ -42,12 +42,12 @@ struct Pending {
     is_acknowledged: bool,
     /// The last answer.
     found: Option<Option<String>>,
-    /// The first answer, if it had not the acknowledged value.
+    /// The first answer, if it did not have the acknowledged value.
     missed: Option<Option<String>>,
 }
 
 impl Pending {
-    /// An acknowledged write, or a refused one whose id the client chose.
+    /// The record to read for an attempt: an acknowledged write, or a refused write whose id the client chose.
     fn from_attempt(attempt: &Attempt, server_chooses_ids: bool) -> Option<Self> {
         let Operation::WriteRecord { id, value } = &attempt.op else { return None };
         let id = match (&attempt.reply, attempt.outcome) {
@@ -94,7 +94,7 @@ impl RecordsClient {
                 .map(|pending| pending.record.clone()),
         );
         for Pending { record, found, missed, .. } in all {
-            // Another pod may have answered the next attempt, which does not take the first answer back.
+            // Record the first miss even if a retry found the record, since another pod may have answered the retry.
             if let Some(missed) = missed.filter(|missed| Some(missed) != found.as_ref()) {
                 let operation = Operation::ReadRecord { value: record.value.clone() };
                 let number = recorder.invoke(READER, &OperationGroup::reads(&self.config.name), operation)?;
@@ -149,7 +149,8 @@ impl RecordsClient {
         }
     }
 
-    /// The same for shared records. The checker says which are open, and later reports those that were not read.
+    /// Reads shared records until their final state has settled. The checker says which are unsettled, and later
+    /// reports those that could not be read.
     async fn settle_shared(&self, recorder: &Recorder, history: &mut History) -> Result<()> {
         let mut changed = Instant::now();
         let mut open = unsettled(history);
@@ -204,7 +205,8 @@ impl RecordsClient {
         recorder.observe(Observation::DumpComplete { dump: Dump::List, count })
     }
 
-    /// Writes that have timed out may still be stored, and move a record from one page to the next while they are read.
+    /// Lists the records, and repeats a paged listing until two agree. Writes that timed out may still be stored, and
+    /// can shift a record to the next page during the listing.
     async fn settled_list(&self, records: &[Record]) -> Result<Listed> {
         let never = CancellationToken::new();
         let list = || retry_during_startup(self.verify_timeout * 4, &never, || self.list(records));
@@ -237,7 +239,7 @@ impl RecordsClient {
                 answered => answered?,
             };
             listed.last = self.api.failure(list, &values, &response, "").message();
-            // The first pages may have only the application's own data, and the last one may be repeated for ever.
+            // The first pages may contain only the application's own data, and some APIs repeat the last page forever.
             let has_new = values_in(&response.body).any(|value| !listed.mentions.contains_key(value));
             if !has_new && (!listed.mentions.is_empty() || previous.as_ref() == Some(&response.body)) {
                 break;
@@ -248,7 +250,8 @@ impl RecordsClient {
         Ok(listed)
     }
 
-    /// A response may repeat what was searched for, so a search for a value that was never written is subtracted.
+    /// Searches for each record's value. A response may echo the search term, so the mentions in a search for a value
+    /// that was never written are subtracted.
     async fn search(&self, list: &Request, records: &[Record]) -> Result<Listed, Failure> {
         let (echoes, _) = self.search_one(list, Record::new()).await?;
         let searches: Vec<_> = records.iter().map(|record| self.search_one(list, record.clone())).collect();

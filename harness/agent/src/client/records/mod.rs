@@ -37,30 +37,31 @@ use earlier::Inherited;
 use program::Program;
 use record::{Record, any_of};
 
-/// So many records are read back at a time.
+/// The number of records that are read back concurrently.
 const CONCURRENCY: usize = 4;
 
-/// The most turns that wait for a response. Beyond that, turns are skipped.
+/// The maximum number of turns (iterations of the request loop) that may wait for a response. Further turns are
+/// skipped.
 const MAX_IN_FLIGHT: usize = 32;
 
-/// The numbers of the three kinds of operations in the history.
+/// The process numbers that the three kinds of operations have in the history.
 const WRITER: u32 = 0;
 const READER: u32 = 1;
 const CHANGER: u32 = 2;
 
-/// An old record is read once in so many turns.
+/// An old record is read once in this many turns.
 const TURNS_PER_OLD_READ: usize = 3;
 
 pub struct RecordsClient {
     api: Api,
-    /// If there is one, it gets the writes and reads in place of the API.
+    /// The user's own client. If set, it receives the writes and reads instead of the HTTP API.
     program: Option<Program>,
     config: RecordsConfig,
     visible_within: Duration,
     verify_timeout: Duration,
-    /// How often the list mentions the value of one record, as the trial has shown.
+    /// How often the list mentions the value of one record, as measured in the initial trial.
     mentions: OnceLock<u32>,
-    /// Whether an update cannot create a deleted record again, as the trial has shown.
+    /// Whether updating a deleted record fails instead of recreating it, as measured in the initial trial.
     update_needs_record: OnceLock<bool>,
     /// The records that have to be visible, and that nobody changes.
     visible: Mutex<Vec<Record>>,
@@ -91,7 +92,7 @@ impl RecordsClient {
         })
     }
 
-    /// The record with the id under which it is read.
+    /// Writes a record, and returns it with the id under which it can be read.
     async fn write(&self, record: &Record) -> Result<Record, Failure> {
         let id = match &self.program {
             Some(program) => program.write(record).await?,
@@ -100,7 +101,7 @@ impl RecordsClient {
         Ok(Record { id, value: record.value.clone() })
     }
 
-    /// The record's value or what is in its place; `None` if it is missing.
+    /// Reads the record's value, or whatever is returned instead; `None` if the record is missing.
     async fn read(&self, record: &Record, over: ConnectionMode) -> Result<Option<String>, Failure> {
         if let Some(program) = &self.program {
             return program.read(record).await;
@@ -109,7 +110,7 @@ impl RecordsClient {
         Ok(record.found_in(&self.config.read, &response).map(|found| self.api.quoted(&found)))
     }
 
-    /// Turns begin at a steady rate, whatever becomes of earlier ones.
+    /// Starts turns at a steady rate, without waiting for earlier turns to finish.
     async fn work(self: Arc<Self>, recorder: Arc<Recorder>, running: CancellationToken) -> Result<()> {
         let pause = Duration::from_secs(1) / self.config.writes_per_second.max(1);
         let waiting = self.visible_within.div_duration_f32(pause) as usize;
@@ -138,8 +139,8 @@ impl RecordsClient {
         Ok(())
     }
 
-    /// After a write that is not acknowledged, an earlier record is read:
-    /// an API must not deny it while it cannot write.
+    /// Writes a record and reads it back. If the write is not acknowledged, reads an earlier record instead: an API
+    /// that cannot write must still not report existing records as missing.
     async fn write_and_read(&self, recorder: &Recorder) -> Result<()> {
         let record = Record::new();
         let name = &self.config.name;

@@ -1,6 +1,7 @@
 //! The user's own client: processes that get one request at a time on standard input, and respond on standard output.
 //!
-//! A process that exits, hangs or responds with nonsense is a *defect* of the program. Its session is then not judged.
+//! A process that exits, hangs or responds with nonsense is a *defect* of the program. The session's history is then
+//! not checked.
 
 use std::collections::VecDeque;
 use std::process::Stdio;
@@ -24,10 +25,10 @@ use crate::client::api::Failure;
 use crate::client::excerpt::excerpt;
 use crate::client::recorder::Completion;
 
-/// At most so many processes write, and as many others read.
+/// The maximum number of writer processes, and of reader processes.
 const PROCESSES: usize = 4;
 
-/// The time from the end of a process's input until it is killed, and another may take its place.
+/// How long a process may keep running after its stdin is closed, before it is killed and can be replaced.
 const ENDS_WITHIN: Duration = Duration::from_secs(1);
 
 const LAST_LINES: usize = 20;
@@ -56,7 +57,7 @@ pub struct Program {
     command: Vec<String>,
     responds_within: Duration,
     writers: Pool,
-    /// They are other processes, so that a read cannot be served from the memory of a writer.
+    /// Readers are separate processes, so that a read cannot be served from a writer's memory.
     readers: Pool,
     next_id: AtomicU64,
     chooses_keys: AtomicBool,
@@ -111,12 +112,12 @@ impl Program {
         self.chooses_keys.load(Ordering::Relaxed)
     }
 
-    /// Lets new processes take the next reads. They have nothing in a cache.
+    /// Replaces the reader processes, so that the next reads cannot come from a cache.
     pub fn restart_readers(&self) {
         self.readers.idle.lock().clear();
     }
 
-    /// The first defect, with the last lines of that process.
+    /// The first defect of the program, with the last lines of that process's stderr.
     pub fn defect(&self) -> Option<String> {
         self.defect.get().cloned()
     }
@@ -162,12 +163,12 @@ impl Program {
     }
 }
 
-/// It is killed when it is dropped.
+/// A running process of the user's program. Dropping this value kills the process.
 struct Process {
     child: Child,
     input: ChildStdin,
     output: BufReader<ChildStdout>,
-    /// The last lines of its standard error.
+    /// The last lines of the process's stderr.
     log: Arc<Mutex<VecDeque<String>>>,
     log_reader: AbortOnDropHandle<()>,
 }
@@ -196,7 +197,8 @@ impl Process {
     }
 
     async fn ask(&mut self, id: u64, request: &Value) -> Result<Response> {
-        // If the process has exited, its output ends too, and its status says more than a broken pipe.
+        // Ignore write errors: if the process has exited, its output ends too, and its exit status is more useful than
+        // "broken pipe".
         let _ = self.input.write_all(format!("{request}\n").as_bytes()).await;
         let Some(line) = next_line(&mut self.output).await else {
             bail!("it ended ({}) without a response to {request}", self.child.wait().await?);
@@ -228,7 +230,7 @@ mod tests {
     use super::*;
     use gauntlet_histories::history::Outcome as Recorded;
 
-    /// A shell that runs this for each request, whose id is `$id`.
+    /// A shell program that runs the script `each` for every request, with the request's id in `$id`.
     fn program(each: &str) -> Program {
         let script = format!(r#"while read -r line; do id=${{line#*'"id":'}}; id=${{id%%[,\}}]*}}; {each}; done"#);
         Program::new(vec!["sh".to_owned(), "-c".to_owned(), script], Duration::from_secs(3))

@@ -9,10 +9,10 @@ use crate::client::api;
 const PREFIX: &str = "gauntlet-";
 const DIGITS: usize = 12;
 
-/// Beyond the counters of a test, and within a signed number of 32 bits.
+/// A numeric id that no test's counter reaches, and that still fits a signed 32-bit integer.
 const UNUSED_NUMBER: u32 = 2_100_000_000;
 
-/// How many characters at the end of another id are changed.
+/// How many trailing characters of an existing id are changed to make an unused one.
 const CHANGED: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,7 +30,7 @@ impl Record {
         }
     }
 
-    /// Its value, and those of its updates. They differ in the last digit.
+    /// The record's initial value and the values of its updates, which differ in the last digit.
     pub fn versions(&self) -> impl Iterator<Item = String> {
         let mut stem = self.value.clone();
         let last = stem.pop();
@@ -38,7 +38,7 @@ impl Record {
         last.into_iter().chain(others).map(move |digit| format!("{stem}{digit}"))
     }
 
-    /// Those of its versions that a response has.
+    /// The versions of this record that occur in a response.
     pub fn versions_in(&self, read: &Request, response: &Response) -> Vec<String> {
         let text = read.value.as_ref().unwrap_or(&Part::Body).extract(response).unwrap_or_default();
         self.versions().filter(|value| !read.is_missing(response.status) && text.contains(value)).collect()
@@ -48,7 +48,8 @@ impl Record {
         api::values(&self.id, &self.value)
     }
 
-    /// A record that was never written, whose id has the form of this one's, so that the API looks it up.
+    /// A record that was never written. Its id has the same format as this record's, so that the API looks it up
+    /// instead of rejecting it as malformed.
     pub fn never_written(&self) -> Self {
         let start = self.id.trim_end_matches(|letter: char| letter.is_ascii_alphanumeric());
         let end = &self.id[start.len()..];
@@ -61,7 +62,7 @@ impl Record {
         Self { id, ..Self::new() }
     }
 
-    /// Its value or what is in its place; `None` if it is missing.
+    /// The record's value in a response, or whatever the response has instead; `None` if the record is missing.
     pub fn found_in(&self, read: &Request, response: &Response) -> Option<String> {
         let text = match &read.value {
             _ if read.is_missing(response.status) => return None,
@@ -94,7 +95,7 @@ fn next(letter: char) -> char {
     }
 }
 
-/// Each value of a record of any client in a text, as often as it occurs.
+/// Every occurrence of a record value in `text`, whichever client wrote it.
 pub fn values_in(text: &str) -> impl Iterator<Item = &str> {
     let candidates = text.match_indices(PREFIX).filter_map(|(at, _)| text.get(at..at + PREFIX.len() + DIGITS));
     candidates.filter(|value| value[PREFIX.len()..].bytes().all(|digit| digit.is_ascii_hexdigit()))

@@ -16,11 +16,12 @@ use super::{CHANGER, RecordsClient};
 use crate::client::api::{ConnectionMode, Failure};
 use crate::client::recorder::{Completion, Recorder};
 
-/// Of so many turns, one creates a record and one has a race. The others read, so that none is without a request.
+/// In each cycle of this many turns, one turn creates a record and one runs a race. The other turns read, so that every
+/// turn sends a request.
 const TURNS_PER_RACE: usize = 5;
 
-/// So many records wait, so that changes are tried also while none can be created. The time between races then
-/// doubles, so that the reserve lasts as long as 256 races usually do.
+/// The number of records kept in reserve, so that changes can still be tried while creating records fails. The time
+/// between races then doubles with each race, so that the reserve lasts as long as 256 normal races.
 const RESERVE: usize = 10;
 
 /// The statuses with which a change is refused because of a concurrent one.
@@ -33,7 +34,7 @@ struct RaceShape {
     deletes: bool,
 }
 
-/// The races in turn.
+/// The kinds of races, which are used in rotation.
 const RACES: [RaceShape; 4] = [
     RaceShape { updates: 3, deletes: false },
     RaceShape { updates: 0, deletes: true },
@@ -41,19 +42,19 @@ const RACES: [RaceShape; 4] = [
     RaceShape { updates: 1, deletes: true },
 ];
 
-/// The records that no change is under way for.
+/// The records with no change in progress.
 #[derive(Default)]
 pub struct Pool {
     waiting: VecDeque<Shared>,
     changed: Vec<Shared>,
     races: usize,
-    /// The turns for a race since a record was last added.
+    /// The number of turns for a race that have passed since a record was last added.
     without_supply: usize,
 }
 
 #[derive(Clone)]
 pub struct Shared {
-    /// With its first value.
+    /// The record, with its initial value.
     pub record: Record,
     /// What `read` has saved before any change.
     pub saved: Values,
@@ -68,7 +69,7 @@ impl Shared {
 
 enum Task {
     Create,
-    /// With the number of the race.
+    /// Run a race on this record. The second field is the race's number.
     Race(Shared, usize),
     Read(Shared),
 }
@@ -79,7 +80,7 @@ impl Pool {
         self.without_supply = 0;
     }
 
-    /// Counts a turn for a race, and says whether a record is spent on it.
+    /// Counts a turn for a race, and returns whether to use up a record on it.
     fn may_race(&mut self) -> bool {
         let earlier = self.without_supply;
         self.without_supply += 1;
@@ -99,7 +100,7 @@ impl Pool {
 }
 
 impl RecordsClient {
-    /// Does nothing without `update` and `delete`.
+    /// Runs one turn on the shared records. Does nothing if the contract has neither `update` nor `delete`.
     pub(super) async fn share(&self, recorder: &Recorder, turn: usize) -> Result<()> {
         if self.config.update.is_none() && self.config.delete.is_none() {
             return Ok(());
@@ -117,7 +118,8 @@ impl RecordsClient {
         recorder.invoke(CHANGER, &OperationGroup::changes(&self.config.name), operation)
     }
 
-    /// Only a record that was seen is changed: a fault may hold its creation back.
+    /// Creates a shared record. The record is changed later only if a read has seen it, since a fault may delay its
+    /// creation.
     async fn create(&self, recorder: &Recorder) -> Result<()> {
         let record = Record::new();
         let number = self.begin(recorder, &record, Step::Create { value: record.value.clone() })?;
@@ -162,7 +164,7 @@ impl RecordsClient {
         let Some(update) = &self.config.update else { return Vec::from_iter(delete) };
         let RaceShape { updates, deletes } = RACES[if delete.is_some() { race % RACES.len() } else { 0 }];
         let is_condition = |name: &String| name == "previous" || self.config.read.save.contains_key(name);
-        // The only update of a race finds the first value or nothing.
+        // If a race has only one update, that update finds either the initial value or a deleted record.
         let needs_first_value = deletes && self.update_needs_record.get() == Some(&true);
         let step = |value| match needs_first_value || update.placeholders().iter().any(is_condition) {
             _ if self.config.update_appends => Step::Append { value },
@@ -191,7 +193,8 @@ impl RecordsClient {
         }
     }
 
-    /// A refusal that the race explains is a correct answer.
+    /// Maps the result of a change to its completion. A refusal counts as a correct answer if a concurrent change
+    /// explains it.
     fn completion(&self, sent: Result<(), Failure>, shared: &Shared, is_contested: bool) -> Completion {
         let Err(failure) = sent else { return Completion::ok(Reply::Committed) };
         match failure.status {
@@ -202,7 +205,8 @@ impl RecordsClient {
         }
     }
 
-    /// Records a read. Returns what it has saved, if it has found the record.
+    /// Reads the record and adds the read to the history. Returns the values that `read` saves, if the record was
+    /// found.
     async fn look(&self, recorder: &Recorder, shared: &Shared) -> Result<Option<Values>> {
         let number = self.begin(recorder, &shared.record, Step::Read)?;
         let (completion, saved) = match self.read_shared(shared).await {
@@ -212,8 +216,8 @@ impl RecordsClient {
         recorder.complete(number, completion).map(|()| saved)
     }
 
-    /// The record's values with what `read` saves, or else what is in their place.
-    /// A deleted record may leave a notice, which counts as nothing.
+    /// Returns the record's values (or whatever the response has instead), and the values that `read` saves. A notice
+    /// that the record was deleted counts as no values.
     pub(super) async fn read_shared(&self, shared: &Shared) -> Result<(Vec<String>, Option<Values>), Failure> {
         let read = &self.config.read;
         let own = shared.record.values();
@@ -235,7 +239,7 @@ impl RecordsClient {
 mod tests {
     use super::*;
 
-    /// The rounds of turns that have a race.
+    /// Simulates `rounds` cycles of turns, and returns those in which a race runs.
     fn races(pool: &mut Pool, rounds: usize, can_create: bool) -> Vec<usize> {
         let mut races = Vec::new();
         for turn in 0..rounds * TURNS_PER_RACE {

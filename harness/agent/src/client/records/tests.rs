@@ -1,4 +1,4 @@
-//! The records client against a small API on loopback, with the checker that judges its history.
+//! Tests the records client against a small API on loopback, together with the checker of its history.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -98,7 +98,7 @@ async fn history(changes: Value, meanwhile: fn(&mut Notes), until: usize) -> any
     session(Default::default(), changes, meanwhile, until).await
 }
 
-/// The client stops once there are so many more notes.
+/// Runs one session. The client stops once it has added the given number of notes.
 async fn session(
     (notes, earlier): (Shared, EarlierRecords),
     changes: Value,

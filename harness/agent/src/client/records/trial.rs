@@ -1,4 +1,4 @@
-//! Tries the templates on one record, so that a mistake in them is not taken for a defect of the system.
+//! Tries the contract's request templates on one record, so that an error in a template is not blamed on the system.
 
 use std::time::Duration;
 
@@ -15,8 +15,8 @@ use super::shared::Shared;
 use crate::client::api::{ConnectionMode, Failure, retry_during_startup};
 use crate::lifecycle::retry_until_reached;
 
-/// Waits until a user's own client has written a record and answered a read. Whether it finds the record is not asked:
-/// a write that is acknowledged and not stored has to fail the run.
+/// Waits until a user's own client has written a record and answered a read. The read need not find the record: an
+/// acknowledged write that was not stored must fail a check later, not the setup.
 ///
 /// # Errors
 /// The program has a defect, or no operation has succeeded `within` that time.
@@ -56,7 +56,8 @@ impl RecordsClient {
         Ok(())
     }
 
-    /// Whether an update misses a deleted record. Where deletes take time to spread, a concurrent one may still win.
+    /// Whether the API refuses to update a deleted record. If deletes take time to propagate, a concurrent update may
+    /// still succeed.
     async fn refuses_update(&self, deleted: &Shared) -> bool {
         let Some(update) = self.config.update.as_ref().filter(|_| self.visible_within.is_zero()) else { return false };
         let sent = self.change(update, deleted, deleted.record.versions().nth(1).as_ref()).await;
@@ -67,7 +68,8 @@ impl RecordsClient {
         failure.status.is_some_and(|status| self.config.read.is_missing(status))
     }
 
-    /// Changes a new record. If the change is acknowledged and has no effect, that is a defect which the control finds.
+    /// Tries a change on a new record. An acknowledged change without effect is not an error here: it is the system's
+    /// defect, which the control period will report.
     async fn try_change(&self, request: &Request) -> Result<Shared, Failure> {
         let mut shared = Shared::new(self.write(&Record::new()).await?);
         let value = shared.record.versions().nth(1);
@@ -86,7 +88,8 @@ impl RecordsClient {
         }
     }
 
-    /// A record that appears late is the system's defect, which the control finds.
+    /// Tries to read the record. A record that appears late is not an error here: it is the system's defect, which the
+    /// control period will report.
     async fn try_read(&self, record: &Record, within: Duration, running: &CancellationToken) -> Result<()> {
         let read = &self.config.read;
         let values = record.values();

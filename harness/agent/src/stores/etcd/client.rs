@@ -129,7 +129,7 @@ impl Writer {
     }
 }
 
-/// The worker that changes keys stays with a member until that fails.
+/// The connection of the worker that changes keys. It uses one member until a request to that member fails.
 struct EtcdKeys<'a> {
     link: &'a EtcdLink,
     member: usize,

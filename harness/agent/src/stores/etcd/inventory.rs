@@ -8,7 +8,8 @@ use super::dataset::connect;
 use super::link::{EVERYTHING, EtcdLink, Name, prefix_end};
 use crate::stores::credentials;
 
-/// Keys that are listed one by one. Of the others, the server only tells how many each key space has.
+/// The maximum number of keys that are listed individually. Beyond that, the server only counts the keys in each key
+/// space.
 const LISTED: usize = 20_000;
 
 /// Bounds the requests if the remaining keys have no common prefixes.
@@ -48,8 +49,8 @@ fn kind(name: &Name) -> Kind {
     if name.has_lease { Kind::ExpiringKeys } else { Kind::Keys }
 }
 
-/// Counts the remaining keys of the key space with which the page ends, and returns where the next page begins.
-/// The page is the sample that says which share of them has a lease.
+/// Counts the remaining keys of the key space with which the page ends, and returns where the next page begins. The
+/// share of those keys with a lease is estimated from the page.
 async fn count_rest_of_space(
     client: &EtcdLink,
     page: &[Name],

@@ -104,7 +104,7 @@ struct Pair {
     key: String,
     #[serde(default)]
     value: String,
-    /// Absent if the key has none.
+    /// `None` if the key has no lease.
     lease: Option<String>,
     #[serde(deserialize_with = "number")]
     create_revision: u64,
@@ -145,10 +145,10 @@ pub struct EtcdLink {
     http: Client,
     /// `http://HOST:PORT` of each member.
     endpoints: Vec<String>,
-    /// Replaces that of the endpoints.
+    /// The URL scheme, which overrides the scheme in `endpoints`.
     scheme: &'static str,
     credentials: Credentials,
-    /// By endpoint.
+    /// The authentication token for each endpoint.
     tokens: Arc<Mutex<HashMap<String, String>>>,
 }
 
@@ -185,13 +185,13 @@ impl EtcdLink {
         self.endpoints[member % self.endpoints.len()].replacen("http", self.scheme, 1)
     }
 
-    /// Asks a member what anybody may ask.
+    /// Checks that a member is reachable, with a request that needs no authentication.
     pub(super) async fn reach(&self, member: usize) -> Result<()> {
         self.http.get(format!("{}/version", self.endpoint(member))).send().await?.error_for_status()?;
         Ok(())
     }
 
-    /// The token that a member gives for the password, if there is one.
+    /// Gets an authentication token from a member; `None` if the credentials have no password.
     pub(super) async fn token(&self, member: usize) -> Result<Option<String>, Failure> {
         let known = self.tokens.lock().get(&self.endpoint(member)).cloned();
         let Some(password) = self.credentials.password.as_ref().filter(|_| known.is_none()) else { return Ok(known) };
@@ -369,7 +369,7 @@ impl EtcdLink {
     }
 }
 
-/// The members that the one at `HOST:PORT` knows. One that has never started has no URL for clients.
+/// Describes the members that the server at `HOST:PORT` knows. A member that has never started has no client URL.
 pub(super) async fn describe(address: &str) -> Result<Value> {
     let link = EtcdLink { endpoints: vec![format!("http://{address}")], ..EtcdLink::from_env(Duration::from_secs(5))? };
     let known: Value = link.post(0, "cluster/member/list", &json!({})).await?;

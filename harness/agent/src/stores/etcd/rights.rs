@@ -1,4 +1,4 @@
-//! What credentials may do in etcd.
+//! Tests what a set of credentials is allowed to do in etcd.
 
 use std::net::SocketAddr;
 

@@ -1,7 +1,7 @@
 //! The MySQL client: inserts rows with unique keys, one per transaction, and reads them back at the end.
 //! Another worker overwrites, deletes and reads rows of its own.
 //!
-//! The table has the server's default engine, as those of an application have that name none.
+//! The table has the server's default engine, like any application table that specifies no engine.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -102,7 +102,8 @@ impl MysqlClient {
         Ok(())
     }
 
-    /// Keeps the connection only after a success: a new one may reach another server.
+    /// Executes a statement. Keeps the connection only after a success, since a new connection may reach a working
+    /// server.
     async fn execute(
         &self,
         kept: &mut Option<Conn>,

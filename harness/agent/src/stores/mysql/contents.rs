@@ -1,4 +1,4 @@
-//! The test dataset in all databases of a server, for a backup of which nothing says what it holds.
+//! Writes and reads the test dataset in all databases of a server, for a backup that could cover any of them.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,8 @@ pub const DATABASES: &str = "SELECT schema_name FROM information_schema.schemata
 /// The codes of errors for a user without rights in a database or a table.
 const DENIED: [u16; 2] = [1044, 1142];
 
-/// Writes the dataset wherever this user may. Its cycle tells the databases apart: a dump need not name its own.
+/// Writes the dataset to every database that this user may write to. Each database gets its own cycle number, which
+/// identifies it even in a dump that does not name its database.
 pub async fn seed(cycle: u32) -> Result<()> {
     let mut connection = connect().await?;
     let databases: Vec<String> = connection.query(DATABASES).await?;

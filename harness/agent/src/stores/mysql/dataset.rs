@@ -22,7 +22,7 @@ const REACHED_WITHIN: Duration = Duration::from_secs(30);
 /// Rows of each table.
 const ROWS: u32 = 200;
 
-/// The session has fixed formats regardless of the server's settings, and may drop tables in any order.
+/// Opens a session that uses fixed formats regardless of the server's settings, and may drop tables in any order.
 pub async fn connect() -> Result<Conn> {
     let server = Server::from_env(CONNECTS_WITHIN)?;
     let mut connection =
@@ -73,7 +73,8 @@ pub async fn fill_database(connection: &mut Conn, cycle: u32) -> Result<()> {
     Ok(())
 }
 
-/// Has what dumps get wrong: quotes, characters of four bytes, binary data, fractions of seconds and NULL.
+/// The statements that write the dataset. It contains values that dumps often corrupt: quotes, four-byte characters,
+/// binary data, fractional seconds and NULL.
 fn statements(cycle: u32) -> [String; 5] {
     let rows = |row: &dyn Fn(u32) -> String| (1..=ROWS).map(row).collect::<Vec<String>>().join(", ");
     let owners = rows(&|n| format!("({n}, '''\"\u{1f9e4}\t{n}', FROM_UNIXTIME({cycle} * 3600 + {n}.000001))"));
@@ -114,7 +115,7 @@ pub async fn read(connection: &mut Conn, table: &str) -> Result<(String, Content
     let shown: Option<(String, String)> =
         connection.query_first(format!("SHOW CREATE TABLE {}", quoted(table))).await?;
     let (_, definition) = shown.context("it has no definition")?;
-    // The next value of a counter is no part of the definition.
+    // The next `AUTO_INCREMENT` value is not part of the definition.
     let words = definition.split_whitespace().filter(|word| !word.starts_with("AUTO_INCREMENT="));
     // Over the text protocol, every value but NULL comes as bytes.
     let bytes = |value: Option<Value>| match value {

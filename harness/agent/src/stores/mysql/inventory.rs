@@ -18,7 +18,7 @@ const TABLES: &str = "SELECT table_name, table_type, coalesce(engine = 'MEMORY',
     WHERE table_schema = DATABASE() AND table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE')
     AND left(table_name, 9) <> 'gauntlet_' ORDER BY table_name";
 
-/// A dump rounds the values of a `FLOAT`, and has none of a virtual column.
+/// Lists the columns to compare. A dump rounds `FLOAT` values and omits virtual columns, so both are left out.
 const COLUMNS: &str = "SELECT column_name, column_key = 'PRI' FROM information_schema.columns
     WHERE table_schema = DATABASE() AND table_name = ? AND data_type <> 'float' AND extra NOT LIKE '%VIRTUAL%'
     ORDER BY ordinal_position";
@@ -74,7 +74,7 @@ fn questions(name: &str, table_type: &str) -> Vec<(Kind, String, String)> {
     }
 }
 
-/// Empty if the table is locked. Then only its size is compared.
+/// Samples a table's rows. The sample is empty if the table is locked, and then only its size is compared.
 async fn sample(connection: &mut Conn, table: &str) -> Result<RowSample> {
     let mut columns: Vec<(String, bool)> = connection.exec(COLUMNS, (table,)).await?;
     if columns.iter().any(|(_, is_primary_key)| *is_primary_key) {

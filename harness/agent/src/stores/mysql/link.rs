@@ -41,7 +41,7 @@ impl Server {
             .db_name(credentials.database)
             .ssl_opts(credentials.tls.map(unverified).or(of_files))
             .prefer_socket(false)
-            // A server may be configured otherwise, and would then acknowledge statements that are never committed.
+            // A server may have autocommit off, and would then acknowledge statements that are never committed.
             .init(vec!["SET autocommit = 1"]);
         Ok(Self { options: options.into(), connects_within })
     }

@@ -33,7 +33,7 @@ pub enum Command {
     Probe,
     /// Print what the server at `HOST:PORT` says of itself and its peers.
     Describe { address: String },
-    /// Write the test dataset to every database, each with a cycle of its own from this one on.
+    /// Write the test dataset to every database, each with its own cycle number, counting up from the given one.
     Seed {
         #[arg(long)]
         cycle: u32,

@@ -1,4 +1,4 @@
-//! What credentials may do in MySQL or MariaDB.
+//! Tests what a set of credentials is allowed to do in MySQL or MariaDB.
 
 use std::net::SocketAddr;
 
@@ -11,7 +11,8 @@ use mysql_async::prelude::Queryable;
 use super::link::Server;
 use crate::stores::trial::{ANSWERS_WITHIN, Refusal, Rights, Trial};
 
-/// The table does not exist, and the right to drop it is checked first.
+/// Tests for write access without changing anything: the table does not exist, and the server checks the privilege
+/// first.
 const DROP: &str = "DROP TABLE gauntlet_absent";
 
 /// The codes with which access to a database or a table is denied.

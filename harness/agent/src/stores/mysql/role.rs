@@ -1,4 +1,5 @@
-//! Whether a server is a replica, of which other, and whether it shares its writes with any.
+//! Finds out whether a server is a replica, which server it replicates, and whether it belongs to a multi-primary
+//! cluster.
 
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use super::link::Server;
 
 const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
 
-/// Has a row if the server is set up for Galera, group replication or NDB, whose members all accept writes.
+/// Returns a row if the server is set up for Galera, group replication or NDB, whose members all accept writes.
 const CLUSTERING: &str = "SHOW GLOBAL VARIABLES WHERE Value <> '' \
     AND Variable_name IN ('wsrep_cluster_address', 'group_replication_group_name', 'ndb_connectstring')";
 
@@ -29,7 +30,8 @@ pub async fn describe(address: &str) -> Result<Value> {
     Ok(json!({"server_id": server_id, "is_replica": is_replica, "peers": sources, "tells_links": tells_links}))
 }
 
-/// The hosts that it replicates from; `None` if the user may not see them. Releases differ in their words.
+/// The hosts that the server replicates from; `None` if the user may not see them. The statement and column names
+/// differ between releases.
 async fn sources(connection: &mut Conn) -> Result<Option<Vec<String>>> {
     let host = |row: &Row| {
         ["Source_Host", "Master_Host"].into_iter().find_map(|column| row.get_opt::<String, _>(column)?.ok())

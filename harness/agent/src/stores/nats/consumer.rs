@@ -40,7 +40,7 @@ pub struct ConsumerClient {
     pub js: jetstream::Context,
     pub stream: String,
     pub durable: String,
-    /// Number of its first sequential worker.
+    /// The process number of this client's first worker in the history.
     pub first_process: u32,
     pub pause: Duration,
     pub op_timeout: Duration,

@@ -1,4 +1,4 @@
-//! All streams of an account, for a backup of which nothing says what it holds.
+//! Writes and reads the test dataset in all streams of an account, for a backup that could cover any of them.
 
 use anyhow::{Context, Result};
 use async_nats::jetstream;
@@ -13,10 +13,10 @@ use super::link::ensure_stream;
 use crate::output;
 use crate::stores::credentials::prefixed;
 
-/// Messages that are read of each stream, from the oldest on.
+/// The maximum number of messages read from each stream, oldest first.
 const MAX_MESSAGES: usize = 5000;
 
-/// Without those of Gauntlet's clients, and those in memory, of which a server takes no snapshot.
+/// Lists the streams, except those of Gauntlet's clients and in-memory streams, which a server cannot snapshot.
 async fn streams(js: &jetstream::Context) -> Result<Vec<Stream>> {
     let names: Vec<String> = js.stream_names().try_collect().await.context("the streams cannot be listed")?;
     let mut streams = Vec::new();
@@ -27,7 +27,8 @@ async fn streams(js: &jetstream::Context) -> Result<Vec<Stream>> {
     Ok(streams)
 }
 
-/// Whether further messages and consumers are accepted, and push out nothing. Buckets allow roll-ups.
+/// Whether the stream accepts more messages and consumers without discarding any. Buckets are recognised by allowing
+/// roll-ups, and are excluded.
 fn takes_dataset(config: &Config) -> bool {
     let limits = [config.max_messages, config.max_messages_per_subject, config.max_consumers.into()];
     let is_special = config.sealed || config.no_ack || config.allow_rollup || config.subjects.is_empty();
@@ -35,7 +36,7 @@ fn takes_dataset(config: &Config) -> bool {
     config.retention == RetentionPolicy::Limits && !is_special && !is_tight
 }
 
-/// Leaves out streams that the application consumes: it could not parse the messages.
+/// Writes the dataset. Skips streams that the application consumes, since it could not parse the test messages.
 pub async fn seed(cycle: u32) -> Result<()> {
     let (settings, js) = connect().await?;
     let own = settings.stream(OWN, &prefixed("gauntlet-kept.own")?);

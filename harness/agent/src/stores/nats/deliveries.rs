@@ -16,16 +16,17 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-/// A subscription reaches the other servers after a moment. Until then, so many messages are tried and not recorded.
+/// A subscription takes a moment to reach the other servers. Up to this many initial messages are sent without being
+/// recorded.
 const FIRST_ATTEMPTS: u32 = 10;
 const FIRST_ARRIVES_WITHIN: Duration = Duration::from_millis(500);
 
-/// A Service chooses a server at random for each connection.
+/// How many connection attempts to allow for each server, since a Service picks a server at random.
 const CONNECTIONS_PER_SERVER: usize = 10;
 
 pub struct DeliveryClient {
     settings: NatsSettings,
-    /// The number of servers. If `settings` have fewer addresses, they have that of a Service.
+    /// The number of servers. If `settings` list fewer addresses, the address is that of a Service.
     servers: usize,
     subject: String,
     pause: Duration,
@@ -81,14 +82,14 @@ impl Client for DeliveryClient {
         Ok(workers)
     }
 
-    /// Nothing is stored.
+    /// Core NATS stores nothing, so there is nothing to read back.
     async fn verify(&self, _: &Arc<Recorder>) -> Result<()> {
         Ok(())
     }
 }
 
-/// After a server was lost, a Service may lead two connections to the same one. The later connection then tries again,
-/// until it finds the server that has replaced the lost one.
+/// Keeps each connection on a different server. After a server is lost, a Service may route two connections to the same
+/// server. The later connection then reconnects until it reaches the replacement server.
 async fn keep_apart(peers: Vec<Peer>, pause: Duration, running: CancellationToken) -> Result<()> {
     while !running.is_cancelled() {
         for (index, peer) in peers.iter().enumerate() {
@@ -162,7 +163,8 @@ impl Route {
         Ok(())
     }
 
-    /// As [`Self::deliver`], but a message that stays on one server shows nothing about the cluster.
+    /// Like [`Self::deliver`], but requires two different servers, since delivery within one server shows nothing about
+    /// the cluster.
     async fn cross(&mut self, within: Duration) -> Result<()> {
         self.deliver(within).await?;
         ensure!(!self.from.shares_server_with(&self.to), "both connections lead to the same server");

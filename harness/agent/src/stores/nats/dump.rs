@@ -90,7 +90,7 @@ async fn message(stream: &Stream, sequence: u64) -> Result<Option<(u64, Message)
     }
     summary.add(&found.payload);
     let in_dataset = found.headers.get(HEADER).is_some();
-    // A subject of the application may be the key of a bucket, so only the digest has it.
+    // An application's subject may contain a bucket's key, so it goes only into the digest and is never printed.
     summary.add(found.subject.as_bytes());
     let subject = if in_dataset { found.subject.to_string() } else { String::new() };
     Ok(Some((sequence, Message { subject, digest: summary.finish(), in_dataset })))

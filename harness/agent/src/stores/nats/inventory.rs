@@ -21,14 +21,14 @@ pub async fn read() -> Result<Inventory> {
     for (name, answer) in names.into_iter().zip(answers) {
         match answer {
             Ok(items) => inventory.items.extend(items),
-            // Only its leader knows a stream, and it may have none.
+            // Only a stream's leader can describe it, and the stream may have no leader right now.
             Err(_) => drop(inventory.unlisted.insert(name)),
         }
     }
     Ok(inventory)
 }
 
-/// A stream and those of its consumers that outlast their clients.
+/// The inventory items of a stream and of its durable consumers.
 async fn items(js: &jetstream::Context, name: &str) -> Result<Vec<Item>> {
     let stream = js.get_stream(name).await?;
     let own = stream_item(stream.cached_info());

@@ -52,7 +52,7 @@ pub enum Command {
     Probe,
     /// Print what the server at `HOST:PORT` says of itself and its peers.
     Describe { address: String },
-    /// Write the test dataset to a stream of its own, and to those that nobody consumes.
+    /// Write the test dataset to a dedicated stream, and to every stream that nobody consumes.
     Seed {
         #[arg(long)]
         cycle: u32,
@@ -61,7 +61,7 @@ pub enum Command {
     Contents,
     /// Create the missing streams that were asked for since the last call, and print their names.
     Supply {
-        /// Go on recording requests even if none was created.
+        /// Keep recording requests even if no stream was created.
         #[arg(long)]
         begin: bool,
     },

@@ -35,7 +35,8 @@ pub async fn query(settings: &NatsSettings, js: &jetstream::Context) -> Result<V
     Ok(json!({"servers": servers, "streams": streams}))
 }
 
-/// What the server at `HOST:PORT` tells a client, and the names in its certificate if its own is not among them.
+/// Returns what the server at `HOST:PORT` tells a client. If its certificate does not cover `HOST`, also returns the
+/// names that it does cover.
 pub async fn describe(address: &str) -> Result<Value> {
     let one = NatsSettings { servers: vec![format!("nats://{address}")], ..NatsSettings::from_env(env)? };
     let info = one.connect("gauntlet-peers").await?.server_info();

@@ -1,4 +1,5 @@
-//! What credentials may do in JetStream. Nothing is stored: it is not yet known whether the run has deployed all peers.
+//! Tests what a set of credentials is allowed to do in JetStream. Stores nothing, since the server may have peers that
+//! the run has not deployed.
 
 use std::net::SocketAddr;
 
@@ -38,7 +39,7 @@ impl Trial for CredentialsTrial {
             credentials.inbox = inbox;
             let options = options(&credentials).map_err(Refusal::Credentials)?;
             let client = settings.connect_with("gauntlet", options).await.map_err(refusal)?;
-            // No other credentials would find more.
+            // This server has no JetStream, so other credentials would not help.
             if !client.server_info().jetstream {
                 break;
             }
@@ -73,7 +74,8 @@ async fn has_jetstream(client: &Client) -> Result<()> {
 
 /// The first prefix below which the user may publish to a stream of its own.
 async fn allowed(client: &Client, prefixes: &[String]) -> Result<String> {
-    // The names differ, so the server refuses; but it answers only a user that may ask.
+    // The request is invalid on purpose, so that nothing is created. The server answers it only if the user may create
+    // streams.
     let invalid = json!({"name": "OTHER"});
     ask(client, "STREAM.CREATE.GAUNTLET_ABSENT", invalid).await.context("the user may not create a stream")?;
     let mut last = anyhow!("no subject was tried");
@@ -91,7 +93,7 @@ async fn ask(client: &Client, api: &str, question: Value) -> Result<Value> {
     Ok(serde_json::from_slice(&timeout(ANSWERS_WITHIN, answer).await??.payload)?)
 }
 
-/// A request that is allowed comes back, or the server says that nobody listens.
+/// Checks that the user may publish to `subject`. If so, the request either comes back or gets a "no responders" reply.
 async fn may_publish(client: &Client, subject: String) -> Result<()> {
     let streams = ask(client, "STREAM.NAMES", json!({"subject": subject})).await.context("no stream can be listed")?;
     ensure!(streams["error"].is_null(), "no stream can be listed: {}", streams["error"]);

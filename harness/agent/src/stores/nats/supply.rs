@@ -1,6 +1,7 @@
 //! Creates the streams that a backup asks for, in place of an application that does not run.
 //!
-//! Servers announce each request to JetStream with its answer. A stream records these advisories.
+//! Servers publish an advisory for each JetStream API request and its response. A stream records these advisories,
+//! which show the streams that the backup did not find.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,8 @@ use crate::stores::credentials::prefixed;
 const REQUESTS: &str = "GAUNTLET_REQUESTS";
 const STREAM_NOT_FOUND: u64 = 10059;
 
-/// Prints the names of the streams that it has created. Recording ends once there are none, unless it is to `begin`.
+/// Creates the missing streams and prints their names. Stops recording advisories if no stream was missing, unless
+/// `begin` is set.
 pub async fn supply(begin: bool) -> Result<()> {
     let (settings, js) = connect().await?;
     let recorded = ensure_stream(&js, settings.stream(REQUESTS, "$JS.EVENT.ADVISORY.API")).await;

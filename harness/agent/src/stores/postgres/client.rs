@@ -62,7 +62,8 @@ pub struct PostgresClient {
     pause: Duration,
     op_timeout: Duration,
     verify_timeout: Duration,
-    /// Workers take turns at their first login. With little CPU, logins at the same time all time out, again and again.
+    /// Serializes the workers' first logins. On a server with little CPU, concurrent logins would all time out
+    /// repeatedly.
     first_login: Mutex<()>,
 }
 

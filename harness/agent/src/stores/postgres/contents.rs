@@ -1,4 +1,4 @@
-//! The test dataset in all databases of a server, for a backup of which nothing says what it holds.
+//! Writes and reads the test dataset in all databases of a server, for a backup that could cover any of them.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +32,8 @@ pub async fn databases() -> Result<Vec<(String, Client)>> {
     Ok(all)
 }
 
-/// Writes the dataset wherever this user may. Its cycle tells the databases apart: a dump need not name its own.
+/// Writes the dataset to every database that this user may write to. Each database gets its own cycle number, which
+/// identifies it even in a dump that does not name its database.
 pub async fn seed(cycle: u32) -> Result<()> {
     for ((name, client), cycle) in databases().await?.into_iter().zip(cycle..) {
         let without_schema = format!(
@@ -60,7 +61,8 @@ pub async fn print() -> Result<()> {
     output::json(&all)
 }
 
-/// Without their definitions, which include owners: an empty server has other users.
+/// Reads the dataset's tables without their definitions. Definitions include owners, which differ on the empty server
+/// of a restore.
 async fn tables(client: &Client) -> Result<TablesDump> {
     client.batch_execute(BEGIN).await.map_err(with_cause)?;
     let mut relations = BTreeMap::new();

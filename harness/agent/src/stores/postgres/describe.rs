@@ -8,7 +8,8 @@ use std::time::Duration;
 
 const CONNECTS_WITHIN: Duration = Duration::from_secs(5);
 
-/// Every user may read it, and it has microseconds. The system identifier would be the same on a replica.
+/// Identifies a server by its start time, which every user may read and which has microsecond precision. The system
+/// identifier would not work, since replicas share it.
 const START_TIME: &str = "SELECT extract(epoch FROM pg_postmaster_start_time())";
 
 pub async fn describe(address: &str) -> Result<Value> {

@@ -74,7 +74,8 @@ async fn relation(client: &Client, database: &str, row: &SimpleQueryRow, args: I
     })
 }
 
-/// Empty if the table is locked or takes too long. Then only its size is compared.
+/// Samples a table's rows. The sample is empty if the table is locked or the query times out, and then only its size is
+/// compared.
 async fn sample(client: &Client, identifier: &str, primary_key: Option<&str>) -> RowSample {
     let columns = primary_key.unwrap_or("sampled.*");
     let select = format!("SELECT DISTINCT hashtext(ROW({columns})::text) FROM ONLY {identifier} sampled");

@@ -33,9 +33,9 @@ pub enum Command {
     Wipe,
     /// Check that a table can be created and accepts a row.
     Probe,
-    /// Print what tells the server at `HOST:PORT` from all others.
+    /// Print a unique id of the server at `HOST:PORT`.
     Describe { address: String },
-    /// Write the test dataset to every database, each with a cycle of its own from this one on.
+    /// Write the test dataset to every database, each with its own cycle number, counting up from the given one.
     Seed {
         #[arg(long)]
         cycle: u32,

@@ -1,4 +1,4 @@
-//! What credentials may do in PostgreSQL. A standby tells that too.
+//! Tests what a set of credentials is allowed to do in PostgreSQL. This also works on a standby.
 
 use std::net::SocketAddr;
 

@@ -18,7 +18,8 @@ use crate::settings::env;
 use crate::stores::credentials;
 use crate::tls::TlsFiles;
 
-/// The TLS of these credentials, by default the client's own, or else that of the files which `PG_TLS_*` name.
+/// Connects with the TLS settings of the given credentials (by default the client's own), or else with the files that
+/// `PG_TLS_*` name.
 pub struct Rustls(pub Option<Credentials>);
 
 pub struct Handshake(TlsConnector, ServerName<'static>);

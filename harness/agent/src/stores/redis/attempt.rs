@@ -9,11 +9,11 @@ pub const REDIRECTS: u32 = 3;
 
 pub enum Attempt {
     Done(Completion),
-    /// With the node that owns the key.
+    /// The node redirected the command to this address, which owns the key.
     Moved(String),
 }
 
-/// The attempt that has ended in this error.
+/// Classifies an attempt that ended in this error.
 pub fn refused(error: &RedisError) -> Attempt {
     match (error.kind(), error.redirect_node()) {
         (ErrorKind::Server(ServerErrorKind::Moved), Some((node, _))) => Attempt::Moved(node.to_owned()),

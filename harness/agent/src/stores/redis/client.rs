@@ -109,7 +109,7 @@ impl Client for RedisClient {
                 true => OperationGroup::Shard(owner.to_owned()),
                 false => OperationGroup::Service("redis".to_owned()),
             };
-            // One worker of each shard writes without `WAIT`, and the other follows each write by it.
+            // One worker of each shard writes without `WAIT`, and the other sends `WAIT` after each write.
             for wait in [None, Some(self.config.wait_replicas)] {
                 let writer = Writer {
                     client: self.clone(),

@@ -62,7 +62,8 @@ async fn node_view(router: &Router, address: &str) -> NodeView {
     NodeView { address: address.into(), error, master_link_status }
 }
 
-/// The replies to the other commands are not read, but a node that refuses one of them is reported.
+/// Queries the status of a replica's link to its primary. Also sends other commands, whose replies are ignored, so that
+/// a node that refuses one of them is reported.
 async fn link_status(router: &Router, address: &str) -> Result<Option<String>> {
     let mut connection = router.inspect(address).await?;
     let mut pipeline = redis::pipe();

@@ -1,5 +1,5 @@
-//! Asks one Redis, Valkey or Sentinel what it is, whom it works with and what it persists. Only `INFO` has to be
-//! allowed on a server without a cluster.
+//! Asks one Redis, Valkey or Sentinel server for its role, peers and persistence settings. Outside a cluster, the user
+//! needs to be allowed only `INFO`.
 
 use super::cluster_view::fields;
 use super::link::{RedisSettings, Timeouts};
@@ -52,7 +52,7 @@ async fn server(connection: &mut MultiplexedConnection, info: &BTreeMap<&str, &s
     }))
 }
 
-/// Its configured primary, its connected replicas, and the nodes of its cluster that have not failed.
+/// A server's peers: its configured primary, its connected replicas, and the nodes of its cluster that have not failed.
 fn peers<'a>(info: &BTreeMap<&str, &'a str>, nodes: &'a str) -> Vec<&'a str> {
     let replicas = info.values().filter_map(|value| value.strip_prefix("ip=")?.split(',').next());
     let alive = nodes.lines().filter(|line| !line.contains(",fail"));
@@ -60,7 +60,7 @@ fn peers<'a>(info: &BTreeMap<&str, &'a str>, nodes: &'a str) -> Vec<&'a str> {
     info.get("master_host").copied().into_iter().chain(replicas).chain(nodes).collect()
 }
 
-/// `None` if the server does not tell: `CONFIG` is often disabled.
+/// The value of a setting; `None` if the server does not return it, since `CONFIG` is often disabled.
 async fn setting(connection: &mut MultiplexedConnection, name: &str) -> Option<String> {
     ask::<Vec<String>>(connection, &format!("CONFIG GET {name}")).await.ok()?.pop()
 }

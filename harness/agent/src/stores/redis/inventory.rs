@@ -32,7 +32,7 @@ pub async fn read() -> Result<Inventory> {
     let mut inventory = Inventory::default();
     for owner in map.shards().into_keys() {
         let mut observer = router.inspect(owner).await?;
-        // A user who may not ask is taken to use the first database.
+        // If the user may not run `INFO`, assume that only the first database is used.
         let server = Server(redis::cmd("INFO").arg("all").query_async(&mut observer).await.unwrap_or_default());
         inventory.extensions = modules(&mut observer).await;
         let mut connection = router.connect(owner).await?;
@@ -51,7 +51,7 @@ pub async fn read() -> Result<Inventory> {
     Ok(inventory)
 }
 
-/// The paths of the loaded modules. Servers before Redis 7, and users who may not ask, get none.
+/// The paths of the loaded modules. Empty before Redis 7, or if the user may not list modules.
 async fn modules(connection: &mut MultiplexedConnection) -> Vec<String> {
     let listed: Vec<HashMap<String, Value>> =
         redis::cmd("MODULE").arg("LIST").query_async(connection).await.unwrap_or_default();
@@ -93,7 +93,7 @@ impl Server {
         }
     }
 
-    /// Whether it evicts keys without a TTL when its memory is full.
+    /// Whether the server evicts keys without a TTL when its memory is full.
     fn is_cache(&self) -> bool {
         self.field("maxmemory_policy").is_some_and(|policy| policy.starts_with("allkeys"))
             && self.field("maxmemory") != Some("0")
@@ -150,7 +150,7 @@ impl Scan<'_> {
         for (index, key) in keys.iter().enumerate() {
             let length = collections[index].and_then(|_| lengths.next());
             let kind = match (ttls.get(index), length) {
-                // The key has gone since the scan.
+                // The key was deleted or has expired since the scan.
                 _ if types[index] == "none" => continue,
                 (Some(ttl), _) if *ttl != -1 => Kind::ExpiringKeys,
                 (_, Some(_)) => Kind::Collections,

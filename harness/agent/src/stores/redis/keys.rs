@@ -14,7 +14,7 @@ use crate::client::recorder::Completion;
 
 pub struct RedisKeys<'a> {
     router: &'a Router,
-    /// By node.
+    /// The reused connections, by node address.
     kept: HashMap<String, MultiplexedConnection>,
 }
 
@@ -27,7 +27,7 @@ impl<'a> RedisKeys<'a> {
         if let Some(connection) = self.kept.remove(node) {
             return Ok(connection);
         }
-        // The connection to a former primary may be dead by the time at which it is one again.
+        // Drop connections to former primaries: such a connection may be dead by the time its node is a primary again.
         let map = self.router.map();
         self.kept.retain(|known, _| map.ranges.iter().any(|range| range.owner == *known));
         self.router.connect(node).await
@@ -63,7 +63,7 @@ impl Keys for RedisKeys<'_> {
         let Some(mut node) = self.router.owner(slot) else {
             return Completion::failed(format!("no node owns slot {slot}"));
         };
-        // The writers of each shard meet the same failures, and have the router refreshed.
+        // No need to refresh the router here: each shard's writers hit the same failures and trigger a refresh.
         for _ in 0..=REDIRECTS {
             match self.attempt(node, key, step).await {
                 Attempt::Done(completion) => return completion,

@@ -45,7 +45,7 @@ pub struct RedisSettings {
     pub sentinels: Vec<String>,
     pub password: Option<Secret>,
     pub tls: Option<TlsFiles>,
-    /// For [`Self::open`].
+    /// The credentials that [`Self::open`] uses.
     pub credentials: ClientCredentials,
 }
 

@@ -11,8 +11,8 @@ use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// If there are `members`, nothing is written unless every primary is one of them:
-/// Sentinels and cluster nodes may name any address.
+/// Writes to every primary. If `members` is not empty, writes nothing unless every primary is one of them, since
+/// Sentinels and cluster nodes may advertise any address.
 pub async fn probe(members: &[String]) -> Result<()> {
     let router = router().await?;
     let map = router.map();

@@ -19,7 +19,7 @@ const BATCH: usize = 200;
 /// `timeout`.
 ///
 /// # Errors
-/// Some could not be read in time; the history then holds a failed dump.
+/// Some keys could not be read in time; the history then holds a failed dump.
 pub async fn dump(router: &Router, prefix: &str, recorder: &Recorder, timeout: Duration) -> Result<()> {
     let deadline = Instant::now() + timeout;
     match read_all(router, prefix, recorder, deadline).await {
@@ -120,7 +120,7 @@ async fn read_from(
         let mut pipeline = redis::pipe();
         pipeline.ignore_errors();
         for key in batch {
-            // A replica answers MOVED, so that what is read is what the owner has.
+            // A replica answers `MOVED`, so every value that is read comes from the key's owner.
             pipeline.cmd("GET").arg(key);
         }
         let values = connection

@@ -1,5 +1,5 @@
-//! What credentials may do on a Redis or a Sentinel. Rights are checked before anything else, so a replica and a node
-//! that does not own the key tell them too.
+//! Tests what a set of credentials is allowed to do on a Redis or a Sentinel. Redis checks permissions first, so this
+//! also works on a replica and on a node that does not own the key.
 
 use std::net::SocketAddr;
 

@@ -162,7 +162,7 @@ impl Router {
     }
 
     /// # Errors
-    /// A Sentinel knows fewer replicas, or fewer are connected to the primary that it names.
+    /// A Sentinel knows fewer than `replicas` replicas, or fewer are connected to the primary that it names.
     pub async fn check_replicas_known(&self, replicas: u32) -> Result<()> {
         for watched in self.watched().await? {
             let online = self.replication(&watched.primary).await?.matches("state=online").count();
@@ -205,7 +205,7 @@ impl Router {
         self.settings.open(node, credentials.observer.as_ref().unwrap_or(&credentials.client), self.timeouts).await
     }
 
-    /// What the keys that the user may write begin with.
+    /// The prefix of the keys that the user may write.
     pub fn prefix(&self) -> &str {
         &self.settings.credentials.client.prefix
     }

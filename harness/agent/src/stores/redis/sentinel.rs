@@ -9,15 +9,15 @@ use std::collections::HashMap;
 pub struct Watched {
     /// `host:port`
     pub primary: String,
-    /// Every failover raises it.
+    /// The configuration epoch, which increases with every failover.
     pub epoch: u64,
     pub replicas: u64,
 }
 
 /// # Errors
-/// It does not answer, or does not watch exactly one primary.
+/// The Sentinel does not answer, or does not watch exactly one primary.
 pub async fn query(settings: &RedisSettings, sentinel: &str, timeouts: Timeouts) -> Result<Watched> {
-    // Sentinels often have no password when their servers have one, and then refuse any.
+    // Sentinels often have no password even if their servers do, and then reject a client that sends one.
     let anonymous = RedisSettings { password: None, ..settings.clone() };
     let client = &settings.credentials.client;
     let guess = || Credentials { tls: client.tls.clone(), ..Credentials::default() };

@@ -40,9 +40,10 @@ pub struct NatsConfig {
     /// A durable consumer, created if missing, that fetches and acknowledges every message. If unset, nothing is
     /// consumed.
     pub consumer: Option<String>,
-    /// The servers in the order in which they are tried. By default that of `NATS_URL`.
+    /// The servers in the order in which they are tried. Defaults to the order in `NATS_URL`.
     pub order: Vec<String>,
-    /// The number of servers, if they have no JetStream. Only `subject` counts then.
+    /// The number of servers, set only for NATS without JetStream. In that case, `subject` is used and the stream
+    /// settings are ignored.
     pub core_servers: Option<usize>,
 }
 

@@ -107,7 +107,7 @@ async fn read_all(client: &NatsClient, name: &str, recorder: &Recorder, timeout:
 
 /// Decides whether "no message found" is final. A server that has just restarted may answer from its old state.
 struct Gaps {
-    /// The stream's own state has fewer messages than sequences.
+    /// Whether the stream's own state reports gaps, by having fewer messages than sequence numbers.
     is_reported: bool,
     first_seen: OnceLock<Instant>,
 }
