@@ -21,7 +21,8 @@ findings! {
 
 const NAME: &str = "kubernetes.io/metadata.name";
 
-/// A warning, since other manifests may have the peers; an error if they are a misspelling of some in these.
+/// Reports a policy whose peers match no pod. This is a warning, since other manifests may define the peers. It is an
+/// error if the peers' labels are a misspelling of labels in these manifests.
 pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(BuiltInCheck, Problem)> {
     if lint.has_other_policies() {
         return vec![];
@@ -31,14 +32,15 @@ pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(Buil
     let void = list(spec, "ingress").filter(|rule| is_void(lint, policy.namespace(), rule));
     let problems = void.filter_map(|rule| {
         let closed: Vec<Problem> = selected.iter().filter_map(|pods| closed_by(lint, rule, pods)).collect();
-        // A rule for a whole namespace, as for a monitor, is not to blame for the few pods that lack their own.
+        // A namespace-wide rule, such as one for monitoring, is not at fault if a few pods lack a rule of their own.
         let is_cause = is_specific(&spec["podSelector"]) || closed.len() == selected.len();
         closed.into_iter().find(|problem| is_cause || !problem.is_warning)
     });
     problems.map(|problem| (ANSWERS, problem)).collect()
 }
 
-/// A warning, since the policy for an ingress controller often comes with the platform.
+/// Reports a Service whose pods are isolated by policies without any ingress rule. This is only a warning, since the
+/// platform often supplies the policy that admits the ingress controller.
 pub(super) fn isolated(lint: &Lint<'_, '_>, service: &Manifest) -> Vec<(BuiltInCheck, Problem)> {
     let selector = json!({"matchLabels": service.object["spec"]["selector"]});
     let pods = lint.selected(service.namespace(), &selector);
@@ -50,7 +52,8 @@ pub(super) fn isolated(lint: &Lint<'_, '_>, service: &Manifest) -> Vec<(BuiltInC
     Vec::from_iter(problem.map(|problem| (ANSWERS, problem)))
 }
 
-/// What a void rule leaves closed. Beside rules that work, one for a further port is usually for an optional client.
+/// Reports a port of the pods that stays closed because `rule` admits nobody. If other rules work, a rule for an
+/// additional port is usually meant for an optional client.
 fn closed_by<'a>(lint: &Lint<'a, '_>, rule: &Value, pods: &Pods<'a>) -> Option<Problem> {
     let mut others = lint.ingress_rules(pods)?;
     others.retain(|other| !is_void(lint, pods.namespace, other));
@@ -79,7 +82,7 @@ fn is_void(lint: &Lint<'_, '_>, namespace: &str, rule: &Value) -> bool {
     list(rule, "from").next().is_some() && list(rule, "from").all(|peer| is_absent(lint, namespace, peer))
 }
 
-/// Whether a peer stands for pods of a namespace of these manifests, which has no such pods.
+/// Whether a peer selects pods in a namespace of these manifests, and that namespace has no such pods.
 fn is_absent(lint: &Lint<'_, '_>, own: &str, peer: &Value) -> bool {
     let selector = &peer["podSelector"];
     let elsewhere = &peer["namespaceSelector"];

@@ -65,8 +65,8 @@ impl<'a> Lint<'a, '_> {
         found
     }
 
-    /// Whether a workload goes without an autoscaler whose target is missing: one with a similar name, or one that
-    /// leaves its replicas to an autoscaler.
+    /// Whether the autoscaler's missing target leaves a workload unscaled. The intended workload has a similar name, or
+    /// leaves its replica count to an autoscaler.
     fn is_unscaled(&self, scaler: &Manifest, target: &str) -> bool {
         let is_meant = |workload: &Workload<'a>| {
             workload.name == scaler.name()
@@ -146,7 +146,7 @@ fn refused_counts(scaled: &Manifest) -> Option<Finding> {
     if let Some(least) = least.filter(|least| *least > most) {
         return Some(Finding::from(MinimumAboveMaximum { least, most }));
     }
-    // Where 0 is stated, KEDA compares with the one pod that there is once a trigger is active.
+    // If the minimum is explicitly 0, KEDA compares the idle count with 1, the count once a trigger is active.
     let active = least.map_or(0, |least| least.max(1));
     let idle = count("idleReplicaCount").filter(|idle| *idle >= active)?;
     Some(Finding::from(IdleNotBelowMinimum { idle, least: least.unwrap_or(0) }))

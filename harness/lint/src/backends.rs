@@ -34,7 +34,7 @@ impl<'a> Lint<'a, '_> {
         let selector = json!({"matchLabels": spec["selector"]});
         let selected = self.manifests.selected(service.namespace(), &selector);
         let selected: Vec<&Workload<'a>> = selected.filter(|workload| workload.initial_replicas() > 0).collect();
-        // A port by name leads only to the pods that have it.
+        // A named target port leads only to the pods that declare the name, so only numeric ports are checked.
         let numbers = list(spec, "ports").filter(|port| is_tcp(port)).filter_map(|port| target_port(port).as_u64());
         let ports: Vec<u16> = numbers.filter_map(|port| u16::try_from(port).ok()).collect();
         let others = [other_release(service, &selected), unrelated_workload(&selected, &ports)].into_iter().flatten();
@@ -42,8 +42,8 @@ impl<'a> Lint<'a, '_> {
         problems.map(|problem| (ANSWERS, problem)).collect()
     }
 
-    /// A port that neither the pods nor their ConfigMaps mention, while no Service uses the one that seems meant:
-    /// their only one, or one with the name or the number of the Service's port.
+    /// Reports a target port that neither the pods nor their ConfigMaps mention, if no Service uses the port that was
+    /// probably meant. That is the pods' only port, or a port with the name or number of the Service's port.
     fn other_port(&self, spec: &Value, selected: &[&Workload<'a>], port: u16) -> Option<Problem> {
         let mentions_port = |workload: &&Workload<'a>| {
             let needs = workload.needs();
@@ -73,8 +73,8 @@ fn mentions(value: &Value, port: u16) -> bool {
     value.to_string().split(|letter: char| !letter.is_ascii_digit()).any(|number| number.parse() == Ok(port))
 }
 
-/// A workload of another release beside one of the Service's own. A Service that names no release belongs to
-/// the workload of its name.
+/// Reports a Service that selects workloads of both its own release and another release. A Service without a release
+/// label belongs to the release of the workload with the same name.
 fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Problem> {
     RELEASE_LABELS.into_iter().find_map(|label| {
         let labelled = |manifest: &Manifest| manifest.object["metadata"]["labels"][label].as_str().map(str::to_owned);
@@ -92,7 +92,8 @@ fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Probl
     })
 }
 
-/// A workload that has nothing to do with the ports, beside one that declares them and runs another program.
+/// Reports a selected workload that does not use the Service's target ports, if another selected workload declares them
+/// and runs a different program.
 fn unrelated_workload(selected: &[&Workload<'_>], ports: &[u16]) -> Option<Problem> {
     let declares = |workload: &Workload<'_>| {
         workload

@@ -102,7 +102,8 @@ impl<'a> Lint<'a, '_> {
         Some(LintFinding { breaks, manifest: caller.manifest, problem })
     }
 
-    /// Policies without any egress rule are the one cause of all that they block.
+    /// The cause of a blocked call. If the caller's policies have no egress rule at all, every call that they block
+    /// shares one cause.
     pub(super) fn denied(&self, caller: &Workload<'a>, to: &Peer, port: Option<u16>, rules: String) -> Cause {
         let policies = Policies::from_objects(self.manifests.all.iter().map(|manifest| &manifest.object));
         let refuses = |callee: &Workload<'a>| {
@@ -117,7 +118,8 @@ impl<'a> Lint<'a, '_> {
         Cause::Egress { rules, target: if has_rules { format!("{to} {port:?}") } else { String::new() } }
     }
 
-    /// A chart of one program, such as an exporter, calls what is installed separately, under an unlike name.
+    /// Whether the Service probably belongs to another release. A chart of a single program, such as an exporter, calls
+    /// Services that are installed separately and have unrelated names.
     fn is_of_other_release(&self, caller: &Workload<'a>, service: &str) -> bool {
         let labels = &caller.manifest.object["metadata"]["labels"];
         let is_of_chart = labels["app.kubernetes.io/managed-by"] == "Helm" || labels["heritage"] == "Helm";
@@ -127,7 +129,7 @@ impl<'a> Lint<'a, '_> {
             && !self.manifests.by_kind("Service").chain([caller.manifest]).any(is_alike)
     }
 
-    /// Whether a server of a store is kept from another member, which it knows by the name of its pod.
+    /// Whether the blocked call goes from one member of a store to another, addressed by pod name (`db-0.db`).
     fn is_among_members(&self, caller: &Workload<'a>, edge: &Edge, obstacle: &Finding) -> bool {
         let callee = self.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == edge.to);
         let mut servers = callee.flat_map(Workload::containers).filter(|container| is_store(container));
@@ -141,7 +143,8 @@ impl<'a> Lint<'a, '_> {
         own.flat_map(|spec| list(spec, "egress")).collect()
     }
 
-    /// Whether an egress rule names the pods of another workload, which it finds by the name of their Service.
+    /// Whether an egress rule of the caller selects another workload's pods. The caller then needs DNS to find their
+    /// Service.
     fn is_meant_as_client(&self, caller: &Workload<'a>) -> bool {
         let peers = self.egress_rules(caller).into_iter().flat_map(|rule| list(rule, "to"));
         let selectors = peers
@@ -157,7 +160,8 @@ impl<'a> Lint<'a, '_> {
         let policies =
             || self.manifests.by_kind("NetworkPolicy").filter(|policy| namespaces.contains(&policy.namespace()));
         let creator = self.creator(Wanted::named("NetworkPolicy", caller.namespace, caller.name));
-        // A mere right to create policies, as every deployment tool has it, says nothing of this one.
+        // Most deployment tools may create policies, so that permission alone does not suggest that one is created
+        // here.
         if policies().any(tells_pods_apart) || !matches!(creator, None | Some(Creator::Role { .. })) {
             return false;
         }
@@ -171,7 +175,7 @@ impl<'a> Lint<'a, '_> {
         caller.manifest.stated_namespace().is_some() || peers.all(|peer| peer["namespaceSelector"].is_null())
     }
 
-    /// Whether there are policies of a network plugin, which may allow more.
+    /// Whether the manifests have a network plugin's own kind of policy, which may allow more traffic.
     pub(super) fn has_other_policies(&self) -> bool {
         self.manifests
             .all
@@ -186,7 +190,7 @@ pub(super) fn tells_pods_apart(policy: &Manifest) -> bool {
     SET_BY_CONTROLLERS[..2].iter().any(|prefix| text.contains(prefix))
 }
 
-/// Whether an egress rule allows lookups on a cluster whose DNS has other labels, or another namespace, than most.
+/// Whether an egress rule may allow DNS on a cluster whose DNS pods have unusual labels or an unusual namespace.
 fn may_be_for_dns(rule: &Value) -> bool {
     let mut elsewhere = list(rule, "to").filter(|peer| !peer["namespaceSelector"].is_null());
     if list(rule, "ports").next().is_none() {

@@ -1,4 +1,4 @@
-//! One cause is one finding: problems that the same change would mend are reported together.
+//! Merges findings that have the same cause: problems that one change would fix are reported together.
 
 use super::LintFinding;
 use gauntlet_core::words;
@@ -13,7 +13,7 @@ pub(crate) enum Cause {
     Missing(String),
     /// Ingress rules close this port of a workload's pods.
     Ingress { workload: String, port: Option<u64> },
-    /// Egress rules lack this target.
+    /// The caller's egress rules do not allow this target.
     Egress { rules: String, target: String },
 }
 

@@ -1,4 +1,5 @@
-//! Secrets that a chart names after its release and does not render. One that users bring has its name in the values.
+//! Finds Secrets that a chart names after its release but does not render. Secrets that users supply are not reported:
+//! their names appear in the chart's values.
 
 use super::causes::Cause;
 use super::creators::Wanted;
@@ -17,7 +18,7 @@ findings! {
 /// Warnings about the manifests of a chart, which were rendered for this release with these values and defaults.
 pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: &Value) -> Vec<LintFinding<'a>> {
     let manifests = Manifests::new(manifests);
-    // A chart without any Secret leaves them to its users.
+    // A chart that renders no Secret at all expects its users to supply them.
     if manifests.by_kind("Secret").next().is_none() {
         return vec![];
     }
@@ -48,7 +49,7 @@ fn requests(manifest: &Manifest, name: &str) -> bool {
     }
 }
 
-/// Whether the name, or a template that ends like it, stands below a key that is about Secrets.
+/// Whether the name, or a template with the same ending, appears under a key that refers to Secrets.
 fn names_secret(value: &Value, name: &str, is_below: bool) -> bool {
     let is_about = |key: &str| ["secret", "exist"].iter().any(|word| key.to_lowercase().contains(word));
     match value {

@@ -1,4 +1,4 @@
-//! Who depends on a Service. A broken Service without a client may be a leftover.
+//! Finds the clients of a Service. A broken Service without a client may be a leftover.
 
 use super::Lint;
 use gauntlet_core::address;
@@ -44,7 +44,7 @@ fn is_name_of(service: &Manifest, host: &str, namespace: &str) -> bool {
     names.iter().any(|name| (name.service, name.namespace) == (service.name(), service.namespace()))
 }
 
-/// Whether a reference to the Service stands anywhere in the value. Webhooks without a port use 443.
+/// Whether the value refers to the Service at any depth. Webhooks without a port use 443.
 fn refers(value: &Value, namespace: &str, service: &Manifest, port: Option<&Value>) -> bool {
     let fields = match value {
         Value::Array(items) => return items.iter().any(|item| refers(item, namespace, service, port)),

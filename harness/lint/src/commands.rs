@@ -101,7 +101,7 @@ fn awaited(container: &Value) -> Vec<Awaited> {
         |variable: &Value| Some((variable["name"].as_str()?.to_owned(), variable["value"].as_str()?.to_owned()));
     let variables = list(container, "env").filter_map(literal).collect();
     let script = with_variables(&script.replace(OWN_NAMESPACE, ""), &variables);
-    // Options of this name limit a single attempt.
+    // Options such as `--connect-timeout` limit a single attempt, and do not end the loop.
     let others = script.replace("-timeout", "");
     // A proxy responds even for names that do not exist.
     let is_proxy =

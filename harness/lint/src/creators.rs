@@ -1,5 +1,5 @@
-//! What may supply an object that the manifests lack. Such a creator exempts only references to the kinds, namespaces
-//! and names that it can concern.
+//! Finds what may create an object that the manifests lack, such as an operator. A creator exempts only references to
+//! the kinds, namespaces and names that it could create.
 
 use super::{Lint, has_any, rules_for, siblings};
 use gauntlet_core::manifests::autoscaler::KEDA;
@@ -15,7 +15,7 @@ use serde_json::Value;
 pub enum Creator {
     /// The cluster has objects of its own in this namespace.
     Cluster { namespace: String },
-    /// This role, such as `Role launcher`, lets a service account create it.
+    /// This role, such as `Role launcher`, lets a service account create the object.
     Role { role: String },
     /// The operator of this custom resource, such as `Kafka events`, is not in the manifests.
     Operator { resource: String },
@@ -37,7 +37,7 @@ const INSTALLERS: [&str; 5] = ["Application", "ApplicationSet", "HelmChart", "He
 pub(super) struct Wanted<'w> {
     kind: &'w str,
     namespace: &'w str,
-    /// Its name, or the values of the labels by which it is selected.
+    /// The object's name, or the values of the labels that select it.
     names: Vec<&'w str>,
 }
 
@@ -92,7 +92,7 @@ impl<'w> Wanted<'w> {
         }
         let spec = &custom.object["spec"];
         let kind = custom.kind().to_lowercase();
-        // A resource without a namespace may be one of the whole cluster.
+        // A resource without a namespace may be cluster-scoped.
         let is_there = custom.stated_namespace().is_none_or(|own| own == self.namespace) || has(spec, self.namespace);
         let is_related = |name: &&str| {
             let parts = |name: &str| format!("-{}-", name.replace(['.', '_'], "-"));
@@ -132,8 +132,8 @@ impl<'a> Lint<'a, '_> {
         Some(Creator::Role { role: named(role) })
     }
 
-    /// What may create pods for the selector of `from`. Nothing does if the selector is meant for a workload of the
-    /// manifests: one with the name of `from`, whose pods have one of the selector's values.
+    /// What may create pods that match the selector of `from`. Returns `None` if the selector is evidently meant for a
+    /// workload in the manifests: one that is named like `from` and whose pods have one of the selector's values.
     pub(super) fn creator_of_pods(&self, from: &Manifest, selector: &Value) -> Option<Creator> {
         let wanted = Wanted::selected(from.namespace(), selector);
         let mut workloads = self.manifests.workloads.iter();
@@ -160,7 +160,8 @@ impl<'a> Lint<'a, '_> {
                 || subject["name"].as_str().is_some_and(|name| name.starts_with("system:serviceaccount"))
         };
         let here = self.manifests.by_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
-        // Every cluster has a controller that may create anything. Its custom resources say what it does create.
+        // Every cluster has a controller that may create anything, so its ClusterRoleBinding proves nothing. Its custom
+        // resources show what it actually creates.
         let is_near = |binding: &&Manifest| {
             self.unread.is_none() || list(&binding.object, "subjects").any(|subject| subject["namespace"] == namespace)
         };

@@ -1,4 +1,4 @@
-//! The ids of findings, by which `--expect-failure` takes a single one.
+//! The ids of lint findings, with which `--expect-failure` selects a single finding.
 
 use super::LintFinding;
 use gauntlet_core::built_in_check::{ALL, BuiltInCheck};
@@ -6,8 +6,8 @@ use gauntlet_core::{Error, suggest};
 use sha2::{Digest, Sha256};
 
 impl LintFinding<'_> {
-    /// `CHECK:KIND/NAME:HASH`. The hash is of the object's identity, the rule and the affected part, so the id
-    /// outlasts changes of files, lines and wording. It needs no quotes in a shell.
+    /// The finding's id, in the form `CHECK:KIND/NAME:HASH`. The hash covers the object's identity, the rule and the
+    /// affected part, so the id survives changes of files, lines and wording. The id needs no quotes in a shell.
     pub fn id(&self) -> String {
         let Self { breaks, manifest, problem } = self;
         let parts = [manifest.group(), manifest.namespace(), manifest.name(), &problem.kind.code, &problem.about];
@@ -19,7 +19,8 @@ impl LintFinding<'_> {
     }
 }
 
-/// How to mark the finding that has these ids as expected: one for each name under which its object is deployed.
+/// A hint on how to mark a finding as an expected failure. `ids` has one id for each name under which the finding's
+/// object is deployed.
 pub fn advice(ids: &[String]) -> String {
     ids.iter().fold("if that is intended:".to_owned(), |text, id| format!("{text} --expect-failure '{id}=REASON'"))
 }
@@ -28,7 +29,7 @@ pub fn advice(ids: &[String]) -> String {
 #[derive(Debug, Clone)]
 pub struct ExpectedFinding {
     pub built_in_check: BuiltInCheck,
-    /// That of a finding, or that of the built-in check for all of its findings.
+    /// The id of one finding, or the id of a built-in check to match all of its findings.
     pub id: String,
     pub reason: String,
 }
@@ -55,7 +56,7 @@ impl ExpectedFinding {
         Ok(Self { built_in_check, id: id.to_owned(), reason: reason.to_owned() })
     }
 
-    /// Whether it matches the finding with this id.
+    /// Whether this expected failure covers the finding with this id.
     pub fn matches(&self, id: &str) -> bool {
         id == self.id || id.split(':').next() == Some(&self.id)
     }

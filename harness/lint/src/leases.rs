@@ -1,6 +1,7 @@
 //! Leader election without rights on Leases: the pods are ready, and none of them ever does its work.
 //!
-//! Rule: kubernetes.io/docs/concepts/architecture/leases, "Leader election". A candidate gets, creates and updates one.
+//! Rule: kubernetes.io/docs/concepts/architecture/leases, "Leader election". A candidate must get, create and update a
+//! Lease.
 
 use super::{Lint, Problem, has_any};
 use gauntlet_core::built_in_check::{BuiltInCheck, STARTS};
@@ -26,7 +27,7 @@ const SWITCHES: [&str; 5] =
 /// An option or a variable.
 struct Setting {
     name: String,
-    /// The letters of its name, in lower case.
+    /// The letters of the setting's name, in lower case.
     key: String,
     value: String,
 }
@@ -63,7 +64,7 @@ fn problem(lint: &Lint<'_, '_>, container: &Container<'_>, account: &str) -> Opt
         Some(setting.value.as_str()).filter(|value| !value.is_empty())
     };
     let lock = value(&["resourcelock", "electiontype", "locktype"]);
-    // A kubeconfig has another identity.
+    // With a kubeconfig, the program does not act as the pod's ServiceAccount.
     if lock.is_some_and(|lock| !lock.contains("lease")) || value(&["kubeconfig"]).is_some() {
         return None;
     }
@@ -81,7 +82,7 @@ fn problem(lint: &Lint<'_, '_>, container: &Container<'_>, account: &str) -> Opt
     if verbs.is_empty() {
         return None;
     }
-    // Older programs lock other objects, and an account without any role may get them elsewhere.
+    // Older programs lock a ConfigMap or Endpoints instead, and an account without any role may get one elsewhere.
     let has_other_lock =
         lock.is_none() && ["configmaps", "endpoints"].iter().any(|resource| may("update", "", resource));
     let setting = switch.name.clone();
@@ -89,7 +90,8 @@ fn problem(lint: &Lint<'_, '_>, container: &Container<'_>, account: &str) -> Opt
     Some(Problem::new(container.name(), finding).error_if(!all.is_empty() && !has_other_lock))
 }
 
-/// The switch in a mounted file, the variables and the options, in the order in which they override each other.
+/// The container's settings: `leaderElect` from mounted files, then variables, then options. Later ones override
+/// earlier ones.
 fn settings(container: &Container<'_>) -> Vec<Setting> {
     let mut found = Vec::new();
     for text in container.files().into_iter().filter_map(|(_, file)| file.text) {
@@ -111,7 +113,8 @@ fn settings(container: &Container<'_>) -> Vec<Setting> {
     found
 }
 
-/// A workload without a namespace is taken to be in the one that bindings name for its account.
+/// The bindings of the workload's account. A workload without a namespace is assumed to be in the namespace that
+/// bindings give for its account.
 fn bindings<'a>(lint: &Lint<'a, '_>, workload: &Workload<'_>, account: &str) -> Vec<&'a Manifest> {
     let mut found = rights::bindings(lint.manifests, workload.namespace, account);
     if workload.manifest.stated_namespace().is_none() {
@@ -136,14 +139,15 @@ fn reaches(binding: &Manifest, workload: &Workload<'_>, place: Option<&str>) -> 
     }
 }
 
-/// A role that is not in the manifests may grant anything, except those that Kubernetes has for readers.
+/// Whether the binding's role allows the verb on the resource. A role that is not in the manifests may allow anything,
+/// unless it is one of Kubernetes' read-only roles.
 fn grants(lint: &Lint<'_, '_>, binding: &Manifest, verb: &str, group: &str, resource: &str) -> bool {
     const READERS: [&str; 3] = ["view", "system:auth-delegator", "extension-apiserver-authentication-reader"];
     let Some(role) = rights::role(lint.manifests, binding) else {
         return !READERS.iter().any(|reader| binding.object["roleRef"]["name"] == *reader);
     };
     let wanted = [("verbs", verb), ("apiGroups", group), ("resources", resource)];
-    // A rule for certain names never allows creating.
+    // A rule with `resourceNames` never allows `create`.
     let mut rules = list(role, "rules").filter(|rule| verb != "create" || list(rule, "resourceNames").next().is_none());
     rules.any(|rule| wanted.iter().all(|(key, word)| has_any(rule, key, &["*", word])))
 }

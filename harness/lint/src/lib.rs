@@ -1,6 +1,6 @@
-//! Lint findings: problems in manifests that show without a cluster. Each breaks a [built-in
-//! check](gauntlet_core::built_in_check) of every deployment: there are no style rules. The caller supplies the
-//! validation of the API.
+//! Finds problems in manifests without a cluster. Each lint finding fails a [built-in
+//! check](gauntlet_core::built_in_check): there are no style rules. The caller supplies the results of the API server's
+//! validation.
 //!
 //! A rule is a file with its findings, and a line in `rules`: see `docs/contributing/adding-a-lint-rule.md`.
 
@@ -136,7 +136,7 @@ findings! {
 /// A finding in one object.
 #[derive(Debug, Clone)]
 pub struct LintFinding<'a> {
-    /// The built-in check that the finding breaks.
+    /// The built-in check that fails because of this finding.
     pub breaks: BuiltInCheck,
     pub manifest: &'a Manifest,
     pub problem: Problem,
@@ -148,7 +148,8 @@ pub struct Problem {
     pub kind: Finding,
     /// The affected part of the object: a reference, a container or a field.
     pub about: String,
-    /// It has no effect, or the manifests do not show that it has one. It fails only with `--strict`.
+    /// Whether the problem is harmless, or not shown to be harmful by the manifests. Warnings fail only with
+    /// `--strict`.
     pub is_warning: bool,
     cause: Option<Cause>,
 }
@@ -168,12 +169,12 @@ impl Problem {
         Self { is_warning: !has_effect, ..self }
     }
 
-    /// Lets [`one_per_cause`] report it together with others.
+    /// Sets the cause, so that [`one_per_cause`] can merge problems that share it.
     fn caused_by(self, cause: Cause) -> Self {
         Self { cause: Some(cause), ..self }
     }
 
-    /// The problem as one that cannot be checked, if there is a creator that may supply what is missing.
+    /// Marks the problem as unchecked if `creator` may supply the missing object.
     fn unless(self, creator: Option<Creator>) -> Self {
         let Some(creator) = creator else { return self };
         Self { kind: Finding::from(Unchecked { finding: self.kind, creator }), ..self }
@@ -206,7 +207,7 @@ impl Problem {
 const SET_BY_CONTROLLERS: [&str; 5] =
     ["statefulset.kubernetes.io/", "apps.kubernetes.io/", "batch.kubernetes.io/", "job-name", "controller-uid"];
 
-/// The index and the message of each object that an API server refuses, or why none could be asked.
+/// The index and error message of each object that an API server rejects. An error if no API server was available.
 pub type Refusals = Result<Vec<(usize, String)>, Error>;
 
 /// The refusals among these answers.
@@ -221,9 +222,9 @@ pub fn refusals(answers: &Answers) -> Refusals {
 /// The result of `gauntlet lint` and of `deployment.manifests`.
 #[derive(Debug)]
 pub struct Findings<'a> {
-    /// Those that are certain, and warnings.
+    /// Errors and warnings.
     pub findings: Vec<LintFinding<'a>>,
-    /// Errors only if nothing supplies what the manifests lack.
+    /// Findings that are errors only if nothing else, such as an operator, supplies what the manifests lack.
     pub unchecked: Vec<LintFinding<'a>>,
 }
 
@@ -232,7 +233,7 @@ pub fn check<'a>(manifests: &'a [Manifest], refused: &[(usize, String)], needs_o
     all_findings(manifests, refused, needs_of, None)
 }
 
-/// As [`check`], for the objects of all applications of a cluster, with those of Flux and Argo CD followed.
+/// Like [`check`], for all applications of a cluster together, including what Flux and Argo CD deploy.
 pub fn check_siblings<'a>(
     manifests: &'a [Manifest],
     refused: &[(usize, String)],
@@ -257,7 +258,7 @@ fn all_findings<'a>(
     encrypted::set_aside(manifests, Findings { findings, unchecked })
 }
 
-/// The findings of [`check`] apart from warnings, what the API refuses, and what only a kind of store knows.
+/// The errors that [`check`] finds, except API rejections and findings that are specific to a kind of store.
 pub fn errors<'a>(manifests: &Manifests<'a>) -> Vec<LintFinding<'a>> {
     by_rules(manifests, |_| None, None).into_iter().filter(|finding| finding.problem.is_certain()).collect()
 }
@@ -280,7 +281,7 @@ fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[U
     all.extend(unlabelled.flat_map(|workload| lint.references(workload)));
     let bare = manifests.all.iter().filter_map(|manifest| Workload::from_pod(manifest));
     all.extend(bare.flat_map(|pod| lint.references(&pod)));
-    // Those without a prefix either are refused by the API itself.
+    // The API server itself rejects objects that have neither a name nor a `generateName`.
     all.extend(manifests.nameless.iter().copied().filter_map(|manifest| {
         let prefix = manifest.object["metadata"]["generateName"].as_str()?;
         Some(LintFinding { breaks: ACCEPTED, manifest, problem: Problem::new(prefix, MissingName) })
@@ -342,7 +343,7 @@ fn has_any(rule: &Value, key: &str, any: &[&str]) -> bool {
     list(rule, key).any(|listed| any.iter().any(|known| *listed == **known))
 }
 
-/// A lint rule: returns the problems of one object, each with the built-in check that it breaks.
+/// A lint rule: returns the problems of one object, each with the built-in check that it fails.
 enum Rule<'a, 'm> {
     /// For each Deployment, StatefulSet, DaemonSet, Job and CronJob whose pods have labels.
     Workloads(fn(&Lint<'a, 'm>, &Workload<'a>) -> Vec<(BuiltInCheck, Problem)>),
@@ -375,7 +376,7 @@ struct Lint<'a, 'm> {
     /// Everything that runs pods, also without labels.
     workloads: Vec<Workload<'a>>,
     servers: Vec<Server<'m>>,
-    /// What was not read of a cluster's applications. `None` for the manifests of a single one.
+    /// The applications of the cluster that could not be read in full. `None` when linting a single application.
     unread: Option<&'m [Unread]>,
     secret_sources: Vec<SecretSource<'a>>,
     /// The custom resources whose operator is absent.

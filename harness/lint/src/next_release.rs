@@ -1,4 +1,4 @@
-//! Manifests that install well, and go wrong with the next release.
+//! Manifests that install correctly, but cause problems at the next upgrade.
 
 use super::Problem;
 use gauntlet_core::built_in_check::{BuiltInCheck, SCALES, UPGRADES};
@@ -20,8 +20,8 @@ findings! {
 /// The labels in which Helm's and Kubernetes' conventions have the version of the chart or the application.
 const VERSION_LABELS: [&str; 3] = ["helm.sh/chart", "chart", "app.kubernetes.io/version"];
 
-/// Versions in selectors and PVC templates. A workload that has the version in its name is replaced,
-/// and never updated.
+/// Reports version labels in selectors and PVC templates, which are immutable. A workload with the version in its name
+/// is exempt, since it is replaced rather than updated.
 pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
     let spec = &workload.manifest.object["spec"];
     let pvcs = list(spec, "volumeClaimTemplates").map(|pvc| ("spec.volumeClaimTemplates", &pvc["metadata"]["labels"]));
@@ -32,7 +32,7 @@ pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Pro
     let problems = pvcs.chain([("spec.selector", &spec["selector"]["matchLabels"])]).filter_map(|(field, labels)| {
         let label = VERSION_LABELS.into_iter().find(|label| labels[*label].as_str().is_some_and(changes))?;
         let finding = VersionInImmutableField { field: field.to_owned(), label: label.to_owned() };
-        // Elsewhere the value may have been fixed for this very reason.
+        // Unless the label follows the chart's version, its value may have been pinned to avoid this problem.
         let own = &workload.manifest.object["metadata"]["labels"];
         let follows_chart =
             own[label] == labels[label] && (own["app.kubernetes.io/managed-by"] == "Helm" || own["heritage"] == "Helm");

@@ -30,7 +30,7 @@ pub(super) fn unwritable<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Ve
     let problem = |volume: &str| {
         let is_written = |mount: &Value| mount["name"] == volume && mount["readOnly"] != true;
         let writers = workload.all_containers().filter(|container| list(container, "volumeMounts").any(is_written));
-        // One that may be root can hand the volume over.
+        // A container that may run as root can change the volume's owner.
         let users: Vec<(&Value, u64)> =
             writers.map(|writer| Some((writer, user_of(writer)?))).collect::<Option<_>>()?;
         let (container, user) = *users.first()?;

@@ -34,7 +34,7 @@ impl<'a> Lint<'a, '_> {
             return self.selects_none(pdb, &spec["selector"]).into_iter().collect();
         }
         let workloads: Vec<&Workload<'a>> = self.manifests.selected(namespace, &spec["selector"]).collect();
-        // If an autoscaler scales to zero, drains complete by then.
+        // If an autoscaler can scale to zero, a blocked drain completes once it does.
         let is_steady = workloads.iter().all(|workload| workload.scaled_from != Some(0));
         // An autoscaler scales up to its minimum immediately, and drains do not evict DaemonSet pods.
         let evicted = workloads.iter().filter(|workload| is_evicted(workload) && is_steady);
@@ -99,9 +99,9 @@ fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
     pods(&spec["minAvailable"]).is_some_and(|least| least >= replicas) || pods(&spec["maxUnavailable"]) == Some(0)
 }
 
-/// Why a known store loses its quorum once its PDBs are exhausted; `None` if it does not, or has no PDB.
-/// Those of its kind among the workloads that the PDB has `selected` count as further members, unless both are
-/// large enough to be a cluster.
+/// Why a known store loses its quorum after all the evictions that its PDBs allow. `None` if it keeps its quorum or has
+/// no PDB. Other `selected` workloads that run the same kind of store count as members too, unless both workloads are
+/// large enough to be clusters of their own.
 fn without_quorum<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>, selected: &[&Workload<'a>]) -> Option<Finding> {
     let manifests = lint.manifests;
     let voter =

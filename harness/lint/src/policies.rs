@@ -100,7 +100,7 @@ impl<'a> Lint<'a, '_> {
         mistaken.collect()
     }
 
-    /// The problem of a rule, as an error if one of these ports of Services stays closed.
+    /// Makes a rule's problem an error if one of these Service ports stays blocked, and a warning otherwise.
     fn closing(&self, problem: Problem, pods: &[&Pods<'a>], ports: &[&Value]) -> Problem {
         let mut pairs = pods.iter().flat_map(|pods| ports.iter().map(move |port| (pods, port)));
         match pairs.find(|(pods, port)| self.blocks_port(pods, port)) {
@@ -232,8 +232,8 @@ impl<'a> Lint<'a, '_> {
         list(rule, "from").next().is_none() || !list(rule, "from").all(is_absent)
     }
 
-    /// Whether policies isolate the pods, and none of their rules that `counts` admits the target of this
-    /// port of a Service.
+    /// Whether policies isolate the pods, and no rule accepted by `counts` admits traffic to this Service port's
+    /// target.
     fn is_closed(&self, pods: &Pods<'a>, port: &Value, counts: &dyn Fn(&Value) -> bool) -> bool {
         let Some(rules) = self.ingress_rules(pods) else {
             return false;
@@ -246,7 +246,7 @@ impl<'a> Lint<'a, '_> {
 
     /// The ingress rules for the pods; `None` if no policy isolates them.
     pub(super) fn ingress_rules(&self, pods: &Pods<'a>) -> Option<Vec<&Value>> {
-        // The replacement of an outside host is exempt.
+        // Pods that replace a host outside the cluster are exempt.
         let mut replacements = replacement::services(self.manifests).into_iter();
         if replacements.any(|replacement| {
             replacement.namespace() == pods.namespace
@@ -276,7 +276,7 @@ impl<'a> Lint<'a, '_> {
         let mut others = selector.clone();
         if let Some(labels) = others["matchLabels"].as_object_mut() {
             let known = || near().flat_map(|pods| pods.labels.keys().copied());
-            // A misspelt key stays, and matches nothing.
+            // Keep a misspelt key in the selector, so that the selector matches nothing.
             labels.retain(|key, value| match known().map(|known| strsim::damerau_levenshtein(known, key)).min() {
                 Some(0) => !SWITCHES.contains(&value.as_str().unwrap_or_default()),
                 distance => distance == Some(1),

@@ -163,7 +163,7 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// Whether a quota's limit for one resource holds the long-running pods while every autoscaler is at its maximum.
+/// Whether a quota has enough of one resource for the long-running pods when every autoscaler is at its maximum.
 #[derive(Debug, PartialEq, Eq)]
 pub enum RoomAtMaximum {
     /// The amounts are written as in manifests.

@@ -74,7 +74,8 @@ impl<'a> Lint<'a, '_> {
         problems.into_iter().map(finding).collect()
     }
 
-    /// The warning for a missing Secret whose name is that of a source, or in the template of one, that writes another.
+    /// Warns of a missing Secret if a Secret source, such as an ExternalSecret, has that name (or has it in its
+    /// template) but writes a Secret with a different name.
     fn misnamed(&self, namespace: &str, needed: &str) -> Option<Problem> {
         let mut here = self.secret_sources.iter().filter(|source| source.namespace == namespace);
         let meant =
@@ -122,7 +123,7 @@ impl<'a> Lint<'a, '_> {
         let name = role["name"].as_str().filter(|_| role["kind"] == "Role");
         let missing = name.filter(|name| !self.manifests.has("Role", binding.namespace(), name));
         let Some(name) = missing else { return vec![] };
-        // Rights are lost if they are defined, under another name or in another place, and nothing grants them.
+        // Permissions are lost if the role exists under another name or in another scope, and nothing binds it.
         let roles = self
             .manifests
             .by_kind("Role")
@@ -166,7 +167,7 @@ fn not_in_source(source: &SecretSource<'_>, key: &str) -> Problem {
     Problem::new(&about, finding).caused_by(Cause::Missing(about))
 }
 
-/// The warning for a missing ConfigMap that only volumes without a mount name. A kubelet does not set those up.
+/// Warns of a missing ConfigMap that only unmounted volumes refer to. The kubelet does not set up such volumes.
 fn spare_volume(workload: &Workload<'_>, needed: &RequiredObject<'_>) -> Option<Problem> {
     let mounts = || workload.all_containers().flat_map(|container| list(container, "volumeMounts"));
     let mounted =

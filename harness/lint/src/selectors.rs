@@ -1,5 +1,5 @@
-//! PDBs, Services and policies that select no pods. That is an error if something goes without them, and otherwise
-//! a leftover, as of a part that is switched off.
+//! PDBs, Services and policies that select no pods. This is an error if some workload evidently needs the object.
+//! Otherwise the object is probably a leftover, for example of a disabled component.
 
 use super::causes::Cause;
 use super::{Creator, Lint, Problem};
@@ -37,7 +37,8 @@ impl<'a> Lint<'a, '_> {
         Some((REFERS, problem.caused_by(Cause::Missing(selector.to_string())).unless(creator)))
     }
 
-    /// The workloads in the namespace of an object. If there are none, those that it would select in another.
+    /// The running workloads in the namespace of `from`. If there are none, the workloads that `selector` matches in
+    /// other namespaces.
     fn beside(&self, from: &Manifest, selector: &Value) -> Vec<&Workload<'a>> {
         let own: Vec<_> = self.running().filter(|workload| workload.namespace == from.namespace()).collect();
         if own.is_empty() { self.running().filter(|workload| workload.is_selected(selector)).collect() } else { own }

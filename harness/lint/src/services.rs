@@ -39,7 +39,7 @@ impl<'a> Lint<'a, '_> {
         list(spec, "ports").filter_map(problem).collect()
     }
 
-    /// Whether a port that leads nowhere has a client, or is meant for a port of the pods that goes without it.
+    /// Whether a dead Service port matters: it has a client, or it was meant for a pod port that now gets no traffic.
     fn is_missed(&self, service: &Manifest, port: &Value, pods: &Pods<'a>) -> bool {
         let spec = &service.object["spec"];
         let sent: Vec<u64> =

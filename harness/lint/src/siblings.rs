@@ -9,13 +9,14 @@ use std::collections::BTreeSet;
 #[derive(Debug, Clone)]
 pub struct Unread {
     application: String,
-    /// `None` if it may fill any.
+    /// The namespace of the application's objects. `None` if they may be in any namespace.
     namespace: Option<String>,
-    /// What its objects are named after: the application, its release, its chart or a remote base.
+    /// The names that its objects may be named after: the application, its release, its chart or a remote base.
     stems: BTreeSet<String>,
     /// The strings in its values and local files.
     mentioned: BTreeSet<String>,
-    /// Whether objects in its namespace may have any name. Those of a chart are named after it, or by its values.
+    /// Whether the application's objects may have any name. A chart's objects are named after the chart or by its
+    /// values.
     has_any_name: bool,
 }
 
@@ -45,7 +46,7 @@ impl Unread {
             if manifest.name().is_empty() || !is_of_kubernetes(manifest.group()) {
                 unread.learn("", object);
             } else {
-                // What it only refers to is not its own.
+                // Learn only from metadata: an object that is merely referred to does not belong to this application.
                 unread.learn("", &object["metadata"]);
                 unread.learn("", &object["spec"]["template"]["metadata"]);
             }
@@ -69,7 +70,7 @@ impl Unread {
             Value::Array(items) => items.iter().for_each(|item| self.learn(key, item)),
             Value::Object(fields) => fields.iter().for_each(|(key, field)| self.learn(key, field)),
             Value::String(text) if STEMS.contains(&key) => self.stems.extend(text.rsplit('/').next().map(Into::into)),
-            // Argo CD has values as a text.
+            // Argo CD stores Helm values as one string.
             Value::String(text) => self.mentioned.extend(text.split([' ', '\n', '"', '\'']).map(str::to_owned)),
             _ => {}
         }
@@ -79,7 +80,8 @@ impl Unread {
         self.stems.iter().any(|stem| format!("-{name}-").contains(&format!("-{stem}-")))
     }
 
-    /// Whether it may have an object there with one of these names or values of labels; any object if there are none.
+    /// Whether the application may have an object in `namespace` with one of these names or label values. If `names` is
+    /// empty, any object counts.
     fn may_have(&self, namespace: &str, names: &[&str]) -> bool {
         let is_related = names.iter().any(|name| self.has_stem(name) || self.mentioned.contains(*name));
         let is_home = self.namespace.as_ref().map_or_else(|| self.has_stem(namespace), |own| own == namespace);
@@ -93,7 +95,7 @@ impl Unread {
 impl Lint<'_, '_> {
     /// The unread application that most likely has an object with one of these names or values of labels.
     pub(super) fn unread_supplier(&self, namespace: &str, names: &[&str]) -> Option<&str> {
-        // Without known pods, whatever routes and PDBs there are for is among the unread.
+        // If no pods are known in the namespace, its routes and PDBs must be for an unread application.
         let required = if self.pods.iter().any(|pods| pods.namespace == namespace) { names } else { &[] };
         let possible = self
             .unread?
@@ -103,13 +105,14 @@ impl Lint<'_, '_> {
     }
 }
 
-/// Whether it is an object of Flux or Argo CD. What those deploy is known, or is [`Unread`].
+/// Whether the manifest is a Flux or Argo CD object. What such an object deploys is either known or [`Unread`].
 pub(super) fn is_followed(manifest: &Manifest) -> bool {
     manifest.group().ends_with(".fluxcd.io")
         || (manifest.group() == "argoproj.io" && manifest.kind().starts_with("App"))
 }
 
-/// A copy that keeps workloads whose name is also used in another namespace. Only a contract cannot tell them apart.
+/// A copy of the manifests that keeps workloads whose name also occurs in another namespace. Contracts cannot tell such
+/// workloads apart, but lint rules can.
 pub(super) fn with_duplicate_names<'a>(manifests: &Manifests<'a>) -> Manifests<'a> {
     let mut workloads = manifests.workloads.clone();
     let mut unusable = Vec::new();

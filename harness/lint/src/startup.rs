@@ -91,7 +91,7 @@ fn decisive(tokens: &[Token], must_succeed: bool, is_strict: bool) -> Vec<&[Toke
         tokens.split(|token| *token == Token::End).filter(|statement| !statement.is_empty()).collect();
     let fails = |statement: &[Token]| words_of(statement).ends_with(&["exit", "1"]);
     let begins = |statement: &[Token], any: &[&str]| words_of(statement).first().is_some_and(|word| any.contains(word));
-    // A loop of attempts, after the last of which the script fails.
+    // A retry loop followed by `exit 1`: the script fails if every attempt does.
     if all.first().is_some_and(|statement| begins(statement, &["for"]))
         && all.last().is_some_and(|statement| fails(statement))
     {
@@ -142,5 +142,5 @@ fn target(command: &[String], variables: &BTreeMap<String, String>) -> Option<(S
     (host.starts_with(char::is_alphabetic) && host != "localhost").then(|| (host.to_owned(), port))
 }
 
-/// The port of a name that is only resolved.
+/// The placeholder port for a name that is resolved but not connected to.
 pub(super) const LOOKUP: u16 = 0;

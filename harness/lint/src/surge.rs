@@ -1,4 +1,5 @@
-//! Updates that stop no pod before a new one is ready, although the new one cannot run beside any of the old ones.
+//! Rolling updates that cannot start: no old pod may stop before a new one is ready, but the new pod cannot be
+//! scheduled next to any old one.
 
 use super::{Lint, Problem};
 use gauntlet_core::built_in_check::{BuiltInCheck, RESTARTS};
@@ -15,7 +16,9 @@ findings! {
     );
 }
 
-/// An error if the pods name their places. Otherwise it depends on the cluster; even a small one has a third place.
+/// Reports a rolling update whose surge pod has no free node or zone. This is an error if the pod spec lists the nodes
+/// or zones that it accepts. Otherwise the outcome depends on the cluster, and even a small cluster is assumed to have
+/// three nodes or zones.
 pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
     let pods = workload.initial_replicas();
     if pods == 0 || workload.rollout_limits(pods).is_none_or(|limits| limits.unavailable > 0) {
@@ -32,7 +35,7 @@ pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) ->
     }))
 }
 
-/// How many values of this label a pod accepts, if it lists them.
+/// How many values of the node label `key` the pod spec accepts, such as two zones. `None` if it does not list them.
 fn named_places(spec: &Value, key: &str) -> Option<u64> {
     if spec["nodeName"].is_string() || spec["nodeSelector"][key].is_string() {
         return Some(1);

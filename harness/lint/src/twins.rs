@@ -20,7 +20,8 @@ findings! {
 /// Annotations of objects that exist only for a while, or that Flux applies in addition to another definition.
 const NOT_EXCLUSIVE: [&str; 3] = ["helm.sh/hook", "argocd.argoproj.io/hook", "kustomize.toolkit.fluxcd.io/ssa"];
 
-/// What the definitions of one object have in common. `None` for one that replaces no other.
+/// The key by which duplicate definitions are recognised. `None` for an object that overwrites no other, such as a
+/// hook.
 pub fn identity(manifest: &Manifest) -> Option<[&str; 4]> {
     let annotation = |name: &str| manifest.object["metadata"]["annotations"][name].as_str();
     let is_exclusive =
@@ -44,7 +45,7 @@ pub fn findings(manifests: &[Manifest]) -> Vec<LintFinding<'_>> {
     by_object(manifests).filter_map(|definitions| finding(&definitions)).collect()
 }
 
-/// Those of the objects that [`findings()`] needs for the same result.
+/// The objects that [`findings()`] needs in order to return the same result.
 pub fn definitions(manifests: &[Manifest]) -> Vec<Value> {
     by_object(manifests)
         .filter(|all| finding(all).is_some())
@@ -62,7 +63,7 @@ fn by_object(manifests: &[Manifest]) -> impl Iterator<Item = Vec<&Manifest>> {
 }
 
 fn finding<'a>(definitions: &[&'a Manifest]) -> Option<LintFinding<'a>> {
-    // Each application of a namespace may make sure that it exists.
+    // Several applications may each declare a bare Namespace, only to ensure that it exists.
     let is_bare =
         |manifest: &Manifest| ["labels", "annotations"].iter().all(|key| manifest.object["metadata"][key].is_null());
     let mut definitions =
@@ -96,7 +97,7 @@ fn is_ciphertext(value: &Value) -> bool {
     value.as_str().is_some_and(sops::is_encrypted)
 }
 
-/// The paths of the fields that differ. Their values may be secret.
+/// The paths of the fields that differ. Values are left out, since they may be secret.
 fn differences(path: &str, one: &Value, other: &Value) -> Vec<String> {
     if one == other
         || ["metadata.namespace", "status", "sops"].contains(&path)

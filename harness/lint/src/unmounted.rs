@@ -38,7 +38,7 @@ pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(BuiltInChe
     pvcs.into_iter().filter(|pvc| !used.contains(pvc)).map(problem).collect()
 }
 
-/// A PVC that nothing names, and whose name begins with that of a workload without any.
+/// Reports a PVC that nothing refers to, if its name begins with the name of a workload that has no PVC.
 pub(super) fn unused(lint: &Lint<'_, '_>, pvc: &Manifest) -> Vec<(BuiltInCheck, Problem)> {
     if lint.manifests.all.iter().any(|manifest| names_pvc(&manifest.object["spec"], pvc.name())) {
         return vec![];

@@ -48,8 +48,8 @@ impl<'a> Lint<'a, '_> {
         Some((STARTS, Problem::new(name, SharedPvc { pvc: name.to_owned() })))
     }
 
-    /// A volume for one node or one pod that two pods of a workload need at once: as replicas, or during an update.
-    /// The former works on a cluster with one node, and with volumes that tie their pods to a node.
+    /// Reports a single-node or single-pod volume that two pods of a workload need at once, as replicas or during an
+    /// update. A single-node volume still works on a one-node cluster, or if the volume ties its pods to a node.
     pub(super) fn contested_pvc(&self, workload: &Workload<'a>) -> Option<(BuiltInCheck, Problem)> {
         if workload.stated_replicas() == 0 || self.shared_pvc(workload).is_some() {
             return None;

@@ -30,10 +30,10 @@ enum Storage<'a> {
     Node,
 }
 
-/// A warning if the pods may be on different nodes' disks, or if a script or an unknown image may choose their
-/// directories.
+/// Reports servers that share a data directory. This is only a warning if the pods may use the disks of different
+/// nodes, or if a script or an unknown image may choose the directory.
 pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
-    // These have the same remedies.
+    // The findings about shared PVCs already suggest the same fixes.
     if lint.shared_pvc(workload).or_else(|| lint.contested_pvc(workload)).is_some() {
         return vec![];
     }

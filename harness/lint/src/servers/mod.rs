@@ -1,5 +1,5 @@
-//! What the servers of stores need from their manifests. The kinds of stores say that; these rules know none of them.
-//! Their tests are with the kinds, in `harness/stores/src/stores/needs_tests.rs`.
+//! Rules for what the servers of stores need from their manifests. Each kind of store declares its needs, so these
+//! rules are generic. Their tests are in `harness/stores/src/stores/needs_tests.rs`.
 
 pub(super) mod directories;
 pub(super) mod peers;
@@ -18,14 +18,14 @@ pub type NeedsOf = fn(&Container<'_>) -> Option<Needs>;
 pub struct Needs {
     /// The name of the program, for messages.
     pub program: &'static str,
-    /// The TCP ports on which other members call it.
+    /// The TCP ports on which other members call the server.
     pub peer_ports: Vec<u16>,
     pub siblings: Siblings,
     /// The host and the port of a server that it replicates or watches.
     pub follows: Option<(String, u16)>,
-    /// How long it may take to shut down, and the setting that says so.
+    /// How long the server may take to shut down, and the setting that says so.
     pub shutdown: Option<(Duration, &'static str)>,
-    /// The path of the directory that it must never share with a second server.
+    /// The directory that the server must never share with a second server.
     pub directory: Option<String>,
 }
 
@@ -34,9 +34,9 @@ pub struct Needs {
 pub enum Siblings {
     #[default]
     Unrelated,
-    /// They call each other.
+    /// The servers call each other.
     Connected,
-    /// They call each other, and need a majority.
+    /// The servers call each other, and need a majority.
     Voting,
 }
 

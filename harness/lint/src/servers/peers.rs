@@ -1,4 +1,4 @@
-//! NetworkPolicies that keep the members of a store from each other.
+//! NetworkPolicies that block traffic between the members of a store.
 
 use super::{Server, Siblings};
 use crate::calls::tells_pods_apart;

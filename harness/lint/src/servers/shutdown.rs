@@ -15,7 +15,8 @@ findings! {
         );
 }
 
-/// A warning, since a server with little to hand over ends earlier.
+/// Reports a grace period that is shorter than the server's graceful shutdown may take. This is only a warning, since a
+/// server with little data to hand over exits earlier.
 pub fn cut_short<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
     let killed_after_seconds = workload.spec()["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
     let too_long = |Server { container, needs }: &Server<'_>| {

@@ -1,4 +1,4 @@
-//! Tests that severity follows from the consequence, and that one cause is one finding.
+//! Tests that severity follows from the consequence, and that findings with the same cause are merged.
 
 use crate::{check, one_per_cause};
 use gauntlet_core::manifests::Manifest;
