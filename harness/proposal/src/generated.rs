@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 /// The name of every user, database and bucket.
 const NAME: &str = "gauntlet";
 
-/// Servers by a word in a variable's name: the scheme of their URLs, and their port.
+/// Known servers: the words that identify one in a variable's name, its URL scheme and its port.
 const SERVERS: [(&[&str], &str, u16); 6] = [
     (&["redis", "valkey"], "redis", 6379),
     (&["nats"], "nats", 4222),
@@ -23,10 +23,10 @@ const SERVERS: [(&[&str], &str, u16); 6] = [
 /// The most pods of one StatefulSet that a certificate names one by one.
 const NAMED_PODS: u64 = 16;
 
-/// MySQL's replication, for one, takes no more than 32 characters.
+/// The form of a generated password. It has 32 characters, the limit of MySQL's replication.
 pub const PASSWORD: SecretValue = SecretValue::RandomHex(16);
 
-/// The form of a value about which its names say nothing.
+/// The form of a generated value whose names do not reveal its purpose.
 pub const TOKEN: SecretValue = SecretValue::RandomHex(32);
 
 /// The contract's entry for a key of a Secret.
@@ -42,7 +42,8 @@ pub fn setting(name: &str) -> String {
     literal(name, &|_| "localhost".to_owned()).unwrap_or_else(|| NAME.to_owned())
 }
 
-/// The form of the value for a key of a Secret. The variables that hold it say more about that than the key does.
+/// The form of the value for a key of a Secret. The names of the variables that read the key reveal more than the key
+/// itself does.
 pub fn form(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &str) -> SecretValue {
     let workloads = declared::workloads(manifests).into_iter().filter(|workload| workload.namespace == namespace);
     let variables =
@@ -67,7 +68,8 @@ pub fn form(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &
     }
 }
 
-/// The value for a name whose last word shows that random digits will not do. `host` names the server of a port.
+/// A fixed value for a setting that cannot be random, judging by the last word of its name, as in `DB_USER`. `host`
+/// returns the host name of the server on a port.
 fn literal(name: &str, host: &dyn Fn(u16) -> String) -> Option<String> {
     let words = words(name);
     let is_named = |known: &[&str]| words.iter().any(|word| known.iter().any(|known| word.starts_with(known)));

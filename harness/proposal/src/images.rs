@@ -1,5 +1,5 @@
-//! Listeners in place of images that cannot be had, where the user asks for them. They are written into the
-//! contract's `images`, which providers apply.
+//! Stubs that only listen on ports, for unavailable images, if the user asks for them. The stubs are written into the
+//! contract's `images`, which cluster providers apply.
 
 use super::stores;
 use super::undecided::undecided;

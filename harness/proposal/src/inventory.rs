@@ -13,7 +13,8 @@ use serde_json::{Value, json};
 
 const SCALED: &str = "The autoscaler's minimum replica count.";
 
-/// An entry with enough for scenarios to find the pods and, if it `is_reached` or a store, to connect to them.
+/// The workload's entry, with enough for scenarios to find its pods. If `is_reached` is set or the workload is a store,
+/// the entry also says how to connect to them.
 pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: bool, sections: &[Section]) -> Row {
     let server = candidate(manifests, workload, sections).map(|store| Value::from(store.inferred.container));
     let store =
@@ -22,7 +23,7 @@ pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: b
     if is_reached || store.is_some() { reached(row, workload, manifests) } else { row }
 }
 
-/// The entry of a workload that only a cluster shows.
+/// The entry of a workload that exists in the cluster but not in the manifests.
 ///
 /// # Errors
 /// A contract cannot have such an entry.
@@ -31,7 +32,7 @@ pub fn unlisted_entry<'a>(
     manifests: &Manifests<'a>,
     sections: &[Section],
 ) -> Result<WorkloadEntry, Box<Problem>> {
-    // No file can name the kind of a single pod.
+    // A contract cannot have the kind `Pod`, so a bare pod's entry is parsed as a StatefulSet.
     let is_pod = workload.kind == "Pod";
     let mut written = row(workload, manifests, true, sections).into_value();
     written["kind"] = if is_pod { "StatefulSet" } else { workload.kind }.into();
@@ -41,7 +42,7 @@ pub fn unlisted_entry<'a>(
     Ok(WorkloadEntry { kind, labels: manifests.stable_labels(workload), is_unlisted: true, ..entry })
 }
 
-/// `store` is the name of the container that runs one.
+/// The basic fields of an entry. `store` is the name of the container that runs a store, if any.
 fn named(workload: &Workload<'_>, store: Option<&Value>) -> Row {
     let main = store.unwrap_or(&workload.spec()["containers"][0]["name"]);
     // By default, commands in a store's pod run in the container named after the workload.

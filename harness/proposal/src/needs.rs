@@ -84,7 +84,7 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
     }
 }
 
-/// Secrets that are needed, and that the manifests have neither as such nor by a source.
+/// Secrets that are needed, but that the manifests define neither directly nor through a source such as a SealedSecret.
 pub fn secrets(manifests: &Manifests<'_>) -> Vec<Row> {
     let sources = secret_source::sources(manifests);
     let mut missing = used_secrets(manifests);
@@ -100,7 +100,7 @@ pub fn secret_keys<'a>(manifests: &Manifests<'a>, secret: NamespacedName<'_>) ->
     used_secrets(manifests).into_iter().filter(|(name, _)| *name == secret).flat_map(|(_, (_, keys))| keys).collect()
 }
 
-/// Secrets that pods need, or Ingresses for credentials.
+/// Secrets that pods need, or that Ingresses need for credentials.
 fn used_secrets<'a>(manifests: &Manifests<'a>) -> Uses<'a> {
     let mut used = used(manifests, "Secret");
     for ingress in manifests.by_kind("Ingress") {
@@ -133,7 +133,7 @@ fn has_pods(manifest: &Manifest) -> bool {
         && Place::find(&manifest.object, &[Place::Controller, Place::Pod]).is_some()
 }
 
-/// Missing objects of a kind that pods need. Every namespace has the authority of the cluster.
+/// Missing objects of a kind that pods need. `kube-root-ca.crt` exists in every namespace.
 fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> Uses<'a> {
     let mut used = used(manifests, kind);
     used.retain(|(namespace, name), _| !manifests.has(kind, namespace, name) && *name != "kube-root-ca.crt");

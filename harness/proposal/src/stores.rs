@@ -18,7 +18,7 @@ use gauntlet_core::{Contract, built_in_check, pattern, yaml};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-/// The name of their file in messages.
+/// The file name that messages show for inferred stores.
 const INFERRED: &str = "the inferred stores";
 
 /// The proposed entries for stores.
@@ -47,7 +47,7 @@ pub fn propose(manifests: &Manifests<'_>, sections: &[Section]) -> Proposed {
     proposed
 }
 
-/// The servers that a workload may run. An application's cache that no Service leads to is none.
+/// The store servers that a workload may run. An application's cache does not count unless a Service leads to it.
 fn servers(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &[Section]) -> Vec<Candidate> {
     let has_members = matches!(workload.kind, "Deployment" | "StatefulSet" | "Pod") && workload.initial_replicas() > 0;
     let containers = Container::all(manifests, workload).filter(|_| has_members).enumerate();
@@ -66,8 +66,8 @@ pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &
     with_data.min_by_key(|store| (!store.inferred.is_named, store.inferred.is_cache))
 }
 
-/// Replaces the stores of a contract by the candidates and the managers, with the usual objectives for the built-in
-/// check that they keep serving. They are not validated: a run confirms them on its cluster.
+/// Replaces the stores of a contract with the candidates and managers found in the manifests, each with the default
+/// objectives for staying available. They are not validated here: a run confirms them on its cluster.
 ///
 /// # Errors
 /// A kind of store does not accept its own candidate.
@@ -99,7 +99,7 @@ pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections
     Ok(())
 }
 
-/// Gives a store the usual objective of its redundancy, for the built-in check that it keeps serving.
+/// Gives a store the default failover or consensus objective, under the built-in check that it keeps serving.
 ///
 /// # Errors
 /// The limits are not those of such an objective.

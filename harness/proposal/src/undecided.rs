@@ -1,4 +1,4 @@
-//! Behaviour that depends on an image's real program and so is not judged when a stub runs. Ports that no container
+//! Behaviour that depends on an image's real program, and so is not tested when a stub runs. Ports that no container
 //! declares are [reported with the results](gauntlet_core::manifests::undeclared).
 
 use gauntlet_core::contract::workload::Image;
@@ -40,7 +40,7 @@ const SERVERS: [&str; 12] = [
     "traefik",
 ];
 
-/// A remark that lists the behaviour that is not judged, if there is any.
+/// A remark that lists the behaviour that stubs leave untested, if there is any.
 pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
     let is_replaced = |container: &Value| {
         let name = image::without_tag(container["image"].as_str().unwrap_or_default());

@@ -79,7 +79,7 @@ fn secret_type(source: &SecretSource<'_>) -> String {
     source.template["type"].as_str().filter(is_valid).unwrap_or("Opaque").to_owned()
 }
 
-/// A source that does not list all of its keys is taken to have those that are needed.
+/// Adds the keys that pods or the Secret's type need, for a source that does not list all of its keys.
 fn add_used_keys(known: &Manifests<'_>, source: &mut SecretSource<'_>) {
     let named = needs::secret_keys(known, (source.namespace, source.name));
     let named = named.iter().chain(keys_of_type(source).unwrap_or_default()).map(|key| (*key).to_owned());
@@ -133,7 +133,7 @@ fn add_certificate(
     Ok(())
 }
 
-/// One form for each hidden value, whichever Secrets have it. That of a password fits most uses.
+/// Chooses one form for each hidden value, even if several Secrets share the value. A password fits most uses.
 fn values(known: &Manifests<'_>, sources: &[SecretSource<'_>]) -> BTreeMap<Hidden, SecretValue> {
     let mut values = BTreeMap::new();
     for source in sources {

@@ -35,7 +35,7 @@ use serde_json::Value;
 /// What a run deploys and tests.
 #[derive(Debug, Clone)]
 pub struct Model {
-    /// The entries of the file, followed by those that the manifests add. It holds for one overlay only.
+    /// The entries of the contract file, followed by those inferred from the manifests. Valid for one overlay only.
     pub contract: Contract,
     /// The objects to apply.
     pub objects: Vec<Value>,
@@ -47,7 +47,8 @@ pub struct Model {
 }
 
 impl Model {
-    /// The model of an overlay with these manifests. A cluster that `is_simulated` may get the classes that they name.
+    /// Builds the model of an overlay. If the cluster `is_simulated`, the model may add the classes that the manifests
+    /// name, such as StorageClasses.
     ///
     /// # Errors
     /// The manifests contain a name that is invalid in a contract.

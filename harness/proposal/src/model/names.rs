@@ -1,7 +1,7 @@
 //! Finds the Services, ports, Secrets and workloads that a contract names and its overlay lacks.
 //!
-//! What an operator or a Job may create is left to the run. An entry that promises an object is no mistake of the
-//! contract if the object is missing: scenarios judge it.
+//! Objects that an operator or a Job may create are checked at run time. A missing object that an entry promises is not
+//! an error in the contract: a scenario reports it.
 
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::model::ManifestName;
@@ -168,7 +168,7 @@ impl<'a> Names<'a> {
         (!named.any(has)).then(|| self.problem(name, format!("the workload `{}` {lack}", name.value), None))
     }
 
-    /// Without a `namespace`, a Secret of any will do.
+    /// Checks that a Secret and its key exist. Without a `namespace`, the Secret may be in any namespace.
     fn check_secret(&self, at: &Ref, namespace: Option<&str>, name: &str, key: Option<&str>) -> Option<Problem> {
         let mut secrets = self.secrets();
         secrets.retain(|secret| namespace.is_none_or(|wanted| wanted == secret.namespace));

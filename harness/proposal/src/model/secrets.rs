@@ -42,7 +42,7 @@ pub(super) fn generate(
             secrets.push(json!({"name": name, "namespace": namespace, "values": values}));
         }
     }
-    // Only here may a Secret be in both lists, so they are validated apart.
+    // Unlike in a contract, a Secret may appear in both lists here, so each list is validated separately.
     let mut all = read(written, namespaces, "certificates", certificates)?;
     all.secrets = read(written, namespaces, "secrets", secrets)?.secrets;
     all.certificates.iter_mut().zip(aliases).for_each(|(certificate, aliases)| certificate.aliases = aliases);
@@ -61,8 +61,8 @@ pub(super) fn read(
     Ok(parse(written, json!({"prerequisites": prerequisites}))?.prerequisites)
 }
 
-/// A certificate for every Service and pod of its namespace, and for the hosts that present it. Servers may take its
-/// names for that of a user, so it also has those that cert-manager would give it.
+/// A certificate for every Service and pod of its namespace, and for the hosts that present it. Servers may read a user
+/// name from the certificate, so it also has the names that cert-manager would give it.
 pub(super) fn certificate(known: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
     let requests = known.by_kind("Certificate").filter(|request| request.namespace() == namespace);
     let request = requests
@@ -87,7 +87,7 @@ pub(super) fn certificate(known: &Manifests<'_>, namespace: &str, secret: &str) 
     })
 }
 
-/// The keys whose names are those of a certificate, its key or its authority. A key alone may be of any kind.
+/// The keys whose names suggest a certificate, its private key or its CA. A private key alone does not imply TLS.
 pub(super) fn tls_keys<'a>(keys: impl Iterator<Item = &'a String>) -> BTreeMap<String, TlsKey> {
     let parts: BTreeMap<String, TlsKey> = keys.filter_map(|key| Some((key.clone(), tls_key(key)?))).collect();
     let is_tls = parts.iter().any(|(key, part)| *part != TlsKey::PrivateKey || key == part.name());

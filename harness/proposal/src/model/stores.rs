@@ -32,7 +32,7 @@ pub(super) fn add(
                     add_cli(contract, listed, &store);
                 }
             }
-            // The contract knows better which kind of store it is.
+            // The kind of store that the contract states overrides the inferred kind.
             Some(_) => {}
             None => {
                 let store = contract.with_free_name(store);
@@ -53,7 +53,8 @@ fn is_same_kind(one: &Store, other: &Store) -> bool {
     one.kind.image == other.kind.image && one.kind.is_indirect == other.kind.is_indirect
 }
 
-/// The `defaults` name each store after its workload. They count for the store's promise, if it has one.
+/// Adds the default objectives that the contract lacks for a store. `defaults` name each store after its workload. The
+/// objectives belong to the store's promise, if it has one.
 fn add_objectives(contract: &mut Contract, written: OverlayContract<'_>, store: &Store, defaults: &Objectives) {
     let promise =
         |default: &Ref| store.promise.as_ref().filter(|id| written.is_promised(id)).unwrap_or(default).clone();

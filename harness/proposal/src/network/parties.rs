@@ -57,7 +57,7 @@ impl Party<'_, '_> {
 /// The ports of a party that match a rule's port.
 pub struct MatchedPorts {
     pub numbers: BTreeSet<u16>,
-    /// Whether they represent the rule's port completely.
+    /// Whether `numbers` covers the rule's port completely.
     pub is_complete: bool,
 }
 

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 /// Endings of the words after which a host follows.
 const BEFORE_HOSTS: [&str; 9] = ["-h", "addr", "address", "host", "hostname", "hosts", "nslookup", "server", "servers"];
 
-/// The hosts in its commands, variables and files, and in the templates of its Secrets.
+/// The hosts in a workload's commands, variables and files, and in the templates of its Secrets.
 pub(super) fn in_settings(
     manifests: &Manifests<'_>,
     sources: &[SecretSource<'_>],

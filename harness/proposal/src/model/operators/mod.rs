@@ -161,7 +161,7 @@ impl AbsentOperators {
     }
 }
 
-/// The kinds and names of the objects without which its pods do not start.
+/// The kinds and names of the objects that a workload's pods need in order to start.
 fn used_objects<'a>(workload: &Workload<'a>) -> Vec<(&'a str, &'a str)> {
     let account = Some(service_account(workload.spec())).filter(|name| *name != "default");
     let drivers = list(workload.spec(), "volumes").filter_map(|volume| volume["csi"]["driver"].as_str());
@@ -171,7 +171,7 @@ fn used_objects<'a>(workload: &Workload<'a>) -> Vec<(&'a str, &'a str)> {
     used
 }
 
-/// The Services that a peer may stand for. `orders.com` is none, unless there is such a namespace.
+/// The Services that a peer may refer to. `orders.com` is not a Service, unless a namespace `com` exists.
 fn services<'a>(known: &Manifests<'_>, from: &'a Peer, to: &'a Peer) -> Vec<ServiceName<'a>> {
     let mut names = match to.kind.as_str() {
         "host" => address::service_names(&to.name, &from.namespace),

@@ -1,5 +1,5 @@
-//! What an operator may create for a custom resource. Since this makes failures inconclusive, the names must fit more
-//! closely than for a reference that `lint` leaves unchecked.
+//! What an operator may create for a custom resource. A match makes failures inconclusive, so names must match more
+//! closely here than for a reference that `lint` leaves unchecked.
 
 use super::OperatorAbsent;
 use gauntlet_core::connections::Peer;
@@ -32,7 +32,7 @@ const TARGETS: [&str; 6] = ["podSelector", "routes", "scaleTargetRef", "selector
 pub(super) struct Resource(Manifest);
 
 impl Resource {
-    /// `None` for a resource that stands for nothing which pods use.
+    /// Returns `None` for a resource that yields nothing that pods use.
     pub fn new(manifest: &Manifest) -> Option<Self> {
         let has_pods = Place::find(&manifest.object, &[Place::Controller]).is_some();
         let is_setting = OF_OTHERS.iter().any(|ending| manifest.kind().ends_with(ending))
@@ -51,7 +51,7 @@ impl Resource {
             "Service" => is_named || name.starts_with(&format!("{}-", custom.kind().to_lowercase())),
             _ => is_named,
         };
-        // A resource without a namespace may be one of the whole cluster.
+        // A resource without a namespace may be cluster-scoped.
         is_related && custom.stated_namespace().is_none_or(|own| own == namespace)
     }
 
