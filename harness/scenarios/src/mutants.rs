@@ -1,5 +1,5 @@
-//! Tests of the bundled mutants: each scenario, promise and check has one, which proves that it can fail. Failures
-//! that are expected link to their findings.
+//! Tests of the bundled mutants: each scenario, promise and check has a mutant, which proves that it can fail. Expected
+//! failures link to their findings.
 
 use crate::registry;
 use crate::systems;
@@ -68,8 +68,8 @@ fn every_promise_has_a_mutant() {
     assert!(without.is_empty(), "name them in `gauntlet.test/breaks` of a mutant:\n{}", without.join("\n"));
 }
 
-/// Checks that never break: a control, which holds or is unknown, those that only warn,
-/// and those about an untested subject and a faulty client.
+/// Checks that never fail: controls (which pass or are inconclusive), checks that only warn, and checks that report an
+/// untested subject or a faulty client.
 const NEVER_FAILED: &[&str] = &[
     "client-works",
     "needs-no-spare-node",

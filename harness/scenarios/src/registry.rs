@@ -35,7 +35,7 @@ pub fn all() -> Vec<&'static dyn Scenario> {
     [INSPECTIONS, &files(before_backups), OF_STORES, &[&BackupJobs, &custom::NO_TESTS], &files(after_backups)].concat()
 }
 
-/// As [`all`], with the tests of a deployment in place of the scenario that stands for them.
+/// Like [`all`], with a deployment's custom tests in place of their placeholder scenario.
 pub fn with_tests(tests: &[&'static custom::Test]) -> Vec<&'static dyn Scenario> {
     let own = |scenario: &'static dyn Scenario| match scenario.info().name {
         custom::NAME if !tests.is_empty() => tests.iter().map(|test| *test as &dyn Scenario).collect(),
@@ -52,7 +52,7 @@ pub fn of_system(directory: &Path) -> Result<Vec<&'static dyn Scenario>, Error> 
     Ok(with_tests(&custom::files::find(&[directory.to_owned()])?))
 }
 
-/// The sections of the contract beside its kernel.
+/// The sections that a contract may have in addition to its core keys.
 pub fn sections() -> Vec<Section> {
     let mut sections = vec![
         stores::SECTION,
@@ -69,7 +69,7 @@ pub fn sections() -> Vec<Section> {
     sections
 }
 
-/// What judges the saved inputs of all checks again.
+/// The readers that re-evaluate the saved inputs of all checks.
 pub fn readers() -> Vec<Reader> {
     [
         gauntlet_core::checks::READERS,
@@ -117,7 +117,7 @@ mod tests {
         }
     }
 
-    /// Reports rely on this to explain why a promise was not judged.
+    /// Reports rely on this to explain why a promise was not checked.
     #[test]
     fn every_promise_of_a_bundled_system_has_a_judge() {
         let mut need_the_real_program = BTreeSet::new();

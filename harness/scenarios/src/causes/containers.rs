@@ -1,5 +1,5 @@
-//! Why containers do not start or stay: a missing object, their memory limit,
-//! a file that they cannot write, or a probe.
+//! Why containers do not start or keep running: a missing object, their memory limit, a file that they cannot write, or
+//! a probe.
 
 use super::fields::{container_field, mount_of, outlasts_pod, with_value};
 use super::suspects::FailedCheck;
@@ -36,7 +36,7 @@ struct Running<'a> {
     status: &'a ContainerStatus,
 }
 
-/// What a rule finds for each container of the workloads, in the first of its pods that shows it.
+/// Applies `rule` to each container of the workloads, and keeps the cause from the first pod that shows one.
 fn each(failed_check: &FailedCheck<'_>, rule: impl Fn(Running<'_>) -> Option<Cause>) -> Vec<Cause> {
     let mut causes = Vec::new();
     for workload in failed_check.workloads.iter().filter(|_| failed_check.is_of_pods()) {
@@ -104,8 +104,8 @@ pub(super) fn unwritable(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     })
 }
 
-/// A probe that has killed its container, or that fails while the container runs.
-/// Those of one that crashes fail as a consequence.
+/// Finds a probe that has killed its container, or that fails while the container runs. A crashing container's probes
+/// are ignored, since they fail as a consequence.
 pub(super) fn probes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     each(failed_check, |Running { workload, spec, pod, status }| {
         let about = format!("Pod/{}", pod.name_any());

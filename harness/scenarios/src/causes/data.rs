@@ -1,5 +1,5 @@
-//! Why data was lost with a pod or a container: where a store's server says that it keeps them, and whether an
-//! application has any place that lasts.
+//! Why data was lost with a pod or a container. The rules look at where a store's server keeps its data, and at whether
+//! an application has any persistent storage.
 
 use super::fields::{container_field, mount_of, outlasts_pod};
 use super::loss::{self, Start};
@@ -48,10 +48,10 @@ pub(super) fn not_kept(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     stores.filter_map(|store| store_cause(failed_check, store, named.is_some())).collect()
 }
 
-/// Looks at applications whose pod was replaced right after the lost writes, and that have no volume that lasts.
+/// Finds applications without a persistent volume whose pod was replaced right after the lost writes.
 pub(super) fn not_passed_on(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let Some(loss) = loss::lost_writes(failed_check).filter(|_| failed_check.is_of_records()) else { return vec![] };
-    // With a store, only surviving writes show that the application passes its records on, but late.
+    // If there is a store, only surviving earlier writes show that the application forwards records with a delay.
     if loss.others_before == 0 && failed_check.failure.deployment.stores().any(|store| !store.is_cache()) {
         return vec![];
     }
@@ -85,7 +85,7 @@ fn store_cause(failed_check: &FailedCheck<'_>, store: &Store, is_named: bool) ->
     loss::starts(failed_check, workload).into_iter().find_map(|start| {
         let file = format!("/stores/{}.{}.txt", workload.namespace, start.pod);
         let status = &failed_check.failure.facts.files.iter().rfind(|saved| saved.path.ends_with(&file))?.excerpt;
-        // A directory that is gone takes all with it. If some is left, the cause is another.
+        // Losing the data directory loses all earlier writes. If some survived, the cause is something else.
         let is_all_lost = loss::lost_writes(failed_check).is_none_or(|loss| start.divides(loss));
         let directory = driver.data_directory(status).filter(|_| is_all_lost);
         let unsaved = || {
@@ -99,7 +99,7 @@ fn store_cause(failed_check: &FailedCheck<'_>, store: &Store, is_named: bool) ->
     })
 }
 
-/// The cause, if the directory has not outlasted this start of the container.
+/// The cause, if the data directory did not survive this start of the container.
 fn off_volume(
     store: &str,
     directory: &str,

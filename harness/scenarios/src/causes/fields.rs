@@ -1,4 +1,4 @@
-//! Fields of objects, by their values and by their containers.
+//! Locates fields of manifests, by value or by container.
 
 use gauntlet_core::manifests::field::Field;
 use gauntlet_core::manifests::workload::Workload;
@@ -9,7 +9,7 @@ use serde_json::Value;
 pub(super) fn with_value(manifest: &Manifest, accepts: &dyn Fn(&str) -> bool) -> Option<Field> {
     let fields = manifest.object.as_object()?.iter().filter(|(key, _)| !["metadata", "kind"].contains(&key.as_str()));
     let (path, value) = fields.into_iter().find_map(|(key, value)| find(key.clone(), value, accepts))?;
-    // The path to the pod's spec says nothing.
+    // Drop the path to the pod's spec, which tells the reader nothing.
     let path = path.rsplit_once("template.spec.").map_or(path.as_str(), |(_, inside)| inside);
     Some(Field::new(manifest, path).with_value(value))
 }
@@ -30,7 +30,7 @@ fn find<'a>(path: String, value: &'a Value, accepts: &dyn Fn(&str) -> bool) -> O
     }
 }
 
-/// The first of these keys of an object's `spec` that it has, or else the first.
+/// The first of `keys` that the object's `spec` has, or the first of `keys` if it has none of them.
 pub(super) fn spec_field(manifest: &Manifest, keys: &[&str]) -> Field {
     let spec = &manifest.object["spec"];
     let key = keys.iter().find(|key| !spec[**key].is_null()).or(keys.first()).copied().unwrap_or_default();

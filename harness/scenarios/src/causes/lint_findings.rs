@@ -19,7 +19,7 @@ findings! {
     LintFindingIn { object: String, finding: Finding } = "lint-finding-in" => format!("{object}: {finding}");
 }
 
-/// The keys of `spec` that findings are about whose values name no field, by their codes.
+/// For findings whose values name no field: the findings' codes, and the keys of `spec` that they are about.
 const KEYS: [(&[&str], &[&str]); 4] = [
     (&["no-eviction", "no-eviction-at-minimum", "no-quorum"], &["minAvailable", "maxUnavailable"]),
     (
@@ -43,7 +43,7 @@ pub(super) fn in_manifests(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     failed_check.manifests.all.iter().flat_map(causes_for).collect()
 }
 
-/// The PDB that has refused a drain, or has given up a quorum.
+/// The PDB that has blocked a drain, or has allowed a store to lose its quorum.
 pub(super) fn pdb_causes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     if failed_check.result.check.is(QUORUM_KEPT) {
         let is_member =
@@ -84,7 +84,7 @@ pub(super) fn service_causes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     })
 }
 
-/// The accepted ones of all errors and warnings.
+/// The lint errors and warnings that `accepts` selects, as possible causes.
 pub(super) fn matching(failed_check: &FailedCheck<'_>, accepts: impl Fn(&LintFinding<'_>) -> bool) -> Vec<Cause> {
     let cause = |LintFinding { manifest, problem, .. }: LintFinding<'_>| {
         let object = format!("{} {}", manifest.kind(), manifest.name());
@@ -108,7 +108,7 @@ fn field_of(manifest: &Manifest, finding: &Finding) -> Field {
     {
         return Field::new(manifest, path);
     }
-    // An object is named with its kind.
+    // A value names an object as `Kind name`, so compare only its last word.
     let exact = ["key", "port", "object", "pvc", "volume", "service", "path"].into_iter().filter_map(text);
     let exact =
         exact.into_iter().find_map(|value| with_value(manifest, &|written| value.rsplit(' ').next() == Some(written)));

@@ -34,13 +34,13 @@ const TOLERANCE_MS: u64 = 2000;
 /// A container that has started during the scenario.
 pub(super) struct Start {
     pub pod: String,
-    /// Otherwise only the container is new, and the pod's `emptyDir` volumes have stayed.
+    /// Whether the whole pod is new. If only the container is, the pod's `emptyDir` volumes have survived.
     pub is_new_pod: bool,
     at_ms: u64,
 }
 
 impl Start {
-    /// Whether all writes before it are lost, and none after it.
+    /// Whether all writes before this start were lost, and none after it.
     pub fn divides(&self, loss: &Loss) -> bool {
         ends_at(loss, self.at_ms) && loss.others_before + loss.others_among == 0
     }

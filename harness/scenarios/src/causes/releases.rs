@@ -1,4 +1,4 @@
-//! The fields behind a release that fails. Its findings name the cause themselves.
+//! Locates the fields that made an upgrade fail. The upgrade's findings already name the cause.
 
 use super::fields::{spec_field, with_value};
 use super::lint_findings::named_path;

@@ -27,7 +27,7 @@ findings! {
         );
 }
 
-/// A time without any pod, which the strategy allows or the loss of one node has caused.
+/// Explains a period without any pod, caused by the update strategy or by the loss of one node.
 pub(super) fn without_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let check = &failed_check.result.check;
     if ![ALWAYS_A_POD, UNAVAILABILITY, FEW_REQUESTS_FAIL].into_iter().any(|kind| check.is(kind)) {

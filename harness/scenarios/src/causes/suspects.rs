@@ -21,7 +21,7 @@ pub(super) struct FailedCheck<'a> {
     pub failure: Failure<'a>,
     pub manifests: &'a Manifests<'a>,
     pub result: &'a CheckResult,
-    /// The Service that its subject names.
+    /// The Service that the check's subject names.
     pub service: Option<&'a Manifest>,
     pub workloads: Vec<Workload<'a>>,
 }
@@ -30,7 +30,7 @@ impl<'a> FailedCheck<'a> {
     pub fn new(failure: Failure<'a>, manifests: &'a Manifests<'a>, result: &'a CheckResult) -> Self {
         let mut failed_check = Self { failure, manifests, result, service: None, workloads: vec![] };
         if let Some(Subject::Client(name)) = &result.check.subject {
-            // An endpoint for one pod or port has the Service's name first.
+            // The name of an endpoint for one pod or port begins with the Service's name.
             let endpoint = failure.endpoints.iter().find(|endpoint| endpoint.name == *name);
             let name =
                 endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |endpoint| &endpoint.service);
@@ -73,7 +73,7 @@ impl<'a> FailedCheck<'a> {
         pods_of(workload, &self.failure.facts.after)
     }
 
-    /// Whether the check fails because of pods that do not start, stay or get ready.
+    /// Whether the check fails because pods do not start, keep running or become ready.
     pub fn is_of_pods(&self) -> bool {
         self.result.check.is(STEADY_STATE) || matches!(self.result.check.subject, Some(Subject::Workload(_)))
     }
@@ -100,14 +100,15 @@ impl<'a> FailedCheck<'a> {
             .any(|host| self.manifests.services(workload).any(|service| host.split('.').next() == Some(service.name())))
     }
 
-    /// What the faults have hit of the workload.
+    /// The fault targets that belong to the workload.
     fn hits(&self, workload: &Workload<'a>) -> impl Iterator<Item = &'a Target> {
         let intervals = self.failure.observations.faults.iter().flat_map(|fault| &fault.interval);
         let targets = intervals.flat_map(|interval| &interval.targets);
         targets.filter(|target| target.namespace == workload.namespace && target.workload == workload.name)
     }
 
-    /// Records may pass through any workload, so theirs are those that serve them, and then those that faults have hit.
+    /// The workloads whose logs may explain the failure. Records can pass through any workload, so a check of records
+    /// involves the workloads that serve them, followed by those that faults have hit.
     fn involved(&self) -> Vec<Workload<'a>> {
         if !self.is_of_records() {
             return self.workloads.clone();
@@ -117,8 +118,8 @@ impl<'a> FailedCheck<'a> {
         serving.into_iter().chain(others.into_iter().filter(|workload| self.hits(workload).next().is_some())).collect()
     }
 
-    /// The paths of the logs of its pods that are gone, of their containers that have crashed or do not get ready, and
-    /// of those that serve its records.
+    /// The paths of the relevant logs: of deleted pods, of containers that crashed or are not ready, and of containers
+    /// that serve the check's records.
     pub fn logs(&self) -> Vec<String> {
         let facts = self.failure.facts;
         let mut logs = Vec::new();

@@ -26,12 +26,12 @@ pub struct Declared {
     /// Empty if a network plugin has policies of its own, which may admit the target ports.
     pub service_ports: Vec<ServicePort>,
     pub additions: Additions,
-    /// A table without rows, for a deployment whose contract has none. Its peers are those that policies name.
+    /// An empty network table, for a contract that has none. Its peers are the peers that policies name.
     pub network: Network,
 }
 
 impl Declared {
-    /// To be called before any probe, which would look like a call of its pod.
+    /// Reads the deployment's connections. Call this before any probe, since a probe would look like a call by its pod.
     ///
     /// # Errors
     /// The cluster does not answer.
@@ -88,7 +88,8 @@ fn look_alike(servers: &Servers, of: &Workload<'_>, manifests: &Manifests<'_>) -
     manifests.workloads.iter().find(opens).map(|workload| workload.name.to_owned())
 }
 
-/// Only a cluster that is known to enforce policies is Gauntlet's own. Elsewhere other namespaces are left alone.
+/// The peers to create probe pods for. Other namespaces are used only on Gauntlet's own clusters, which are the only
+/// ones known to enforce policies.
 fn peers(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Peer> {
     let is_own_cluster = ctx.cluster().capabilities().contains(&Capability::EnforcePolicies);
     let mut peers = gauntlet_proposal::network_peers(manifests);

@@ -59,7 +59,7 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
     (places, refused)
 }
 
-/// The first such pod of each workload: one stub pod represents all of a workload's pods.
+/// The first refused pod of each workload: one stub pod represents all of a workload's pods.
 pub fn one_of_each(refused: &[Refused]) -> impl Iterator<Item = &Refused> {
     let is_first = |place: usize, of: &Refused| !refused[..place].iter().any(|other| other.workload == of.workload);
     refused.iter().enumerate().filter(move |(place, of)| is_first(*place, of)).map(|(_, of)| of)

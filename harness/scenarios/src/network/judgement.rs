@@ -1,4 +1,5 @@
-//! Judges the same probes by the deployment's predictions and by the contract's rows, so that a row removes no failure.
+//! Evaluates the same probes against both the deployment's predictions and the contract's rows, so that adding a row
+//! never hides a failure.
 
 use super::plan::Planned;
 use super::predictions::Prediction;
@@ -40,7 +41,7 @@ impl Judgement<'_> {
         let mut suspects: BTreeMap<Concern, Vec<Cell>> = BTreeMap::new();
         let cells = self.probe_plan.plan.cells.iter().zip(self.predictions);
         for (((cell, prediction), promised), shown) in cells.zip(promised.cells).zip(&mut shown.cells) {
-            // A warning guesses at what was meant, and a confirmed row says it.
+            // A warning only guesses at the author's intent. A confirmed row states it.
             let is_stated = !matches!(promised.outcome, None | Some(Outcome::Unconfirmed));
             for (concern, meant) in &prediction.meant {
                 let mut judged = self.probed(cell, meant, |_| true).judged(self.enforcement);
@@ -89,7 +90,7 @@ impl Judgement<'_> {
         if is_unconfirmed { matrix.unconfirmed() } else { matrix }
     }
 
-    /// A cell with those of its probes whose index `counts`.
+    /// The cell with the results of its probes, limited to the indexes that `counts` accepts.
     fn probed(&self, cell: &Planned, expected: &Expected, counts: impl Fn(usize) -> bool) -> ProbedCell {
         let none = ControlProbes { before: None, after: None };
         let probes = self.probe_plan.probes(cell).into_iter().enumerate();
@@ -121,7 +122,7 @@ impl Judgement<'_> {
     }
 }
 
-/// Of two equally grave cells, the later one is shown.
+/// Shows whichever cell has the worse outcome. On a tie, `other` wins.
 fn show_graver(shown: &mut Cell, other: Cell) {
     let order = [Outcome::Passed, Outcome::Unconfirmed, Outcome::Warning, Outcome::Inconclusive, Outcome::Failed];
     let gravity = |cell: &Cell| order.iter().position(|outcome| Some(*outcome) == cell.outcome);

@@ -148,7 +148,7 @@ struct Trial<'a> {
     probe_plan: &'a MatrixProbePlan<'a>,
     policies: &'a Policies,
     predictions: &'a [Prediction],
-    /// The cells of which the deployment expects something, and those of which its contract does.
+    /// The cells for which the deployment or its contract expects a result.
     judged: Vec<Planned>,
 }
 
@@ -175,7 +175,8 @@ impl Trial<'_> {
         let (Some(sweep), Some(enforcement)) = (observed, effect.enforcement()) else {
             let is_ignored = effect.is_ignored();
             if is_ignored && !ctx.cluster().capabilities().contains(&Capability::EnforcePolicies) {
-                // A provider that knows why has made the cluster, and so the user can have a better one.
+                // A provider that knows the reason has created the cluster itself, so the user can get one that
+                // enforces policies.
                 if let Some(why) = ctx.cluster().missing_reason(Capability::EnforcePolicies) {
                     return Err(Error::harness(format!("this cluster does not enforce NetworkPolicies: {why}")));
                 }

@@ -15,26 +15,27 @@ pub enum Callee {
     Workload(String),
     Dns,
     ApiServer,
-    /// What no probe reaches, such as a host outside of the cluster or a UDP port.
+    /// A destination that no probe reaches, such as a host outside the cluster or a UDP port.
     Other(String),
 }
 
-/// What it means if policies deny the probes of a need.
+/// How to report a needed connection whose probes the policies deny.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum IfDenied {
-    /// The graph has no obstacle, so the call differs from the probe, as in its protocol or the labels of its pod.
+    /// Report nothing: the connection graph shows no obstacle, so the real call differs from the probe, for example in
+    /// its protocol or its pod's labels.
     Nothing,
-    /// The program may do without it.
+    /// Warn, since the program may work without the connection.
     Warning,
     Failure,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Need {
-    /// A workload.
+    /// The name of the calling workload.
     pub from: String,
     pub to: Callee,
-    /// `None` if the address has none.
+    /// `None` if the called address has no port.
     pub port: Option<u16>,
     pub why: String,
     pub if_denied: IfDenied,
@@ -108,7 +109,8 @@ fn of_call(edge: &Edge, manifests: &Manifests<'_>) -> Need {
     Need { from: edge.from.name.clone(), to, port: edge.port, why, if_denied }
 }
 
-/// A blocked lookup alone is no failure: many servers look up names that they can do without.
+/// The caller's need for DNS. A blocked lookup alone is not a failure: many servers look up names that they can do
+/// without.
 fn of_names(caller: &Workload<'_>, edges: &[&Edge], manifests: &Manifests<'_>, policies: &Policies) -> Option<Need> {
     if edges.is_empty() || ["None", "Default"].iter().any(|own| caller.spec()["dnsPolicy"] == *own) {
         return None;
@@ -124,8 +126,8 @@ fn of_names(caller: &Workload<'_>, edges: &[&Edge], manifests: &Manifests<'_>, p
     Some(Need { from: caller.name.to_owned(), to: Callee::Dns, port: None, why, if_denied })
 }
 
-/// A call that was never made needs DNS by two of three signs: its name is in the settings, an egress rule allows it,
-/// and the pods have tried lookups.
+/// Why a call that was never made needs DNS. Two of these three signs must apply: the call's host name is in the
+/// settings, an egress rule allows the call, and the pods have tried lookups.
 fn why_names_are_needed(
     caller: &Workload<'_>,
     edges: &[&Edge],
@@ -138,7 +140,7 @@ fn why_names_are_needed(
         effects.iter().any(|effect| effect.end == ConnectionEnd::Source && effect.effect == Effect::Allowed)
     };
     let (lookups, calls): (Vec<&Edge>, Vec<&Edge>) = edges.iter().partition(|edge| edge.to == Peer::dns());
-    // Servers look up names for their own sake, and a pod that makes calls does without.
+    // Lookups prove nothing for a store, which makes them anyway, or for a pod whose calls work without them.
     let has_looked_up = lookups.iter().any(|edge| edge.is_observed)
         && !calls.iter().any(|edge| edge.is_observed)
         && !caller.containers().any(is_store);
@@ -153,7 +155,7 @@ fn why_names_are_needed(
     if !has_looked_up {
         return None;
     }
-    // A rule for all ports says nothing of one call.
+    // A rule that allows all ports is no evidence of a particular call.
     let is_destination =
         |to: &&Workload<'_>| !has_rule(to, 1) && manifests.ports(to).iter().any(|(_, port)| has_rule(to, *port));
     let destination =

@@ -7,8 +7,8 @@ use gauntlet_core::contract::workload::WorkloadEntry;
 use gauntlet_core::manifests::selector::Labels;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Ports on which no workload of a contract should listen; the first that none documents is probed as the undocumented
-/// one.
+/// Ports on which no workload should listen. The first that the contract does not list is probed as the undocumented
+/// port.
 const UNDOCUMENTED: [u16; 4] = [4444, 5555, 54_321, 54_322];
 
 /// The port on which harness pods accept connections.
@@ -42,7 +42,7 @@ impl ProbeIdentity {
         if let Self::Pods(name) | Self::Jobs(name) = self { Some(name) } else { None }
     }
 
-    /// Whether the contract's rows were written with it in mind.
+    /// Whether the contract lists this identity, so that its rows were written with it in mind.
     fn is_listed(&self, deployment: OverlayContract<'_>) -> bool {
         let mut listed = deployment.listed_workloads();
         match self {
@@ -53,7 +53,7 @@ impl ProbeIdentity {
     }
 }
 
-/// What is probed besides what a contract has.
+/// Ports and sources to probe in addition to the contract's.
 #[derive(Debug, Clone, Default)]
 pub struct Additions {
     /// TCP ports, by workload.

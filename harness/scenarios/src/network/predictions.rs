@@ -17,7 +17,7 @@ pub struct Prediction {
     pub expected: Expected,
     /// One for each probe of the cell. The pods of a workload may differ in their labels.
     pub rulings: Vec<Ruling>,
-    /// What was probably meant. A cell that differs from it gets a warning.
+    /// What the policies' author probably intended. A cell that differs from it gets a warning.
     pub meant: Vec<(Concern, Expected)>,
 }
 
@@ -86,7 +86,7 @@ impl Predictions<'_> {
         is_callee && from.workload() == Some(need.from.as_str())
     }
 
-    /// The need of a source that is denied a target port, and would be admitted to the port of its Service.
+    /// The need of a source that policies admit to a Service's port, but not to its target port.
     fn by_service_port(&self, cell: &Planned, rulings: &[Ruling]) -> Option<Need> {
         let (from, DestinationKind::Pods(ProbeIdentity::Pods(to))) = self.parties(cell) else { return None };
         let is_denied = cell.protocol == Protocol::Tcp && rulings.iter().all(|ruling| ruling.denial().is_some());
@@ -99,7 +99,7 @@ impl Predictions<'_> {
         Some(Need { from, to: Callee::Workload(to.clone()), port: Some(cell.port), why, if_denied: IfDenied::Failure })
     }
 
-    /// The need for DNS over TCP, of a workload that has it over UDP.
+    /// The need for DNS over TCP, for a workload that needs and is allowed DNS over UDP.
     fn long_answers(&self, cell: &Planned) -> Option<Need> {
         let udp = Planned { protocol: Protocol::Udp, ..cell.clone() };
         let need = self.needs.iter().find(|need| need.to == Callee::Dns && self.is_for(need, &udp))?;
@@ -137,7 +137,7 @@ impl Predictions<'_> {
     }
 }
 
-/// A denial that is expected concerns only the probes that are denied.
+/// The expected result of a cell. An expected denial applies only to the probes that the policies deny.
 fn expect(rulings: &[Ruling], need: Option<&Need>) -> Expected {
     let Some(first) = rulings.first() else { return Expected::Open("there is nothing to probe".to_owned()) };
     let all_pass = rulings.iter().all(Ruling::passes);

@@ -20,7 +20,7 @@ pub struct Opening<'a> {
 }
 
 impl Opening<'_> {
-    /// Why one of the policies among these objects was meant to deny it.
+    /// Why a policy among `objects` seems intended to deny this connection, if one does.
     pub fn void_restriction(self, objects: &[Value]) -> Option<String> {
         let policies = || objects.iter().filter(|object| object["kind"] == "NetworkPolicy");
         let denies = |policy: &Value| self.effect(policy, objects) == Some(Effect::Denied);
@@ -48,8 +48,8 @@ impl Opening<'_> {
         Some(format!("NetworkPolicy {closed} restricts it, but NetworkPolicy {opener} opens it to everybody"))
     }
 
-    /// Opening single ports is how a default denial is meant to be used. It defeats only a rule that names the sources
-    /// of that port, or of that workload.
+    /// Whether `policy` is meant to deny this connection. Opening single ports is the normal use of a default-deny
+    /// policy, so an open port counts only against a rule that restricts the sources of that port or workload.
     fn is_meant_by(self, policy: &Value, objects: &[Value]) -> bool {
         let for_everybody = with_peers(policy, Vec::clear);
         let has_rule = |port| Self { port, ..self }.effect(&for_everybody, objects) == Some(Effect::Allowed);
@@ -77,7 +77,7 @@ fn with_peers(policy: &Value, change: fn(&mut Vec<Value>)) -> Value {
     changed
 }
 
-/// Drops the peer for all namespaces where it was meant to be a part of the one beside it.
+/// Drops a `namespaceSelector: {}` peer that was probably meant to be part of the `podSelector` peer next to it.
 fn join_selectors(peers: &mut Vec<Value>) {
     let names_pods = |peer: &Value| peer["podSelector"].as_object().is_some_and(|selector| !selector.is_empty());
     if peers.iter().any(|peer| names_pods(peer) && peer["namespaceSelector"].is_null()) {

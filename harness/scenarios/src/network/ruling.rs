@@ -1,4 +1,4 @@
-//! What NetworkPolicies say of a probe on every network plugin. Pure.
+//! The decision of NetworkPolicies on a probe, as far as all network plugins agree on it. Pure.
 
 use gauntlet_core::connections::policies::{End, Policies};
 use gauntlet_core::contract::network::Protocol;
@@ -8,11 +8,11 @@ use gauntlet_core::matrix::Effect;
 pub enum Ruling {
     /// No policy selects either end.
     Unrestricted,
-    /// By these policies.
+    /// Allowed by these policies.
     Allowed(String),
-    /// By these rules.
+    /// Denied by these rules.
     Denied(String),
-    /// It depends on the network plugin, or on the addresses of the cluster.
+    /// The decision depends on the network plugin, or on the cluster's addresses.
     Unclear,
 }
 

@@ -4,7 +4,7 @@
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, is_tcp, list, selector, target_port};
 
-/// A port of a Service that a policy of its pods names, and that none of this policy's pods has.
+/// A Service port that a policy for the Service's pods allows, although none of the policy's pods has that port.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ServicePort {
     pub workload: String,

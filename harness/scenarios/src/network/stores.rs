@@ -32,7 +32,7 @@ pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
     for (store, _) in
         ctx.unusable_stores().iter().filter(|(_, why)| matches!(why, Unusable::Untestable(_) | Unusable::Split(_)))
     {
-        // They may be unrelated servers, which do not call each other's client port.
+        // The pods may be unrelated servers, which do not call each other's client port.
         for mut servers in of_store(store, false, manifests) {
             servers.peer_ports.remove(&store.port.value);
             all.push(servers);
@@ -48,7 +48,7 @@ pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
             all.push(Servers { store: name.clone(), workload: name, ports, ..Servers::default() });
         }
     }
-    // The policies of the cluster do not protect the hosts that these stand for.
+    // Skip replacements of external hosts: the cluster's policies do not protect the real hosts.
     for workload in manifests.workloads.iter().filter(|workload| replacement::service_of(manifests, workload).is_some())
     {
         all.retain(|servers| servers.workload != workload.name);
@@ -68,7 +68,7 @@ fn of_store(store: &Store, roles_change: bool, manifests: &Manifests<'_>) -> Vec
         let peers = match has_data {
             false => managers.clone(),
             true if roles_change || store.workload.value == workload.name => members.clone(),
-            // Nobody calls a replica that stays one.
+            // No member calls a replica that is never promoted.
             true => BTreeSet::new(),
         };
         let ports = peer_ports.iter().copied().chain(has_data.then_some(store.port.value)).collect();

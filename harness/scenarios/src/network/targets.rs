@@ -31,7 +31,7 @@ pub struct Way {
 #[derive(Debug, Clone, Default)]
 pub struct Resolved {
     pub ways: Vec<Way>,
-    /// Its identity for policies, if it is not a member.
+    /// The destination's identity for policies, if it is not a member.
     pub end: End,
     /// The pods behind a Service, by their indexes among the members.
     pub behind: Vec<usize>,
@@ -47,7 +47,7 @@ pub fn external_hosts(ctx: &ScenarioContext) -> Vec<ExternalHost> {
     external.collect()
 }
 
-/// Resolves every destination of a plan. One that the cluster does not have has no ways.
+/// Resolves every destination of a plan. A destination that the cluster lacks gets no `ways`.
 ///
 /// # Errors
 /// An API request failed.

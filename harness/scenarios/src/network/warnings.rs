@@ -1,4 +1,4 @@
-//! Connections that are as the policies say, and probably not as their author meant. Pure.
+//! Warnings about connections that follow the policies, but probably not their author's intent. Pure.
 
 use gauntlet_core::built_in_check::{ADMITS, PROTECTS};
 use gauntlet_core::contract::network::Expected;
@@ -38,7 +38,7 @@ pub struct Suspects {
 }
 
 impl Suspects {
-    /// `check` makes a check of a kind for a promise.
+    /// `check` builds a check from its kind and the id of a promise.
     pub fn new(concern: &Concern, cells: Vec<Cell>, check: impl Fn(CheckKind, &str) -> Check) -> Self {
         let check = match concern {
             Concern::Call(name) => check(LIKELY_CALLS, ADMITS.id).about(Subject::workload(name)),
@@ -48,7 +48,7 @@ impl Suspects {
         Self { check, cells }
     }
 
-    /// `None` if no connection is suspect, and not all were judged.
+    /// The result for this concern. `None` if no connection is suspect but some have no result.
     pub fn check(&self) -> Option<CheckResult> {
         let mut suspect = self.cells.iter().filter(|cell| cell.outcome == Some(Outcome::Warning));
         if let Some(first) = suspect.next().cloned() {
