@@ -157,7 +157,8 @@ fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) 
     append(container, "env", imported.into_values().collect());
 }
 
-/// Adds fields whose effect the object has by other means. They meet a demand, but break no prohibition.
+/// Adds fields whose effect the object achieves by other means. Such fields can satisfy a required field, but never
+/// count as a forbidden one.
 pub fn add_implied(context: &Context<'_>, manifest: &Manifest, object: &mut Value) {
     if let Some(pod) = spec_path(object).and_then(|path| object.pointer_mut(path)) {
         let apart = &pod["affinity"]["podAntiAffinity"];

@@ -1,5 +1,4 @@
-//! Which objects an entry of the contract is about: those of its name, or else those that do the same
-//! job under another.
+//! Finds the objects that a contract entry refers to: by name, or else by doing the same job under another name.
 
 use super::matching::Matching;
 use super::promql;
@@ -21,8 +20,8 @@ const APPLY_TO: [(&str, &str); 6] = [
     ("ServiceMonitor", "selector"),
 ];
 
-/// The objects of an entry. One of another name counts only if no entry names it,
-/// and the contract says what it applies to.
+/// The objects that an entry refers to. An object with another name counts only if no entry names that object, and the
+/// contract says what it applies to.
 pub fn objects<'a>(
     deployment: OverlayContract<'_>,
     manifests: &Manifests<'a>,
@@ -61,8 +60,8 @@ pub fn objects<'a>(
     manifests.by_kind(kind).filter(serves_purpose).collect()
 }
 
-/// The Ingresses of an entry. Its host selects among several of its name. Without one of its name, they are those that
-/// serve its host and lead to one of its workloads.
+/// The Ingresses that an entry refers to. If several have the entry's name, its host chooses among them. If none has,
+/// returns the Ingresses that serve the entry's host and lead to one of its workloads.
 pub fn ingresses<'a>(manifests: &Manifests<'a>, entry: &Ingress) -> Vec<&'a Manifest> {
     let rules = |ingress| rules_for(ingress, entry.host.as_deref());
     let (named, mut others): (Vec<_>, Vec<_>) =
@@ -85,7 +84,7 @@ pub fn ingresses<'a>(manifests: &Manifests<'a>, entry: &Ingress) -> Vec<&'a Mani
     others
 }
 
-/// The rules that get the requests for a host: those that name it, or else those with a wildcard. All without a host.
+/// The rules that receive requests for a host: exact matches, or else wildcard matches. All rules if `host` is `None`.
 pub(super) fn rules_for<'a>(ingress: &'a Manifest, host: Option<&str>) -> Vec<&'a Value> {
     let with = |fits: fn(&str, &str) -> bool| {
         let is_for_host = |rule: &&Value| host.is_none_or(|host| fits(rule["host"].as_str().unwrap_or_default(), host));

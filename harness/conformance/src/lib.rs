@@ -34,8 +34,8 @@ use gauntlet_core::property::{ABSENT, Compared, PropertyDifference, or_absent};
 use serde_json::Value;
 use std::fmt::Display;
 
-/// One result for each entry of the contract that names a promise. `scenario` is the one that they belong to.
-/// `answers` may be empty unless the comparison [`depends_on_defaults`].
+/// One result for each contract entry that names a promise, recorded under `scenario`. `answers` may be empty unless
+/// the comparison [`depends_on_defaults`].
 pub fn check(
     scenario: &str,
     deployment: OverlayContract<'_>,

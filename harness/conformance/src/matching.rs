@@ -1,4 +1,4 @@
-//! Whether a value means what a partial object of the contract says.
+//! Compares a manifest's values with a partial object from the contract, by meaning rather than by spelling.
 
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::selector::service_selects;
@@ -33,7 +33,7 @@ pub struct Matching<'a> {
     pub assumed: Assumed,
 }
 
-/// What the manifests do not show, and is taken to be as expected. Each includes those before it.
+/// Which unknown values are assumed to be as expected. Each variant includes the ones before it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Assumed {
     Nothing,
@@ -79,7 +79,7 @@ impl<'a> Matching<'a> {
         })
     }
 
-    /// The lists within a rule at this path whose every combination it applies to.
+    /// The lists of a rule whose elements combine freely, such as `apiGroups`, `resources` and `verbs` in a Role.
     fn combined(self, path: &str) -> &'static [&'static str] {
         match (self.manifest.kind(), path) {
             ("NetworkPolicy", "spec.ingress" | "spec.egress") => &["from", "to", "ports"],
@@ -138,7 +138,8 @@ impl<'a> Matching<'a> {
         !selected.is_empty() && selected.iter().all(|workload| both(one, other, |port| workload.port(port)))
     }
 
-    /// Whether a number and a percentage are as many pods, at each size of a Deployment. 0 is 0% of anything.
+    /// Whether a number and a percentage mean the same number of pods at every size of a Deployment. 0 always equals
+    /// 0%.
     fn is_share(self, key: &str, one: &str, other: &str) -> bool {
         let is_same_at = |replicas: u64| {
             both(one, other, |amount| {
@@ -171,7 +172,8 @@ impl<'a> Matching<'a> {
         both(expected, found, required_labels) || (is_of_own_pods && both(expected, found, names))
     }
 
-    /// Such a selector is compared as a whole, since one more label can leave the pods unprotected.
+    /// Whether the path is a PDB's selector, which is compared as a whole: one extra label can leave the pods
+    /// unprotected.
     pub fn is_selector_of_pdb(self, path: &str) -> bool {
         self.manifest.kind() == "PodDisruptionBudget" && path == "spec.selector"
     }
@@ -202,12 +204,12 @@ fn is_never_defaulted(path: &str) -> bool {
         || [".env", ".env.value", ".valueFrom", "Probe", ".configMap", ".secret"].iter().any(|end| path.ends_with(end))
 }
 
-/// Whether both can be read, with the same result.
+/// Whether `read` accepts both values and gives the same result for them.
 fn both<T: ?Sized, R: PartialEq>(one: &T, other: &T, read: impl Fn(&T) -> Option<R>) -> bool {
     read(one).is_some_and(|one| Some(one) == read(other))
 }
 
-/// The labels of a selector that does nothing but require some.
+/// The labels that a selector requires. `None` if the selector has any other condition.
 fn required_labels(selector: &Value) -> Option<serde_json::Map<String, Value>> {
     let mut labels = selector["matchLabels"].as_object().cloned().unwrap_or_default();
     for expression in list(selector, "matchExpressions") {

@@ -203,7 +203,7 @@ impl Fields<'_> {
     }
 
     fn record(&mut self, path: &str, holds: bool, expected: &Value, found: &Value) {
-        // A further label can be all that is wrong with a selector.
+        // Show the whole selector, since an extra label may be its only fault.
         let shown = if path == "spec.selector" { found.clone() } else { part(expected, found) };
         let found = or_absent((!found.is_null()).then(|| format_value(&shown)));
         self.comparison.expect(format!("{}{path}", self.place), holds, format_value(expected), found);

@@ -12,8 +12,7 @@ fn objects() -> Vec<Value> {
     yaml::parse_all("production.yaml", MANIFESTS).unwrap()
 }
 
-/// Promise, check and subject of everything that is judged, not as promised and not expected to fail,
-/// with the first difference.
+/// The promise, check, subject and first difference of each result that is not passed, skipped or an expected failure.
 fn failed(objects: &[Value]) -> Vec<String> {
     with_outcome(objects, |outcome| ![Outcome::Passed, Outcome::ExpectedFailure, Outcome::Skipped].contains(&outcome))
 }

@@ -23,7 +23,7 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     listed.chain(check_unlisted(context)).chain(check_other_overlays(context)).collect()
 }
 
-/// Workloads that are deployed although the contract lists them only for other overlays. Each breaks its promise, if
+/// Workloads that are deployed although the contract lists them only for other overlays. Each fails its promise, if
 /// that promise also applies to this overlay.
 fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
