@@ -4,17 +4,17 @@ use gauntlet_core::{Error, yaml};
 use serde_json::{Value, json};
 use std::path::{Component, Path, PathBuf};
 
-/// Read access to a repository. All paths are relative to its top, which is the empty path.
+/// Read access to a repository. All paths are relative to its root, which is the empty path.
 pub trait Checkout: Sync {
     fn exists(&self, path: &Path) -> bool;
 
-    /// Whether the top is a guess, and a directory above it has the path.
+    /// Whether the repository's root was guessed, and the path exists in a directory above that root.
     fn may_be_above(&self, path: &Path) -> bool;
 
     /// The files in and below a directory, sorted.
     ///
     /// # Errors
-    /// It cannot be read, or a link leads out of the repository.
+    /// The directory cannot be read, or a link leads out of the repository.
     fn files(&self, directory: &Path) -> Result<Vec<PathBuf>, Error>;
 
     /// # Errors
@@ -30,7 +30,7 @@ pub trait Checkout: Sync {
     /// The mapping in a YAML file.
     ///
     /// # Errors
-    /// It cannot be read, or has something else.
+    /// The file cannot be read, or is not a YAML mapping.
     fn mapping(&self, file: &Path) -> Result<Value, Error> {
         mapping(&file.display().to_string(), &self.text(file)?)
     }
@@ -43,7 +43,7 @@ pub(crate) fn mapping(name: &str, text: &str) -> Result<Value, Error> {
     if first.is_object() { Ok(first) } else { Err(Error::input(format!("{name} is not a YAML mapping"))) }
 }
 
-/// A path that is written in `directory`, from the top. One with a leading slash begins at the top.
+/// Resolves a path written in `directory` to a path from the repository's root. A leading slash means the root.
 pub(crate) fn inside(directory: &Path, path: &str) -> Result<PathBuf, Error> {
     let mut joined = directory.to_owned();
     for component in Path::new(path).components() {

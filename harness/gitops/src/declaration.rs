@@ -17,7 +17,7 @@ pub fn expanded(declaration: &Manifest, context: &Context<'_>) -> Vec<Result<Man
     }
 }
 
-/// What has to be rendered. Of an object that several sources have, the last one counts.
+/// The sources to render for a declaration. If several sources define the same object, the last one wins.
 pub fn resolve(declaration: &Manifest, context: &Context<'_>) -> (Resolution, Result<Vec<Source>, NotRead>) {
     let mut resolution = Resolution::default();
     if declaration.object["spec"]["suspend"] == true {
@@ -58,7 +58,8 @@ pub fn wave(declaration: &Manifest) -> i64 {
     text(&declaration.object["metadata"]["annotations"][argo::WAVE]).trim().parse().unwrap_or(0)
 }
 
-/// A name for the cluster that it deploys to, if that is not the controller's own. It only tells siblings apart.
+/// A name for the cluster that the declaration deploys to, if that is not the controller's own. The name serves only to
+/// group the applications of one cluster.
 pub fn destination(declaration: &Manifest) -> Option<String> {
     let spec = &declaration.object["spec"];
     let named = [&spec["destination"], &spec["kubeConfig"]["secretRef"], &spec["kubeConfig"]["configMapRef"]];

@@ -1,5 +1,5 @@
-//! Changes to a kustomization, which must be a mapping. Both controllers edit the file and add no layer above it,
-//! so their prefix replaces its own one.
+//! Edits of a kustomization, which must be a mapping. Flux and Argo CD edit the file rather than add an overlay above
+//! it, so their name prefix replaces the kustomization's own.
 
 use crate::shape::stated;
 use gauntlet_core::manifests::list;

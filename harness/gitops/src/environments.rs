@@ -12,8 +12,8 @@ const PARENTS: [&str; 4] = ["clusters", "overlays", "environments", "envs"];
 /// What environments are often called.
 pub const USUAL_NAMES: [&str; 8] = ["dev", "development", "qa", "uat", "stage", "staging", "prod", "production"];
 
-/// The environment of each overlay, which is given by its path and its manifests. Variants never have the same one.
-/// It is empty for an overlay that may be deployed beside any other.
+/// The environment of each overlay, given its path and manifests. Variants of one application never share an
+/// environment. The name is empty for an overlay that may be deployed together with any other.
 pub fn assign(overlays: &[(&str, &[Manifest])]) -> Vec<String> {
     let marks: Vec<_> = overlays.iter().map(|(_, manifests)| marks(manifests)).collect();
     let paths: Vec<Vec<&str>> = overlays.iter().map(|(path, _)| path.split('/').collect()).collect();
@@ -38,7 +38,7 @@ fn by_convention<'a>(path: &[&'a str]) -> Option<&'a str> {
     below_parent.or_else(|| path.iter().copied().find(|name| USUAL_NAMES.contains(name)))
 }
 
-/// What two variants share: a workload or a declaration, or the file of one.
+/// The marks by which two overlays are recognised as variants: a shared workload or declaration, or the file of one.
 fn marks(manifests: &[Manifest]) -> BTreeSet<[&str; 3]> {
     let main =
         manifests.iter().filter(|manifest| Tool::of(manifest).is_some() || Workload::from_manifest(manifest).is_some());

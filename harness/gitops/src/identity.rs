@@ -14,7 +14,8 @@ pub struct Mention {
 }
 
 impl Mention {
-    /// Whether the checkout has the path. Every repository has a top, so that counts only with something to render.
+    /// Whether the checkout has the path. Every repository has a root, so the root counts only if it has a
+    /// kustomization or a chart.
     pub fn fits(&self, checkout: &dyn Checkout) -> bool {
         match self.path.file_name() {
             Some(_) => checkout.exists(&self.path),
@@ -31,14 +32,15 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// From the URLs of the checkout's remotes. Directories of this machine say nothing.
+    /// Builds the identity from the URLs of the checkout's remotes. Remotes that are local directories are ignored.
     pub fn from_remotes<'a>(urls: impl Iterator<Item = &'a str>) -> Self {
         let urls = urls.filter(|url| url.contains(':') && !url.starts_with("file:"));
         Self { certain: urls.map(address).collect(), assumed: BTreeSet::new() }
     }
 
-    /// As long as no mention is of a known address, assumes the one with the most paths in the checkout. With remotes
-    /// it must have the name of one of them, as the origin of a fork has.
+    /// Guesses the repository's URL if no mention uses a known one: picks the URL with the most paths that exist in the
+    /// checkout. If the checkout has remotes, the URL must have the same repository name as one of them, as a fork's
+    /// upstream does.
     pub fn learn(&mut self, mentions: &[Mention], checkout: &dyn Checkout) {
         let addressed = || mentions.iter().filter_map(|mention| Some((address(mention.url.as_ref()?), mention)));
         self.certain.extend(addressed().filter(|(_, mention)| mention.is_bootstrap).map(|(address, _)| address));

@@ -2,7 +2,7 @@
 //! files only through a [`Checkout`].
 //!
 //! - [`declaration`]: what the object of an application says; `flux`, `argo`: for each controller; `kinds`
-//! - `resolution`: the result; `unknown`: a setting that is not understood; `shape`: finds those
+//! - `resolution`: the result; `unknown`: a setting that is not understood; `shape`: finds such settings
 //! - [`checkout`]: the files of the repository; [`identity`]: the URLs that mean it; `ignore`: files that Flux omits
 //! - `objects`: what declarations refer to; `variables`: Flux's substitution; `edits`: changes to a kustomization
 //! - [`environments`]: which overlays are deployed together; [`order`]: dependencies

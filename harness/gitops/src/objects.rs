@@ -20,7 +20,7 @@ impl Reference {
         Self { kind: manifest.kind().into(), namespace: manifest.namespace().into(), name: manifest.name().into() }
     }
 
-    /// From `{kind, namespace, name}` in an object, whose kind and namespace are the defaults.
+    /// Reads a `{kind, namespace, name}` reference. The kind and namespace default to the owner's.
     pub(crate) fn written(value: &Value, owner: &Manifest) -> Self {
         let kind = stated(&value["kind"]).unwrap_or(owner.kind()).to_owned();
         let namespace = stated(&value["namespace"]).unwrap_or(owner.namespace()).to_owned();
@@ -38,7 +38,7 @@ impl fmt::Display for Reference {
 pub(crate) struct Data {
     /// `None` for a value that is encrypted, or kept outside of the repository.
     pub values: BTreeMap<String, Option<String>>,
-    /// Whether it has no further keys.
+    /// Whether `values` has all of the object's keys.
     pub is_complete: bool,
 }
 
@@ -51,7 +51,8 @@ pub struct Objects {
 }
 
 impl Objects {
-    /// `elsewhere` are the sources in all files of the repository. They count where the cluster lacks one.
+    /// `elsewhere` has the Flux sources from all files of the repository. They are used when the cluster lacks a
+    /// source.
     pub fn new(elsewhere: Vec<Manifest>) -> Self {
         Self { elsewhere, ..Self::default() }
     }
@@ -83,7 +84,7 @@ impl Objects {
         self.sources.contains_key(reference) || self.data.contains_key(reference)
     }
 
-    /// For an ExternalArtifact, this is its generator.
+    /// The source that a reference names. For an ExternalArtifact, returns its generator.
     pub(crate) fn source(&self, reference: &Reference) -> Option<&Manifest> {
         self.sources.get(reference).or_else(|| {
             let named = self

@@ -1,8 +1,8 @@
-//! Dependencies between numbered applications, which never form a circle.
+//! Dependencies between numbered applications, which never form a cycle.
 
 use std::collections::BTreeSet;
 
-/// For each application, all that it needs, also through others.
+/// For each application, all of its direct and indirect dependencies.
 pub struct Order(Vec<BTreeSet<usize>>);
 
 impl Order {
@@ -10,7 +10,7 @@ impl Order {
         Self(vec![BTreeSet::new(); applications])
     }
 
-    /// Records that `later` needs `earlier`. Returns false, and records nothing, if that would close a circle.
+    /// Records that `later` needs `earlier`. Returns false, and records nothing, if that would create a cycle.
     pub fn add(&mut self, later: usize, earlier: usize) -> bool {
         if later == earlier || self.0[earlier].contains(&later) {
             return false;
@@ -23,7 +23,7 @@ impl Order {
         true
     }
 
-    /// A number that is greater than that of every application that this one needs.
+    /// A sort key that is greater for an application than for any of its dependencies.
     pub fn rank(&self, application: usize) -> usize {
         self.0[application].len()
     }

@@ -1,4 +1,4 @@
-//! What has to be rendered for an application, in terms of no controller.
+//! What has to be rendered for an application, independent of whether Flux or Argo CD declares it.
 
 use crate::checkout::{Checkout, existing, inside};
 use crate::identity::{Identity, address};
@@ -16,11 +16,11 @@ use std::path::{Path, PathBuf};
 /// Why an application has no manifests.
 #[derive(Debug, Clone, PartialEq)]
 pub enum NotRead {
-    /// Something cannot be had or is not understood. That says nothing about the application.
+    /// An input is unavailable or not understood. This does not mean that the application is broken.
     Unavailable(Error),
-    /// It takes a program other than kustomize and Helm.
+    /// Rendering needs a program other than kustomize and Helm.
     OtherTool(Error),
-    /// Its controller would fail too.
+    /// The declaration is invalid: Flux or Argo CD would fail too.
     Invalid(Error),
 }
 
@@ -30,7 +30,7 @@ impl NotRead {
         error
     }
 
-    /// One that the user gets around by rendering.
+    /// An error that the user can work around by rendering the manifests first.
     pub fn unavailable(message: String) -> Self {
         Self::Unavailable(Error::harness(message).hint("render its manifests yourself, and name the result"))
     }
@@ -75,7 +75,7 @@ impl Context<'_> {
     }
 }
 
-/// One thing to render. Paths are relative to the top of the repository.
+/// One thing to render. Paths are relative to the root of the repository.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Source {
     /// A directory, as if its kustomization had this content.
@@ -133,14 +133,14 @@ pub struct Chart {
     pub skip_schema_validation: bool,
     /// Kustomizations without resources, which are applied in turn to Helm's output.
     pub post_renderers: Vec<Value>,
-    /// Whether Helm installs it. Otherwise Helm only renders, and the controller runs the hooks.
+    /// Whether Helm installs the chart. Otherwise Helm only renders it, and the controller runs the hooks.
     pub is_release: bool,
 }
 
-/// What a declaration says beyond its sources. It is known even if those cannot be read.
+/// What a declaration says apart from its sources. This is known even if the sources cannot be read.
 #[derive(Default)]
 pub struct Resolution {
-    /// For objects that name none.
+    /// The default namespace for objects that name none.
     pub namespace: Option<String>,
     pub unknowns: Vec<Unknown>,
     pub remarks: Vec<String>,
@@ -172,7 +172,7 @@ impl Resolution {
         self.created.as_ref().filter(|manifest| !manifest.name().is_empty())
     }
 
-    /// A failure is no error if an unknown setting may be its cause.
+    /// Turns `Invalid` into `Unavailable` if an unknown setting may have caused the failure.
     pub fn unless_unknown_setting(&self, why: NotRead) -> NotRead {
         match why {
             NotRead::Invalid(error) if self.unknowns.iter().any(Unknown::affects_all) => NotRead::Unavailable(error),
@@ -210,7 +210,8 @@ impl Resolution {
         Ok(())
     }
 
-    /// The directory of a source. That the checkout lacks it is no error if the real source may have it.
+    /// The directory of a source. A missing directory does not make the declaration invalid if the real source may have
+    /// it.
     pub(crate) fn directory(&self, checkout: &dyn Checkout, path: PathBuf) -> Result<PathBuf, NotRead> {
         if self.is_pinned && !checkout.exists(&path) {
             let error =

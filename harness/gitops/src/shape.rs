@@ -1,10 +1,10 @@
-//! The keys that are understood in an object, and those that it has beyond them.
+//! Describes the keys that Gauntlet understands in an object, and finds any others.
 
 use serde_json::Value;
 
 /// What a value may look like. Null fits every shape.
 pub(crate) enum Shape {
-    /// It has no effect on the objects, or a renderer judges it.
+    /// Any value: it has no effect on the objects, or kustomize or Helm validates it.
     Any,
     Text,
     Flag,
@@ -42,7 +42,7 @@ impl Shape {
     }
 }
 
-/// A text that is set. Both controllers take an empty one for none.
+/// The value as a non-empty string. Flux and Argo CD treat an empty string as unset.
 pub(crate) fn stated(value: &Value) -> Option<&str> {
     value.as_str().filter(|text| !text.is_empty())
 }

@@ -12,7 +12,7 @@ const LINKS: [&str; 5] = ["labels", "selector", "matchLabels", "ports", "namespa
 const TEXTS: [&str; 9] =
     ["value", "args", "command", "image", "annotations", "stringData", "host", "hosts", "hostnames"];
 
-/// What it affects is not judged.
+/// A setting whose effect is unknown. The objects that it affects are not checked.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unknown {
     /// A sentence that names the setting.
@@ -21,22 +21,22 @@ pub struct Unknown {
     placeholder: Option<String>,
     /// Kinds and names; `None` for all objects of the application.
     objects: Option<Vec<[String; 2]>>,
-    /// Whether the placeholder stands only in texts, such as the value of an environment variable.
+    /// Whether the placeholder appears only in free text, such as the value of an environment variable.
     is_only_text: bool,
 }
 
 impl Unknown {
-    /// One that can affect the whole application.
+    /// An unknown setting that can affect the whole application.
     pub fn new(setting: String) -> Self {
         Self { setting, placeholder: None, objects: None, is_only_text: false }
     }
 
-    /// One that changes no object.
+    /// An unknown setting that changes no object.
     pub fn without_objects(setting: String) -> Self {
         Self { objects: Some(vec![]), ..Self::new(setting) }
     }
 
-    /// One for the value with this name, which is rendered as its [`placeholder`].
+    /// An unknown value with this name, which is rendered as its [`placeholder`].
     pub(crate) fn of_value(setting: String, name: &str) -> Self {
         Self { placeholder: Some(placeholder(name)), ..Self::new(setting) }
     }
@@ -46,12 +46,12 @@ impl Unknown {
         self.objects.as_ref().is_none_or(|objects| objects.iter().any(is_manifest))
     }
 
-    /// Whether it can be the cause of a finding with this message, in an object that it [affects](Self::affects).
+    /// Whether the setting can cause a finding with this message, in an object that it [affects](Self::affects).
     pub fn may_cause(&self, message: &str) -> bool {
         !self.is_only_text || self.placeholder.as_ref().is_some_and(|placeholder| message.contains(placeholder))
     }
 
-    /// Whether even the set of objects may be another one.
+    /// Whether the setting may even change which objects exist.
     pub fn affects_all(&self) -> bool {
         self.objects.is_none()
     }
@@ -61,7 +61,8 @@ impl Unknown {
         Self { objects: None, is_only_text: false, ..self.clone() }
     }
 
-    /// Limits it to the objects that show its placeholder. If none does, a template may have branched on the value.
+    /// Limits the setting's effect to the objects that contain its placeholder. If none does, a template may have
+    /// branched on the value.
     pub(crate) fn narrow(&mut self, all: &[Manifest]) {
         let Some(placeholder) = &self.placeholder else { return };
         let encoded = BASE64_STANDARD.encode(placeholder);
@@ -73,7 +74,7 @@ impl Unknown {
         }
     }
 
-    /// Limits it to the objects that have the value, and to the readers of ConfigMaps among them.
+    /// Limits the setting's effect to the objects that have the value, and to the readers of any ConfigMaps among them.
     pub(crate) fn limit(&mut self, having: &[&Manifest], all: &[Manifest]) {
         let Some(placeholder) = &self.placeholder else { return };
         if having

@@ -22,7 +22,7 @@ const LONGEST: usize = 3 << 20;
 
 #[derive(Default)]
 pub(crate) struct Variables {
-    /// Each value, or the object that hides it.
+    /// Each variable's value, or the object in which the value is hidden, such as an encrypted Secret.
     values: BTreeMap<String, Result<String, Reference>>,
     /// An object with unknown keys, which may set any further variable.
     open: Option<Reference>,
@@ -31,13 +31,13 @@ pub(crate) struct Variables {
 /// The variables that had no value.
 #[derive(Default)]
 struct Gaps {
-    /// Names, each with a sentence.
+    /// The name of each unknown variable, with a sentence that explains why it is unknown.
     unknown: BTreeSet<(String, String)>,
     unset: BTreeSet<String>,
 }
 
 impl Variables {
-    /// Those of a Kustomization. Later objects override earlier ones, and `substitute` overrides all.
+    /// The variables of a Kustomization. Later objects override earlier ones, and `substitute` overrides all.
     pub fn new(declaration: &Manifest, objects: &Objects) -> Self {
         let settings = &declaration.object["spec"]["postBuild"];
         let mut variables = Self::default();
@@ -112,7 +112,7 @@ impl Variables {
         Ok(result + rest)
     }
 
-    /// The value of what stands between braces.
+    /// Evaluates the expression inside `${...}`.
     fn evaluated(&self, expression: &str, depth: u8, gaps: &mut Gaps) -> Result<String, Error> {
         let end = expression.find(|letter: char| !letter.is_alphanumeric() && letter != '_');
         let (name, operation) = expression.split_at(end.unwrap_or(expression.len()));

@@ -100,7 +100,7 @@ fn overridden(
     Ok(source)
 }
 
-/// The type whose options are set, or else the one that the files show.
+/// The type of a source: the one whose options are set, or else the one that the directory's files suggest.
 fn source_type(directory: &Path, source: &Value, context: &Context<'_>) -> Result<&'static str, Error> {
     let is_set = |value: &Value| ![json!(null), json!(false), json!(""), json!([]), json!({})].contains(value);
     let has_options = |key: &&str| entries(&source[key]).any(|(_, value)| is_set(value));

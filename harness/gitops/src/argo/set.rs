@@ -81,7 +81,7 @@ fn application(set: &Manifest, parameters: &Parameters) -> Result<Manifest, NotR
     Ok(Manifest { object, file: set.file.clone() })
 }
 
-/// `outer` is from the earlier generators of a matrix.
+/// The parameter sets that a generator yields. `outer` has the parameters from the earlier generators of a matrix.
 fn generated(generator: &Value, outer: &Parameters, context: &Context<'_>) -> Result<Vec<Parameters>, NotRead> {
     check_keys(&GENERATOR, "spec.generators[]", generator)?;
     if generator["git"].is_object() {

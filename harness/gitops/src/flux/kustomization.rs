@@ -70,7 +70,7 @@ pub fn source(declaration: &Manifest, context: &Context<'_>, resolution: &mut Re
     Ok(Source::Kustomization { directory, content, ignore })
 }
 
-/// The rules of the files above, in and below a directory.
+/// Flux's default exclusions, plus the rules of the ignore files above, in and below a directory.
 fn exclusions(directory: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> Result<Ignore, Error> {
     let mut ignore = Ignore::default();
     ignore.add(Path::new(""), EXCLUDED);

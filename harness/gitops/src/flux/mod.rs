@@ -1,7 +1,7 @@
 //! Flux's objects. Source: <https://fluxcd.io/flux/components/>
 //!
 //! - [`kustomization`], [`release`]: the two kinds that deploy
-//! - [`source`]: where their files are; `values`: those of a release; `patches`: what both do with kustomize
+//! - [`source`]: where their files are; `values`: a release's values; `patches`: what both do with kustomize
 
 pub mod kustomization;
 mod patches;

@@ -22,7 +22,7 @@ const GIT: Shape = Keys(&[
     ("recurseSubmodules sparseCheckout gitImplementation accessFrom", Any),
 ]);
 
-/// The directory of the checkout that is the top of a source. `path` is what is wanted of it.
+/// The directory of the checkout that is the root of a source. `path` is the path to be read in that source.
 pub fn top(
     reference: &Reference,
     path: &Path,
@@ -78,7 +78,8 @@ pub fn absent(reference: &Reference) -> NotRead {
     NotRead::Unavailable(error.hint("correct its name or its namespace, or name a directory that has the source too"))
 }
 
-/// The Git source and its directory, if a generated artifact has parts of one directory in their places.
+/// The Git source and directory of a generated artifact, if the artifact only copies parts of that one directory and
+/// keeps their relative paths.
 fn copied(generator: &Manifest, name: &str) -> Option<(Reference, PathBuf)> {
     let spec = &generator.object["spec"];
     let origin = |copy: &Value| {

@@ -27,7 +27,7 @@ pub fn add(chart: &mut Chart, release: &Manifest, objects: &Objects, resolution:
             None => Err(format!("valuesFrom names {reference}, which is not in the manifests")),
         };
         match (value, stated(&entry["targetPath"])) {
-            // Helm's message would quote a part of it.
+            // Report this here, since Helm's error message would quote part of a possibly secret value.
             (Ok(value), Some(_)) if has_stray_comma(value) => {
                 let error = Error::input(format!("{key} of {reference} has a comma, which `targetPath` cannot set"));
                 return Err(error.hint("write it as `\\,`"));
@@ -51,7 +51,7 @@ pub fn add(chart: &mut Chart, release: &Manifest, objects: &Objects, resolution:
     Ok(())
 }
 
-/// The value has the syntax of `--set`, and is a string if it is quoted.
+/// Sets a value as Flux does: in the syntax of `--set`, or as a string if the value is quoted.
 fn set(chart: &mut Chart, path: &str, value: &str) {
     match ['"', '\''].into_iter().find_map(|quote| value.strip_prefix(quote)?.strip_suffix(quote)) {
         Some(text) => chart.set_string.push(format!("{path}={text}")),
