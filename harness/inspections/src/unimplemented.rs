@@ -1,4 +1,5 @@
-//! Results of an imitated controller that has met settings which it does not implement. Pure.
+//! Adjusts the results obtained with Gauntlet's imitation of a controller, for settings that the imitation does not
+//! implement. Pure.
 
 use gauntlet_core::words::list;
 use gauntlet_core::{CheckResult, Outcome, findings};
@@ -14,11 +15,12 @@ findings! {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Setting {
     pub name: String,
-    /// It can also make something work that failed without it. Otherwise it can only restrict.
+    /// Whether the setting can also fix something that fails without it. Otherwise it can only restrict.
     pub can_repair: bool,
 }
 
-/// The result, or *not judged* if the real controller could give another one with these settings.
+/// Returns the result unchanged, or skips the check if the real controller could give another result with these
+/// settings.
 pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoIterator<Item = Setting>) -> CheckResult {
     let could_change = |setting: &Setting| match result.outcome {
         Outcome::Passed => true,

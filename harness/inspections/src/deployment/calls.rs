@@ -35,8 +35,8 @@ pub(super) async fn check(ctx: &ResultContext) {
     }
 }
 
-/// The calls to replacements that only a rule for pods has let through, by their callers. Jobs may fill a replacement
-/// under its own name.
+/// The calls to replaced external hosts that succeeded only because a rule for pods allowed them, grouped by caller.
+/// Jobs may fill a replacement with data under the replacement's own name.
 fn blocked_outside(calls: &Graph, manifests: &Manifests<'_>) -> BTreeMap<String, Vec<Finding>> {
     let workload =
         |peer: &Peer| manifests.workloads.iter().find(|workload| Peer::from_manifest(workload.manifest) == *peer);

@@ -64,7 +64,7 @@ impl Scenario for Manifests {
         manifests.extend(deployment.pvcs().map(pvc));
         let Findings { mut findings, mut unchecked } =
             gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default(), gauntlet_stores::stores::needs);
-        // A remark of the run names them as generated.
+        // A remark of the run already lists encrypted values as generated.
         unchecked.retain(|finding| !finding.problem.kind.is::<EncryptedValues>());
         let origin = &deployment.contract.origin;
         let definitions = Manifest::rendered(if origin.twins.is_empty() { objects } else { &origin.twins });

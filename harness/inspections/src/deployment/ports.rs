@@ -39,7 +39,7 @@ fn pod_endpoints(workload: &WorkloadEntry, pod: &Pod) -> Option<Vec<Endpoint>> {
     Some(workload.ports.iter().map(|port| port.port.value).filter(|port| is_tcp(pod, *port)).map(endpoint).collect())
 }
 
-/// A port counts as TCP unless the pod declares it for other protocols only.
+/// Whether a port is TCP, which is assumed unless the pod declares it for other protocols only.
 fn is_tcp(pod: &Pod, port: u16) -> bool {
     let containers =
         pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));

@@ -1,7 +1,7 @@
 //! `deployment.ready`: nothing is disturbed. Everything that was deployed is ready and stays so, no container restarts,
 //! and Services answer.
 //!
-//! Where the deployment does not even come up, this scenario is the first to run and has the reasons among its results.
+//! If the deployment does not come up at all, this scenario runs first and reports the reasons.
 
 use super::calls;
 use super::empty_services;
@@ -70,7 +70,7 @@ findings! {
         => format!("its pods cannot start without {}", objects.join(", "));
 }
 
-/// Longer than a program that fails at startup needs to exit.
+/// The shortest watch time: longer than a program that fails at startup needs to exit.
 const SHORTEST: Duration = Duration::from_secs(15);
 
 /// How long every container must have run by the end, since some fail late.
@@ -134,7 +134,7 @@ impl Ready {
         let ctx = &planned.with_contract(listed);
         ctx.without_fault();
         ctx.phase(Phase::Observe);
-        // First, since the clients' pods may fill a quota.
+        // Check LimitRanges first, since the clients' pods may use up a quota.
         limits::check(ctx).await?;
         record_dependents(ctx);
         record_unserved_resources(ctx);
@@ -157,7 +157,7 @@ impl Ready {
                 changes.mark_unchanged();
                 let snapshot = ctx.view().snapshot();
                 watched.iter_mut().for_each(|workload| workload.look(&snapshot));
-                // Then the verdict is certain.
+                // Once a workload has failed, the verdict is certain and the watch can end.
                 let has_failed = ctx.workloads.iter().any(|workload| workload.has_failed(&snapshot));
                 if has_failed || timeout_at(until, changes.changed()).await.is_err() {
                     return has_failed;
@@ -187,7 +187,7 @@ impl Ready {
             let watched = workload.workload;
             let pods = workload.disturbed(&failed);
             let Some(result) = workload.result(ctx, &failed) else { continue };
-            // A watch that was cut short cannot show that a promise holds.
+            // A watch that was cut short cannot make a check pass.
             if !is_cut_short || result.outcome != Outcome::Passed {
                 let result = unless_crashed_with_generated(ctx, watched, result).await;
                 ctx.record(ctx.unless_overloaded(result, &watched.namespace, &pods).await);
@@ -220,7 +220,7 @@ async fn unless_crashed_with_generated(
     result: CheckResult,
 ) -> CheckResult {
     let snapshot = ctx.view().snapshot();
-    // Higher codes are those of signals.
+    // Exit codes from 128 up mean that a signal killed the program.
     let has_exited = |crash: &Problem| matches!(crash.cause, StartupCause::CrashLoop { exit_code: Some(..128), .. });
     let has_ended = result.finding.is::<Restarted>() || result.finding.is::<NoLongerReady>();
     let crash = workload.last_crash(&snapshot).filter(|crash| result.is_failed() && has_ended && has_exited(crash));
@@ -267,8 +267,8 @@ fn record_dependents(ctx: &InspectionContext) {
     }
 }
 
-/// A stub may answer probes on a port that no container declares. Whether the real program does, so that its pods
-/// become ready, is recorded as not judged.
+/// A stub may answer probes on a port that no container declares. The real program may not, so the check that its pods
+/// become ready is skipped.
 fn record_undeclared_probes(ctx: &InspectionContext) {
     let ports = ctx.undeclared_ports().iter().filter(|port| port.named_by == NamedBy::Probe);
     let ports: Vec<UndeclaredPort> = ports.cloned().collect();
@@ -294,7 +294,7 @@ fn check_admission(ctx: &InspectionContext) {
 
 /// Jobs whose end was not awaited must not have failed meanwhile.
 async fn check_running_jobs(ctx: &InspectionContext) {
-    /// Enough for a pod that takes the place of one that failed.
+    /// Long enough for a Job to replace a failed pod.
     const WITHIN: Duration = Duration::from_secs(10);
     let snapshot = ctx.view().snapshot();
     let has_pods = |workload: &&WorkloadRef| workload.may_run_on || workload.pods(&snapshot).next().is_some();
@@ -341,9 +341,9 @@ async fn check_running_jobs(ctx: &InspectionContext) {
 /// The state of jobs whose completion is not awaited.
 #[derive(Debug, PartialEq, Eq)]
 enum Settled {
-    /// Each is running or has succeeded.
+    /// Every job is running or has succeeded.
     InOrder,
-    /// One has failed permanently.
+    /// A job has failed permanently.
     Failed,
 }
 
@@ -356,8 +356,8 @@ fn settled(jobs: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp) -> Result<
     }
 }
 
-/// Judges a job that is still running at `age`. It is not judged if it is younger than `within` or is not awaited,
-/// unless its command never exits.
+/// The result for a job that is still running at `age`. The check is skipped if the job is younger than `within` or is
+/// not awaited, unless its command never exits.
 fn still_runs(
     check: &Check,
     job: &WorkloadRef,
@@ -377,9 +377,9 @@ fn still_runs(
 /// The pods behind Services, each as its own endpoint: a few of a headless Service, and all of any other that has
 /// several.
 fn pods_of_services(objects: &[Value], endpoints: &[Endpoint], snapshot: &Snapshot) -> Vec<Endpoint> {
-    /// They are all alike, and clients of headless Services know how to choose another.
+    /// A few pods suffice: they are all alike, and clients of a headless Service can choose another pod.
     const OF_HEADLESS: usize = 3;
-    /// More than most Services have; beyond it, a single pod gets few requests.
+    /// More pods than most Services have. In a larger Service, a single pod gets few of the requests.
     const OF_OTHERS: usize = 20;
     let headless = endpoint::headless(objects);
     let headless = headless.iter().flat_map(|members| reached(members, snapshot).into_iter().take(OF_HEADLESS));
@@ -485,7 +485,7 @@ fn running_since(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Since {
 /// Messages of events about failed liveness probes, by namespace and pod.
 type ProbeFailures = BTreeMap<(String, String), String>;
 
-/// Those of the `failed` probes that fail again. The kubelet tolerates a single failure, and so does this scenario.
+/// The `failed` liveness probes that fail again. The kubelet tolerates a single failure, and so does this scenario.
 async fn failing_liveness(ctx: &InspectionContext, failed: ProbeFailures) -> Result<ProbeFailures, Error> {
     let from = ready::now();
     let snapshot = ctx.view().snapshot();
@@ -508,10 +508,11 @@ async fn failing_liveness(ctx: &InspectionContext, failed: ProbeFailures) -> Res
     }
 }
 
-/// How long after a failure the next one shows. Events may be dropped, so this includes the restart if that is near.
+/// How long to wait after a probe failure to see the next one. Events may be dropped, so this also waits for the
+/// restart if that is due soon.
 fn decided_after(probe: &Probe) -> Duration {
     let seconds = |value: Option<i32>, default| Duration::from_secs(value.unwrap_or(default).unsigned_abs().into());
-    // Events have whole seconds.
+    // Event timestamps are in whole seconds, so add one.
     let attempt = seconds(probe.period_seconds, 10) + seconds(probe.timeout_seconds, 1) + Duration::from_secs(1);
     let restart = attempt.saturating_mul(probe.failure_threshold.unwrap_or(3).unsigned_abs());
     restart.min(LONGEST).max(attempt)
@@ -572,7 +573,7 @@ impl<'a> Watched<'a> {
 
     fn look(&mut self, snapshot: &Snapshot) {
         self.last.clear();
-        // A job that ends is not ready any more, as it should be.
+        // The pod of a finished job is no longer ready, which is expected.
         let pods = self.workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
         for pod in pods {
             for (name, instance) in running::containers(pod) {

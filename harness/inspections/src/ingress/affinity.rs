@@ -133,9 +133,9 @@ pub fn directive(route: &Route) -> Option<String> {
 /// Pods that have answered, by their addresses.
 #[derive(Debug, Default)]
 pub struct Visits {
-    /// Clients without cookies.
+    /// The pods that answered clients without cookies.
     pub new: BTreeSet<String>,
-    /// One client that sends its cookies back.
+    /// The pods that answered one client that sends its cookies back.
     pub same: BTreeSet<String>,
 }
 

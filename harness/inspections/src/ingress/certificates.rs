@@ -1,5 +1,5 @@
-//! Certificates of Ingresses: in which Secrets ingress-nginx looks for that of a host,
-//! and whether clients accept what is there. Pure.
+//! Certificates of Ingresses: which Secrets ingress-nginx searches for a host's certificate, and whether clients accept
+//! that certificate. Pure.
 
 use super::table::Owner;
 use gauntlet_core::manifests::certificate::{entries_naming, first_in};
@@ -32,7 +32,7 @@ pub struct Host {
     pub ingress: String,
     pub namespace: String,
     pub name: String,
-    /// Whether an entry of `tls` names it, perhaps with a wildcard. Otherwise it may be meant for plain HTTP.
+    /// Whether a `tls` entry names the host, perhaps with a wildcard. Otherwise the host may be meant for plain HTTP.
     pub is_named: bool,
     /// The Secret of its `tls` entry, or else those of all entries: ingress-nginx then looks for a certificate that
     /// covers the host, whichever hosts its entry names.
@@ -183,7 +183,7 @@ fn foreign_key(certificate: CertificateDer<'static>, key: &[u8]) -> Option<Certi
         Ok(key) => key,
         Err(error) => return Some(CertificateProblem::UnreadablePrivateKey { message: error.to_string() }),
     };
-    // Keys of a kind that only nginx knows are not judged.
+    // Keys of a type that only nginx supports are not checked.
     match CertifiedKey::from_der(vec![certificate], key, &ring::default_provider()) {
         Err(Error::InconsistentKeys(InconsistentKeys::KeyMismatch)) => Some(CertificateProblem::OtherPrivateKey),
         _ => None,

@@ -96,7 +96,7 @@ pub fn preflights(wanted: &Annotations) -> Vec<Preflight> {
     named.chain([Preflight { origin: FOREIGN.to_owned(), should_be_allowed: false }]).collect()
 }
 
-/// The mistake if an Ingress has CORS annotations but no `enable-cors`, neither true nor false.
+/// The finding for an Ingress that has CORS annotations but does not set `enable-cors` at all.
 pub fn without_effect(wanted: &Annotations) -> Option<Finding> {
     let name = wanted.keys().find(|name| name.starts_with("cors-"))?;
     let is_open = !wanted.contains_key("enable-cors");

@@ -36,7 +36,7 @@ const AFFECTED: [(&str, &[CheckKind]); 7] = [
     ("cors-* custom-headers add-headers", &[CORS_AS_SET]),
 ];
 
-/// Settings that can make a request succeed which fails without them. The others can only refuse or lift a limit.
+/// Settings that can make a failing request succeed. Other settings can only reject requests or lift a limit.
 const REPAIRING: &str = "*snippet *-redirect *-timeout *-headers backend-protocol default-backend proxy-ssl-* \
     ssl-passthrough upstream-vhost";
 
@@ -46,7 +46,8 @@ const OF_HOST: &str = "auth-tls-* canary server-snippet ssl-ciphers ssl-passthro
 /// The annotations of other controllers.
 const FOREIGN: &str = "*ingress.kubernetes.io/* *haproxy*/* konghq.com/* nginx.org/* projectcontour.io/*";
 
-/// The settings of an Ingress, of others on its hosts and of the controller that are left out and can affect a check.
+/// The settings that Gauntlet's nginx does not implement and that can affect a check. They come from the Ingress, from
+/// other Ingresses on its hosts, and from the controller.
 pub fn affecting(objects: &[Value], (namespace, name): Owner<'_>, check: &str) -> Vec<Setting> {
     let manifests = Manifest::rendered(objects);
     let ingresses = || manifests.iter().filter(|manifest| manifest.kind() == "Ingress");

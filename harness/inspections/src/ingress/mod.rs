@@ -3,10 +3,10 @@
 //! - `routes`: the scenario
 //! - `table`: the routes, from the manifests
 //! - `nginx`: their nginx configuration, with the annotations of ingress-nginx
-//! - `left_out`: the settings that this configuration lacks, and the checks that are not judged because of them
+//! - `left_out`: the settings that this configuration lacks, and the checks that are skipped because of them
 //! - `proxy`: runs that nginx with the namespace and labels of the cluster's controller
 //! - `traefik`: the same for IngressRoutes, through a Traefik
-//! - `credentials`: those that clients need for a route
+//! - `credentials`: the credentials that clients need for a route
 //! - `termination`: the certificates that nginx serves, and what clients get in a handshake
 //! - `settings`: Ingress settings other than routing: `certificates`, `cors` and `rate`
 //! - `promises`: what annotations promise to clients: `redirect`, `timeouts`, `affinity` and `tls_versions`

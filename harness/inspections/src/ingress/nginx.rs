@@ -31,7 +31,7 @@ fn certificate(server: &str) -> String {
     format!("ssl_certificate /keys/{file}; ssl_certificate_key /keys/{file};")
 }
 
-/// All routes, a server for each host. Of two equal paths the first one counts.
+/// The nginx configuration for all routes, with one server for each host. Of two equal paths, the first wins.
 ///
 /// Only `ssl_protocols` limits the TLS versions: above security level 0,
 /// OpenSSL 3 fails every handshake older than 1.2.
@@ -98,7 +98,7 @@ pub fn setting<'a>(configuration: &'a str, route: &Route, directive: &str) -> Op
     let (_, server) = configuration.split_once(&server_start(route.host.as_deref()))?;
     let (server, _) = server.split_once("\n  }\n")?;
     let (_, location) = server.split_once(&format!("\n    location {} {{\n", locations(route).first()?))?;
-    // The last location of a server ends where the text does: the newline went with the end of the server.
+    // The split above removed the newline after the server's last location, so do not require one.
     let (location, _) = location.split_once("\n    }")?;
     location.lines().find_map(|line| line.trim().strip_prefix(directive)?.strip_prefix(' ')?.strip_suffix(';'))
 }
@@ -107,7 +107,7 @@ fn is_on(route: &Route, annotation: &str) -> bool {
     route.annotations.get(annotation).is_some_and(|value| value == "true")
 }
 
-/// Whether its path is a pattern: where an annotation says so, or the path is rewritten.
+/// Whether the route's path is a regex, which `use-regex` or `rewrite-target` makes it.
 fn is_pattern(route: &Route) -> bool {
     is_on(route, "use-regex") || route.annotations.contains_key("rewrite-target")
 }

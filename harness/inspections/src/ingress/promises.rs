@@ -39,15 +39,15 @@ pub struct Promises<'a> {
 }
 
 impl Promises<'_> {
-    /// Judges all of its promises. `no_silence` is the reason, if any, not to leave a connection idle for more than a
-    /// minute.
+    /// Checks everything that the Ingress's annotations promise. `no_silence` is the reason, if any, not to leave a
+    /// connection idle for more than a minute.
     pub async fn judge(&self, no_silence: Option<NoSilence>) {
         let results =
             [self.redirect().await, self.affinity().await, self.timeouts(no_silence).await, self.tls_versions().await];
         results.into_iter().flatten().for_each(|result| record(self.ctx, self.ingress, result));
     }
 
-    /// The promise is that of the entry of the contract that has one of these annotations.
+    /// A check under the promise of the contract entry that has one of these annotations.
     fn check(&self, name: CheckKind, annotations: &[&str]) -> Check {
         let is_promised = |ingress: &Ingress| annotations.iter().any(|annotation| has(annotation)(ingress));
         check(self.ctx, self.ingress, name, is_promised)
@@ -129,7 +129,7 @@ impl Promises<'_> {
         }
         Some(match self.silence(no_silence).await {
             Ok(Ok(())) => check.passed(Finding::took(Duration::from_secs(IDLE), None)),
-            // The program may have closed it: nothing promises that it does not.
+            // The program itself may have closed the connection, which it is allowed to do.
             Ok(Err(finding)) => check.skipped(finding),
             Err(reason) => check.passed(TimeoutsConfigured { reason }),
         })
@@ -191,7 +191,7 @@ impl Promises<'_> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NoSilence {
-    /// Another check tests it with a promised WebSocket.
+    /// Another check tests the timeout with a WebSocket that the contract promises.
     WebsocketPromised,
     /// Other connections used up the available time.
     NoTimeLeft,

@@ -34,12 +34,12 @@ pub struct Proxy<'a> {
     component: ComponentPod<'a>,
     /// The configuration that the proxy accepted and runs with.
     pub configuration: String,
-    /// Whether its own errors look like answers of a Service, too.
+    /// Whether the proxy's own error responses are indistinguishable from a Service's responses.
     hides_errors: bool,
 }
 
 impl<'a> Proxy<'a> {
-    /// Starts it with that configuration, and the files with certificates and keys that it names.
+    /// Starts nginx with this configuration, and with the certificate and key files that it names.
     ///
     /// # Errors
     /// The outer error: nginx could not be run. The inner one: nginx's message if it rejects the configuration.
@@ -67,10 +67,10 @@ impl<'a> Proxy<'a> {
         }
     }
 
-    /// Starts a Traefik at that place with these settings of its provider `file`.
+    /// Starts Traefik with this namespace and labels, and these settings for its `file` provider.
     ///
     /// # Errors
-    /// It does not run.
+    /// Traefik does not start.
     pub async fn start_traefik(
         ctx: &'a InspectionContext,
         identity: PodIdentity,
@@ -82,7 +82,7 @@ impl<'a> Proxy<'a> {
             "--providers.file.filename=/settings/routes.yaml",
             "--providers.file.watch=false",
             format!("--entrypoints.all.address=:{PORT}"),
-            // As long as nginx waits for a connection, and shorter than its clients do.
+            // The same connect timeout as nginx has, which is shorter than the clients' timeout.
             "--serverstransport.forwardingtimeouts.dialtimeout=5s",
             "--global.checknewversion=false",
             "--global.sendanonymoususage=false",
@@ -100,7 +100,8 @@ impl<'a> Proxy<'a> {
         Err(why)
     }
 
-    /// Deletes a proxy that did not start. A failure must not hide why it did not; the run's cleanup tries again.
+    /// Deletes a proxy that did not start. An error here is only noted, so that it does not hide the startup failure;
+    /// the run's cleanup tries again.
     async fn remove_after_failure(&self, ctx: &InspectionContext) {
         if let Err(error) = self.remove().await {
             ctx.note(format!("the ingress proxy could not be removed: {}", error.message));

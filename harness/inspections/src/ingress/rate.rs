@@ -59,7 +59,7 @@ pub fn mistake(deployed: &Annotations) -> Option<Finding> {
     Some(Finding::from(LimitNotNumber { limit: rate.clone() }))
 }
 
-/// The mistake if a limit would reject the contract's `load`, in requests per second from one address.
+/// The finding for a limit that would reject the contract's `load`, in requests per second from one address.
 pub fn too_strict(deployed: &Annotations, load: u32) -> Option<Finding> {
     let refuses = |name: &str, seconds: u32| {
         let limit = deployed.get(name)?.parse::<u32>().ok().filter(|limit| *limit > 0)?;
@@ -78,7 +78,7 @@ pub fn load<'a>(asked: impl Iterator<Item = (&'a str, u32)>, host: &str) -> Opti
     asked.filter(|(url, _)| is_host(url)).map(|(_, rate)| rate).max()
 }
 
-/// The paths of an Ingress share one count.
+/// The name of the rate limit zone, which all paths of an Ingress share.
 fn name(route: &Route, limit: Limit) -> String {
     format!("{}.{}-{}", route.namespace, route.ingress, limit.rate)
 }
@@ -101,22 +101,22 @@ impl Limit {
         Self { rate, burst }
     }
 
-    /// Whether requests below the rate may come at once.
+    /// Whether the burst allowance accepts [`Limit::below`] requests at once.
     pub fn has_room(self) -> bool {
         self.below() <= self.burst
     }
 
-    /// Whether one client can exceed it.
+    /// Whether one client can send enough requests to exceed the limit.
     pub fn can_be_exceeded(self) -> bool {
         self.rate <= HIGHEST && self.burst <= HIGHEST * MULTIPLIER
     }
 
-    /// Fewer requests than a second allows.
+    /// A request count below the limit: half of one second's allowance.
     pub fn below(self) -> u32 {
         self.rate.div_ceil(2)
     }
 
-    /// So many requests that some are refused even where sending them takes seconds.
+    /// A request count so high that some are refused even if sending them takes seconds.
     pub fn above(self) -> u32 {
         2 * (self.rate + self.burst)
     }
@@ -131,8 +131,8 @@ impl Limit {
     pub fn judge(self, sent: &Burst) -> (Outcome, Finding) {
         let count = self.above();
         let allowed = u64::from(self.burst) + 1 + u64::from(self.rate) * sent.ms.div_ceil(1000);
-        // Where more come than the rate, as many as the rate have to pass.
-        // A client that pauses meanwhile uses less of it.
+        // If requests exceed the rate, about as many as the rate allows must pass. A client that pauses gets fewer
+        // through.
         let in_time = u64::from(self.rate) * sent.ms / 1000;
         let passed = u64::from(count.saturating_sub(sent.refused));
         match sent.refused {

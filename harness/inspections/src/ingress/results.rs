@@ -39,7 +39,7 @@ pub fn has(annotation: &str) -> impl Fn(&Ingress) -> bool {
     move |ingress: &Ingress| ingress.annotations.contains_key(&name)
 }
 
-/// Whether nothing is wrong on any address or host.
+/// Passes the check if no address or host has a finding, and fails it otherwise.
 pub fn as_set(check: &Check, mistakes: BTreeMap<String, Vec<Finding>>) -> CheckResult {
     match mistakes.is_empty() {
         true => check.passed(AsExpected),
@@ -47,13 +47,14 @@ pub fn as_set(check: &Check, mistakes: BTreeMap<String, Vec<Finding>>) -> CheckR
     }
 }
 
-/// Records a result that was seen through nginx, unless a setting that it leaves out could change it.
+/// Records a result observed through Gauntlet's nginx, unless a setting that it does not implement could change it.
 pub fn record(ctx: &ResultContext, ingress: Owner<'_>, result: CheckResult) {
     let settings = left_out::affecting(ctx.deployed_objects(), ingress, result.check.id.name());
     ctx.record(qualified(result, "the ingress controller", settings));
 }
 
-/// See [`unimplemented::qualified`]. No setting repairs a failure that is certain.
+/// See [`unimplemented::qualified`]. A failure that is certain from the manifests stays a failure, whatever the
+/// settings.
 pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoIterator<Item = Setting>) -> CheckResult {
     match result.outcome == Outcome::Failed && is_certain(&result.finding) {
         true => result,
@@ -61,7 +62,7 @@ pub fn qualified(result: CheckResult, controller: &str, settings: impl IntoItera
     }
 }
 
-/// Whether a failure was read from the manifests, and not observed through the imitation.
+/// Whether a failure was read from the manifests, rather than observed through Gauntlet's proxy.
 fn is_certain(finding: &Finding) -> bool {
     finding.is::<IngressMistake>() || finding.read::<SilentRoutes>().is_some_and(|routes| !routes.mistakes.is_empty())
 }

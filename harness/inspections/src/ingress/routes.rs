@@ -166,9 +166,9 @@ async fn through_own_controller(ctx: &InspectionContext, routes: &mut Vec<Route>
     probe_endpoints(&ctx.with_endpoints(own)).await.map(|()| true)
 }
 
-/// Breaks the promises about Ingresses that have no route.
+/// Fails the promises about Ingresses that have no route.
 fn record_absent(ctx: &InspectionContext, routes: &[Route]) {
-    // A route that the entry of its own Ingress describes does not stand for a missing Ingress too.
+    // A route that its own Ingress's entry describes cannot also satisfy the entry of a missing Ingress.
     let is_described = |route: &Route| {
         let own = ctx.overlay_contract().ingresses().filter(|entry| entry.name.value == route.ingress);
         let own = own.filter(|entry| entry.host.is_none() || entry.host == route.host);

@@ -189,7 +189,7 @@ pub async fn certificates(ctx: &ResultContext) {
     }
 }
 
-/// Breaks the promise that an Ingress has a certificate. Returns whether there is one.
+/// Fails the promise, if any, that an Ingress has a certificate. Returns whether the contract has such a promise.
 fn record_absent_certificate(ctx: &ResultContext, ingress: Owner<'_>) -> bool {
     let is_promised = |entry: &Ingress| entry.tls.is_some() && entry.promise.is_some();
     let has_promise = entries(ctx, ingress).into_iter().any(is_promised);
@@ -208,7 +208,7 @@ struct HostsWithoutCertificate {
 }
 
 impl HostsWithoutCertificate {
-    /// The check holds only if the certificate of every host was read.
+    /// The check passes only if the certificate of every host was read.
     fn judge(self, check: &Check) -> CheckResult {
         match self.mistakes.is_empty() && !self.unread.is_empty() {
             true => check.skipped(CertificatesNotRead { hosts: self.unread }),
@@ -217,7 +217,7 @@ impl HostsWithoutCertificate {
     }
 }
 
-/// Groups hosts by their Ingress. Each comes with its mistakes, or `None` if its certificate was not read.
+/// Groups hosts by their Ingress. Each host comes with its findings, or `None` if its certificate was not read.
 fn by_ingress(judged: Vec<(&Host, Option<Vec<Finding>>)>) -> BTreeMap<Owner<'_>, HostsWithoutCertificate> {
     let mut found: BTreeMap<_, HostsWithoutCertificate> = BTreeMap::new();
     for (host, mistakes) in judged {
@@ -243,7 +243,7 @@ pub fn is_judged(ctx: &ResultContext, host: &Host) -> bool {
     !is_made || promised.any(|entry| !host.name.starts_with('*') || entry.host.as_ref() == Some(&host.name))
 }
 
-/// Why no Secret of a host has a certificate for it that clients accept; nothing where one has.
+/// Why none of a host's Secrets has a certificate that clients accept. Empty if one of them has.
 ///
 /// # Errors
 /// The name of a Secret, and why its certificate could not be read.

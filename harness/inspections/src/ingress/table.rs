@@ -23,7 +23,7 @@ pub type Owner<'a> = (&'a str, &'a str);
 pub struct Route {
     pub ingress: String,
     pub namespace: String,
-    /// Any host where there is none.
+    /// `None` if the route matches any host.
     pub host: Option<String>,
     pub path: String,
     pub kind: PathKind,
@@ -120,7 +120,7 @@ fn ingress_routes(manifests: &Manifests<'_>, ingress: &Manifest) -> Vec<Route> {
     rules.chain(route(&Value::Null, &Value::Null, &spec["defaultBackend"])).collect()
 }
 
-/// An entry of `tls` without hosts is for all.
+/// Whether a `tls` entry covers the host. An entry without hosts covers all.
 fn has_certificate(spec: &Value, host: &Value) -> bool {
     let matches_host = |name: &Value| name.as_str().zip(host.as_str()).is_some_and(|(a, b)| dns::matches_host(a, b));
     list(spec, "tls").any(|entry| list(entry, "hosts").next().is_none() || list(entry, "hosts").any(matches_host))

@@ -27,7 +27,7 @@ pub struct Termination {
     hosts: Vec<Host>,
     /// The default certificate and its key, in PEM.
     default: String,
-    /// Likewise for each host that has its own.
+    /// The certificate and key of each host that has its own, in PEM.
     own: BTreeMap<String, String>,
     /// Hosts with a Secret that cannot be used here, but may be valid in production.
     unknown: BTreeSet<String>,

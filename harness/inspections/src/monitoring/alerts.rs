@@ -90,8 +90,8 @@ impl Judge<'_> {
         Ok(())
     }
 
-    /// Checks that target-down alerts fire while all targets are unreachable. The `active` ones have no control, so
-    /// their checks can break but not hold.
+    /// Checks that target-down alerts fire while all targets are unreachable. The `active` alerts were already active
+    /// before, so their checks can fail but not pass.
     pub async fn firing_alerts(&self, prometheus: &Prometheus<'_>, active: &[String]) {
         for alert in self.monitoring.alerts.iter().filter(|alert| alert.is_about_targets()) {
             let check = self.check(ALERT_FIRES, &alert.name);

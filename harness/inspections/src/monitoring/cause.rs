@@ -41,8 +41,8 @@ pub fn examples(alert: &Alert) -> Option<Vec<Example>> {
     Some(names.into_iter().map(example).collect())
 }
 
-/// A counter that grows a little slower, and then a little faster, than the limit on its `rate` or `increase` allows.
-/// That of [`examples`] grows so fast that the alert's wait begins at once, and also exceeds a limit that
+/// A counter that grows slightly slower, and then slightly faster, than the limit on its `rate` or `increase`. The
+/// counter from [`examples`] grows so fast that the alert's wait begins at once, so it would also exceed a limit that
 /// is far too high.
 pub fn near_limit(alert: &Alert) -> Option<Example> {
     let (left, operator, right) = comparison(&alert.expression).filter(|_| alert.fires_when.is_empty())?;
@@ -56,8 +56,8 @@ pub fn near_limit(alert: &Alert) -> Option<Example> {
     Some(Example { name: series(selector)?, healthy: growing(0.75), cause: growing(1.25) })
 }
 
-/// The `up` series of the targets that Prometheus has `seen`: first only those of other monitors are down,
-/// and then only those of `monitor`. `None` if it has no targets.
+/// The `up` series of the targets that Prometheus has `seen`. First only the targets of other monitors are down, and
+/// then only the targets of `monitor`. `None` if `monitor` has no targets.
 pub fn loss_of(monitor: &str, seen: &Value) -> Option<Vec<Example>> {
     let up = |target: &Value| {
         let labels = target["labels"].as_object().into_iter().flatten();

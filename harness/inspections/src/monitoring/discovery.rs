@@ -1,6 +1,6 @@
 //! The `__meta_kubernetes_*` labels that Prometheus's service discovery gives a target, which `relabelings` read. Pure.
 //!
-//! They are those of the roles `pod` and `endpoints`, without the labels of nodes that `attachMetadata` adds.
+//! These are the labels of the roles `pod` and `endpoints`, without the node labels that `attachMetadata` adds.
 //! Reference: prometheus.io/docs/prometheus/latest/configuration/configuration/#kubernetes_sd_config
 
 use gauntlet_core::manifests::list;

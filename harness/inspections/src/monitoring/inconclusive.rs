@@ -1,5 +1,5 @@
-//! Decides whether a relabeling that was left out may have caused a missing metric or a wrong alert. Such a failure is
-//! not judged; every other one breaks its promise. Pure.
+//! Decides whether a relabeling that Gauntlet left out may have caused a missing metric or a wrong alert. If so, the
+//! check is skipped; otherwise it fails. Pure.
 
 use super::relabelings::{Changes, LeftOut};
 use gauntlet_core::contract::policy::words;
@@ -69,7 +69,7 @@ impl LeftOutRelabelings {
                 Failure::ActiveAlert { reads_scraped_series, .. },
             ) => reads_scraped_series,
             (Changes::UnknownLabels, Failure::SilentAlert { .. }) => true,
-            // Without a filter there are only more series, and the URL of an unreachable target does not matter.
+            // Omitting a filter only adds series, and the URL of an unreachable target does not matter.
             _ => false,
         }
     }
@@ -86,7 +86,7 @@ impl LeftOutRelabelings {
     }
 }
 
-/// Why a check that depends on these rules is not judged.
+/// Why a check that depends on these omitted rules is skipped.
 pub fn not_applied<'a>(rules: impl IntoIterator<Item = &'a LeftOut>) -> Finding {
     let labels: BTreeSet<String> = rules.into_iter().map(|rule| rule.label.clone()).collect();
     Finding::from(RelabelingsLeftOut { labels: labels.into_iter().collect() })

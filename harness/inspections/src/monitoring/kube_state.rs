@@ -16,7 +16,8 @@ const PHASES: [&str; 5] = ["Pending", "Running", "Succeeded", "Failed", "Unknown
 struct Series(BTreeMap<&'static str, String>);
 
 impl Series {
-    /// `of` is the label for the object's name, and the object. Object names never need escaping.
+    /// Adds a series. `of` holds the name of the label that identifies the object, and the object itself. Object names
+    /// never need escaping.
     fn add(&mut self, metric: &'static str, of: (&str, &impl ResourceExt), more: &[(&str, &str)], value: i32) {
         let name = of.1.name_any();
         let namespace = of.1.namespace();

@@ -31,7 +31,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 pub enum Side {
     /// Scrapes the real targets.
     Live,
-    /// All of its targets are unreachable.
+    /// Has only unreachable targets.
     Gone,
 }
 

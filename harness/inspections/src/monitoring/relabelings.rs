@@ -76,7 +76,7 @@ pub enum Changes {
     Samples,
     /// This label.
     Label(String),
-    /// Labels whose names depend on the unknown one.
+    /// Labels whose names depend on the unknown label.
     UnknownLabels,
 }
 

@@ -185,7 +185,7 @@ impl Judge<'_> {
             let has_answers = !answered.into_inner().is_empty();
             let found = Found { has_targets: has_targets.into_inner(), has_answers };
             let own = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
-            // No setting of a scrape gives a monitor targets.
+            // Scrape settings cannot explain why a monitor has no targets.
             let settings = own.flat_map(|(_, monitor)| unimplemented_settings(monitor)).filter(|_| found.has_targets);
             let result = scraped(&check, failure, found, &left_out);
             self.ctx.record(unimplemented::qualified(result, "the Prometheus Operator", settings));
@@ -240,11 +240,11 @@ struct Found {
     has_answers: bool,
 }
 
-/// Judges the scrapes of one monitor. If rules were left out, a success is not judged, and neither is the failure of a
-/// target that they might have dropped or redirected.
+/// The result for the scrapes of one monitor. If rules were left out, the check is skipped after a success, and also
+/// after the failure of a target that those rules might have dropped or redirected.
 fn scraped(check: &Check, failure: Option<Finding>, found: Found, left_out: &[LeftOut]) -> CheckResult {
     let may_be_caused = left_out.iter().any(|rule| match rule.changes {
-        // Where no target answers, a filter leaves failing targets or none.
+        // If no target answers, a filter could only leave failing targets or none, so it is not the cause.
         Changes::Targets => found.has_answers,
         Changes::Url => found.has_targets,
         Changes::Samples | Changes::Label(_) | Changes::UnknownLabels => false,

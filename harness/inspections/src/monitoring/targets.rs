@@ -23,14 +23,14 @@ const INTERVAL: &str = "5s";
 /// An address that Prometheus scrapes, with the labels added to its metrics.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Target {
-    /// The name of the `ServiceMonitor` or `PodMonitor` that selects it, or else the target's name in the contract.
+    /// The name of the `ServiceMonitor` or `PodMonitor` that selects the target, or else its name in the contract.
     pub monitor: String,
     pub address: String,
     pub path: String,
     pub scheme: String,
     pub labels: BTreeMap<String, String>,
-    /// Rules that change or drop it, as Prometheus's `relabel_configs`. If there are any, `labels` has those of service
-    /// discovery too.
+    /// Rules that change or drop the target, as Prometheus's `relabel_configs`. If there are any, `labels` also has the
+    /// labels from service discovery.
     pub relabelings: Vec<Value>,
     /// Rules that change or drop its samples, as Prometheus's `metric_relabel_configs`.
     pub metric_relabelings: Vec<Value>,

@@ -1,7 +1,7 @@
 //! `security.pods`: an ephemeral container is added beside each container of a pod and inspects its processes. They
 //! must run as the promised user with no more capabilities or privileges than promised, be unable to write to their
-//! root file system, and have no Kubernetes API token. A second one has the container's user and privileges, and
-//! attempts these things: the container's own image may have no program to do it with.
+//! root file system, and have no Kubernetes API token. A second ephemeral container, with the inspected container's
+//! user and privileges, attempts the forbidden actions, since the original image may have no program that can.
 //!
 //! Manifests only request these settings, and a setting in one place may be overridden in another.
 //!
@@ -189,7 +189,7 @@ async fn look_at(ctx: &InspectionContext, check: &Check, promised: Promised<'_>,
     judge(check, confinement::compare(promised.security, &seen), unseen)
 }
 
-/// Any difference breaks the promise. It holds only if every container was inspected.
+/// Any difference fails the check. It passes only if every container was inspected.
 fn judge(check: &Check, compared: Compared, unseen: BTreeMap<String, String>) -> CheckResult {
     if !compared.differences.is_empty() {
         return check.failed(compared);
@@ -250,8 +250,8 @@ fn security_of<'a>(pod: &'a Pod, container: &str) -> Option<&'a SecurityContext>
     containers.find(|spec| spec.name == container)?.security_context.as_ref()
 }
 
-/// A `securityContext` with the user of `process` and the privileges of its container. `None` for a privileged one,
-/// of which no copy is started.
+/// A `securityContext` with the user of `process` and the privileges of its container. `None` for a privileged
+/// container, which is never copied.
 fn same_privileges(own: &SecurityContext, process: &Process) -> Option<Value> {
     // The effective ids, which the image or the program may have chosen.
     let user = *process.users.get(1)?;

@@ -28,7 +28,7 @@ const LEFT_OUT: [&str; 9] = [
     "redirectScheme",
 ];
 
-/// Those of them that a test request passes: it stands for one over HTTPS, with valid credentials.
+/// The omitted middlewares that a test request is assumed to pass, as an HTTPS request with valid credentials would.
 const ASSUMED: [&str; 3] = ["basicAuth", "digestAuth", "redirectScheme"];
 
 /// The fields of a reference to a Service that are implemented, or that do not decide whether a pod answers.
@@ -73,7 +73,7 @@ struct Reader<'a> {
     /// Whether a running pod in the namespace matches the selector.
     is_running: &'a dyn Fn(&str, &Value) -> bool,
     table: Table,
-    /// Those of the rule that is being read.
+    /// The unimplemented settings of the rule that is being read.
     unimplemented: Vec<Setting>,
 }
 

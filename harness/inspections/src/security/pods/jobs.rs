@@ -1,6 +1,6 @@
 //! An idle pod with the security settings of a Job or CronJob, whose own pods end too soon to be inspected.
 //!
-//! It has none of the template's labels, commands, variables or PVCs: nothing selects it, and it changes no data.
+//! The pod has none of the template's labels, commands, variables or PVCs: nothing selects it, and it changes no data.
 
 use super::{LIVES_FOR, RUNNING_WITHIN};
 use gauntlet_cluster::agent_pod::AGENT_LABEL;
@@ -79,7 +79,7 @@ impl<'a> IdlePod<'a> {
     /// Deletes the pod if it exists.
     ///
     /// # Errors
-    /// It remains.
+    /// The pod could not be deleted.
     pub(super) async fn remove(&self) -> Result<(), Error> {
         apply::delete(self.ctx.access(), std::slice::from_ref(&self.object)).await?;
         let is_gone = |snapshot: &Snapshot| match self.find(snapshot) {
@@ -136,7 +136,7 @@ fn idle_container(container: &Value, of_pod: &Value, agent_image: &str) -> Value
     if container["image"] == agent_image || (is_set("runAsUser") && is_set("runAsGroup")) {
         idle["image"] = json!(agent_image);
         idle["imagePullPolicy"] = json!("IfNotPresent");
-        // With `--seconds`, the inspecting agent would take this process for its own.
+        // No `--seconds` here: the inspecting agent would mistake such a process for its own.
         idle["args"] = json!(["idle"]);
     } else {
         idle["command"] = json!(["sleep", LIVES_FOR.to_string()]);
