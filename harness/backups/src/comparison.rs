@@ -22,7 +22,7 @@ findings! {
         => format!("the backup of {store} was restored; {compared}");
 }
 
-/// How long a store is watched for signs that what a backup lacks also shrinks by itself.
+/// How long to watch a store for signs that the data missing from a backup also shrinks by itself.
 const WATCHED_FOR: Duration = Duration::from_secs(10);
 
 /// The restore of all backups of one store.
@@ -30,7 +30,7 @@ pub struct Restored<'a> {
     pub store: &'a Store,
     /// The promise, the subject and the situation of its results.
     pub check: Check,
-    /// The application's data in it, or why that could not be listed.
+    /// The application's data in the restore, or why it could not be listed.
     pub inventory: Result<Inventory, String>,
     pub other_backup: OtherBackup,
     /// Whether no check of the test data has failed.

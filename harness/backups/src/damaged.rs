@@ -42,7 +42,7 @@ pub fn detectable(pattern: &str) -> Vec<Damage> {
 }
 
 /// Restores the last backup with each of these kinds of damage, and then intact: a refusal counts only if the intact
-/// one restores.
+/// backup restores.
 pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, kinds: &[Damage]) -> Result<(), Error> {
     ctx.phase(Phase::Inject);
     let pattern = &target.backup.files;

@@ -69,7 +69,7 @@ impl<'a> TestDataset<'a> {
         parsed(&self.tool.exec_read_only(&words.iter().map(String::as_str).collect::<Vec<_>>(), ANSWERS_WITHIN).await?)
     }
 
-    /// Like [`Self::dump`], where nothing explains a failure.
+    /// Like [`Self::dump`], for cases in which no fault could explain a failure.
     ///
     /// # Errors
     /// Not all of it could be read.

@@ -107,7 +107,7 @@ pub struct Documented<'a> {
     ctx: &'a ScenarioContext,
     target: Target<'a>,
     dataset: &'a TestDataset<'a>,
-    /// Whether its Job mounts a PVC with the store's data, and so may work without the servers.
+    /// Whether the backup's Job mounts a PVC with the store's data, and so may work while the servers are down.
     mounts_data: bool,
     loss: Loss,
     records: Option<RecordsBefore<'a>>,
@@ -116,7 +116,7 @@ pub struct Documented<'a> {
 
 /// A backup that was taken.
 struct Taken {
-    /// Its job reported success.
+    /// Whether the backup's Job reported success.
     succeeded: bool,
     /// The timestamp in its file names, if all files are present.
     time: Option<String>,
@@ -152,7 +152,7 @@ impl<'a> Backups<'a> for Documented<'a> {
             return Ok(false);
         }
         self.taken = Some(taken);
-        // Only in the first round, so that the second one covers the restore of the newest backup.
+        // Take a newer backup only in the first round, so that the second round tests restoring the newest one.
         if self.target.backup.retains_older && round == Round::First { self.take_newer().await } else { Ok(true) }
     }
 
@@ -169,7 +169,7 @@ impl<'a> Backups<'a> for Documented<'a> {
         Ok(has_failed_openly)
     }
 
-    /// The restore that follows shows whether the content is unchanged too.
+    /// Compares only paths and sizes. The restore that follows shows whether the content is unchanged too.
     async fn list(&self) -> Result<Listing, Error> {
         let entries = take::list(self.ctx, self.target).await?.into_iter();
         let own = entries.filter(|entry| !entry.directory && self.time().is_some_and(|time| entry.path.contains(time)));

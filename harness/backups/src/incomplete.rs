@@ -44,9 +44,9 @@ pub fn named_like_backups(patterns: &[String], entries: &[Entry]) -> BTreeSet<St
     entries.iter().filter(fits).map(|entry| entry.path.clone()).collect()
 }
 
-/// Judges a job that could not save everything: it must not succeed, nor leave files that could be mistaken for a
-/// backup.
-/// `ended` is `None` when it had not ended `within` its time; `left` has the files under names of backups.
+/// The result for a job that could not save everything: it must not succeed, nor leave files that could be mistaken for
+/// a backup. `ended` is `None` if the job did not end `within` its time. `left` has the files that are named like
+/// backups.
 pub fn incomplete(
     check: &Check,
     ended: Option<&Ended>,

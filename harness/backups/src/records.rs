@@ -1,4 +1,4 @@
-//! Records around a backup: those that the application acknowledged before it must be there after the restore.
+//! Checks that records which the application acknowledged before a backup exist after the restore.
 
 use gauntlet_clients::{Client, Fleet, Load};
 use gauntlet_core::{Error, Situation};

@@ -85,15 +85,15 @@ impl BackupScenario {
     }
 }
 
-/// The backup with the present as its recovery target, if it needs one. Recovery ends only at a later commit in the
-/// archived log, so one is written.
+/// The backup with the current time as its recovery target, if it needs one. Recovery ends only at a later commit in
+/// the archived log, so this function writes such a commit.
 async fn with_recovery_target(backup: &Backup, dataset: &TestDataset<'_>) -> Result<Backup, Error> {
     if !backup.is_to_moment() {
         return Ok(backup.clone());
     }
     let moment = dataset.moment(backup.within.0).await?;
     dataset.fill(LAST_CYCLE).await?;
-    // If this is not archived, the intact backup is not restored either, and no refusal counts.
+    // If the later commit is not archived, even the intact backup cannot be restored, and no refusal counts.
     dataset.moment(backup.within.0).await?;
     Ok(backup.to_moment(&moment.time))
 }

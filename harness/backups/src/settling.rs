@@ -76,9 +76,9 @@ mod tests {
             (&[(0, missing(9))][..], false),
             (&[(0, missing(9)), (500, missing(9))], false),
             (&[(0, missing(9)), (500, missing(9)), (1000, missing(9))], true),
-            // Data comes in.
+            // Data is still arriving.
             (&[(0, missing(9)), (500, missing(5)), (1000, missing(5))], false),
-            // It loads, or cannot be read.
+            // The store is loading, or cannot be read.
             (&[(0, missing(9)), (500, None), (1000, missing(9))], false),
             (&[(0, None), (5000, None)], false),
         ] {

@@ -25,9 +25,9 @@ findings! {
 /// The files of a backup at one time.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Listing {
-    /// The path of each file that a restore needs, by a fingerprint that changes with its content.
+    /// The path of each file that a restore needs, keyed by a fingerprint of its content.
     pub needed: BTreeMap<String, String>,
-    /// The paths in which a later scheduled Job would have another date or time.
+    /// The paths that contain a date or time, which a later scheduled Job would not reuse.
     pub dated: BTreeSet<String>,
 }
 
@@ -40,7 +40,7 @@ pub struct Survival {
 }
 
 impl Survival {
-    /// A file may be renamed, as a rotation does.
+    /// Compares files by fingerprint, so a file may be renamed, as in a rotation.
     pub fn check(&self) -> CheckResult {
         let Self { check, before, after } = self;
         let lost = before.needed.iter().filter(|(fingerprint, _)| !after.needed.contains_key(*fingerprint));

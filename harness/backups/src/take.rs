@@ -77,7 +77,7 @@ impl<'a> Target<'a> {
         &self.workload.namespace.value
     }
 
-    /// The promise that its checks are about; the backup's own name where the contract names none.
+    /// The promise that the backup's checks belong to, or the backup's name if the contract names none.
     pub fn promise(&self) -> &'a str {
         self.backup.promise.as_ref().map_or(&self.backup.name.value, |promise| promise.as_str())
     }
@@ -128,7 +128,7 @@ pub struct Setting {
 }
 
 impl Setting {
-    /// Those that are promised. `check` has the store as its subject.
+    /// The promised settings of a CronJob. `check` has the store as its subject.
     pub fn all(check: &Check, backup: &Backup, cron_job: &CronJob) -> [Self; 2] {
         let spec = json!(cron_job.spec);
         let setting =
@@ -181,7 +181,7 @@ pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str
 /// Everything on the PVC.
 ///
 /// # Errors
-/// It cannot be listed.
+/// The PVC cannot be listed.
 pub async fn list(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Entry>, Error> {
     let pvc = target.pvc(ctx).await?;
     let listed = pvc.run_dataset_command(ctx.access(), &["files", MOUNT]).await?;
@@ -203,8 +203,8 @@ pub fn succeeded(ended: Option<&Ended>, within: Duration) -> Result<&Ended, Find
     }
 }
 
-/// The time in the names of the files that a job left between its start and its end,
-/// where all of them are there and none is empty.
+/// The timestamp in the names of the files that a job wrote between its start and its end, if every expected file
+/// exists and none is empty.
 ///
 /// # Errors
 /// There is no such set.

@@ -40,7 +40,7 @@ fn packed(files: &Files) -> io::Result<Vec<u8>> {
     archive.into_inner()?.finish()
 }
 
-/// Files without their layers. An archive has become a directory, and a compressed file has lost that extension.
+/// Files after decompression and extraction. An archive becomes a directory, and a compressed file loses its extension.
 #[derive(Debug, Default)]
 pub struct Unpacked {
     pub files: Files,
@@ -48,7 +48,8 @@ pub struct Unpacked {
     pub refused: Vec<(String, NotRestored)>,
 }
 
-/// Joins the parts of split files, and removes all layers. `is_dump` says whether these bytes begin a dump.
+/// Joins the parts of split files, then decompresses and extracts them recursively. `is_dump` says whether some bytes
+/// are the start of a dump.
 pub fn unpack(mut layer: Files, is_dump: &dyn Fn(&[u8]) -> bool) -> Unpacked {
     let mut unpacked = Unpacked::default();
     let mut room = MAX_BYTES;
@@ -90,7 +91,7 @@ impl Format {
     }
 }
 
-/// What is below the outermost layer; `None` if there is none.
+/// Removes one layer of compression or archiving from a file. `None` if the file has no such layer.
 fn inside(path: &str, bytes: &[u8], room: &mut u64) -> io::Result<Option<Files>> {
     let content = match Format::of(bytes) {
         Some(Format::Gzip) => read(MultiGzDecoder::new(bytes), room),

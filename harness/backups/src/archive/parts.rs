@@ -2,8 +2,8 @@
 
 use gauntlet_stores::driver::restore::Files;
 
-/// Appends to each file that begins an archive or a dump the files whose names count on from its own, such as `a.ab`
-/// after `a.aa` or `part-10` after `part-9`. A file that is itself a beginning is never a part of another.
+/// Joins split files. A first part starts an archive or a dump, and the later parts have consecutive names, such as
+/// `a.ab` after `a.aa` or `part-10` after `part-9`. A first part is never appended to another file.
 pub fn joined(mut files: Files, is_beginning: &dyn Fn(&[u8]) -> bool) -> Files {
     let beginnings: Vec<String> =
         files.iter().filter(|(_, bytes)| is_beginning(bytes)).map(|(path, _)| path.clone()).collect();
@@ -19,7 +19,8 @@ pub fn joined(mut files: Files, is_beginning: &dyn Fn(&[u8]) -> bool) -> Files {
     files
 }
 
-/// The paths in which one run of digits or of small letters in the file's name is one higher, from the last run on.
+/// The possible paths of the next part. Each increments one run of digits or lowercase letters in the file name,
+/// starting with the last run.
 fn successors(path: &str) -> Vec<String> {
     let name_begins = path.rfind('/').map_or(0, |slash| slash + 1);
     let bytes = path.as_bytes();
@@ -54,7 +55,7 @@ mod tests {
 
     #[test]
     fn parts_follow_their_beginning_in_the_order_of_their_names() {
-        // The content of a beginning is a capital letter.
+        // A capital letter as content marks a first part.
         for (files, expected) in [
             ("d.gz.aa=A d.gz.ab=b d.gz.ac=c", "d.gz.aa=Abc"),
             ("xaz=A xba=b", "xaz=Ab"),

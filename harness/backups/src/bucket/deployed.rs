@@ -1,4 +1,4 @@
-//! An S3 server that the deployment brings itself, such as MinIO. It is only read.
+//! An S3 server that is part of the deployment, such as MinIO. Gauntlet only reads from it.
 
 use super::settings::{Settings, containers};
 use gauntlet_cluster::ready;
@@ -10,11 +10,12 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
-/// The ends of the names of variables with an access key and with its secret.
+/// Pairs of variable name suffixes: one for an access key, and one for its secret key.
 const PAIRS: [(&str, &str); 3] =
     [("ROOT_USER", "ROOT_PASSWORD"), ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY"), ("ACCESS_KEY", "SECRET_KEY")];
 
-/// The server behind a port of a Service, with the first credentials of its own or of the job that lists its objects.
+/// Finds the server behind a port of a Service. Uses the first credentials, from the server's settings or the job's,
+/// that can list its objects.
 pub async fn find(
     ctx: &ScenarioContext,
     service: &Manifest,

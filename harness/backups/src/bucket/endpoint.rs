@@ -16,7 +16,7 @@ const OTHERS: [&str; 10] =
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Endpoint {
-    /// With `*` for what only the running job knows.
+    /// The host name, with `*` for any part that only the running job knows.
     pub host: String,
     /// `None` if the client chooses between 80 and 443.
     pub port: Option<u16>,
@@ -27,7 +27,7 @@ pub enum Place<'a> {
     Service(&'a Manifest),
     /// Not part of the deployment.
     Outside(Endpoint),
-    /// The pod itself, or a Service that the deployment should have. Nothing may answer in its place.
+    /// The pod itself, or a Service that the deployment should have. No stub may answer in its place.
     Nowhere,
 }
 
@@ -46,7 +46,7 @@ impl Endpoint {
         (is_known && dns::is_subdomain(&host.replace('*', "x"))).then_some(Self { host, port })
     }
 
-    /// For a pod in `namespace`.
+    /// Where the endpoint leads for a pod in `namespace`.
     pub fn place<'a>(&self, manifests: &Manifests<'a>, namespace: &str) -> Place<'a> {
         let names = service_names(&self.host, namespace);
         let is_named = |manifest: &&Manifest| {
@@ -84,11 +84,11 @@ pub fn named(statements: &[String]) -> BTreeSet<Endpoint> {
 fn in_statement(statement: &str) -> Vec<Endpoint> {
     let words = words(statement);
     let is_signed = statement.contains("sigv4") || statement.contains("AWS");
-    // They also fetch clients, and report to monitors.
+    // `curl` and `wget` also download clients and report to monitors, so only signed requests count.
     let is_for_s3 =
         if words.contains(&"curl") || words.contains(&"wget") { is_signed } else { s3::is_mentioned(statement) };
     let endpoint = |(before, word): (&str, &str)| {
-        // As restic names a repository.
+        // restic names a repository as `s3:HOST/BUCKET`.
         let repository =
             word.strip_prefix("s3:").filter(|repository| repository.contains("://") || has_domain(repository));
         let is_url = word.starts_with("http://") || word.starts_with("https://");

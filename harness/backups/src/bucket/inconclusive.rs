@@ -34,11 +34,12 @@ const NO_IDENTITY: [&str; 7] = [
 const NOT_PREPARED: [&str; 4] =
     ["nosuchbucket", "bucket does not exist", "is there a repository at", "repository not initialized"];
 
-/// Clients of stores use other words, or name no URL.
+/// Log phrases of S3 clients that distrust a certificate. Database clients use other words, or name no URL.
 const NOT_TRUSTED: [&str; 4] =
     ["ssl validation failed for", "certificate_verify_failed", "curl: (60)", "pkix path building failed"];
 
-/// `is_diverted`: Gauntlet's server has answered for the endpoint.
+/// Why the failure in this log is inconclusive, if it is. `is_diverted` says whether Gauntlet's server answered for the
+/// endpoint.
 pub fn in_log(log: &str, is_diverted: bool) -> Option<Finding> {
     let log = log.to_lowercase();
     let has = |signs: &[&str]| signs.iter().any(|sign| log.contains(sign));

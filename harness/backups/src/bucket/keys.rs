@@ -15,8 +15,8 @@ use std::ops::RangeInclusive;
 /// MinIO's shortest access key ID has three letters.
 const LENGTHS: RangeInclusive<usize> = 3..=128;
 
-/// What stands literally in the Job's settings or in a Secret of its namespace. A key that a script has changed on its
-/// way, for example by percent-encoding it, is not among them.
+/// The values that appear literally in the Job's settings or in a Secret of its namespace. A key that a script
+/// transforms, for example by percent-encoding it, is not included.
 pub async fn of_job(ctx: &ScenarioContext, namespace: &str, settings: &Settings) -> Result<BTreeSet<String>, Error> {
     let api = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
     let secrets = api.list(&ListParams::default().fields("type=Opaque")).await;

@@ -84,7 +84,7 @@ pub struct Bucket<'a> {
 }
 
 impl<'a> Bucket<'a> {
-    /// Finds or starts the servers for a CronJob. One that shows no sign of S3 gets none.
+    /// Finds or starts the S3 servers for a CronJob. A CronJob that shows no sign of using S3 gets none.
     pub async fn open(ctx: &'a ScenarioContext, namespace: &str, cron_job: &CronJob) -> Result<Self, Error> {
         let mut pod = json!(cron_job.spec.job_template)["spec"]["template"].take();
         pod["metadata"]["namespace"] = json!(namespace);

@@ -1,4 +1,4 @@
-//! Whether a job may write outside of the cluster, and whether its NetworkPolicies can be judged here. Pure.
+//! Whether a job may write outside the cluster, and whether its NetworkPolicies can be tested on this cluster. Pure.
 
 use super::endpoint::{self, Endpoint, Place};
 use super::settings::containers;
@@ -60,7 +60,7 @@ fn hosts(statement: &str) -> Vec<Endpoint> {
     values.chain(urls).chain(attached).filter_map(Endpoint::parse).collect()
 }
 
-/// The rules that deny the address which the endpoint has here, if they may allow its real one.
+/// The rules that deny the endpoint's address on this cluster, if they may allow its real address.
 pub fn undecided_rules(objects: &[Value], job: &End, endpoint: &Endpoint) -> Option<String> {
     if endpoint.host.parse::<IpAddr>().is_ok() {
         return None;

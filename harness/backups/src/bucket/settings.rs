@@ -1,4 +1,4 @@
-//! What the containers of a pod are told: variables, commands and mounted files, also those from Secrets.
+//! The settings of a pod's containers: variables, commands and mounted files, including those from Secrets.
 
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
@@ -18,7 +18,7 @@ static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
 
 type Entries = BTreeMap<String, String>;
 
-/// It holds secrets, and so cannot be printed.
+/// A pod's settings. They include secrets, and so cannot be printed.
 #[derive(Default)]
 pub struct Settings {
     pub variables: Entries,
@@ -27,7 +27,7 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Reads them from the cluster, which also has the Secrets that were generated or generated.
+    /// Reads the settings from the cluster, which also has the Secrets that Gauntlet generated.
     pub async fn read(ctx: &ScenarioContext, namespace: &str, spec: &Value) -> Result<Self, Error> {
         let mut settings = Self::default();
         for container in containers(spec) {

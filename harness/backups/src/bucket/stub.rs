@@ -31,7 +31,8 @@ const AUTHORITY: &str = "gauntlet-bucket-authority";
 /// Where OpenSSL and Go, curl, the AWS CLI and Node.js look for further authorities.
 const TRUST: [&str; 4] = ["SSL_CERT_FILE", "CURL_CA_BUNDLE", "REQUESTS_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
 
-/// These replace the authority of a private endpoint. They are not added: rclone fails with the first.
+/// Variables for the CA of a private S3 endpoint. They are replaced if set, but never added: rclone fails if
+/// `AWS_CA_BUNDLE` is set.
 const TRUST_OF_S3: [&str; 3] = ["AWS_CA_BUNDLE", "RCLONE_CA_CERT", "RESTIC_CACERT"];
 
 pub struct Stub {
@@ -39,9 +40,9 @@ pub struct Stub {
     pod: Value,
     /// The Secret with the keys that the gateway accepts.
     keys: Value,
-    /// How the endpoints lead to it, once it runs.
+    /// How the endpoints are diverted to the server, once it runs.
     diversion: Option<Diversion>,
-    /// In PEM.
+    /// The certificate of the server's CA, in PEM.
     authority: String,
 }
 
@@ -88,7 +89,7 @@ impl Stub {
         Ok(())
     }
 
-    /// Leads its endpoints to this server, in place of that of another CronJob.
+    /// Diverts the endpoints to this server, replacing any diversion to another CronJob's server.
     pub async fn answer(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.cluster().divert(self.diversion.clone()).await
     }
@@ -110,7 +111,7 @@ impl Stub {
         Ok(forward::get(ctx.access(), self.server.port(), path, ANSWERS_WITHIN).await?.body)
     }
 
-    /// The error code of the last request that it has refused since the previous call; empty if there was none.
+    /// The error code of the last request that the server refused since the previous call. Empty if it refused none.
     pub async fn last_refusal(&self, ctx: &ScenarioContext) -> Result<String, Error> {
         self.ask(ctx, "/_refusal").await
     }
@@ -129,7 +130,7 @@ impl Stub {
         for kind in ["initContainers", "containers"] {
             for container in spec.get_mut(kind).and_then(Value::as_array_mut).into_iter().flatten() {
                 put(container, "volumeMounts", json!({"name": AUTHORITY, "mountPath": format!("/{AUTHORITY}")}));
-                // Programs in Go read it as well, and so also if a script sets SSL_CERT_FILE.
+                // Go programs also read `SSL_CERT_DIR`, so they trust the server even if a script sets `SSL_CERT_FILE`.
                 if !is_set(&"SSL_CERT_DIR") {
                     put(container, "env", json!({"name": "SSL_CERT_DIR", "value": format!("/{AUTHORITY}")}));
                 }

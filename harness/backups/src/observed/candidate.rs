@@ -1,4 +1,4 @@
-//! What the objects of a CronJob say of it: its name, its images and its volumes. Its commands are never read.
+//! What a CronJob's name, images and volumes reveal about its purpose. Its commands are never read.
 
 use gauntlet_cluster::{images, jobs};
 use gauntlet_core::connections::{Graph, Peer};
@@ -17,12 +17,12 @@ pub struct Candidate<'a> {
     pub workload: &'a WorkloadEntry,
     /// The `spec` of its pods.
     pub pod: Value,
-    /// Whether its name or that of an image says so.
+    /// Whether the CronJob or one of its images is named like a backup.
     pub is_called_backup: bool,
     pub is_suspended: bool,
     /// Whether a stub runs in place of one of its images.
     pub has_stub: bool,
-    /// What its settings have an address of, and what its Jobs were seen to call.
+    /// The peers whose addresses are in the CronJob's settings, or that its Jobs were seen to call.
     peers: BTreeSet<Peer>,
 }
 
@@ -31,7 +31,7 @@ pub fn is_name_of_backup(name: &str) -> bool {
 }
 
 impl<'a> Candidate<'a> {
-    /// `None` if it is named like a restore, which must never run unasked.
+    /// Returns `None` for a CronJob that is named like a restore, which must never run unless requested.
     pub fn new(ctx: &'a ScenarioContext, workload: &'a WorkloadEntry) -> Option<Self> {
         let name = workload.name.as_str();
         let is_own = |manifest: &Manifest| {
@@ -56,7 +56,7 @@ impl<'a> Candidate<'a> {
         &self.workload.name.value
     }
 
-    /// Takes its own calls from a graph.
+    /// Records the CronJob's calls from a connection graph.
     pub fn note_calls(&mut self, graph: &Graph) {
         let own = graph
             .edges()
@@ -69,20 +69,20 @@ impl<'a> Candidate<'a> {
         self.peers.iter().any(|peer| store.involves(&peer.name))
     }
 
-    /// Whether it calls something that is none of the deployment's stores.
+    /// Whether the CronJob calls anything other than the deployment's stores.
     pub fn calls_others(&self) -> bool {
         self.peers.iter().any(|peer| !self.ctx.overlay_contract().stores().any(|store| store.involves(&peer.name)))
     }
 
-    /// Whether it mounts a PVC of the store's pods.
+    /// Whether the CronJob mounts a PVC of the store's pods.
     pub fn mounts(&self, store: &Store) -> bool {
         let members = Members::new(self.ctx, store).ok();
         let members = members.filter(|members| members.namespace() == self.workload.namespace.value);
         members.is_some_and(|members| list(&self.pod, "volumes").any(|volume| members.mounts(volume)))
     }
 
-    /// The stores with which it has to do, also those that clients cannot use. They are those that it calls or whose
-    /// PVC it mounts. If there are none, they are those whose image it runs or after which it is named.
+    /// The stores related to the CronJob, including stores that Gauntlet's clients cannot use. These are the stores
+    /// that it calls or whose PVC it mounts, or else the stores whose image it runs or after which it is named.
     pub fn stores(&self) -> Vec<&'a Store> {
         let unusable = self.ctx.unusable_stores().iter().map(|(store, _)| store);
         let all = self

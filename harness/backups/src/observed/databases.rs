@@ -1,4 +1,4 @@
-//! Which of a server's databases the application uses, if it has no tables that would show that. Pure.
+//! Guesses which of a server's databases the application uses, when no tables show that. Pure.
 
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::Manifests;
@@ -21,12 +21,12 @@ static SETTING: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&format!(r#"(?i-u)(?:{name}["']? *[=:] *|--[\w.-]*{name} +)["']?([\w.:-]+)"#)).expect("it is valid")
 });
 
-/// What may be names of databases in the variables, arguments and files of a store's callers.
+/// Possible database names in the variables, arguments and files of a store's callers.
 pub struct Names {
-    /// Those in an address, or in a setting for a database. If no caller has any, as behind a proxy, those of all other
-    /// workloads.
+    /// Names that appear in an address or a database setting. If no caller has any, as behind a proxy, the names from
+    /// all other workloads.
     stated: BTreeSet<String>,
-    /// All words: a program may have its own name for that setting.
+    /// All words in the settings, since a program may use any name for its database setting.
     mentioned: BTreeSet<String>,
 }
 
@@ -51,7 +51,7 @@ fn names_for(hosts: &[&str], servers: &[Given], others: &[Given]) -> Names {
         let addresses: Vec<_> = texts.iter().flat_map(|(_, text)| in_addresses(text)).collect();
         let own = addresses.iter().filter(|(host, _)| words(host).any(|word| hosts.contains(&word)));
         let own: Vec<String> = own.map(|(_, name)| name.clone()).collect();
-        // A caller with an address may import the server's variables for the sake of a password.
+        // A caller that has its own address may import the server's variables only to get the password.
         let is_meant =
             |address: &&(String, String)| own.is_empty() || servers.iter().all(|of| !of.variables.contains(address));
         let set: Vec<String> = texts.iter().filter(is_meant).flat_map(|(name, text)| in_settings(name, text)).collect();
@@ -87,7 +87,7 @@ fn in_settings(name: &str, text: &str) -> Vec<String> {
     values.filter(|value| !value.contains(':') && value.parse::<u16>().is_err()).collect()
 }
 
-/// Those of the `databases` with the best evidence. Exporters name the built-in one too, so that one comes last.
+/// The `databases` with the best evidence of use. The built-in database ranks last, since exporters name it too.
 pub fn used(databases: &[&String], known: Databases<'_>, names: &Names) -> Vec<String> {
     let evidence = |name: &String| {
         let counts = name != known.built_in;

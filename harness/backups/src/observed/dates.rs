@@ -1,7 +1,8 @@
 //! Dates in the names of backups. Pure.
 //!
-//! A schedule runs a Job once a day, and Gauntlet runs it three times in a minute. A Job that names its files after
-//! the day would meet its own files, as it never does in production. So Gauntlet gives them an earlier date.
+//! A schedule may run a Job once a day, but Gauntlet runs it three times in a minute. A Job that names its files after
+//! the date would then find today's files, which never happens in production. So Gauntlet renames them to an earlier
+//! date.
 
 use k8s_openapi::jiff::civil::Date;
 use std::collections::BTreeMap;
@@ -31,8 +32,8 @@ pub fn is_dated(path: &str, schedule: &str) -> bool {
     digits(path) >= needed || (needed == TO_DAY && WEEKDAYS.iter().any(|day| path.contains(day)))
 }
 
-/// The new name of each file or directory that has to be renamed, so that these paths have the `earlier` date in place
-/// of `today`. A path with seconds is never met again, and stays.
+/// The new name of each file or directory to rename, so that these paths have the `earlier` date in place of `today`. A
+/// path whose timestamp has seconds never collides, and is not renamed.
 pub fn backdated<'a>(paths: impl Iterator<Item = &'a str>, today: Date, earlier: Date) -> BTreeMap<String, String> {
     let renamed = |path: &str| {
         let dates = FORMATS.iter().map(|format| [today, earlier].map(|day| day.strftime(format).to_string()));

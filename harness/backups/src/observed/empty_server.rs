@@ -59,8 +59,8 @@ impl<'a> Template<'a> {
         Self { source, member, container, owner, extensions: extensions.join(",") }
     }
 
-    /// Restores a dump in a new pod, and returns what its server holds then. `job` is the `spec` of the pods that have
-    /// taken it.
+    /// Restores a dump in a new pod, and returns the server's contents afterwards. `job` is the `spec` of the pods that
+    /// took the dump.
     pub async fn restore(&self, job: &Value, dump: &Dump) -> Result<Contents, NotRestored> {
         let source = self.source;
         let ctx = source.members.ctx;

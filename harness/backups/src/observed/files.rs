@@ -2,7 +2,7 @@
 
 use gauntlet_stores::driver::restore::Files;
 
-/// Nothing, when it is compressed or encrypted, has up to this many bytes. The dump of an empty store has more.
+/// The largest size of empty input after compression or encryption. Even the dump of an empty store is larger.
 const EMPTY_UP_TO: usize = 64;
 
 /// A text of up to this many bytes is a status or an error message.
@@ -18,7 +18,7 @@ pub fn may_be_dump(path: &str, bytes: &[u8]) -> bool {
     !is_message && bytes.len() > EMPTY_UP_TO && path.rsplit_once('.').is_none_or(|(_, end)| !NO_DUMPS.contains(&end))
 }
 
-/// Whether one of them can be a dump.
+/// Whether any of the files can be a dump.
 pub fn have_content(files: &Files) -> bool {
     files.iter().any(|(path, bytes)| may_be_dump(path, bytes))
 }
@@ -30,7 +30,7 @@ pub fn named_like(good: &Files, mut files: Files) -> Files {
     files
 }
 
-/// The first few, with their sizes.
+/// The paths and sizes of the first five files.
 pub fn named(files: &Files) -> Vec<String> {
     files.iter().take(5).map(|(path, bytes)| format!("{path} ({} bytes)", bytes.len())).collect()
 }

@@ -1,12 +1,12 @@
-//! `backup.jobs`: runs the CronJobs of which the contract says nothing, and looks at what they leave on volumes and in
-//! buckets. Files that restore into an empty server are a backup, whatever the Job is called and whatever it runs.
+//! `backup.jobs`: runs the CronJobs that the contract does not describe, and inspects what they write to volumes and
+//! buckets. Files that restore into an empty server count as a backup, whatever the Job's name and command.
 //!
 //! - `candidate`: which CronJobs are run; `suspension`: schedules on clusters that reach real buckets
 //! - `trial`: the Jobs of one CronJob; `volumes`, `files`, `dates`: what they have written
-//! - `source`: a store that they may save; `databases`: those that the application uses
+//! - `source`: a store that they may save; `databases`: the databases that the application uses
 //! - `pod`, `empty_server`: where a dump is restored; `restores`: all dumps of a store
 //! - `pairing`: which database of which store a restored one is a copy of
-//! - `no_backup`: a Job that has left none; `job_failure`: one that has failed
+//! - `no_backup`: a Job that has left no backup; `job_failure`: a Job that has failed
 //! - `backups`: all of this, as the steps of the [procedure](crate::procedure)
 
 mod backups;
@@ -86,7 +86,7 @@ fn unlisted(deployment: OverlayContract<'_>) -> impl Iterator<Item = &WorkloadEn
         .filter(move |cron_job| !deployment.entries::<Backup>().any(|backup| backup.runs(&cron_job.name)))
 }
 
-/// The CronJobs that the contract or their names call backups, and that are not suspended.
+/// The active CronJobs that the contract lists as backups, or that are named like backups.
 pub fn active_backups(ctx: &ScenarioContext) -> Vec<&WorkloadEntry> {
     let is_listed = |name: &str| ctx.overlay_contract().entries::<Backup>().any(|backup| backup.workload.value == name);
     let candidates = cron_jobs(ctx.overlay_contract()).filter_map(|cron_job| Candidate::new(ctx, cron_job));
@@ -98,7 +98,7 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
     ctx.without_fault();
     let mut candidates: Vec<_> =
         unlisted(ctx.overlay_contract()).filter_map(|cron_job| Candidate::new(ctx, cron_job)).collect();
-    // Other Jobs may prune, check or upload what those have left.
+    // Run backups first: other Jobs may prune, verify or upload their files.
     candidates.sort_by_key(|candidate| !candidate.is_called_backup);
     let mut observed = Observed::new(ctx);
     let tested = async {

@@ -1,4 +1,4 @@
-//! What it means that a Job has left no backup. Pure.
+//! Decides how to report a Job that has left no backup. Pure.
 
 use gauntlet_core::{Finding, check_kinds, findings, words};
 
@@ -26,7 +26,7 @@ findings! {
 pub enum Left {
     /// No files, or only these, which are too small for a dump.
     Nothing(Vec<String>),
-    /// Likewise, but it may have sent something where Gauntlet does not look.
+    /// Like `Nothing`, but the Job may have uploaded to a place that Gauntlet cannot read.
     NothingHere,
     /// These files, in no format that a driver knows.
     Unrecognised(Vec<String>),
@@ -40,12 +40,12 @@ pub enum Left {
 pub enum Ruling {
     /// The CronJob has another purpose.
     Remark(Finding),
-    /// It may be the store's only backup, and Gauntlet cannot tell whether it works.
+    /// The CronJob may be the store's only backup, and Gauntlet cannot tell whether it works.
     Inconclusive(Finding),
     Failed(Finding),
 }
 
-/// `is_only_hope` says whether the Job has to do with a store that has no other backup.
+/// Decides how to report the Job. `is_only_hope` says whether it is related to a store that has no other backup.
 pub fn ruling(cron_job: &str, is_called_backup: bool, is_only_hope: bool, left: Left) -> Ruling {
     let cron_job = cron_job.to_owned();
     match left {

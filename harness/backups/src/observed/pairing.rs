@@ -1,7 +1,7 @@
-//! Finds the database that a restored one is a copy of, and takes all copies of a store together. Pure.
+//! Matches each restored database with its original, and combines all restored copies of a store. Pure.
 //!
-//! A dump need not name its database. So each database of each store gets a test dataset of its own, by which its
-//! dumps are known. A dump of chosen tables is known by their names and sizes.
+//! A dump need not name its database. So each database of each store gets its own test dataset, which identifies its
+//! dumps. A dump of selected tables is identified by the tables' names and sizes.
 
 use gauntlet_core::dataset::keys::{self, KeysDump};
 use gauntlet_core::dataset::streams::{self, StreamsDump};
@@ -27,12 +27,12 @@ struct Similarity {
     by_items: usize,
 }
 
-/// What a restored dump is to a store.
+/// Where a restored dump comes from, relative to one store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Origin {
-    /// It has no tables, keys or streams, like a dump of users.
+    /// The dump has no tables, keys or streams, like a dump of users.
     Empty,
-    /// Its data is in no store, as far as Gauntlet's credentials show.
+    /// The dump's data is in no store, as far as Gauntlet's credentials can see.
     Unseen,
     OtherStore,
     ThisStore,
@@ -73,7 +73,7 @@ impl Database {
         self.items.is_empty() && overlap(&self.dataset, &self.dataset) == 0
     }
 
-    /// `None` if they have nothing in common.
+    /// How similar this database is to `source`. `None` if they have nothing in common.
     fn resemblance(&self, source: &Self) -> Option<Similarity> {
         let sizes: BTreeMap<_, _> = source.items.iter().map(|item| ((item.kind, &item.name), item.size)).collect();
         let score = |item: &Item| Some(1 + usize::from(*sizes.get(&(item.kind, &item.name))? == item.size));
@@ -104,7 +104,7 @@ impl Copies {
         let foreign: Vec<Database> = others.iter().copied().flat_map(databases).collect();
         let mut origin = Origin::Empty;
         for copy in databases(restored).into_iter().filter(|copy| !copy.is_empty()) {
-            // Of two databases that look the same, one without a copy is meant.
+            // If two databases look the same, prefer the one that has no copy yet.
             let rank = |database: &Database| Some((copy.resemblance(database)?, !self.has(&database.name)));
             let closest = own.iter().filter_map(|database| Some((rank(database)?, &database.name))).max();
             let elsewhere = foreign.iter().filter_map(|database| copy.resemblance(database)).max();
@@ -130,7 +130,7 @@ impl Copies {
         self.databases.keys().cloned().collect()
     }
 
-    /// The application's data in all copies. An item has the sum over all shards of its largest size in any copy.
+    /// The application's data in all copies. An item's size is its largest size in any copy, summed over all shards.
     pub fn inventory(&self) -> Inventory {
         let mut all: BTreeMap<(Kind, String), Item> = BTreeMap::new();
         for (name, copies) in &self.databases {
@@ -180,8 +180,8 @@ impl Copies {
         })
     }
 
-    /// A Job that names its tables cannot know Gauntlet's, so only those that it has saved are compared. Their rows
-    /// may be missing too, if the application has rows by which the backup is judged.
+    /// Compares only the test tables that were saved, since a Job that lists its tables cannot know Gauntlet's. Their
+    /// rows may be missing too, if the backup can be checked by the application's own rows.
     fn tables(&self, source: &Contents) -> Option<Compared> {
         let has_rows = source.inventory.items.iter().any(|item| item.kind == Kind::Table && item.size > 0);
         let mut before = TablesDump::default();
@@ -202,7 +202,8 @@ impl Copies {
     }
 }
 
-/// Groups the copies of a database. Those of a Redis Cluster are of one shard if they share a key of the test dataset.
+/// Groups the copies of a database by shard. Copies from a Redis Cluster belong to the same shard if they share a key
+/// of the test dataset.
 fn shards(copies: &[Database]) -> Vec<Vec<&Database>> {
     let mut shards: Vec<Vec<&Database>> = Vec::new();
     for copy in copies {
@@ -260,8 +261,8 @@ mod tests {
     use super::*;
     use gauntlet_core::dataset::tables;
 
-    /// From words such as `shop/orders=5`. The tables named `own` are of the test dataset, and their number of rows
-    /// stands for their content.
+    /// Builds a server's contents from words such as `shop/orders=5`. Tables named `own` belong to the test dataset,
+    /// and their row count represents their content.
     fn server(text: &str) -> Contents {
         let mut contents = Contents::default();
         for (path, rows) in text.split(' ').filter_map(|word| word.split_once('=')) {

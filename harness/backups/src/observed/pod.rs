@@ -13,7 +13,7 @@ use kube::api::{Api, DeleteParams};
 use serde_json::{Value, json};
 use std::time::Duration;
 
-/// For the pod to start, and for each command in it.
+/// The timeout for the pod's start, and for each command in it.
 pub const WITHIN: Duration = Duration::from_secs(120);
 
 pub const AGENT: &str = "agent";

@@ -6,19 +6,19 @@ use super::source::Source;
 use super::trial::Trial;
 use gauntlet_stores::driver::restore::{Contents, Dump, NotRestored};
 
-/// Each dump takes a pod.
+/// The most dumps to restore, since each needs its own pod.
 const MAX_DUMPS: usize = 64;
 
 /// The restore of one dump.
 pub struct Restore {
-    /// The index of the trial whose Job has left it.
+    /// The index of the trial whose Job wrote the dump.
     pub trial: usize,
     pub dump: Dump,
     pub contents: Result<Contents, NotRestored>,
 }
 
-/// Restores each dump alone. One that has only rows is then restored after one that has only definitions.
-/// `extensions` are those of the store's own server.
+/// Restores each dump on its own. A data-only dump is then restored on top of a schema-only dump. `extensions` are the
+/// extensions of the store's own server.
 pub async fn all(source: &Source<'_>, trials: &[Trial<'_>], extensions: &[String]) -> Vec<Restore> {
     let dumps = trials.iter().enumerate().flat_map(|(index, trial)| {
         source.restores.dumps(&trial.unpacked.files).into_iter().map(move |dump| (index, dump))
@@ -53,7 +53,7 @@ pub async fn all(source: &Source<'_>, trials: &[Trial<'_>], extensions: &[String
     restores
 }
 
-/// The rows together with each dump that has only definitions, first those whose paths are most like theirs.
+/// Combines a data-only dump with each schema-only dump, starting with the most similar path.
 fn with_definitions(rows: &Dump, restores: &[Restore]) -> Vec<Dump> {
     let restored = restores.iter().filter(|restore| restore.contents.as_ref().is_ok_and(has_only_definitions));
     let mut definitions: Vec<&Dump> = restored.map(|restore| &restore.dump).collect();

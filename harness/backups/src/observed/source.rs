@@ -13,7 +13,7 @@ use gauntlet_stores::inventory::{self, READ_WITHIN};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// Each dataset has a cycle of its own, by which a dump shows where and when it was taken.
+/// Each dataset gets a unique cycle number, which shows where and when a dump was taken.
 static NEXT_CYCLE: AtomicU32 = AtomicU32::new(100);
 
 /// The agent counts the cycle up for each database.

@@ -1,5 +1,5 @@
-//! Keeps Kubernetes from starting CronJobs by their schedules on a cluster whose pods reach real buckets. Only a run
-//! shows which of them are backups, and that run could overwrite or prune real ones.
+//! Suspends CronJobs on a cluster whose pods can reach real buckets. Only running a CronJob shows whether it is a
+//! backup, and a scheduled run could overwrite or prune real backups.
 
 use crate::section::Backup;
 use gauntlet_core::contract::OverlayContract;
@@ -15,8 +15,8 @@ findings! {
     );
 }
 
-/// Has the CronJobs deployed as suspended, also those of the previous release. Those under the contract's `backups`
-/// are left as they are.
+/// Marks the CronJobs to be deployed as suspended, including those of the previous release. CronJobs listed under the
+/// contract's `backups` are not changed.
 ///
 /// # Errors
 /// A release does not render.

@@ -42,13 +42,14 @@ findings! {
     );
 }
 
-/// The most attempts of a Job without a fault, after the first.
+/// How often a Job may retry when no fault is injected.
 const RETRIES: i32 = 2;
 
-/// How the paths of objects in a bucket begin.
+/// The path prefix of objects in a bucket.
 pub const UPLOADED: &str = "s3://";
 
-/// A script ends at the first part that it misses, so each may take a Job.
+/// The most Jobs to run to find what a backup script needs. A script exits at the first missing part, so each part may
+/// take one Job.
 const MAX_REHEARSALS: usize = 12;
 
 /// One CronJob under test.
@@ -57,26 +58,26 @@ pub struct Trial<'a> {
     pub candidate: Candidate<'a>,
     cron_job: CronJob,
     pub bucket: Bucket<'a>,
-    /// Its last Job that has succeeded without a fault.
+    /// The last Job that succeeded without a fault.
     pub good: Option<Run>,
     /// What that Job has left, or why that is not known.
     pub written: Result<Files, Finding>,
-    /// The same without compression and archives.
+    /// The files of `written` after decompression and extraction.
     pub unpacked: Unpacked,
-    /// The names of the stores of which it has left a backup.
+    /// The names of the stores that the CronJob has backed up.
     pub saves: BTreeSet<String>,
-    /// Whether its second Job has taken no backup, so that the first one is still the last.
+    /// Whether the second Job took no backup, so that the first backup is still the latest.
     pub is_stale: bool,
-    /// The Jobs without a fault. They stay until the end, for their logs.
+    /// The names of the Jobs that ran without a fault. They are kept until the end, for their logs.
     jobs: Vec<String>,
 }
 
 /// One Job.
 pub struct Run {
     pub name: String,
-    /// The objects in the buckets before it began.
+    /// The objects in the buckets before the Job began.
     objects: Objects,
-    /// Its last pod, once it has ended.
+    /// The Job's last pod, once the Job has ended.
     pod: Option<Arc<Pod>>,
     pub took: Duration,
     pub refusal: Option<Refusal>,
@@ -102,7 +103,7 @@ impl<'a> Trial<'a> {
         })
     }
 
-    /// Removes its S3 server, and its Jobs unless diagnostics need their logs.
+    /// Removes the trial's S3 server, and its Jobs unless diagnostics need their logs.
     pub async fn close(&self) -> Result<(), Error> {
         let has_failed = self.ctx.results().iter().any(CheckResult::is_failed);
         for job in self.jobs.iter().filter(|_| !has_failed) {
@@ -123,14 +124,14 @@ impl<'a> Trial<'a> {
         &self.cron_job.spec.schedule
     }
 
-    /// A check about the stores with which it has to do, or else about itself.
+    /// A check whose subject is the CronJob's related stores, or the CronJob itself if it has none.
     pub fn check(&self, kind: CheckKind) -> Check {
         let stores: Vec<String> = self.candidate.stores().iter().map(|store| store.name.value.clone()).collect();
         let subject = Subject::store(if stores.is_empty() { self.name() } else { words::list(&stores) });
         self.ctx.check(kind, built_in_check::DUMPS.id).about(subject).when(Situation::NoFault)
     }
 
-    /// Whether its name calls it a backup of this store, and of none that it has saved.
+    /// Whether the CronJob is named like a backup of this store, and not of any store that it has actually saved.
     pub fn is_meant_only_for(&self, store: &Store) -> bool {
         let name = format!("-{}-", self.name());
         let is_named = |store: &str| name.contains(&format!("-{store}-"));
@@ -141,7 +142,7 @@ impl<'a> Trial<'a> {
         self.ctx.cannot_test(Subject::workload(self.name()), why);
     }
 
-    /// Runs a Job without a fault to its end. The error is a Job that has not succeeded.
+    /// Runs a Job to its end without a fault. The inner `Err` holds a run that did not succeed.
     pub async fn run(&mut self) -> Result<Result<Run, Run>, Error> {
         let began = Instant::now();
         let mut run = self.start(RETRIES).await?;
@@ -159,12 +160,13 @@ impl<'a> Trial<'a> {
     /// Creates a Job with at most so many retries.
     pub async fn start(&self, retries: i32) -> Result<Run, Error> {
         static STARTED: AtomicU32 = AtomicU32::new(1);
-        // The calls of a pod count for the workload with whose name its own begins. A name has 63 letters at most.
+        // A pod's calls are attributed to a workload by name prefix, so keep the CronJob's name first. Names are
+        // limited to 63 characters.
         let name = format!("{:.50}-gauntlet-{}", self.name(), STARTED.fetch_add(1, Ordering::Relaxed));
         let mut job = jobs::from_template(&self.cron_job, &name, &self.ctx.run, &BTreeMap::new());
         let spec = &mut job["spec"];
         spec["backoffLimit"] = json!(spec["backoffLimit"].as_i64().unwrap_or(i64::MAX).min(retries.into()));
-        // A pod that is restarted in place is deleted, with its log, once it reaches the limit.
+        // With `OnFailure`, Kubernetes deletes the pod and its log once `backoffLimit` is reached.
         if spec["template"]["spec"]["restartPolicy"] == "OnFailure" {
             match retries {
                 RETRIES => spec["backoffLimit"] = json!(RETRIES + 2),
@@ -172,7 +174,8 @@ impl<'a> Trial<'a> {
             }
         }
         let objects = self.bucket.prepare(&mut job).await?;
-        // Kubernetes has times in whole seconds, and the files of an earlier Job must be older than this one.
+        // Wait for the next second: Kubernetes timestamps are in whole seconds, and an earlier Job's files must be
+        // older than this Job.
         tokio::time::sleep(Duration::from_micros(1_000_000 - now_us() % 1_000_000)).await;
         jobs::create(self.ctx.access(), self.namespace(), job).await?;
         Ok(Run { name, objects, pod: None, took: Duration::ZERO, refusal: None })
@@ -224,7 +227,7 @@ impl<'a> Trial<'a> {
         self.written.iter().flatten().any(|(path, _)| dates::is_dated(path, self.schedule()))
     }
 
-    /// Moves the date in the names of its last backup so many days into the past. See [`dates`].
+    /// Moves the date in the file names of the last backup `days` into the past. See [`dates`].
     pub async fn backdate(&self, days: i64) {
         let today = Timestamp::now().to_zoned(TimeZone::UTC).date();
         let paths = self.written.iter().flatten().map(|(path, _)| path.as_str());
@@ -245,7 +248,8 @@ impl<'a> Trial<'a> {
         self.ctx.deployed_objects().iter().flat_map(images::containers).any(is_stub)
     }
 
-    /// Where stubs run in place of the application, creates the parts of a store that the Job asks for in vain.
+    /// If stubs run in place of the application, creates the parts of a store that the Job asks for but that do not
+    /// exist.
     pub async fn supply(&self, source: &Source<'_>) -> Result<(), Error> {
         let is_candidate_store = self.candidate.stores().iter().any(|store| store.name.value == source.name());
         if !(source.restores.supplies_parts() && is_candidate_store && self.has_stubs()) {
@@ -276,7 +280,7 @@ impl<'a> Trial<'a> {
         self.has_stubs() && (stores.is_empty() || names_parts || self.candidate.calls_others())
     }
 
-    /// Whether its Jobs have tried a call that their settings declare and that cannot work.
+    /// Whether the CronJob's Jobs have tried a call that their settings declare, and that cannot work.
     async fn has_failed_call(&self) -> bool {
         let Ok(calls) = self.ctx.recent_calls().await else { return false };
         let all = Manifest::rendered(&[self.ctx.deployed_objects(), self.ctx.left_out()].concat());
@@ -284,8 +288,8 @@ impl<'a> Trial<'a> {
         failures.iter().any(|(caller, _)| caller.kind == "CronJob" && caller.name == self.name())
     }
 
-    /// Judges a Job that has not succeeded without a fault. That is only a warning if nothing makes it a backup, and it
-    /// may have lacked input that a new deployment does not have.
+    /// Records the result of a Job that failed without a fault. This is only a warning if nothing suggests that the Job
+    /// is a backup, and it may merely lack input that a new deployment does not have.
     pub async fn judge_failure(&self, run: &Run) {
         let ctx = self.ctx;
         let is_backup = self.candidate.is_called_backup || !self.saves.is_empty();
@@ -331,7 +335,8 @@ pub fn unpack(files: Files, sources: &[Source<'_>]) -> Unpacked {
     archive::unpack(files, &is_dump)
 }
 
-/// The end of a job that has succeeded, or `None` once it is certain to fail. The error is its present state.
+/// How a job ended if it succeeded, or `None` once it is certain to fail. While undecided, the error describes its
+/// state.
 fn success(job: &startup::WorkloadRef, snapshot: &Snapshot) -> Result<Option<Ended>, String> {
     let problems = problems(std::slice::from_ref(job), snapshot, &Existing::default());
     let is_stuck = problems.iter().any(|problem| match &problem.cause {

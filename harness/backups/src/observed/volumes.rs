@@ -97,8 +97,8 @@ async fn fetch(ctx: &InspectionContext, writer: &Pod, volumes: &[Value], since: 
     if output.success() { archive::from_line(&output.stdout) } else { Err(Error::harness(output.stderr.trim())) }
 }
 
-/// A pod on the node of the one with this `spec`, and with its user and groups: another `fsGroup` would change who may
-/// write to the volumes.
+/// The spec of a pod with the same node, user and groups as the pod with this `spec`. A different `fsGroup` would
+/// change who may write to the volumes.
 fn beside(ctx: &InspectionContext, spec: &Value, volumes: &[Value]) -> Value {
     let names = volumes.iter().filter_map(|volume| volume["name"].as_str());
     let mounts = names.map(|name| json!({"name": name, "mountPath": format!("/volumes/{name}")}));

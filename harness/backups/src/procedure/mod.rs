@@ -6,8 +6,8 @@
 //!    backup in place.
 //! 4. The backup is restored, and compared with the test data and the inventories.
 //!
-//! [`Backups`] has what differs: the contract's steps restore a documented backup into the store itself, and Gauntlet
-//! restores any other into an empty server.
+//! [`Backups`] covers the differences: the contract's steps restore a documented backup into the store itself, whereas
+//! Gauntlet restores any other backup into an empty server.
 
 mod outage;
 
@@ -20,7 +20,7 @@ use gauntlet_core::{Check, CheckKind, Error};
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::inventory;
 
-/// Only a second backup shows a Job that works once, or that hands out its first dump again.
+/// A round of the procedure. The second round detects a Job that works only once, or that returns its first dump again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Round {
     First,
@@ -34,7 +34,7 @@ pub trait Backups<'a>: Send + Sync {
     /// The stores that may be backed up.
     fn stores(&self) -> Vec<&'a Store>;
 
-    /// A check about one of them.
+    /// A check about one of these stores.
     fn check(&self, store: &Store, kind: CheckKind) -> Check;
 
     async fn write_test_data(&mut self, round: Round) -> Result<(), Error>;
@@ -45,7 +45,7 @@ pub trait Backups<'a>: Send + Sync {
     /// Whether a Job can back up the store only while its servers run.
     fn needs_servers(&self, store: &Store) -> bool;
 
-    /// Runs such Jobs while the servers are down, and records under `check` that none may report success.
+    /// Runs the Jobs that need the servers while the servers are down. `check` fails if any Job reports success.
     async fn take_without_servers(&self, store: &Store, check: &Check) -> Result<bool, Error>;
 
     /// The files of the last backup, as far as they still exist.

@@ -13,8 +13,8 @@ use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::Members;
 use kube::ResourceExt;
 
-/// Call it after a backup was restored, which is the control. Returns whether the procedure can go on: no check has
-/// failed, and the system is steady again.
+/// Runs the backups while the servers are down. Call this after a successful restore, which is the control. Returns
+/// whether the procedure can continue: no check has failed, and the system is steady again.
 ///
 /// # Errors
 /// Gauntlet could not take a step.

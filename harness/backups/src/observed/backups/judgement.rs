@@ -1,4 +1,5 @@
-//! Restores what the Jobs have left. That shows which of them are backups, and whether those have the test data.
+//! Restores the files that the Jobs have left. This shows which CronJobs are backups, and whether those backups contain
+//! the test data.
 
 use super::Observed;
 use crate::comparison::{DATA_RESTORED, Restored, is_restored};
@@ -45,10 +46,10 @@ findings! {
     AgeUnknown = "age-unknown" => "the backup has no data that Gauntlet writes, so an old copy of it would pass too";
 }
 
-/// What the restores of one round have shown of a trial.
+/// What the restores of one round have shown about one CronJob.
 #[derive(Default)]
 struct Shown {
-    /// The stores of which it has left a backup.
+    /// The stores that the CronJob has backed up.
     saves: BTreeSet<String>,
     /// By path, the dumps that a server has restored, and why the others were refused.
     dumps: BTreeMap<String, Option<NotRestored>>,
@@ -108,7 +109,7 @@ impl<'a> Observed<'a> {
                 shown.saves.insert(source.name().to_owned());
             }
             shown.has_unseen_data |= origin == Some(Origin::Unseen);
-            // The server of another store may have restored it.
+            // Another store's server may have restored the same dump.
             let refusal = shown.dumps.entry(dump.path).or_insert(contents.clone().err());
             *refusal = refusal.take().filter(|_| contents.is_err());
         }
@@ -151,7 +152,7 @@ impl<'a> Observed<'a> {
         if may_have_more { [stores, Vec::from_iter(trial.saves.clone())].concat() } else { vec![] }
     }
 
-    /// What a Job has left whose dumps, if it has any, were all restored.
+    /// Classifies the files of a Job whose dumps, if it has any, were all restored.
     fn left_by(&self, trial: &Trial<'_>, shown: &Shown) -> Left {
         let names = match &trial.written {
             Ok(written) => files::named(written),
@@ -187,7 +188,7 @@ impl<'a> Observed<'a> {
         }
     }
 
-    /// Reports the stores without a backup in a deployment that has one of another store.
+    /// Reports stores without a backup, if the deployment backs up another store.
     fn judge_unsaved_stores(&self) {
         for (source, before) in self.sources.iter().zip(&self.before) {
             let store = source.members.store;
@@ -204,7 +205,7 @@ impl<'a> Observed<'a> {
             if let Some(trial) = self.backups().into_iter().find(|trial| trial.is_meant_only_for(store)) {
                 self.ctx.check_step(&check, Err(finding(trial).into()));
             } else if let Some(trial) = self.backups().into_iter().find(|trial| trial.candidate.calls(store)) {
-                // It may have hidden its failure to dump this one.
+                // The Job may have hidden its failure to dump this store.
                 self.ctx.record(check.warning(finding(trial)));
             } else if items.iter().any(|item| item.retention != Retention::Cache && item.size > 0) {
                 self.ctx.record_gap(Subject::store(source.name()), NoBackupOfStore { amount: summary(&items) }.into());
@@ -269,7 +270,7 @@ impl<'a> Observed<'a> {
         Some(Restored { store, check, inventory: Ok(copies.inventory()), other_backup, has_test_data })
     }
 
-    /// What is wrong with the backup of a store in which the application has nothing, so that no inventory shows it.
+    /// What is wrong with the backup of a store that has no application data. An inventory cannot reveal such a defect.
     fn omission(&self, source: &Source<'_>, before: &Contents, copies: &Copies) -> Option<Finding> {
         let saved = copies.names();
         if saved.is_empty() {
@@ -284,7 +285,7 @@ impl<'a> Observed<'a> {
     }
 }
 
-/// Adds the lines of a contract with which the user's own steps restore the backup.
+/// Adds a hint with the contract lines that let the user's own steps restore the backup.
 fn with_contract_lines(trial: &Trial<'_>, why: Finding) -> Finding {
     let name = trial.name();
     let mut volumes = list(&trial.candidate.pod, "volumes");

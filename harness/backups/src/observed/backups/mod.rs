@@ -25,9 +25,9 @@ use gauntlet_stores::driver::restore::Contents;
 
 pub struct Observed<'a> {
     ctx: &'a ScenarioContext,
-    /// In the order in which their Jobs run.
+    /// The CronJobs under test, in the order in which their Jobs run.
     trials: Vec<Trial<'a>>,
-    /// The CronJobs that are called backups, and that their authors have suspended.
+    /// The CronJobs that are named like backups, but are suspended in the manifests.
     suspended: Vec<Candidate<'a>>,
     sources: Vec<Source<'a>>,
     /// What each source held before and after the Jobs of this round.

@@ -1,4 +1,4 @@
-//! Runs the Jobs while their store is down, and lists the dumps that they must leave alone.
+//! Runs the Jobs while their store is down, and lists the earlier dumps that they must not destroy.
 
 use super::Observed;
 use crate::incomplete::incomplete;
@@ -75,7 +75,7 @@ pub(super) async fn run(trial: &Trial<'_>, check: &Check) -> Result<(), Error> {
             trial.note_end(&mut run).await?;
             judge(trial, &run, &ended, check).await
         }
-        // It may be waiting for the store, and may still report success.
+        // The Job may be waiting for the store, and may still report success.
         Err(late) => check.skipped(late),
     };
     trial.ctx.record(result);
@@ -90,7 +90,7 @@ async fn judge(trial: &Trial<'_>, run: &Run, ended: &Ended, check: &Check) -> Ch
         let summary = format!("the backup job {} reports success{{during}}", trial.name());
         return CheckResult { finding: result.finding.hint(HIDDEN_FAILURE).summarized(summary), ..result };
     }
-    // Files that cannot be read were reported without a fault.
+    // Unreadable files were already reported after the run without a fault.
     let left = written
         .ok()
         .zip(trial.written.as_ref().ok())

@@ -41,7 +41,8 @@ impl<'a> Observed<'a> {
     fn may_run(&self, candidate: &Candidate<'_>) -> bool {
         let ctx = self.ctx;
         let cron_job = candidate.name().to_owned();
-        // Any other Job may as well send invoices, which is harmless only where pods reach nothing outside.
+        // A Job that is not a backup might send invoices, for example. Running it is harmless only where pods cannot
+        // reach outside the cluster.
         let may_run_any = ctx.is_named || ctx.cluster().capabilities().contains(&Capability::DivertHosts);
         if candidate.has_stub && candidate.is_called_backup {
             let check = ctx.check(BACKUP_JOB, built_in_check::DUMPS.id).about(Subject::store(&cron_job));

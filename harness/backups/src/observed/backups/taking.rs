@@ -20,7 +20,7 @@ findings! {
 }
 
 impl Observed<'_> {
-    /// Runs every CronJob. One that fails is run again after the others, since it may need what they leave.
+    /// Runs every CronJob. A CronJob that fails is run again after the others, since it may need their files.
     pub(super) async fn run_all(&mut self) -> Result<(), Error> {
         let mut failed = Vec::new();
         let mut last_with_files = None;
@@ -41,7 +41,7 @@ impl Observed<'_> {
         Ok(())
     }
 
-    /// Runs the CronJobs that have left a backup, as if the first Jobs had run two days ago and these one day ago.
+    /// Runs the backup CronJobs again, as if the first Jobs had run two days ago and these one day ago.
     pub(super) async fn run_backups_again(&mut self) -> Result<(), Error> {
         for other in self.trials.iter_mut().filter(|trial| trial.saves.is_empty()) {
             other.unpacked = Unpacked::default();
@@ -68,7 +68,8 @@ impl Observed<'_> {
     }
 }
 
-/// A Job may rightly refuse to take two backups in one day. Without a date in any name, it may never take another.
+/// Handles a Job that took no second backup. It may rightly refuse to take two in one day, but if no file name has a
+/// date, it may never take another.
 fn not_repeated(trial: &mut Trial<'_>) {
     trial.is_stale = true;
     let why = NoSecondDump { cron_job: trial.name() };
