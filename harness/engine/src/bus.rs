@@ -17,7 +17,7 @@ enum Message {
     End,
 }
 
-/// The sending side of the bus. Cheap to clone.
+/// The sending side of the bus. Cloning an emitter is cheap.
 #[derive(Clone)]
 pub struct Emitter {
     sender: Sender<Message>,
@@ -46,7 +46,7 @@ pub fn now_us() -> u64 {
     micros(since)
 }
 
-/// The thread behind the emitters.
+/// The background thread that receives the events of all emitters.
 pub struct Bus {
     emitter: Emitter,
     thread: JoinHandle<Vec<String>>,
@@ -124,7 +124,7 @@ pub fn read(path: &Path) -> Result<Vec<Record>, Error> {
     event::parse(&text).map_err(unreadable)
 }
 
-/// Like [`read`], with only the events that say what was tested and how it ended, which is much faster.
+/// Like [`read`], but much faster: returns only the events that say what was tested and how it ended.
 ///
 /// # Errors
 /// As [`read`].

@@ -1,9 +1,9 @@
-//! How many clusters this machine has room for, as measured while they run.
+//! Measures the load of this machine during a run, to decide how many clusters can run at once.
 //!
-//! Scenarios mostly wait, but what a cluster needs meanwhile depends on the deployment: from a tenth of a processor
-//! to two. So a run begins with one worker, admits another whenever there is room for one more like those that work,
-//! and lets one go when the processors are saturated. Once they have cost a scenario its verdict,
-//! there is one worker less for the rest of the run.
+//! Scenarios mostly wait, but the CPU use of a cluster depends on the deployment: from a tenth of a processor to two. A
+//! run therefore begins with one worker, adds a worker whenever the measured load leaves room for another, and pauses
+//! one when the processors are saturated. If saturation makes a scenario inconclusive, the rest of the run uses one
+//! worker less.
 
 use crate::options::Schedule;
 use parking_lot::Mutex;
@@ -11,25 +11,25 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
-/// The time of one sample.
+/// The interval between two samples.
 const EVERY: Duration = Duration::from_secs(1);
 
-/// The shares of the processors that workers may be expected to use, and from which they are saturated.
+/// The CPU utilization that the workers should stay below, and the utilization that counts as saturated.
 const TARGET: f64 = 0.85;
 const SATURATED: f64 = 0.95;
 
-/// The share that workers would use if all had their highest load at once, which they seldom do.
+/// The CPU utilization allowed if all workers peaked at once. It exceeds 1 because peaks seldom coincide.
 const AT_PEAKS: f64 = 1.2;
 
-/// The number of samples of a peak.
+/// The number of samples over which a peak is averaged.
 const PEAK: usize = 20;
 
-/// The number of samples that show the present load, a sustained one, and the usual one.
+/// The number of samples over which the present, the sustained and the usual load are averaged.
 const PRESENT: usize = 3;
 const SUSTAINED: usize = 8;
 const USUAL: usize = 30;
 
-/// The memory that stays free, in bytes.
+/// The memory to leave free, in bytes.
 const SPARE_BYTES: u64 = 1 << 30;
 
 /// A control plane keeps two processors busy for the seconds that it takes to start.
@@ -41,14 +41,14 @@ struct Sample {
     /// The share of the processors that were busy.
     busy: f64,
     workers: usize,
-    /// Whether a control plane started, which says nothing about what scenarios need.
+    /// Whether a control plane was starting. The load of such a sample does not show what scenarios need.
     has_launch: bool,
 }
 
 pub(crate) struct Capacity {
     adapts: bool,
     processors: usize,
-    /// Whether clients will write whose load no sample has yet.
+    /// Whether scenarios will run clients that write, and no sample includes the load of such clients yet.
     is_load_unknown: AtomicBool,
     free_bytes_before: Option<u64>,
     workers: AtomicUsize,
@@ -58,7 +58,7 @@ pub(crate) struct Capacity {
     samples: Mutex<Vec<Sample>>,
 }
 
-/// The permission to work. It is given back when this is dropped.
+/// A worker's permission to run scenarios. Dropping it frees the slot.
 pub(crate) struct Admission<'a>(&'a Capacity);
 
 impl Drop for Admission<'_> {
@@ -85,7 +85,7 @@ impl Capacity {
         }
     }
 
-    /// Takes samples, and never returns. Without them, no further worker is admitted.
+    /// Samples the load forever. No additional worker is admitted unless this future is polled.
     pub async fn measure(&self) {
         loop {
             let is_launching = || self.launches.available_permits() < self.most_launches;
@@ -99,8 +99,8 @@ impl Capacity {
         }
     }
 
-    /// Waits until there is room for another worker; the first needs only to be allowed.
-    /// `None` once it is no longer `needed`.
+    /// Waits until the machine has room for another worker. The first worker waits only for the limit on the number of
+    /// workers. Returns `None` as soon as `needed` returns false.
     pub async fn admit(&self, is_first: bool, needed: impl Fn() -> bool) -> Option<Admission<'_>> {
         while needed() {
             let workers = self.workers.load(Ordering::Relaxed);
@@ -115,7 +115,8 @@ impl Capacity {
         None
     }
 
-    /// An idle deployment says little of its needs under load, so each worker has a processor until those are known.
+    /// Whether there are enough processors for these workers. An idle deployment does not show what it needs under
+    /// load, so one processor is reserved per worker until a load has been measured.
     fn has_reserve(&self, workers: usize) -> bool {
         workers < self.processors || !self.is_load_unknown.load(Ordering::Relaxed)
     }
@@ -125,47 +126,47 @@ impl Capacity {
         self.is_load_unknown.store(false, Ordering::Relaxed);
     }
 
-    /// Whether twice of what each worker has taken so far is free.
+    /// Whether the free memory is at least twice what one worker has used so far.
     fn has_memory(&self, workers: usize) -> bool {
         let Some((before, now)) = self.free_bytes_before.zip(free_bytes()) else { return false };
         now >= SPARE_BYTES + 2 * before.saturating_sub(now) / workers.max(1) as u64
     }
 
-    /// Waits until a control plane may start. The permit is to be held until it is up.
+    /// Waits until a control plane may start. Hold the permit until the control plane is up.
     pub async fn launch(&self) -> Option<SemaphorePermit<'_>> {
         self.launches.acquire().await.ok()
     }
 
-    /// Whether a worker should leave. The first leaves only if there are more than are allowed.
+    /// Whether a worker should pause. The first worker pauses only if the limit on the number of workers is exceeded.
     pub fn is_too_many(&self, is_first: bool) -> bool {
         let is_saturated = self.adapts && mean(&self.samples.lock(), SUSTAINED, |sample| sample.busy) >= SATURATED;
         self.workers.load(Ordering::Relaxed) > self.most_workers.load(Ordering::Relaxed) || (is_saturated && !is_first)
     }
 
-    /// Allows one worker less than there are, but at least one.
+    /// Lowers the limit to one worker less than are running, but not below one.
     pub fn shrink(&self) {
         let fewer = self.workers.load(Ordering::Relaxed).saturating_sub(1).max(1);
         self.most_workers.fetch_min(fewer, Ordering::Relaxed);
     }
 
-    /// The present, for [`Self::was_crowded_since`].
+    /// Marks the current time, to be passed to [`Self::was_crowded_since`].
     pub fn mark(&self) -> usize {
         self.samples.lock().len()
     }
 
-    /// Whether several workers that the user has not asked for have saturated the processors.
+    /// Whether automatically added workers have saturated the processors since `mark`.
     pub fn was_crowded_since(&self, mark: usize) -> bool {
         self.adapts && is_crowded(self.samples.lock().get(mark..).unwrap_or_default())
     }
 }
 
-/// The mean of a value over the last `count` samples without a launch.
+/// The mean of a value over the last `count` samples in which no control plane was starting.
 fn mean(samples: &[Sample], count: usize, value: impl Fn(&Sample) -> f64) -> f64 {
     let values: Vec<f64> = samples.iter().rev().filter(|sample| !sample.has_launch).take(count).map(value).collect();
     values.iter().sum::<f64>() / values.len().max(1) as f64
 }
 
-/// Whether the load of these workers has been seen, and leaves room for another one like them.
+/// Whether the load of this many workers has been measured, and leaves room for one more.
 fn has_room(samples: &[Sample], workers: usize) -> bool {
     let is_seen = samples
         .last_chunk::<PRESENT>()
@@ -230,7 +231,7 @@ fn free_bytes() -> Option<u64> {
 mod tests {
     use super::*;
 
-    /// Periods of so many seconds, with their load and their workers. A full load stands for a launch.
+    /// Builds samples from `(seconds, load, workers)` periods. A full load marks the start of a control plane.
     fn samples(periods: &[(usize, f64, usize)]) -> Vec<Sample> {
         periods
             .iter()

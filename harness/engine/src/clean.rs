@@ -66,7 +66,7 @@ pub async fn end_orphans(state_dir: &Path, provider: &dyn Provider, cleaned: &mu
     }
 }
 
-/// Marks clusters as retained whose run was killed before it could do so.
+/// Marks the clusters of a run as retained, because the run was killed before it could do that itself.
 fn keep_clusters(state_dir: &Path, run: &str, provider: &dyn Provider, cleaned: &mut Cleaned) {
     let ids = match provider.ids() {
         Ok(ids) => ids,

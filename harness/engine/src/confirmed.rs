@@ -1,4 +1,4 @@
-//! Which of the stores that were inferred from manifests clients can use on a cluster.
+//! Records which of the stores inferred from the manifests turn out to be usable by clients on a cluster.
 
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::{Contract, Finding};
@@ -9,9 +9,9 @@ gauntlet_core::check_kinds! {
         "the servers of {subject} do not form one system";
 }
 
-/// What a cluster has shown of the inferred stores.
+/// The result of probing the inferred stores on a cluster.
 pub struct Confirmed {
-    /// The contract with only the stores that clients can use, as they run.
+    /// The contract with only the stores that clients can use, described as they actually run.
     pub contract: Arc<Contract>,
     pub unusable: Vec<(Store, Unusable)>,
 }
@@ -25,7 +25,7 @@ impl Confirmed {
         contract
     }
 
-    /// As [`Self::with_unusable`], with a store for each workload of members.
+    /// As [`Self::with_unusable`], but a store whose members span several workloads is listed once per workload.
     pub(crate) fn by_workload(&self) -> Contract {
         let mut contract = self.with_unusable();
         for store in contract.stores.clone() {
@@ -43,13 +43,13 @@ impl Confirmed {
 /// Why clients do not use an inferred store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Unusable {
-    /// No server of that kind runs there.
+    /// The workload does not run a server of the inferred kind.
     Absent(Finding),
-    /// It only has a copy of the data of another store, of which it is no known member.
+    /// The server replicates another store, but is not a known member of that store.
     Replica(Finding),
-    /// It is such a store, and its data cannot be tested.
+    /// The workload runs the inferred kind of store, but its data cannot be tested.
     Untestable(Finding),
-    /// Its servers do not form one system, which fails every scenario that would have tested it.
+    /// The servers do not form one cluster. This fails every scenario that would have tested the store.
     Split(Finding),
 }
 

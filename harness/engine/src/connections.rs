@@ -1,5 +1,4 @@
-//! Keeps the graph of connections of a deployment on a cluster, and names the calls that failed when
-//! something does not pass.
+//! Maintains the graph of which workload calls which, and lists the failed calls when a scenario does not pass.
 
 use crate::bus::Emitter;
 use crate::release::Release;
@@ -17,7 +16,7 @@ findings! {
     FailedCall { caller: String, obstacle: Finding } = "failed-call" => format!("possible cause: {caller}: {obstacle}");
 }
 
-/// The most failed calls that are named for one failure. The HTML report has all.
+/// The maximum number of failed calls listed for one failure. The HTML report lists all of them.
 const NAMED: usize = 8;
 
 const READ_WITHIN: Duration = Duration::from_secs(15);
@@ -30,9 +29,9 @@ pub(crate) struct Connections {
 }
 
 impl Connections {
-    /// Begins with the calls that the settings declare.
+    /// Initializes the graph with the calls that the workloads' configuration declares.
     pub fn new(cluster: Arc<dyn Cluster>, release: &Release, emitter: Emitter) -> Self {
-        // As rendered, since stubs have other arguments; and what operators have created.
+        // Use the rendered objects, because stubs have different arguments. Add the objects that operators created.
         let created = release.deployed.get(release.objects.len()..).unwrap_or_default();
         let manifests = Manifest::rendered(&[release.system.known_objects(), created].concat());
         let graph = declared::graph(&Manifests::new(&manifests));
@@ -72,8 +71,8 @@ impl Connections {
         edges
     }
 
-    /// Returns the calls that may explain a failure. To be called before diagnostics are collected,
-    /// which look up names from inside pods.
+    /// Returns the calls that may explain a failure. Call this before collecting diagnostics, because diagnostics add
+    /// DNS lookups from inside pods.
     pub async fn after_scenario(&self, info: Info, has_failed: bool) -> Vec<Edge> {
         // Gauntlet's probes from inside pods cannot be distinguished from the pods' own calls.
         if info.needs.contains(&Capability::EnterPods) || !(info.disturbs_nothing || has_failed) {
@@ -89,7 +88,7 @@ impl Connections {
         edges
     }
 
-    /// Keeps what a scenario has caused from the next one.
+    /// Discards the calls observed so far, so that they are not attributed to the next scenario.
     pub async fn forget(&self) {
         self.cluster.forget_activity().await.unwrap_or_else(|error| self.note(&error));
     }
@@ -106,14 +105,14 @@ impl Connections {
         });
         calls.take(NAMED).for_each(|call| self.emitter.emit(Event::Remark { remark: call.into() }));
         let unresolved = edges.iter().filter(|edge| edge.obstacles.iter().any(Finding::is::<connections::NotResolved>));
-        // A name of two labels is more often a Service with a wrong namespace.
+        // A name with two labels, such as `db.shpo`, is more likely a Service with a wrong namespace than a host.
         let mut hosts = unresolved.map(|edge| edge.to.name.clone()).filter(|host| host.matches('.').count() > 1);
         if let Some(host) = hosts.find(|host| replacement::is_outside(host)) {
             self.emitter.emit(Event::Remark { remark: Replaceable { host }.into() });
         }
     }
 
-    /// No verdict depends on the graph.
+    /// Reports an error without failing anything, since no verdict depends on the graph.
     fn note(&self, error: &Error) {
         self.emitter.emit(Event::Note { scenario: None, text: error.to_string() });
     }

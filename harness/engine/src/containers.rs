@@ -1,4 +1,4 @@
-//! What a pod's status says of the ends and restarts of its containers.
+//! Reads container terminations and restarts from a pod's status.
 
 use gauntlet_cluster::running;
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Pod};

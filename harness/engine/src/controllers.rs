@@ -1,4 +1,5 @@
-//! Waits until what the controllers of a deployment create is up. They may create more only then.
+//! Waits until the workloads that a deployment's controllers create are up. A controller may create further workloads
+//! only after the first ones are ready, so the wait proceeds in steps.
 
 use crate::overload::Processors;
 use crate::release::{Created, Release, UnservedResource};
@@ -34,13 +35,13 @@ findings! {
 /// How long a ready controller may take to create the first object for a resource.
 const BEGINS_WITHIN: Duration = Duration::from_secs(30);
 
-/// How long the end of Jobs and pods is awaited while no further workload appears.
+/// How long to wait for Jobs and pods to complete while no new workload appears.
 const ENDS_WITHIN: Duration = Duration::from_secs(45);
 
-/// The same for a resource whose status says that it is not done.
+/// As `ENDS_WITHIN`, for a custom resource whose status reports work in progress.
 const DONE_WITHIN: Duration = Duration::from_secs(120);
 
-/// Few controllers say when they are done. They count as done once they have created nothing for so long.
+/// Few controllers report when they are done, so they count as done after creating nothing for this long.
 const QUIET_FOR: Duration = Duration::from_secs(3);
 
 /// The interval between lists. A watch for each kind would cost more for these few seconds.
@@ -52,7 +53,7 @@ const CHANCE_FAILURES: i32 = 2;
 /// How often controllers may change their set of workloads.
 const STEPS: usize = 50;
 
-/// Whether anything may be created for a release. Stubs are no controllers.
+/// Whether a release may have controllers that create objects. A controller that is replaced by a stub creates nothing.
 pub(crate) fn are_expected(release: &Release) -> bool {
     let system = &release.system;
     let all = Manifest::rendered(system.known_objects());
@@ -61,7 +62,8 @@ pub(crate) fn are_expected(release: &Release) -> bool {
     !resources(release).is_empty() || controllers::find(&Manifests::new(&all)).iter().any(is_real)
 }
 
-/// The custom resources that controllers may act upon. A contract names the workloads of those that it only assumes.
+/// The custom resources that controllers may reconcile. Resources that a contract only assumes are left out, because
+/// the contract names their workloads.
 pub(crate) fn resources(release: &Release) -> Vec<Manifest> {
     let applied = Manifest::rendered(&release.objects);
     custom::active(&applied, !release.system.generates_prerequisites()).into_iter().cloned().collect()
@@ -74,7 +76,7 @@ pub(crate) struct Controllers<'a> {
     pub applied: Vec<Manifest>,
     /// The custom resources to wait for.
     pub resources: Vec<Manifest>,
-    /// Whether to wait for what runs to completion.
+    /// Whether to wait for Jobs and other pods that run to completion.
     pub awaits_ends: bool,
     /// Which of the created objects count.
     pub is_wanted: &'a (dyn Fn(&Value) -> bool + Sync),
@@ -83,13 +85,13 @@ pub(crate) struct Controllers<'a> {
 /// What the controllers have done so far.
 struct ControllerState {
     created: Created,
-    /// Whether the work on a resource may not have begun.
+    /// Whether there is a resource that no controller appears to have started on.
     is_silent: bool,
 }
 
 impl Controllers<'_> {
     /// # Errors
-    /// A created workload does not come up, or the controllers do not come to rest.
+    /// A created workload does not come up, or the controllers keep changing their workloads.
     pub async fn finish(&self, progress: &dyn Progress) -> Result<Created, StartupFailure> {
         let begun = Instant::now();
         let mut awaited = BTreeSet::new();
@@ -112,7 +114,7 @@ impl Controllers<'_> {
         Err(Error::harness(format!("controllers have changed their workloads {STEPS} times, and do not stop")).into())
     }
 
-    /// What is worth knowing about the result of [`Self::finish`].
+    /// Remarks for the report about the result of [`Self::finish`].
     pub fn remarks(&self, created: &Created) -> Vec<Finding> {
         let snapshot = self.start.view.snapshot();
         let (running, ended): (Vec<_>, Vec<_>) =
@@ -136,7 +138,7 @@ impl Controllers<'_> {
         Ok(objects)
     }
 
-    /// Waits until there are other workloads than the `awaited` ones, or nothing more is to be expected.
+    /// Waits until the created workloads differ from the `awaited` ones, or until no more are expected.
     async fn await_step(&self, awaited: &BTreeSet<WorkloadRef>, begun: Instant) -> Result<Created, Error> {
         let started = Instant::now();
         let mut last_work = started;
@@ -189,8 +191,8 @@ impl Controllers<'_> {
         Ok(ControllerState { created, is_silent })
     }
 
-    /// The resources with their status. On a cluster of the run, also the others of their kinds and namespaces:
-    /// one may stand for further ones.
+    /// The custom resources with their current status. On a cluster that the run created, this includes other resources
+    /// of the same kinds and namespaces, because one resource may generate further ones.
     async fn live_resources(&self) -> Result<Vec<Manifest>, Error> {
         let access = self.start.cluster.access();
         let mut places = BTreeSet::new();
@@ -215,7 +217,8 @@ impl Controllers<'_> {
         Start { workloads: &workloads, namespaces: &namespaces, ..self.start }.finish(progress).await
     }
 
-    /// Follows what runs to completion and has crashed, although everything else is up: a retry is no success.
+    /// Waits for Jobs and pods that have crashed and are being retried, even if everything else is up: a retry may fail
+    /// too.
     async fn await_retries(
         &self,
         objects: &[Value],
@@ -241,7 +244,8 @@ impl Controllers<'_> {
         Ok(())
     }
 
-    /// A workload that starts may need a later one, and one that its controller has removed never comes up.
+    /// Waits until the set of created workloads changes. A starting workload may depend on one that is created later,
+    /// and a workload that its controller has removed never comes up.
     async fn await_change(&self, known: &BTreeSet<WorkloadRef>) -> Result<(), Error> {
         loop {
             tokio::time::sleep(QUIET_FOR).await;
@@ -265,20 +269,20 @@ fn failures(workload: &WorkloadRef, snapshot: &Snapshot) -> i32 {
     counts.sum()
 }
 
-/// The workloads among created objects that are meant to stay.
+/// The created workloads that are meant to keep running.
 pub(crate) fn long_running(objects: &[Value]) -> BTreeSet<WorkloadRef> {
     workloads(&Vec::from_iter(objects.iter().filter(|manifest| !custom::is_transient(manifest)).cloned()))
         .into_iter()
         .collect()
 }
 
-/// Those that run to completion. They are up while they run, and their controller may delete them.
+/// The created workloads that run to completion. They count as up while they run, and their controller may delete them.
 fn ending(objects: &[Value]) -> Vec<WorkloadRef> {
     let found = workloads(&Vec::from_iter(objects.iter().filter(|manifest| custom::is_transient(manifest)).cloned()));
     found.into_iter().map(|workload| WorkloadRef { is_deleted_at_end: true, may_run_on: true, ..workload }).collect()
 }
 
-/// Each as `Kind namespace/name`.
+/// Formats each workload as `Kind namespace/name`.
 pub(crate) fn names(workloads: impl IntoIterator<Item = WorkloadRef>) -> Vec<String> {
     workloads
         .into_iter()

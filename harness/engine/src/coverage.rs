@@ -17,7 +17,7 @@ use gauntlet_histories::history::OperationGroup;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The names of the checks that compare what a store or an API holds with what it has acknowledged.
+/// The names of the checks that compare the data in a store or an API with the writes that it acknowledged.
 const READ_BACK: [&str; 9] = [
     "acknowledged-writes",
     "data-kept",
@@ -94,7 +94,7 @@ struct ScenarioFacts<'a> {
     endpoints: &'a [Endpoint],
     /// The clients that ran, with the groups of their operations.
     clients: &'a BTreeMap<String, BTreeSet<OperationGroup>>,
-    /// The groups whose operations did more than to open a connection.
+    /// The groups whose operations did more than open a connection.
     requested: &'a BTreeSet<OperationGroup>,
     seen: &'a Observations,
 }
@@ -164,7 +164,8 @@ impl<'a> ScenarioFacts<'a> {
             || self.endpoints.iter().any(|endpoint| endpoint.host() == host && is_behind(workload, endpoint))
     }
 
-    /// The groups of a client that writes may be named like an endpoint too.
+    /// Whether clients sent requests to the endpoint. A writing client may have a group with the same name as an
+    /// endpoint.
     fn was_asked(&self, endpoint: &Endpoint) -> bool {
         let group = OperationGroup::Service(endpoint.name.clone());
         self.clients.iter().any(|(client, groups)| {
@@ -187,7 +188,7 @@ impl<'a> ScenarioFacts<'a> {
         !writes && self.manifests.services(workload).next().is_some()
     }
 
-    /// What is known of its data without any check; `None` if nothing suggests that it has any.
+    /// What is known about the workload's data without any check; `None` if nothing suggests that it holds data.
     fn held_data(&self, workload: &'a Workload<'a>, writers: &BTreeMap<&str, Requests>) -> Option<Data> {
         let has_pvc =
             workload.is_serving() && Container::all(self.manifests, workload).any(|container| container.has_pvc());

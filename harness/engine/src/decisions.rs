@@ -7,10 +7,10 @@ use crate::trials::{Decision, Trial, Trials};
 use gauntlet_core::Verdict;
 use gauntlet_core::event::Event;
 
-/// Hands a trial that has ended to its scenario.
+/// Passes the result of a finished trial to its scenario.
 pub(crate) fn hand_over(shared: &Shared, planned: &Planned, trials: &dyn Trials, trial: Trial) {
     let Trial { name, verdict, took_ms, .. } = trial.clone();
-    // The end of the run says nothing about the trial that it has broken off.
+    // A trial that was aborted by the end of the run has no meaningful verdict, unless it had already failed.
     let is_void = shared.why_ended().is_some() && verdict != Verdict::Failed;
     shared.emitter.emit(Event::TrialFinished { scenario: name.clone(), verdict, took_ms });
     let decisions = if is_void { vec![Decision::Discard(name)] } else { trials.learn(trial) };
@@ -21,7 +21,7 @@ pub(crate) fn carry_out(shared: &Shared, planned: &Planned, decision: Decision) 
     match decision {
         Decision::Discard(scenario) => {
             shared.collector.discard(&Directory::diagnostics(&scenario));
-            // It does not exist if the deployment did not start.
+            // The directory does not exist if the deployment did not start.
             let _ = std::fs::remove_dir_all(shared.options.directory.scenario(&scenario));
             shared.emitter.emit(Event::TrialDiscarded { scenario });
         }

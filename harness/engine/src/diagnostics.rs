@@ -58,7 +58,7 @@ impl Collector {
         Self { emitter, redactor, system, directory, reported: Arc::default(), versions, confirmed }
     }
 
-    /// The collector for one cluster, whose stores are asked with their credentials once they are confirmed.
+    /// A copy of the collector for one cluster. Once its stores are confirmed, they are queried with their credentials.
     pub(crate) fn with_stores(&self, confirmed: &Arc<OnceCell<Confirmed>>) -> Self {
         Self { confirmed: confirmed.clone(), ..self.clone() }
     }

@@ -31,7 +31,7 @@ struct State {
     room: ByteBudget,
 }
 
-/// Bytes that are left for all collections together.
+/// The number of bytes that the remaining collections may write in total.
 struct ByteBudget(usize);
 
 impl ByteBudget {
@@ -49,7 +49,7 @@ impl ByteBudget {
 /// Reasons to collect diagnostics before a fault is healed, while the cause is still visible.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 struct Reasons {
-    /// Something seems to fail, and nothing was collected since.
+    /// Whether a failure is suspected, and no diagnostics have been collected since.
     suspicion: bool,
     collected: usize,
 }
@@ -99,7 +99,8 @@ impl DiagnosticsSession {
         self.collect(cluster, &self.directory.join(part), bounds).await;
     }
 
-    /// Collects diagnostics after the scenario, which has left these `pods`. Returns the directory of all collections.
+    /// Collects diagnostics after the scenario; `pods` are the pods at its end. Returns the directory of all
+    /// collections.
     pub async fn collect_after_scenario(&self, cluster: &dyn Cluster, pods: &[Arc<Pod>]) -> String {
         let gone = self.collector.path(&self.directory.join(DELETED_POD_LOGS));
         pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none()).for_each(|pod| discard_logs(pod, &gone));
@@ -122,7 +123,7 @@ impl DiagnosticsSession {
         self.state.lock().room.take(bytes);
     }
 
-    /// Saves the logs of a pod that is about to go.
+    /// Saves the logs of a pod that is about to be deleted.
     pub async fn save_pod_logs(&self, access: &Access, pod: &Pod) {
         let directory = self.collector.path(&self.directory.join(DELETED_POD_LOGS));
         let room = self.bounds(8).file;
@@ -149,7 +150,7 @@ impl DiagnosticsSession {
 mod tests {
     use super::*;
 
-    /// What was collected before each heal. `s`: something seems to fail, `h`: a fault is healed.
+    /// The collections that these steps trigger. `s`: a failure is suspected, `h`: a fault is healed.
     fn collected(steps: &str) -> Vec<String> {
         let mut reasons = Reasons::default();
         let mut collected = Vec::new();

@@ -77,7 +77,7 @@ fn file_name(scenario: &str) -> String {
     scenario.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.' && c != '-', "-")
 }
 
-/// The record of a run that is under way: its lock is held while the run lives.
+/// The record of a run in progress. The run holds the record's lock for as long as its process lives.
 pub struct RunRecord {
     path: PathBuf,
     _lock: File,
@@ -119,12 +119,12 @@ impl RunRecord {
         self.path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
     }
 
-    /// The key of the provider of its clusters.
+    /// The key of the provider of the run's clusters.
     pub fn provider(&self) -> String {
         std::fs::read_to_string(self.path.join(PROVIDER)).unwrap_or_else(|_| "embedded".to_owned())
     }
 
-    /// Whether its clusters are to outlive the run.
+    /// Whether the run's clusters are retained after it ends.
     pub fn keeps(&self) -> bool {
         self.path.join(KEEP).exists()
     }

@@ -1,5 +1,5 @@
-//! Excerpts of diagnostics files for events: just enough to read a report without the run's directory. Files of whole
-//! objects have none: HTML reports are passed on, and no redaction recognises every secret in a manifest.
+//! Excerpts of diagnostics files for events: just enough to read a report without the run's directory. Files that
+//! contain whole objects get no excerpt, because HTML reports are shared and redaction can miss a secret in a manifest.
 
 use gauntlet_core::timeline::DiagnosticsFile;
 use std::collections::BTreeSet;
@@ -92,7 +92,7 @@ fn excerpt(path: &Path, bytes: u64, limit: u64) -> std::io::Result<Excerpt> {
     if bytes <= limit {
         return Ok(Excerpt { text, is_truncated: false });
     }
-    // A truncated line misleads.
+    // Drop the line that was cut off, since a partial line would mislead.
     let whole = if is_log {
         text.split_once('\n').map_or("", |(_, rest)| rest)
     } else {

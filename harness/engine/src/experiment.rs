@@ -1,4 +1,4 @@
-//! Faults of a scenario: injected, observed, healed, each step proven and recorded.
+//! Injects, observes and heals the faults of a scenario. Each step is proven and recorded.
 
 use crate::bus::{now_ms, now_us};
 use crate::context::ScenarioContext;
@@ -14,10 +14,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 impl ScenarioContext {
-    /// Injects a fault, observes the system under it, and heals it. `None` where the fault had no effect,
-    /// which makes the verdict inconclusive: there is nothing to observe then. The system recovers when this returns.
+    /// Injects a fault, runs `observe` while it is active, and heals it. Returns `None` if the fault had no effect;
+    /// there is then nothing to observe, and the verdict is inconclusive. The system may still be recovering when this
+    /// returns.
     ///
-    /// The contract's `tests` run before the first fault, and beside `observe`.
+    /// The contract's `tests` run before the first fault, and concurrently with `observe`.
     ///
     /// `observe` may call this again to add a fault, which is healed before this one.
     ///
@@ -68,7 +69,7 @@ impl ScenarioContext {
         Ok(Some(seen))
     }
 
-    /// Saves the logs that these faults may take with them.
+    /// Saves the logs of the pods that these faults may destroy.
     pub async fn save_endangered_logs(&self, faults: Vec<Arc<dyn Disturbance>>) {
         const AT_ONCE: usize = 8;
         let snapshot = self.view().snapshot();
@@ -81,7 +82,8 @@ impl ScenarioContext {
         futures::stream::iter(saves).buffer_unordered(AT_ONCE).collect::<()>().await;
     }
 
-    /// Judges the time without a fault. Pods that restart or are replaced from now on may have been disturbed.
+    /// Checks the period before the first fault. From now on, a fault may be the reason why a pod restarts or is
+    /// replaced.
     async fn end_undisturbed(&self) {
         self.check_undisturbed().await;
         self.faults.is_disturbed.store(true, Ordering::Relaxed);
@@ -90,7 +92,7 @@ impl ScenarioContext {
     /// Journals and injects a fault. The verdict is inconclusive unless its effect and its healing are proven.
     ///
     /// # Errors
-    /// It could not be injected.
+    /// The fault could not be injected.
     pub async fn inject<F: Fault>(&self, fault: F, control: Control) -> Result<Ongoing<F>, Error> {
         self.end_undisturbed().await;
         let disturbance = fault.disturbance();
@@ -125,7 +127,7 @@ impl ScenarioContext {
     /// Heals a fault.
     ///
     /// # Errors
-    /// It could not be healed.
+    /// The fault could not be healed.
     pub async fn heal<F: Fault>(&self, ongoing: &mut Ongoing<F>) -> Result<(), Error> {
         self.diagnostics.before_healing(self.cluster()).await;
         self.observe(|observations| observations.faults[ongoing.index].healing_ms = Some(now_ms()));
@@ -135,8 +137,8 @@ impl ScenarioContext {
         Ok(())
     }
 
-    /// Waits for the proof that a fault is healed, and records it. Its interval does not grow by the time for which
-    /// the proof was put off.
+    /// Waits for the proof that a fault is healed, and records it. If the caller delayed the proof, the delay is not
+    /// added to the fault's interval.
     pub async fn prove_healing<F: Fault>(&self, ongoing: Ongoing<F>) -> Proof {
         let began_us = now_us();
         let proof = ongoing.injected.prove_healing().await;
@@ -147,7 +149,7 @@ impl ScenarioContext {
     }
 }
 
-/// An injected fault and the place of its record.
+/// An injected fault and the position of its record.
 #[must_use = "the fault stays until it is healed"]
 pub struct Ongoing<F: Fault> {
     injected: Injected<F>,

@@ -1,4 +1,4 @@
-//! What is known when a scenario has failed, from which its cause may follow.
+//! The facts about a failed scenario from which its cause may be derived.
 
 use gauntlet_cluster::{Access, timeline};
 use gauntlet_core::Observations;
@@ -17,27 +17,27 @@ use std::time::Duration;
 
 const LISTED_WITHIN: Duration = Duration::from_secs(10);
 
-/// Explains the failed checks of a failure. The engine adds the lines of their fields.
+/// Explains the failed checks of a scenario. The engine adds the line numbers of the manifest fields that are named.
 pub type Explain = fn(Failure<'_>) -> Vec<Explanation>;
 
 /// A scenario with failed checks.
 #[derive(Clone, Copy)]
 pub struct Failure<'a> {
     pub deployment: OverlayContract<'a>,
-    /// As they were rendered, without stubs.
+    /// The manifests as rendered, before stubs replaced any image.
     pub manifests: &'a [Manifest],
     pub endpoints: &'a [Endpoint],
     pub observations: &'a Observations,
     pub facts: &'a Facts,
 }
 
-/// What the cluster has shown. Empty if the manifests alone have decided.
+/// What was observed on the cluster. Empty if the scenario only checked manifests.
 #[derive(Debug, Default)]
 pub struct Facts {
     /// The pods when the scenario began, and when it ended.
     pub before: Vec<Arc<Pod>>,
     pub after: Vec<Arc<Pod>>,
-    /// The events in between.
+    /// The Kubernetes Events during the scenario.
     pub events: Vec<KubernetesEvent>,
     /// The calls that pods have tried.
     pub calls: Vec<Edge>,
@@ -45,7 +45,7 @@ pub struct Facts {
     pub files: Vec<DiagnosticsFile>,
 }
 
-/// The events of these namespaces since a time. One that cannot be read has none, and its diagnostics say why.
+/// The Events of these namespaces since a time. A namespace that cannot be read is left out; the diagnostics say why.
 pub(crate) async fn events(access: &Access, namespaces: &BTreeSet<String>, since: Timestamp) -> Vec<KubernetesEvent> {
     let is_recent = |event: &&Event| {
         let last =

@@ -1,5 +1,5 @@
-//! Values that Gauntlet generated where no contract lists them. A failure that they may have caused is not the
-//! deployment's.
+//! Tracks values that Gauntlet generated, such as missing Secrets, because no contract lists them. A failure that such
+//! a value may have caused is not blamed on the deployment.
 
 use crate::system::System;
 use gauntlet_cluster::images::PROGRAM;
@@ -17,7 +17,8 @@ use std::collections::BTreeSet;
 const NOT_RUN: [i32; 3] = [126, 127, 128];
 
 impl System {
-    /// The generated values that may be the cause of a problem. The values of a contract are its author's.
+    /// The generated values that may have caused a problem. Values that a contract lists do not count: its author chose
+    /// them.
     pub(crate) fn generated_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
         let may_be_cause = may_depend_on_values(&problem.cause) && problem.workload.endless_command(snapshot).is_none();
         let Some(pod) = problem.pod_in(snapshot).filter(|_| may_be_cause) else { return vec![] };
@@ -31,7 +32,7 @@ impl System {
         values
     }
 
-    /// The workload itself and the ConfigMaps of its pod, as far as SOPS has encrypted values in them.
+    /// The objects with SOPS-encrypted values among the workload itself and the ConfigMaps that its pod uses.
     fn encrypted_settings(&self, workload: &WorkloadRef, pod: Value) -> Vec<String> {
         let pod = Manifest { object: pod, file: String::new() };
         let needs = Workload::from_pod(&pod).map(|pod| pod.needs()).unwrap_or_default();
@@ -47,7 +48,7 @@ impl System {
     }
 }
 
-/// Names these generated values in the result on a workload that does not start, whose outcome is then unknown.
+/// Adds these generated values to the result of a workload that does not start, and makes the result inconclusive.
 pub fn unless_generated(result: CheckResult, generated: Vec<String>) -> CheckResult {
     match result.finding.read::<NotStarted>().filter(|_| !generated.is_empty()) {
         Some(seen) => {
@@ -57,8 +58,8 @@ pub fn unless_generated(result: CheckResult, generated: Vec<String>) -> CheckRes
     }
 }
 
-/// If generated values may keep one workload from starting, the programs of the others may only be waiting for it.
-/// That explains no crash of the `isolated` ones, which call nothing.
+/// If generated values may keep one workload from starting, other workloads may only be waiting for that one, so their
+/// results become inconclusive too. The `isolated` workloads call nothing, so their crashes still count.
 pub(crate) fn mark_dependents_inconclusive(results: &mut [CheckResult], isolated: &BTreeSet<String>) {
     let not_started = |result: &CheckResult| result.finding.read::<NotStarted>();
     if results.iter().filter_map(not_started).all(|failure| failure.generated.is_empty()) {
@@ -81,8 +82,8 @@ pub(crate) fn may_depend_on_values(cause: &StartupCause) -> bool {
     }
 }
 
-/// The prerequisites that a pod uses, as `secret/key` or `secret`: any container may pass them on to the one that
-/// failed. A stub reads none.
+/// The prerequisites that a pod uses, as `secret/key` or `secret`. All containers count, since any of them may pass a
+/// value to the container that failed. A stub reads no prerequisites.
 fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<String> {
     let manifest = Manifest { object: pod, file: String::new() };
     let Some(pod) = Workload::from_pod(&manifest) else { return vec![] };

@@ -48,7 +48,7 @@ pub(crate) fn header(options: &Options) -> RunHeader {
     }
 }
 
-/// What is deployed of these rendered objects. The system must have its resolved images.
+/// What the run deploys of these rendered objects. The system's images must already be resolved.
 pub(crate) fn contents(options: &Options, objects: &[Value]) -> Contents {
     let system = &options.system;
     let is_real = |name: &&str| match system.resolved_images.get(*name) {

@@ -1,5 +1,5 @@
-//! What follows from the images that a run has got: a deployment that cannot start for lack of one,
-//! and failures that come from a packaged program or from a cluster without a way out. Pure.
+//! Attributes startup failures to images: an image is missing, a packaged program differs from the real image, or the
+//! cluster cannot reach external hosts. Does no I/O.
 
 use crate::release::Release;
 use gauntlet_cluster::images;
@@ -14,20 +14,20 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-/// The ways to run an image that cannot be had.
+/// Hints on how to run an image that is not available.
 pub(crate) const WAYS_OUT: [&str; 3] = [
     "give the image to the run: --image-archive FILE, from `docker save`; or --image NAME=OTHER",
     "or let the run pull it: --pull missing, `docker login`, --registry-mirror, --registry-ca, --insecure-registry",
     "or test only the manifests, with a listener in its place: --stubs",
 ];
 
-/// What Bash, the runtime and the C library say of a command or a file that is not there.
+/// The messages with which Bash, the container runtime and the C library report a missing command or file.
 const ABSENT: [&str; 3] = ["command not found", "executable file not found", "no such file or directory"];
 
-/// What tells that the absent file is a command, which is looked for in `PATH`.
+/// Log fragments which show that the missing file is a command that was looked up in `PATH`.
 const COMMAND_ABSENT: [&str; 3] = ["not found", "env: ", "exec"];
 
-/// What the system, and not the version of a program, is the cause of. Each is part of a log line in lower case.
+/// Fragments of log lines, in lower case, for errors that the deployment causes with any version of the program.
 const OF_ANY_VERSION: [&str; 12] = [
     "address already in use",
     "connection refused",
@@ -71,9 +71,9 @@ pub(crate) fn missing(release: &Release) -> Vec<Problem> {
         .collect()
 }
 
-/// The error for images that cannot be had and that pods need.
+/// The error for images that pods need and that are not available.
 pub(crate) fn unavailable(release: &Release) -> Option<Error> {
-    // A contract with packaged programs has chosen what runs, and may leave out a job that only runs on a schedule.
+    // A contract that asks for packaged programs has chosen what runs, and need not cover a CronJob's image.
     let is_left_out = |object: &Value| object["kind"] == "CronJob" && release.system.contract.packaged_programs;
     let started = release.objects.iter().filter(|object| object["spec"]["replicas"] != 0);
     let is_unusable =
@@ -94,22 +94,22 @@ pub(crate) fn unavailable(release: &Release) -> Option<Error> {
     (!lines.is_empty()).then(|| WAYS_OUT.into_iter().fold(Error::harness(lines.join("\n")), Error::hint))
 }
 
-/// A container that does not start, and what is known of it.
+/// A container that does not start, and the evidence about why.
 pub(crate) struct Failing<'a> {
-    /// Its specification.
+    /// The container's spec.
     pub container: &'a Value,
     pub resolved: &'a ResolvedImage,
-    /// Its last log lines, and the message of the kubelet.
+    /// The container's last log lines, and the kubelet's message.
     pub lines: &'a [String],
-    /// The names outside of the cluster that its pod has looked for.
+    /// The external host names that the pod has tried to resolve.
     pub missed_hosts: &'a [String],
-    /// Whether its program keeps exiting by itself, and not by a signal.
+    /// Whether the program keeps exiting by itself, rather than being killed by a signal.
     pub exits: bool,
 }
 
 impl Failing<'_> {
-    /// Why its failure says nothing about the deployment, whose manifests are `objects`.
-    /// A contract that asks for packaged programs is judged with them.
+    /// Why the container's failure says nothing about the deployment, whose manifests are `objects`. If the contract
+    /// asks for packaged programs, their failures do count.
     pub fn why_inconclusive(&self, objects: &[Value]) -> Option<Error> {
         if matches!(self.resolved, ResolvedImage::Packaged { because: None, .. }) {
             return None;
@@ -138,7 +138,8 @@ impl Failing<'_> {
         Some(WAYS_OUT[..2].iter().copied().fold(error, Error::hint))
     }
 
-    /// Whether the `program`, as in `redis-server 7.0.15`, is known to fail as that of the image would.
+    /// Whether the packaged `program`, such as `redis-server 7.0.15`, is known to fail as the image's own program
+    /// would.
     fn fails_in_any_version(&self, program: &str, image: &str) -> bool {
         let is_of_system = |line: &String| has_any(line, &OF_ANY_VERSION);
         program.starts_with(SHELL)
@@ -160,7 +161,7 @@ impl Failing<'_> {
         named.cloned().or_else(|| self.unreachable_address().map(|address| address.to_string()))
     }
 
-    /// An address needs no lookup. Only those outside of the cluster have no route.
+    /// An external IP address that the container failed to reach. A literal address leaves no DNS lookup as evidence.
     fn unreachable_address(&self) -> Option<Ipv4Addr> {
         let line = self.lines.iter().find(|line| line.to_lowercase().contains("network is unreachable"))?;
         let settings = ["env", "command", "args"].map(|field| self.container[field].to_string()).concat();
@@ -170,7 +171,8 @@ impl Failing<'_> {
         addresses.find(|address| !address.is_loopback() && !address.is_unspecified())
     }
 
-    /// Whether it misses a command or a file of the image. What is absent from a volume is absent with every image.
+    /// Whether the container lacks a command or file that the real image would provide. A file that is missing from a
+    /// volume does not count, because it would be missing with every image.
     fn lacks_file(&self) -> bool {
         let is_of_image = |line: &String| {
             let mut paths = absolute_paths(line);
@@ -178,7 +180,7 @@ impl Failing<'_> {
                 return true;
             }
             let reason = exit_reason(self.lines);
-            // An error of several lines may name the file in another one.
+            // A multi-line error may name the file on a different line.
             if paths.is_empty() && reason.contains(line) {
                 paths = reason.iter().flat_map(|other| absolute_paths(other)).collect();
             }
@@ -195,7 +197,7 @@ impl Failing<'_> {
         mounts.any(|mount| Path::new(path).starts_with(mount))
     }
 
-    /// Where its relative paths may begin: its `workingDir`, and what follows `cd` in its command.
+    /// The directories that the container's relative paths may start from: `workingDir`, and any `cd` in its command.
     fn working_directories(&self) -> Vec<&str> {
         let command = list(self.container, "command").chain(list(self.container, "args")).filter_map(Value::as_str);
         let script: Vec<&str> = command.flat_map(words).collect();
@@ -231,13 +233,13 @@ fn is_same_release(program: &str, image: &str) -> bool {
     series(version) == series(tag)
 }
 
-/// Log lines as they follow a message.
+/// Formats log lines for appending to a message.
 pub(crate) fn quoted(lines: &[String]) -> String {
     lines.iter().map(|line| format!("\n  {line}")).collect()
 }
 
-/// Whether a log line says that a command or a file is not there. Other shells end it with `NAME: not found`,
-/// as a client of HTTP may with the status in place of the name.
+/// Whether a log line reports a missing command or file. Shells other than Bash end the line with `NAME: not found`. An
+/// HTTP client may print the same with a status code in place of the name.
 fn reports_absence(line: &str) -> bool {
     let name = line.trim_end().strip_suffix(": not found");
     name.is_some_and(|name| !name.ends_with("404")) || has_any(line, &ABSENT)

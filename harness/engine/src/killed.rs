@@ -1,4 +1,4 @@
-//! Why a container was killed: which of its probes failed, or which memory limit it has.
+//! Explains why a container was killed: which probe failed, or which memory limit was exceeded.
 
 use gauntlet_cluster::{Access, ready};
 use gauntlet_core::{CheckResult, Finding, findings};
@@ -23,16 +23,16 @@ findings! {
     };
 }
 
-/// Why a container of the pod, or the one that is named, was last killed. `None` if it has exited by itself.
+/// Why the named container, or else any container of the pod, was last killed. `None` if it exited by itself.
 pub(crate) async fn why(access: &Access, pod: &Pod, container: Option<&str>) -> Option<Finding> {
     let api: Api<Event> = Api::namespaced(access.client.clone(), &pod.namespace()?);
     let listed = api.list(&ListParams::default().fields(&format!("involvedObject.name={}", pod.name_any()))).await;
-    // The failure is reported anyway, without its probe.
+    // Without Events, the failure is still reported, but does not name the probe.
     let listed = listed.inspect_err(|error| tracing::warn!(%error, "cannot list the events of {}", pod.name_any()));
     cause(pod, container, &listed.map(|list| list.items).unwrap_or_default())
 }
 
-/// Like [`why`], from the pod's events. Without them, only a lack of memory is found.
+/// Like [`why`], given the pod's Events. Without Events, only an OOM kill can be detected.
 pub(crate) fn cause(pod: &Pod, container: Option<&str>, events: &[Event]) -> Option<Finding> {
     let spec = pod.spec.as_ref()?;
     let all = spec.containers.iter().chain(spec.init_containers.iter().flatten());
@@ -77,7 +77,7 @@ fn settings(probe: &Probe) -> String {
     )
 }
 
-/// The finding with the cause of a kill, which also becomes its summary.
+/// Adds the cause of a kill to a finding. The cause also becomes the finding's summary.
 pub(crate) fn with_cause(mut finding: Finding, cause: Option<Finding>) -> Finding {
     let Some(cause) = cause else { return finding };
     finding.message = format!("{}\n{cause}", finding.message);

@@ -40,7 +40,8 @@ fn collect(directory: &Path, within: &str, files: &mut BTreeMap<String, String>)
                 collect(&path, &format!("{relative}/"), files)?;
             }
         } else if kind.is_symlink() && !gauntlet_confinement::resolve(&path).is_ok_and(|target| target.is_file()) {
-            // A link to a directory, to nothing or out of the repository: the rendered manifests have what matters.
+            // A symlink to a directory, a dangling one, or one that leaves the repository is not followed. The digest
+            // of the rendered manifests covers whatever it contributes.
             let target = std::fs::read_link(&path).with_context(|| format!("cannot read {}", path.display()))?;
             files.insert(relative, digest::hash_bytes(target.to_string_lossy().as_bytes()));
         } else if path.is_file() {

@@ -25,7 +25,7 @@ pub struct Options {
     /// Validates objects without a cluster.
     pub validator: Arc<dyn Validator>,
     pub scenarios: Vec<Planned>,
-    /// All scenarios, also those that are not selected: reports name the ones that a promise lacks.
+    /// All scenarios, including unselected ones, so that reports can say which scenarios of a promise did not run.
     pub known_scenarios: Vec<&'static dyn Scenario>,
     pub confirm_stores: ConfirmStores,
     pub explain: Explain,
@@ -37,14 +37,14 @@ pub struct Options {
     pub workers: Option<u8>,
     /// Which clusters are retained after the run.
     pub keep: Keep,
-    /// After the first failure, the scenarios that run are broken off, and the others are skipped.
+    /// After the first failure, abort the running scenarios and skip the rest.
     pub fail_fast: bool,
     pub timeout: Timeout,
     /// Smoke test: scenarios run only their most important part.
     pub is_smoke_test: bool,
     /// Exit successfully even if every scenario was skipped.
     pub allow_empty: bool,
-    /// Scenarios with exactly these names are inconclusive where others are skipped.
+    /// The full names of scenarios that must run. They are inconclusive where they would otherwise be skipped.
     pub required: Vec<String>,
     pub directory: Directory,
     /// Removes secrets from all output.
@@ -64,7 +64,7 @@ pub struct Options {
 pub struct Schedule {
     /// The number of clusters that run concurrently.
     pub parallel: usize,
-    /// Whether fewer run while this machine has no room for them.
+    /// Whether to run fewer clusters while this machine lacks the capacity.
     pub adapts: bool,
     /// Groups of scenarios, by name, that run before the others.
     pub first: Vec<BTreeSet<String>>,

@@ -39,7 +39,7 @@ struct EntryPoint {
     address: Option<String>,
     /// The TLS Secrets for the host. Without any, the controller uses its default certificate.
     secrets: BTreeSet<Secret>,
-    /// Why the controller does not serve it.
+    /// Why the controller does not serve the host.
     denied: Option<String>,
 }
 
@@ -52,7 +52,7 @@ struct Entrances {
 }
 
 impl ScenarioContext {
-    /// Resolves the addresses of Ingress and Gateway hosts. Sets aside the endpoints that no controller serves.
+    /// Resolves the addresses of Ingress and Gateway hosts. Endpoints that no controller serves get no requests.
     ///
     /// # Errors
     /// An API request fails.
@@ -134,8 +134,8 @@ fn with_kind(object: &DynamicObject, kind: &str) -> Value {
 }
 
 impl Entrances {
-    /// The ways to reach a host through Ingresses and routes. Gateway listeners count only if none matches: their
-    /// certificates do not apply to a host that an Ingress serves.
+    /// The entry points for a host, from Ingresses and routes. Gateway listeners count only if no Ingress or route
+    /// matches, because their certificates do not apply to a host that an Ingress serves.
     fn ways(&self, host: &str) -> Vec<EntryPoint> {
         let by_ingresses = self.ingresses.iter().filter_map(|ingress| ingress::entry_point(host, ingress));
         let by_routes = gateway::by_routes(host, &self.gateways, &self.routes);
@@ -144,8 +144,8 @@ impl Entrances {
     }
 }
 
-/// Picks the first served way that has an address, and accepts the certificates of all served ways with that address.
-/// Without any Ingress or Gateway, falls back to DNS. `None` if no controller has published an address.
+/// Picks the first served entry point that has an address, and accepts the certificates of all served entry points with
+/// that address. Without any Ingress or Gateway, falls back to DNS. `None` if no controller has published an address.
 fn choose(ways: &[EntryPoint]) -> Option<EntryPoint> {
     if ways.is_empty() {
         return Some(EntryPoint::default());

@@ -24,12 +24,13 @@ const SHOWS_WITHIN: Duration = Duration::from_secs(60);
 
 const PACE: Pace = Pace::Every(Duration::from_millis(200));
 
-/// A hook gets this field only once it has succeeded: a Job that has failed and is gone would count as complete.
+/// This field is set on a hook only after it has succeeded. Otherwise a Job that failed and was deleted would count as
+/// complete.
 const TIME_TO_LIVE: &str = "ttlSecondsAfterFinished";
 
 pub(crate) struct PhaseRun<'a> {
     pub phase: &'a Phase,
-    /// The charts that Helm installs or upgrades in it.
+    /// The charts that Helm installs or upgrades in this phase.
     pub charts: Vec<&'a Package>,
     pub start: Start<'a>,
     pub run: &'a str,
@@ -37,7 +38,7 @@ pub(crate) struct PhaseRun<'a> {
 }
 
 impl<'a> PhaseRun<'a> {
-    /// One for each phase of a release. A chart belongs to the first that has one of its objects.
+    /// Creates one value for each phase of a release. A chart belongs to the first phase that has one of its objects.
     pub fn from_phases(
         phases: &'a [Phase],
         release: &'a Release,
@@ -68,7 +69,7 @@ impl<'a> PhaseRun<'a> {
         Ok(objects)
     }
 
-    /// Deletes those of these objects that cannot be updated, where their application says so.
+    /// Deletes the objects that cannot be updated in place, if their Flux or Argo CD application forces replacement.
     pub async fn make_way(&self, objects: &[Value]) -> Result<(), Error> {
         let forced = Vec::from_iter(
             objects.iter().filter(|object| updates::is_forced(object, &self.start.system.inputs)).cloned(),
@@ -83,7 +84,7 @@ impl<'a> PhaseRun<'a> {
         .await
     }
 
-    /// Waits for what the next phase needs, and deletes the hooks of the syncs that have thereby ended.
+    /// Waits for what the next phase needs, then deletes the hooks of the Argo CD syncs that end with this phase.
     pub async fn finish(&self, release: &Release) -> Result<(), StartupFailure> {
         let awaited = self.awaited(release);
         if !awaited.is_empty() {
@@ -99,7 +100,7 @@ impl<'a> PhaseRun<'a> {
         Ok(self.delete(self.phase.deleted.iter().collect()).await?)
     }
 
-    /// The workloads that the next phase needs. Those of a chart are the ones that Helm has rendered on the cluster.
+    /// The workloads that the next phase needs. For a chart, these are the workloads that Helm rendered on the cluster.
     pub fn awaited(&self, release: &Release) -> Vec<WorkloadRef> {
         let Phase { is_awaited: true, objects: awaited, ending, hooks, .. } = self.phase else { return vec![] };
         let charts: BTreeSet<&str> = awaited.iter().filter_map(|object| release.chart_of(object)).collect();
@@ -117,7 +118,7 @@ impl<'a> PhaseRun<'a> {
         Vec::from_iter(BTreeSet::from_iter(long_running.chain(workloads(hooks))))
     }
 
-    /// Waits until the view no longer shows the awaited workloads as they were before they were applied.
+    /// Waits until the watch cache has caught up with the applied versions of the awaited workloads.
     async fn await_view(&self) -> Result<(), Error> {
         let is_shown = |object: &&Value| {
             ["Deployment", "StatefulSet", "DaemonSet", "Job"].iter().any(|kind| object["kind"] == *kind)
@@ -133,7 +134,7 @@ impl<'a> PhaseRun<'a> {
         shown.map_err(|late| Error::harness(late.to_string()))
     }
 
-    /// Deletes those of these objects that this run has created.
+    /// Deletes the given objects, but only if this run created them.
     async fn delete(&self, objects: Vec<&Value>) -> Result<(), Error> {
         if objects.is_empty() {
             return Ok(());
@@ -146,7 +147,7 @@ impl<'a> PhaseRun<'a> {
         removal::delete(self.start, &own, self.progress).await
     }
 
-    /// Those of these objects that exist, each with its metadata on the cluster.
+    /// The given objects that exist, each with its metadata on the cluster.
     async fn live(&self, objects: &[&Value]) -> Result<Vec<(Value, ObjectMeta)>, Error> {
         let access = self.start.cluster.access();
         let kinds = access.kinds().await.with_context(|| "cannot discover the API's kinds")?;

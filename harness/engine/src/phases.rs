@@ -1,5 +1,6 @@
-//! The order in which a deployment is applied. An input begins when those that it follows are up, and then advances on
-//! its own, in phases: the waves of Argo CD, and custom resources after the webhooks in front of them.
+//! The order in which a deployment is applied. An input (a path or an application) begins when the inputs that it
+//! depends on are up. It then advances independently, in phases: one for each Argo CD sync wave, with custom resources
+//! applied after the webhooks that admit them.
 
 use futures::TryStreamExt;
 use futures::future::BoxFuture;
@@ -10,22 +11,22 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio_util::sync::CancellationToken;
 
-/// Kinds that put a Service in the way of the API's requests.
+/// Kinds that make the API server call a Service before it accepts a request.
 const INTERCEPTING: [&str; 2] = ["MutatingWebhookConfiguration", "ValidatingWebhookConfiguration"];
 
-/// Whose rules of order apply to an input.
+/// The tool whose ordering rules apply to an input.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Rules {
-    /// Those of kubectl and Helm.
+    /// The rules of kubectl and Helm.
     Plain,
-    /// What follows it also waits for the end of its Jobs.
+    /// As `Plain`, but later inputs also wait for this input's Jobs to complete.
     Flux,
-    /// So does each of its waves, and it has hooks.
+    /// As `Flux`, but each sync wave also waits for the Jobs of the previous wave, and hooks are run.
     ArgoCd,
 }
 
 impl Rules {
-    /// For objects that no Flux or Argo CD object declares, by their annotations.
+    /// Infers the rules from annotations, for manifests that no Flux or Argo CD object declares.
     pub fn from_manifests(manifests: &[Manifest], is_chart: bool) -> Self {
         if !is_chart && manifests.iter().any(|manifest| sync::is_annotated(&manifest.object)) {
             Self::ArgoCd
@@ -35,7 +36,7 @@ impl Rules {
     }
 }
 
-/// A path of the command line, or an application.
+/// One source of manifests: a path on the command line, or a Flux or Argo CD application.
 pub struct Input {
     objects: BTreeSet<[String; 3]>,
     rules: Rules,
@@ -54,7 +55,7 @@ impl Input {
         }
     }
 
-    /// With the object of Flux or Argo CD that declares it.
+    /// Sets the Flux or Argo CD object that declares this input.
     #[must_use]
     pub fn declared_by(self, declaration: Option<Value>) -> Self {
         Self { declaration, ..self }
@@ -67,7 +68,7 @@ fn id(object: &Value) -> [String; 3] {
         .map(|field| field.as_str().unwrap_or("default").to_owned())
 }
 
-/// The first input that has an object. None has what Gauntlet adds.
+/// The index of the first input that contains the object. `None` for objects that Gauntlet adds.
 pub(crate) fn input_of(object: &Value, inputs: &[Input]) -> Option<usize> {
     let id = id(object);
     inputs.iter().position(|input| input.objects.contains(&id))
@@ -81,16 +82,16 @@ pub(crate) fn is_synced(object: &Value, inputs: &[Input]) -> bool {
 /// Objects that are applied together, and what happens before the next phase.
 #[derive(Default)]
 pub(crate) struct Phase {
-    /// The indices of the earlier phases that have ended before it begins.
+    /// The indices of the earlier phases that must end before this one begins.
     after: Vec<usize>,
     pub objects: Vec<Value>,
-    /// Those of them that are hooks of Argo CD.
+    /// The objects of this phase that are Argo CD hooks.
     pub hooks: Vec<Value>,
-    /// Whether it ends only when its workloads are up.
+    /// Whether the phase ends only when its workloads are up.
     pub is_awaited: bool,
-    /// The Jobs and Pods that must then have succeeded.
+    /// The Jobs and Pods that must succeed before the phase ends.
     pub ending: Vec<Value>,
-    /// The hooks that are deleted after that.
+    /// The hooks that are deleted when the phase ends.
     pub deleted: Vec<Value>,
 }
 
@@ -110,7 +111,7 @@ impl Phase {
     }
 }
 
-/// The objects in phases. The first has the namespaces and what is in no input.
+/// Splits the objects into phases. The first phase has the namespaces and the objects that belong to no input.
 pub(crate) fn split(objects: &[Value], inputs: &[Input]) -> Vec<Phase> {
     let manifests = Manifest::rendered(objects);
     let resources = custom::active(&manifests, true);
@@ -144,7 +145,7 @@ pub(crate) fn split(objects: &[Value], inputs: &[Input]) -> Vec<Phase> {
     phases
 }
 
-/// Does the `work` of each phase as soon as those that it follows have ended.
+/// Runs `work` for each phase as soon as the phases that it depends on have ended.
 ///
 /// # Errors
 /// The first error, and the phases that had not begun by then.
@@ -184,7 +185,7 @@ fn groups(own: &[&Manifest], rules: Rules, resources: &[&Manifest]) -> Vec<Vec<V
     if groups.is_empty() { vec![vec![]] } else { groups.into_values().collect() }
 }
 
-/// Argo CD moves a definition up to the first of its custom resources.
+/// The steps in which an object is applied. Argo CD applies a CRD no later than the first of its custom resources.
 fn steps(manifest: &Manifest, all: &[&Manifest]) -> BTreeSet<Step> {
     let own = sync::steps(&manifest.object);
     if manifest.kind() != "CustomResourceDefinition" {
@@ -213,7 +214,7 @@ mod tests {
         job
     }
 
-    /// Each phase as those that it follows, its objects, `!` if they are awaited, and the hooks that it deletes.
+    /// Describes each phase: its dependencies, its objects, `!` if they are awaited, and the hooks that it deletes.
     fn outline(given: &[(&[Value], &[usize])], rules: Rules) -> Vec<String> {
         let inputs =
             given.iter().map(|(objects, after)| Input::new(&Manifest::rendered(objects), rules, after.to_vec()));

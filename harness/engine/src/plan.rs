@@ -47,10 +47,10 @@ impl Planned {
         }
     }
 
-    /// Whether it has something to judge on the system.
+    /// Checks whether the scenario has something to test on the system.
     ///
     /// # Errors
-    /// The reason why it does not, with which it is skipped.
+    /// The reason why the scenario is skipped.
     pub fn applies(&self, system: &System) -> Result<(), Finding> {
         if self.starts_from_previous_release() && system.previous.is_none() {
             return Err(NoPreviousRelease.into());
@@ -58,8 +58,8 @@ impl Planned {
         system.overlay_contract().map_or(Ok(()), |deployment| applies(self.scenario, deployment))
     }
 
-    /// How long it usually takes on the system, with the start of a cluster if it needs its own.
-    /// `None` if it does not apply.
+    /// How long the scenario usually takes on the system, including the start of a cluster if it needs its own. `None`
+    /// if the scenario does not apply.
     pub fn expected(&self, system: &System) -> Option<Duration> {
         self.applies(system).ok()?;
         let info = self.scenario.info();
@@ -69,7 +69,7 @@ impl Planned {
         Some(info.expected.0 * u32::try_from(subjects).unwrap_or(1) + start)
     }
 
-    /// The cluster that it needs for the system.
+    /// The cluster that the scenario needs for the system.
     pub fn cluster(&self, system: &System) -> ClusterNeed {
         let has_previous = system.previous.is_some();
         system
@@ -77,7 +77,7 @@ impl Planned {
             .map_or(self.scenario.info().cluster, |deployment| self.scenario.cluster(deployment, has_previous))
     }
 
-    /// Whether it always deploys the release that `--from` names first.
+    /// Whether the scenario always begins by deploying the release that `--from` names.
     pub fn starts_from_previous_release(&self) -> bool {
         self.scenario.info().cluster == ClusterNeed::PreviousRelease
     }
@@ -99,7 +99,7 @@ pub(crate) fn name_of(scenario: &str, kubernetes: Option<Kubernetes>, repetition
     if repetition == 1 { name } else { format!("{name}#{repetition}") }
 }
 
-/// The whole plan for each of several versions in turn. Unchanged for one version.
+/// Repeats the whole plan for each version of Kubernetes. With a single version, the plan is unchanged.
 pub fn on_each(planned: Vec<Planned>, versions: &[Kubernetes]) -> Vec<Planned> {
     let on = |version: &Kubernetes| {
         planned.iter().map(|planned| Planned { kubernetes: Some(*version), ..*planned }).collect::<Vec<_>>()
@@ -128,10 +128,10 @@ pub fn plan(all: &[&'static dyn Scenario], selection: &Selection, repeat: u32) -
         .collect())
 }
 
-/// Whether a scenario has something to judge on the deployment, or may have once its stores have answered.
+/// Checks whether a scenario has something to test on the deployment, or may have once its stores are confirmed.
 ///
 /// # Errors
-/// The reason why it does not, with which the scenario is skipped.
+/// The reason why the scenario is skipped.
 pub fn applies(scenario: &dyn Scenario, deployment: OverlayContract<'_>) -> Result<(), Finding> {
     if !deployment.contract.is_written() && scenario.info().needs_contract {
         return Err(NoContract.into());
@@ -171,7 +171,7 @@ pub fn on_cluster(planned: &[Planned], system: &System, objects: &[Value]) -> Ve
     without_repeats(planned).into_iter().map(|planned| planned.scenario).filter(needs_cluster).collect()
 }
 
-/// Whether the system is deployed before the scenario checks its manifests.
+/// Whether Helm must install the system's charts before the scenario checks the manifests.
 pub(crate) fn awaits_helm(scenario: &dyn Scenario, system: &System) -> bool {
     scenario.checks_installed_charts() && !system.charts().is_empty()
 }

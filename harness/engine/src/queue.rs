@@ -1,27 +1,28 @@
-//! Which scenario a worker runs next. Pure.
+//! Which scenario a worker runs next. Does no I/O.
 //!
-//! Earlier failures and the smoke tests come first. A worker then goes on in the order of the plan, in which no
-//! scenario needs another cluster because of the ones before, and returns to those that it has passed over.
+//! Scenarios that failed earlier and smoke tests come first. A worker then follows the order of the plan, which is
+//! chosen so that no scenario needs a new cluster because of its predecessors. Last, the worker returns to the
+//! scenarios that it passed over.
 
 use std::time::Duration;
 
 /// A scenario that has not begun.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Queued {
-    /// Its index in the plan.
+    /// The scenario's index in the plan.
     pub position: usize,
     pub repetition: u32,
     /// As in [`Planned`](crate::plan::Planned).
     pub trial: Option<u32>,
-    /// Lower ones are more likely to fail.
+    /// Scenarios with a lower rank are more likely to fail.
     pub rank: usize,
     pub expected: Duration,
-    /// No scenario can follow it on its cluster.
+    /// Whether no other scenario can use the cluster after this one.
     pub is_last: bool,
 }
 
-/// Removes the next scenario for a worker whose cluster was last disturbed by the one at `position`. If the rest can be
-/// spread over this many `workers`, one that would otherwise end after all others goes first.
+/// Removes and returns the next scenario for a worker whose cluster was last disturbed by the scenario at `position`.
+/// If the rest can be spread over this many `workers`, a long scenario that would otherwise finish last goes first.
 pub(crate) fn take(queue: &mut Vec<Queued>, position: Option<usize>, workers: u32) -> Option<Queued> {
     let all: Duration = queue.iter().map(|queued| queued.expected).sum();
     let longest = (0..queue.len()).rev().max_by_key(|at| queue[*at].expected);

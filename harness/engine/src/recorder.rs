@@ -23,7 +23,7 @@ use tokio::task::JoinSet;
 /// The maximum number of terminating pods whose logs are fetched concurrently.
 const AT_ONCE: usize = 4;
 
-/// Records until it is stopped.
+/// Records pod changes and Events until it is stopped.
 #[must_use = "nothing is recorded once it is dropped"]
 pub(crate) struct Recorder {
     tasks: JoinSet<()>,
@@ -51,7 +51,7 @@ impl Recorder {
         Self { tasks }
     }
 
-    /// Returns when nothing is being written any more.
+    /// Stops recording, and waits until pending writes have finished.
     pub async fn stop(mut self) {
         self.tasks.shutdown().await;
     }

@@ -42,9 +42,9 @@ pub(crate) struct Created {
     pub objects: Vec<Value>,
     /// The custom resources for which nothing was created.
     pub unserved: Vec<UnservedResource>,
-    /// Those whose status says that they are not done.
+    /// The custom resources whose status reports work in progress.
     pub unfinished: Vec<String>,
-    /// Those for which nothing is expected.
+    /// The custom resources that only hold settings, so that no controller is expected to create anything for them.
     pub settings: Vec<String>,
 }
 
@@ -52,21 +52,21 @@ pub(crate) struct Created {
 #[derive(Clone)]
 pub struct Release {
     pub(crate) system: System,
-    /// Adapted to the provider's clusters.
+    /// The objects, adapted to the provider's clusters.
     pub objects: Vec<Value>,
-    /// As the user has given them, without Gauntlet's changes. Those of an installed chart are what Helm has rendered.
+    /// The objects as the user gave them, without Gauntlet's changes. For an installed chart, what Helm rendered.
     pub(crate) given: Arc<[Value]>,
     /// All workloads, including those that the manifests do not create directly.
     pub workloads: Arc<[WorkloadRef]>,
-    /// Its Services, as clients reach them.
+    /// The Services, as clients reach them.
     pub endpoints: Arc<[Endpoint]>,
     /// Ports on which stubs answer and the real programs may not.
     pub(crate) undeclared_ports: Arc<[UndeclaredPort]>,
     /// The objects, and on a cluster also those that operators have created.
     pub(crate) deployed: Arc<[Value]>,
-    /// Without what is [transient](custom::is_transient).
+    /// What controllers have created, except [transient](custom::is_transient) objects.
     pub(crate) created: Arc<Created>,
-    /// Finds what controllers create later; `None` if it has none, or is on no cluster.
+    /// Finds objects that controllers create later; `None` if the release has no controllers or is not on a cluster.
     pub(crate) search: Option<Arc<Search>>,
     /// For the name of each object that Helm creates, its release as `namespace/name`.
     pub(crate) of_charts: BTreeMap<String, String>,
@@ -79,7 +79,7 @@ impl Release {
         let mut of_charts = BTreeMap::new();
         for chart in system.charts() {
             of_charts.extend(chart.objects.iter().map(|object| (name_of(object), release_id(chart))));
-            // Helm waits for these itself.
+            // Helm waits for its transient hooks itself.
             workloads.retain(|workload| {
                 !chart.objects.iter().any(|object| hooks::is_transient(object) && is(object, workload))
             });
@@ -87,7 +87,7 @@ impl Release {
         for hook in
             objects.iter().filter(|object| sync::is_transient(object) && phases::is_synced(object, &system.inputs))
         {
-            // Its phase waits for it.
+            // The hook's phase waits for the hook.
             workloads.retain(|workload| !is(hook, workload));
         }
         let endpoints = endpoints(&system, &objects);
@@ -108,8 +108,8 @@ impl Release {
         }
     }
 
-    /// The release on a cluster on which operators have created more. What is [transient](custom::is_transient) is no
-    /// workload.
+    /// A copy of the release with the objects that operators created on a cluster. [Transient](custom::is_transient)
+    /// objects do not become workloads.
     pub(crate) fn with_created(&self, mut created: Created) -> Self {
         created.objects.retain(|object| !custom::is_transient(object));
         let further = workloads(&created.objects).into_iter().filter(|workload| !self.workloads.contains(workload));
@@ -119,13 +119,13 @@ impl Release {
         Self { workloads, endpoints, deployed, created: Arc::new(created), ..self.clone() }
     }
 
-    /// The namespaces of its system, and those in which controllers have created workloads.
+    /// The system's namespaces, and the namespaces in which controllers have created workloads.
     pub(crate) fn namespaces(&self) -> BTreeSet<String> {
         let of_workloads = self.workloads.iter().map(|workload| workload.namespace.clone());
         diagnostics::namespaces(&self.system).into_iter().chain(of_workloads).collect()
     }
 
-    /// The release after its rollout over the `previous` one. What operators have created for that stays.
+    /// This release after its rollout over `previous`. The objects that operators created for `previous` are kept.
     pub(crate) fn over(&self, previous: &Self) -> Self {
         let applied: Vec<String> = self.objects.iter().chain(&previous.objects).map(name_of).collect();
         let objects = previous.deployed.iter().filter(|object| !applied.contains(&name_of(object))).cloned().collect();
@@ -164,7 +164,7 @@ impl Release {
         self.system.charts()
     }
 
-    /// The release of Helm that has an object, as `namespace/name`; `None` if Gauntlet applies it.
+    /// The Helm release that contains an object, as `namespace/name`; `None` if Gauntlet applies the object itself.
     pub(crate) fn chart_of(&self, object: &Value) -> Option<&str> {
         self.of_charts.get(&name_of(object)).map(String::as_str)
     }
@@ -193,7 +193,7 @@ impl Release {
     }
 }
 
-/// A release while its phases are applied side by side.
+/// A release that concurrent phases update while they are applied.
 pub(crate) struct InProgress(Mutex<Release>);
 
 impl InProgress {
@@ -212,8 +212,8 @@ impl InProgress {
     }
 }
 
-/// The `given` objects with what Helm has `rendered` for a chart on a cluster, in place of the `planned` objects of
-/// `helm template`. What a later input has replaced, or what was taken out of the given ones, stays that way.
+/// Replaces the `planned` objects from `helm template` in `given` with what Helm `rendered` on a cluster. Objects that
+/// a later input replaced stay replaced, and objects that were removed from `given` stay removed.
 fn as_installed(given: &[Value], planned: &[Value], mut rendered: Vec<Value>) -> Vec<Value> {
     let (own, others): (Vec<Value>, Vec<Value>) = given.iter().cloned().partition(|object| planned.contains(object));
     let names = |objects: &[Value]| objects.iter().map(name_of).collect::<BTreeSet<String>>();
@@ -237,15 +237,15 @@ fn is(object: &Value, workload: &WorkloadRef) -> bool {
         && metadata["namespace"].as_str().unwrap_or("default") == workload.namespace
 }
 
-/// What Helm has rendered for a chart of the system, with the changes that the system's objects have got: without
-/// what was left out, with the objects that a later input replaces, and [`adapted`].
+/// Applies the system's changes to what Helm rendered for a chart: drops the objects that were left out, substitutes
+/// those that a later input replaces, and passes the result through [`adapted`].
 pub(crate) fn post_rendered(
     provider: &dyn Provider,
     mut objects: Vec<Value>,
     chart: &Package,
     system: &System,
 ) -> Vec<Value> {
-    // Objects of Flux and Argo CD were taken out when they were followed.
+    // Flux and Argo CD objects were removed when Gauntlet resolved them to manifests.
     let has = |all: &[Value], object: &Value| all.iter().any(|other| name_of(other) == name_of(object));
     objects
         .retain(|object| !has(&chart.objects, object) || system.given.as_ref().is_none_or(|given| has(given, object)));
@@ -263,7 +263,8 @@ pub(crate) fn post_rendered(
     adapted(provider, objects.into_iter().filter(|object| !is_left_out(object)).map(replaced).collect(), system)
 }
 
-/// The Services of these objects as the contract has them asked, and the routes through their own ingress controller.
+/// The endpoints that clients call: the Services of these objects, configured as the contract says, and the routes
+/// through the deployment's own ingress controller.
 fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
     let objectives = system.overlay_contract().into_iter().flat_map(|deployment| deployment.endpoints());
     let mut endpoints = objective::with_request_settings(endpoint::endpoints(objects), objectives);
@@ -294,7 +295,7 @@ pub(crate) fn with_pods(endpoints: &[Endpoint], snapshot: &Snapshot) -> Arc<[End
     endpoints.iter().filter(|endpoint| !lacks_role(endpoint, snapshot)).cloned().collect()
 }
 
-/// These workloads, of which all Jobs but the `awaited` ones count as up while they run.
+/// A copy of the workloads in which every Job except the `awaited` ones counts as up while it runs.
 fn awaiting_only(awaited: &[&str], workloads: &[WorkloadRef]) -> Arc<[WorkloadRef]> {
     let changed = |workload: &WorkloadRef| {
         if awaited.contains(&workload.name.as_str()) { workload.clone() } else { workload.without_end() }
@@ -312,7 +313,7 @@ pub(crate) fn adapted(provider: &dyn Provider, objects: Vec<Value>, system: &Sys
     }
 }
 
-/// The Services that two releases have under the same address; labels are those that pods of both have.
+/// The Services that have the same address in both releases. Each keeps only the labels that both releases' pods have.
 pub(crate) fn kept(before: &[Endpoint], after: &[Endpoint]) -> Arc<[Endpoint]> {
     let kept = before.iter().filter_map(|old| {
         let new = after.iter().find(|new| (&new.namespace, &new.url) == (&old.namespace, &old.url))?;

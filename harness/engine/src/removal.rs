@@ -41,7 +41,7 @@ pub async fn delete(start: Start<'_>, objects: &[Value], progress: &dyn Progress
         for (object, api) in &found {
             let workload = workload(object);
             let live = api.get_opt(&workload.name).await.with_context(|| format!("cannot get {}", name_of(object)))?;
-            // The steady state is read from the view, which must not show the old one as complete.
+            // The steady state is read from the watch cache, which must not still show the old Job as complete.
             if live.is_some() || (workload.kind == "Job" && workload.exists(&snapshot)) {
                 return Err(Error::harness(format!("{} still exists", name_of(object))));
             }
@@ -68,7 +68,7 @@ fn pods(workloads: &[Value], snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     workloads.iter().flat_map(|object| Vec::from_iter(workload(object).pods(snapshot).cloned())).collect()
 }
 
-/// No client uses them, so only pods with PVCs get their whole grace period.
+/// Deletes pods quickly. No client is using them, so only pods with PVCs get their full grace period.
 async fn delete_pods(access: &Access, pods: &[Arc<Pod>]) -> Result<(), Error> {
     for pod in pods {
         let volumes = pod.spec.as_ref().and_then(|spec| spec.volumes.as_deref()).unwrap_or_default();

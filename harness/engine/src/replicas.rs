@@ -1,4 +1,4 @@
-//! Whether a cluster still has the room that it had when the system was deployed.
+//! Detects workloads that have scaled up since the deployment, and so may have used up a ResourceQuota.
 //!
 //! An autoscaler keeps the pods that it added under one scenario's load for minutes. They use up a ResourceQuota,
 //! so that the next scenario could not replace pods, and its result would depend on the order of scenarios.
@@ -22,7 +22,7 @@ impl Replicas {
         )
     }
 
-    /// The name of a workload that wants more replicas now.
+    /// The name of a workload that now wants more replicas than were recorded.
     pub fn scaled_up(&self, snapshot: &Snapshot) -> Option<&str> {
         let has_grown =
             |(workload, before): &&(WorkloadRef, i32)| workload.counts(snapshot).is_some_and(|(_, now)| now > *before);

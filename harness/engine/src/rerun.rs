@@ -24,7 +24,7 @@ const ADDED: [&str; 8] = [
 pub struct RerunCommand {
     /// The part common to all scenarios: `gauntlet run shop …`, without a seed.
     pub command: String,
-    /// The option that names the previous release, after a space; or nothing.
+    /// The option that names the previous release, with a leading space. Empty if there is none.
     pub previous: String,
     /// The options that select scenarios and repetitions.
     pub selection: String,
@@ -52,7 +52,7 @@ impl RerunCommand {
         format!("{} --seed {seed} --schedule {}", self.command, shlex::try_quote(&file).unwrap_or_default())
     }
 
-    /// Repeats one scenario as it was in its repetition, by itself. `placement` is the one that it had.
+    /// The command that repeats one repetition of one scenario. `placement` is the pod placement of the original run.
     pub fn scenario(&self, planned: &Planned, seed: Seed, placement: Option<&str>) -> String {
         if self.search.is_some() {
             return self.run(seed);

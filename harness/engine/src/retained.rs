@@ -12,7 +12,7 @@ pub enum Keep {
     /// Clusters on which a scenario did not pass.
     Failed,
     Always,
-    /// One cluster, which the next such run of the deployment takes over.
+    /// One cluster, which the next `--reuse` run of the same deployment takes over.
     Reuse,
 }
 

@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 /// Time for controllers and the scheduler to free capacity before a pod counts as stuck.
 const STUCK_AFTER: Duration = Duration::from_secs(30);
 
-/// A pod counts as stuck if two looks, this far apart, find its volume in use by a ready pod on another node.
+/// A pod counts as stuck if two polls, this far apart, find its volume in use by a ready pod on another node.
 const VOLUMES_READ_EVERY: Duration = Duration::from_secs(10);
 
 impl InspectionContext {

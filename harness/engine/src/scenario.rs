@@ -17,60 +17,62 @@ use std::collections::BTreeSet;
 pub trait Scenario: Send + Sync {
     fn info(&self) -> Info;
 
-    /// One plan for each subject that the deployment has for this scenario. They run one after the other.
+    /// Returns one plan for each subject that the scenario tests in the deployment, such as each store. The plans run
+    /// one after the other.
     ///
     /// # Errors
-    /// The reason why it has none, with which the scenario is skipped.
+    /// The reason why there is no subject. The scenario is skipped with this reason.
     fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding>;
 
-    /// Whether the running servers may turn out to be a subject that the manifests do not show. It then gets a cluster
-    /// even without a plan, and is planned again with the confirmed stores.
+    /// Whether the running servers may reveal a subject that the manifests do not show. If so, the scenario gets a
+    /// cluster even without a plan, and is planned again with the confirmed stores.
     fn awaits_answers(&self, _deployment: OverlayContract<'_>) -> bool {
         false
     }
 
-    /// Set if it runs again and again, with another plan each time.
+    /// Returns `Some` if the scenario runs repeatedly with a different plan each time, as a search does.
     fn trials(&self) -> Option<&dyn Trials> {
         None
     }
 
-    /// The section of the contract that it owns.
+    /// The section of the contract that configures this scenario.
     fn section(&self) -> Option<Section> {
         None
     }
 
-    /// The capabilities that some of its plans use on this deployment, beyond those without which it is skipped.
+    /// Optional capabilities that some plans use on this deployment. The scenario is not skipped if they are missing.
     fn further_needs(&self, _deployment: OverlayContract<'_>) -> Vec<Capability> {
         vec![]
     }
 
-    /// The cluster that it needs for this deployment, given whether the run has a previous release.
+    /// The cluster that the scenario needs for this deployment, given whether the run has a previous release.
     fn cluster(&self, _deployment: OverlayContract<'_>, _has_previous: bool) -> ClusterNeed {
         self.info().cluster
     }
 
-    /// Whether [`Self::cluster`] can ask for the previous release, so that `--from` concerns it.
+    /// Whether [`Self::cluster`] can ask for the previous release, so that `--from` affects the scenario.
     fn may_upgrade(&self) -> bool {
         self.info().cluster == ClusterNeed::PreviousRelease
     }
 
-    /// What the healed faults of earlier scenarios may have left that would decide its result, such as the roles of
-    /// members. The system is then deployed again. Nothing that is recorded in the context counts.
+    /// Describes state left by earlier, healed faults that would affect this scenario's result, such as changed roles
+    /// of store members. If there is any, the system is deployed again. Results recorded in the context are discarded.
     fn leftover<'a>(&'a self, _ctx: &'a ScenarioContext) -> BoxFuture<'a, Option<String>> {
         Box::pin(async { None })
     }
 
-    /// Whether it expects pods to move to another worker node. It is skipped on a cluster with only one.
+    /// Whether the scenario expects pods to move to another worker node. If so, it is skipped on a cluster with one
+    /// worker.
     fn needs_second_node(&self, _deployment: OverlayContract<'_>) -> bool {
         false
     }
 
-    /// The programs that it runs beside the system. A run installs only those of its scenarios.
+    /// The programs that the scenario runs alongside the system. A run installs only the tools of its scenarios.
     fn tools(&self) -> &'static [Tool] {
         &[]
     }
 
-    /// Whether [`Self::check_manifests`] needs the answers of an API server, which is then started for it.
+    /// Whether [`Self::check_manifests`] needs an API server. If so, the engine starts one.
     fn asks_api_server(&self, _deployment: OverlayContract<'_>, _objects: &[Value]) -> bool {
         false
     }
@@ -97,11 +99,12 @@ pub type ConfirmStores = fn(&InspectionContext) -> BoxFuture<'_, Result<Confirme
 
 type Work<'a> = Box<dyn FnOnce(&'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>> + Send + 'a>;
 
-/// What a scenario will do to one subject, and which promises that judges.
+/// What a scenario will do to one subject, and which promises it checks by doing so.
 pub struct Plan<'a> {
     /// `None` stands for the whole deployment.
     pub subject: Option<Subject>,
-    /// Reports count a promise as passed only once every scenario that plans to judge it has.
+    /// The promises that the plan checks. A promise passes only once every scenario that plans to check it has passed
+    /// it.
     pub promises: BTreeSet<String>,
     pub(crate) work: Result<Work<'a>, Finding>,
     pub(crate) is_untestable: bool,
@@ -109,8 +112,8 @@ pub struct Plan<'a> {
 
 impl<'a> Plan<'a> {
     /// A plan that runs `work`, which records its observations in the context. The system starts in its steady state,
-    /// and the engine heals faults that are still open at the end. An error means that nothing could be judged:
-    /// a failed promise is a result.
+    /// and the engine heals faults that are still active at the end. `work` returns an error only if it could not test
+    /// the subject; a failed check is recorded as a result.
     pub fn new<F>(work: impl FnOnce(&'a ScenarioContext) -> F + Send + 'a) -> Self
     where
         F: Future<Output = Result<(), Error>> + Send + 'a,
@@ -131,12 +134,13 @@ impl<'a> Plan<'a> {
         Self::new(|ctx| work(ctx))
     }
 
-    /// A subject that has what the scenario is about, and cannot be tested: see [`crate::ResultContext::cannot_test`].
+    /// A plan for a subject to which the scenario applies, but which cannot be tested: see
+    /// [`crate::ResultContext::cannot_test`].
     pub fn untestable(why: impl Into<Finding>) -> Self {
         Self { is_untestable: true, ..Self::impossible(why) }
     }
 
-    /// A subject that lacks what the scenario is about, such as replicas. Its promises are reported as not judged.
+    /// A plan for a subject that lacks what the scenario tests, such as replicas. Its promises are not evaluated.
     pub fn impossible(why: impl Into<Finding>) -> Self {
         Self { subject: None, promises: BTreeSet::new(), is_untestable: false, work: Err(why.into()) }
     }
@@ -146,7 +150,7 @@ impl<'a> Plan<'a> {
         Self { subject: Some(subject), ..self }
     }
 
-    /// Adds the ids of promises that it judges.
+    /// Adds the ids of promises that the plan checks.
     #[must_use]
     pub fn judges(mut self, promises: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
         self.promises.extend(promises.into_iter().map(|promise| promise.as_ref().to_owned()));
@@ -162,7 +166,7 @@ impl<'a> Plan<'a> {
 /// The plans, as [`Scenario::plan`] returns them.
 ///
 /// # Errors
-/// `none` if there is no plan, and the first obstacle if all are impossible.
+/// The reason `none` if there is no plan, or the first plan's obstacle if all plans are impossible.
 pub fn any_of<'a>(
     plans: impl IntoIterator<Item = Plan<'a>>,
     none: impl Into<Finding>,

@@ -43,24 +43,25 @@ findings! {
     ApiWarning { warning: String, objects: Vec<String> } = "api-warning" => api_warning(warning, objects);
 }
 
-/// The time for the diagnostics of an interrupted start. Users interrupt a start that hangs, and then need to know why.
+/// The time allowed for diagnostics after an interrupted start. Users interrupt a start that hangs, and need to know
+/// why.
 const COLLECTED_AFTER_INTERRUPT: Duration = Duration::from_secs(8);
 
 /// A cluster with the system on it.
 pub struct Deployed {
     pub cluster: Arc<dyn Cluster>,
     pub view: Arc<View>,
-    /// With what operators have created on this cluster.
+    /// The release, including what operators have created on this cluster.
     pub(crate) release: Arc<Release>,
-    /// A scenario has run on it.
+    /// Whether a scenario has run on the cluster.
     pub used: bool,
-    /// How many runs have used it before this one.
+    /// How many runs have used the cluster before this one.
     pub(crate) earlier_runs: u32,
-    /// The highest position in the plan of the scenarios that have disturbed it.
+    /// The highest position in the plan of any scenario that has disturbed the cluster.
     pub(crate) disturbed_by: Option<usize>,
     /// A scenario with an expected failure under a fault, which may have left damage like any other failure.
     pub(crate) damaged_by: Option<String>,
-    /// As they were right after the deployment.
+    /// The replica counts right after the deployment.
     pub(crate) replicas: Replicas,
     pub(crate) spread: Spread,
     pub(crate) connections: Arc<Connections>,
@@ -69,7 +70,7 @@ pub struct Deployed {
 }
 
 impl Deployed {
-    /// Goes on with a release in which controllers have created further workloads.
+    /// Switches to a release that includes further workloads which controllers have created.
     pub(crate) fn adopt(&mut self, release: &Arc<Release>, emitter: &Emitter) {
         let connections = Connections::new(self.cluster.clone(), release, emitter.clone());
         connections.add(self.connections.graph().edges().to_vec());
@@ -215,7 +216,7 @@ impl Deployer<'_> {
         self.collector.collect(cluster, Target { directory: self.diagnostics, scenario: None, bounds }).await;
         let events = async {
             let mut namespaces = self.release.namespaces();
-            // The collector has reported it if they cannot be listed.
+            // If the namespaces cannot be listed, the collector has already reported that.
             namespaces.extend(namespaces_of(cluster.access(), self.run).await.unwrap_or_default());
             failure::events(cluster.access(), &namespaces, Timestamp::MIN).await
         };
@@ -240,7 +241,8 @@ impl Deployer<'_> {
         let system = &self.release.system;
         let deployment = system.known_deployment()?;
         let access = cluster.access();
-        // A shared cluster already runs the pods of others, and the run may create none outside of its namespaces.
+        // Skip the self-test on a shared cluster: other pods prove that it works, and the run may not create pods
+        // outside of its own namespaces.
         if !access.is_shared {
             let test = self_test::run(cluster, view, Volume::needed_by(&self.release.objects), progress);
             let test = test.map_err(|error| error.hint("nothing was deployed; `gauntlet doctor` checks this machine"));
@@ -296,7 +298,8 @@ impl Deployer<'_> {
         Ok(release)
     }
 
-    /// Replaces the pods of a workload all at once: old ones must not stay because new ones do not start.
+    /// Applies the changes. All pods of a workload are replaced at once, so that old pods do not linger if new ones
+    /// fail.
     async fn install_changes(
         &self,
         Reused { changes, .. }: &Reused,
@@ -394,7 +397,7 @@ impl Deployer<'_> {
             awaits_ends: true,
             is_wanted: &|_| true,
         };
-        // The search adds their namespaces to the diagnostics.
+        // Listing the created objects adds their namespaces to the diagnostics.
         if installed.is_err()
             && let Err(error) = controllers.objects().await
         {
@@ -444,7 +447,7 @@ async fn steady(stages: &Stages<'_>, start: Start<'_>, progress: &EventProgress)
     judged(stages, Stage::SteadyState, detail, start.finish(progress)).await
 }
 
-/// Runs a stage. A deployment that does not come up is a result, and no error of that stage.
+/// Runs a stage. A deployment that does not come up is reported as a check result, not as an error of the stage.
 async fn judged<T>(
     stages: &Stages<'_>,
     stage: Stage,

@@ -44,15 +44,15 @@ pub(crate) struct Shared {
     /// Cancelled at the first failure, if the run is to stop there.
     pub stopped: CancellationToken,
     pub capacity: Capacity,
-    /// Set if the run has the cluster that is retained for its deployment to itself.
+    /// Set if the run has exclusive use of the cluster that is retained for its deployment.
     pub reuse: Option<Reuse>,
     pub state: Mutex<State>,
 }
 
 impl Shared {
-    /// The next scenario of a worker, by its position in the plan.
-    /// The first worker takes the likely failures first, and the others also see to it that the run ends early.
-    /// `disturbed_by` is the furthest scenario that has changed the worker's cluster.
+    /// Takes the next scenario for a worker. The first worker starts with the scenarios most likely to fail; the others
+    /// also start long scenarios early, to shorten the run. `disturbed_by` is the highest position in the plan of a
+    /// scenario that has changed the worker's cluster.
     pub fn next(&self, is_first: bool, disturbed_by: Option<usize>) -> Option<Queued> {
         let workers = if is_first { 1 } else { u32::try_from(self.options.schedule.parallel).unwrap_or(1) };
         queue::take(&mut self.state.lock().queue, disturbed_by, workers)
@@ -62,8 +62,8 @@ impl Shared {
         Planned { trial: queued.trial, ..self.options.scenarios[queued.position] }
     }
 
-    /// Whether the queue has work for a worker. A further cluster that the user has not asked for must be
-    /// worth its start.
+    /// Whether the queue has work for a worker. An automatically added worker gets work only if enough is left to
+    /// justify starting another cluster.
     pub fn has_work(&self, is_first: bool) -> bool {
         let queue = &self.state.lock().queue;
         match is_first || !self.options.schedule.adapts {
@@ -72,7 +72,7 @@ impl Shared {
         }
     }
 
-    /// Keeps a scenario until the others are done.
+    /// Sets a scenario aside until the others are done.
     pub fn postpone(&self, queued: Queued) {
         self.state.lock().postponed.push(queued);
     }
@@ -96,13 +96,13 @@ impl Shared {
         self.state.lock().abandoned.clone()
     }
 
-    /// The controls that a scenario shares with others; `None` if its cluster is not like theirs.
+    /// The controls that a scenario shares with others; `None` if it needs a different kind of cluster.
     pub fn controls(&self, planned: &Planned) -> Option<Arc<Controls>> {
         let is_usual = !planned.cluster(&self.options.system).is_particular();
         is_usual.then(|| self.state.lock().controls.entry(planned.repetition).or_default().clone())
     }
 
-    /// The explanations of the failed checks, with the lines of their fields.
+    /// The explanations of the failed checks, with the line numbers of the manifest fields that they name.
     pub fn explain(&self, observations: &Observations, facts: &Facts) -> Vec<Explanation> {
         let is_failed = observations.checks.iter().any(CheckResult::is_failed);
         let Some(deployment) = self.options.system.overlay_contract().filter(|_| is_failed) else { return vec![] };
@@ -116,7 +116,7 @@ impl Shared {
         explanations
     }
 
-    /// Why `interrupted` was cancelled, as the verdict of a scenario says it.
+    /// Why `interrupted` was cancelled, worded for a scenario's verdict.
     pub fn interruption(&self) -> &'static str {
         if self.options.timeout.has_expired() { "the run timed out" } else { "interrupted" }
     }
@@ -159,7 +159,7 @@ impl Shared {
         planned.scenario.check_manifests(deployment, objects, &answers)
     }
 
-    /// Queues the scenarios of the next version of Kubernetes, on which a deployment that did not start is tried again.
+    /// Queues the scenarios of the next version of Kubernetes. A deployment that did not start is tried again there.
     pub fn begin(&self, positions: Range<usize>) {
         let first = &self.options.schedule.first;
         let mut times = BTreeMap::new();
@@ -167,7 +167,7 @@ impl Shared {
             let planned = &self.options.scenarios[position];
             let name = planned.scenario.info().name;
             let expected = *times.entry(name).or_insert_with(|| planned.expected(&self.options.system));
-            // One that does not apply is skipped at once.
+            // A scenario that does not apply gets rank 0, so that it is skipped at once.
             let rank =
                 expected.map_or(0, |_| 1 + first.iter().position(|group| group.contains(name)).unwrap_or(first.len()));
             let is_last =
@@ -198,7 +198,7 @@ impl Shared {
         state.abandoned.cancel();
     }
 
-    /// Aborts the run, and keeps the failure until it is reported. Other workers meet the same one.
+    /// Aborts the run, and keeps the failure until it is reported. Other workers will hit the same failure.
     pub fn fail_start(&self, failure: StartFailure) {
         let mut state = self.state.lock();
         if !matches!(state.given_up, Some(AbortReason::NotStarted)) {
@@ -252,7 +252,7 @@ pub(crate) struct State {
     postponed: Vec<Queued>,
     workers: usize,
     abandoned: CancellationToken,
-    /// By repetition.
+    /// The shared controls of each repetition.
     controls: BTreeMap<u32, Arc<Controls>>,
     verdicts: Vec<Verdict>,
     /// If set, no further scenario runs.
@@ -260,15 +260,15 @@ pub(crate) struct State {
     left_something: bool,
     /// The scenarios that have a verdict.
     judged: BTreeSet<String>,
-    /// By scenario, as commands carry them.
+    /// The pod placement of each scenario, encoded for rerun commands.
     placements: BTreeMap<String, String>,
-    /// Until it is reported.
+    /// Why the deployment did not come up, kept until it is reported.
     start_failure: Option<StartFailure>,
 }
 
 /// Why the deployment does not come up.
 pub(crate) struct StartFailure {
-    /// The scenario that it was started for.
+    /// The scenario for which the deployment was started.
     pub planned: Planned,
     pub checks: Vec<CheckResult>,
     pub facts: Facts,
@@ -284,7 +284,7 @@ pub(crate) enum AbortReason {
     ClusterEnded(Error),
 }
 
-/// Whether the run judged nothing and `allow_empty` is not set.
+/// Whether the run tested nothing and `allow_empty` is not set.
 fn is_disallowed_empty_run(verdicts: &[Verdict], allow_empty: bool) -> bool {
     judged_nothing(verdicts) && !allow_empty
 }

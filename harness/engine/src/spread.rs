@@ -1,7 +1,7 @@
 //! Whether pods are still spread over the nodes as well as when they were deployed.
 //!
-//! Healing moves no pod back. The loss of a node on which earlier faults have gathered a workload would make a
-//! scenario's result depend on its place in the run.
+//! Healing a fault does not move pods back. If earlier faults have concentrated a workload on one node, losing that
+//! node would make a scenario's result depend on the order of scenarios.
 
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_cluster::view::Snapshot;
@@ -17,7 +17,7 @@ impl Spread {
         Self(serving.map(|workload| (workload.clone(), most_on_one(&nodes(workload, snapshot)))).collect())
     }
 
-    /// The name of a workload that has gathered on one node.
+    /// The name of a workload whose pods have become concentrated on one node.
     pub fn gathered(&self, snapshot: &Snapshot) -> Option<&str> {
         let found =
             self.0.iter().find(|(workload, before)| has_gathered(&workload.kind, *before, &nodes(workload, snapshot)));
@@ -25,7 +25,7 @@ impl Spread {
     }
 }
 
-/// The node of each pod that stays.
+/// The node of each pod that is neither terminating nor finished.
 fn nodes(workload: &WorkloadRef, snapshot: &Snapshot) -> Vec<String> {
     let stays =
         |pod: &&Arc<Pod>| pod.metadata.deletion_timestamp.is_none() && !gauntlet_cluster::ready::is_finished(pod);
@@ -36,8 +36,8 @@ fn most_on_one(nodes: &[String]) -> usize {
     nodes.iter().map(|node| nodes.iter().filter(|other| *other == node).count()).max().unwrap_or(0)
 }
 
-/// Whether one node has more pods than `before`, and the others cannot do without them.
-/// The members of a StatefulSet may need a majority.
+/// Whether one node has more pods than `before`, and the workload could not survive the loss of that node. The members
+/// of a StatefulSet may need a majority.
 fn has_gathered(kind: &str, before: usize, nodes: &[String]) -> bool {
     let most = most_on_one(nodes);
     let needed = if kind == "StatefulSet" { nodes.len() / 2 + 1 } else { 1 };

@@ -33,7 +33,7 @@ findings! {
 const STEADY_WITHIN: Duration = Duration::from_secs(120);
 
 impl InspectionContext {
-    /// The model with only the inferred stores that are confirmed on the cluster. The first caller finds out.
+    /// The contract with only the inferred stores that are confirmed on the cluster. The first call probes the stores.
     ///
     /// # Errors
     /// There is no steady state, or a client could not be started.
@@ -48,7 +48,7 @@ impl InspectionContext {
     }
 }
 
-/// The context with the confirmed stores. The scenario of the start does not wait for them before it watches the pods.
+/// The context with the confirmed stores. The startup scenario begins to watch pods without waiting for confirmation.
 async fn with_stores(mut ctx: ScenarioContext, confirm: ConfirmStores) -> Result<ScenarioContext, Error> {
     let may_have_any = ctx.contract.stores.iter().any(Store::is_inferred) || ctx.contract.origin.has_operators;
     if may_have_any && ctx.info.name != startup::SCENARIO {
@@ -60,7 +60,7 @@ async fn with_stores(mut ctx: ScenarioContext, confirm: ConfirmStores) -> Result
 /// Runs the scenario's plans, and records the subjects that it could not test.
 ///
 /// # Errors
-/// A subject could not be judged.
+/// An error prevented a subject from being tested.
 pub(crate) async fn run(
     scenario: &dyn Scenario,
     planned: ScenarioContext,
@@ -72,7 +72,7 @@ pub(crate) async fn run(
     record_unusable_stores(scenario, &planned, &ctx);
     record_duplicate_names(&ctx);
     ctx.observe(|seen| {
-        // That is why the scenario had nothing to do, if it had not.
+        // If the scenario had nothing to do, these results say why.
         let is_reason = |result: &CheckResult| {
             result.check.is(ONE_SYSTEM) || (is_untested(&result.check) && result.outcome == Outcome::Inconclusive)
         };
@@ -83,7 +83,7 @@ pub(crate) async fn run(
     Ok(())
 }
 
-/// A model knows workloads by their names alone, and so lacks the second one of a name.
+/// Reports workloads that share a name. A contract identifies workloads by name alone, so it omits the second one.
 fn record_duplicate_names(ctx: &ResultContext) {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
@@ -103,8 +103,8 @@ fn record_duplicate_names(ctx: &ResultContext) {
     }
 }
 
-/// Records the unusable stores that the scenario would have tested: those for which it had a plan,
-/// and those that its faults have met.
+/// Records the unusable stores that the scenario would have tested: those for which it had a plan, and those that its
+/// faults hit.
 fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, ctx: &InspectionContext) {
     let plans = scenario.plan(planned.overlay_contract()).unwrap_or_default();
     let has_no_plan_left = scenario.plan(ctx.overlay_contract()).is_err();
@@ -141,7 +141,7 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
     }
 }
 
-/// Whether the scenario awaits the answers of this store and of the others of its kind that cannot be tested.
+/// Whether this store, or another untestable store of its kind, might have been a subject of the scenario.
 fn might_be_subject(scenario: &dyn Scenario, ctx: &InspectionContext, store: &Store) -> bool {
     let open = ctx.unusable_stores().iter().filter(|(other, why)| {
         let counts = match why {
@@ -158,8 +158,8 @@ fn might_be_subject(scenario: &dyn Scenario, ctx: &InspectionContext, store: &St
     alone.overlay_contract().store(&store.name).is_some() && scenario.awaits_answers(alone.overlay_contract())
 }
 
-/// Brings the system to its steady state before each subject. The promises of a subject that is left out are recorded
-/// as skipped, so that the others do not stand for it.
+/// Runs the plans, and brings the system to its steady state before each. The promises of a subject that is left out
+/// are recorded as skipped, so that they do not pass on the strength of other subjects.
 async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(), Error> {
     let count = match scenario.plan(first.overlay_contract()) {
         Ok(plans) => plans.len(),

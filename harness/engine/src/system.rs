@@ -31,18 +31,19 @@ findings! {
 /// The system under test and the location of its manifests.
 #[derive(Clone)]
 pub struct System {
-    /// Once the system is [modelled](Self::modelled), it also has the entries that follow from the manifests.
+    /// The contract. Once the system is [modelled](Self::modelled), it includes the entries inferred from the
+    /// manifests.
     pub contract: Arc<Contract>,
-    /// The contract as its file has it.
+    /// The contract as written in its file.
     written: Arc<Contract>,
     /// The directory of the contract; paths in it are relative to this.
     pub directory: PathBuf,
     pub overlay: String,
-    /// A kustomization or a chart to deploy in place of the overlay's own: the overlay broken in one way.
+    /// A kustomization or a chart to deploy instead of the overlay: a copy of the overlay with one deliberate defect.
     pub mutant: Option<PathBuf>,
     /// The load restrictor of the command line. An overlay may turn it off for itself.
     pub restrictor: LoadRestrictor,
-    /// The values of the command line for an overlay that is a chart.
+    /// The Helm values from the command line, for an overlay that is a chart.
     pub chart_settings: chart::Settings,
     /// Remarks for the report about how the system is deployed.
     pub remarks: Vec<Finding>,
@@ -57,18 +58,18 @@ pub struct System {
     /// See [`Model::left_out`].
     pub left_out: Vec<Value>,
     pub(crate) absent_operators: Arc<AbsentOperators>,
-    /// The objects as they were read, where Gauntlet has added to them or left some out.
+    /// The objects as they were read; set only if Gauntlet has added or removed some.
     pub given: Option<Vec<Value>>,
     /// Which input each object is from, and their order. An overlay becomes one input when it is modelled.
     pub inputs: Arc<[Input]>,
-    /// The charts among the inputs before the last.
+    /// The charts of all inputs except the last.
     pub earlier_charts: Vec<Arc<Package>>,
     /// The previous release, which this one upgrades.
     pub previous: Option<Arc<System>>,
-    /// The files that its manifests are rendered from, with patches before what they patch.
+    /// The files that the manifests are rendered from. Patches come before the files that they patch.
     pub sources: Arc<[Source]>,
     pub commit: Option<Commit>,
-    /// What runs for its images, where Gauntlet supplies them.
+    /// What runs for each image that Gauntlet supplies.
     pub(crate) resolved_images: ResolvedImages,
     rendered: Arc<OnceCell<Rendered>>,
 }
@@ -107,8 +108,8 @@ impl System {
         }
     }
 
-    /// Renders the overlay, and lays the contract over what its manifests show. `is_simulated` is whether the run's
-    /// clusters are embedded ones.
+    /// Renders the overlay, infers a contract from the manifests, and merges the written contract over it.
+    /// `is_simulated` is whether the run's clusters are embedded ones.
     ///
     /// # Errors
     /// The overlay does not render, or its manifests cannot be used.
@@ -134,7 +135,7 @@ impl System {
     /// Checks the Services that replace hosts outside of the cluster, once the system is rendered.
     ///
     /// # Errors
-    /// One is invalid, or the cluster would let pods reach the real host.
+    /// A replacement is invalid, or the cluster would let pods reach the real host.
     pub fn check_replacements(&self, is_simulated: bool) -> Result<(), Error> {
         let all = Manifest::rendered(self.known_objects());
         let manifests = Manifests::new(&all);
@@ -148,7 +149,7 @@ impl System {
         .hint("use --cluster embedded; or remove its annotation, and name the Service in an overlay"))
     }
 
-    /// These objects without those that Argo CD skips, or creates only when a sync fails or at a deletion.
+    /// Removes the objects that Argo CD skips, or creates only when a sync fails or the application is deleted.
     fn applied_by_sync(&mut self, mut given: Vec<Value>, is_chart: bool) -> Vec<Value> {
         if self.inputs.is_empty() {
             let manifests = Manifest::rendered(&given);
@@ -299,7 +300,7 @@ impl System {
         all_named(&rendered.objects).map(|()| rendered)
     }
 
-    /// The load restrictor for the overlay and what stands beside it: its mutants and previous release.
+    /// The load restrictor for the overlay, its mutants and its previous release.
     pub fn restrictor_of_overlay(&self) -> LoadRestrictor {
         self.overlay_contract()
             .map_or(self.restrictor, |deployment| self.restrictor.max(deployment.overlay.load_restrictor))

@@ -26,7 +26,7 @@ impl Timeout {
         limit.map(|limit| Self { limit, deadline: Some(Instant::now() + limit.0) }).unwrap_or_default()
     }
 
-    /// Runs a step that comes before the first cluster, and so leaves nothing to clean up.
+    /// Runs a step under the time limit. Only for steps before the first cluster, which leave nothing to clean up.
     ///
     /// # Errors
     /// The step failed, or the limit expired first.

@@ -1,7 +1,7 @@
-//! A scenario that consists of trials, each planned with what the earlier ones have shown, as a search does.
+//! Scenarios that consist of trials, such as a search. Each trial is planned from the results of the earlier ones.
 //!
-//! A trial runs as any scenario, but its verdict goes to the scenario's [`Trials`] and not to the run. Only the trials
-//! that are reported get a place in the reports, and the files of the others are removed.
+//! A trial runs like any scenario, but its verdict goes to the scenario's [`Trials`] and not to the run. The scenario
+//! decides which trials appear in the reports; the files of the other trials are removed.
 
 use gauntlet_core::search::Status;
 use gauntlet_core::{FaultRecord, Observations, Verdict};
@@ -17,8 +17,8 @@ pub trait Trials: Sync {
     /// Takes the result of the current trial.
     fn learn(&self, trial: Trial) -> Vec<Decision>;
 
-    /// Decides on the trials that are still kept, and judges the scenario as a whole.
-    /// `error` is why it has ended early, if it has.
+    /// Decides on the remaining trials, and returns the verdict of the whole scenario. `error` is set if it ended
+    /// early.
     fn conclude(&self, error: Option<String>) -> (Vec<Decision>, Verdict, Observations);
 }
 
@@ -33,17 +33,18 @@ pub struct Trial {
     pub diagnostics: Option<String>,
 }
 
-/// What becomes of a trial. Until that is decided, it is kept.
+/// Whether a trial is reported or discarded. Its files are kept until the scenario decides.
 #[derive(Debug)]
 pub enum Decision {
-    /// The trial with this name leaves no trace but its events.
+    /// Removes the files of the trial with this name. Only its events remain.
     Discard(String),
-    /// The trial is a result of the run. `schedule` is the text of the file that its observations name.
+    /// Reports the trial as a result of the run. `schedule` is the text of the schedule file that its observations
+    /// name.
     Report { trial: Box<Trial>, schedule: Option<String> },
 }
 
-/// A trial is judged without the faults that had no proven effect and are proven to be gone, so that those do not cost
-/// its deployment.
+/// Whether a fault may have affected the system. A trial ignores faults that had no proven effect and are proven to be
+/// healed, so that they do not force a new deployment.
 pub(crate) fn may_have_left_trace(fault: &FaultRecord) -> bool {
     fault.effect.is_shown() || !fault.healed.is_shown()
 }

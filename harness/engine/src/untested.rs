@@ -1,4 +1,5 @@
-//! Subjects that a scenario has and cannot test. They make it inconclusive, unless the user expects the gap.
+//! Subjects to which a scenario applies, but which it cannot test. Such a subject makes the scenario inconclusive,
+//! unless the user expects the gap.
 
 use crate::context::ResultContext;
 use gauntlet_core::built_in_check::COMPLETE;
@@ -53,8 +54,8 @@ impl ResultContext {
     }
 }
 
-/// Whether nothing but untested subjects keeps a scenario from passing. Its cluster is as good as before,
-/// and another attempt would end the same.
+/// Whether untested subjects are the only reason why a scenario did not pass. If so, the cluster is undamaged, and a
+/// retry would give the same result.
 pub(crate) fn is_only_reason(verdict: &Verdict) -> bool {
     let Verdict::Inconclusive { reasons } = verdict else { return false };
     reasons.iter().all(|reason| matches!(reason, Reason::Undecided { check } if is_untested(check)))

@@ -79,7 +79,7 @@ pub(crate) async fn work(shared: &Shared, is_first: bool) {
 struct Worker<'a> {
     shared: &'a Shared,
     number: usize,
-    /// How many it has launched.
+    /// How many clusters the worker has launched.
     clusters: usize,
     current: Option<Deployed>,
 }
@@ -134,7 +134,8 @@ impl Worker<'_> {
         finish(shared, (&planned.name(), planned), verdict, observations, elapsed_ms(started), None);
     }
 
-    /// The manifests with what Helm has installed, for a scenario that checks those. The next one gets the cluster.
+    /// The manifests including what Helm has installed, for a scenario that checks those. The cluster is kept for the
+    /// next scenario.
     async fn installed(&mut self, planned: &Planned) -> Option<Arc<[Value]>> {
         let shared = self.shared;
         if !awaits_helm(planned.scenario, &shared.options.system) {
@@ -151,7 +152,7 @@ impl Worker<'_> {
                 {
                     shared.fail_start(StartFailure { planned: *planned, checks, facts });
                 }
-                // The next scenario that needs a cluster tries again, and reports what is in the way.
+                // The next scenario that needs a cluster tries again, and reports the error.
                 Err(_) => {}
             }
         }
@@ -166,8 +167,8 @@ impl Worker<'_> {
         format!("{}-{}-{}", self.shared.options.run, self.number, self.clusters)
     }
 
-    /// The current cluster if the scenario can use it, or else a new one.
-    /// Without one, the scenario has been dealt with.
+    /// The current cluster if the scenario can use it, or else a new one. `None` means that the scenario has already
+    /// been given a verdict or postponed.
     async fn cluster_for(&mut self, queued: Queued) -> Option<Deployed> {
         let shared = self.shared;
         let planned = &shared.planned(queued);
@@ -205,8 +206,7 @@ impl Worker<'_> {
     }
 }
 
-/// Finishes a scenario that does not apply, or that the run has no use for any more.
-/// Returns whether it is one of those.
+/// Finishes a scenario that does not apply, or that the run no longer needs. Returns whether the scenario was finished.
 fn is_settled(shared: &Shared, planned: &Planned) -> bool {
     let is_stopped = shared.stopped.is_cancelled();
     let abort = shared.stop_verdict();
@@ -223,13 +223,14 @@ fn is_settled(shared: &Shared, planned: &Planned) -> bool {
     true
 }
 
-/// Discards an attempt that the run's own parallelism may have spoilt.
+/// Discards an attempt that the load of the run's other workers may have spoilt, and sets the scenario aside for a
+/// retry.
 fn postpone(shared: &Shared, queued: Queued, verdict: String) {
     let planned = &shared.planned(queued);
     let scenario = planned.name();
     shared.collector.discard(&Directory::diagnostics(&scenario));
     shared.collector.discard(&setup_diagnostics(planned));
-    // It does not exist if the deployment did not start.
+    // The directory does not exist if the deployment did not start.
     let _ = std::fs::remove_dir_all(shared.options.directory.scenario(&scenario));
     shared.emitter.emit(Event::ScenarioPostponed { scenario: scenario.clone() });
     shared.emitter.emit(Event::Remark { remark: Postponed { scenario, verdict }.into() });
@@ -237,7 +238,7 @@ fn postpone(shared: &Shared, queued: Queued, verdict: String) {
     shared.postpone(queued);
 }
 
-/// What a busy machine may have left undecided in a scenario in which nothing seems to fail.
+/// What remained inconclusive, possibly because the machine was busy, in a scenario with no sign of a failure.
 fn left_open(verdict: &Verdict, observations: &Observations) -> Option<String> {
     let Verdict::Inconclusive { reasons } = verdict else { return None };
     let open = reasons.iter().find_map(|reason| match reason {
@@ -249,10 +250,11 @@ fn left_open(verdict: &Verdict, observations: &Observations) -> Option<String> {
     open.filter(|_| !observations.checks.iter().any(CheckResult::is_failed))
 }
 
-/// Whether a scenario would have the same result on this cluster as on a new one. A leftover is noted.
+/// Whether a scenario would have the same result on this cluster as on a new one. Emits a note if state left by earlier
+/// scenarios is the obstacle.
 async fn fits(shared: &Shared, queued: Queued, deployed: &Deployed) -> bool {
     match shared.planned(queued).cluster(&shared.options.system) {
-        // A deployment that is kept would be in the way of the next one on an existing cluster.
+        // On an existing cluster, a retained deployment would conflict with a new one.
         ClusterNeed::Shared if shared.options.keep.keeps(true) && deployed.cluster.access().is_shared => true,
         ClusterNeed::Shared if !deployed.used => true,
         ClusterNeed::Shared => {
@@ -266,7 +268,7 @@ async fn fits(shared: &Shared, queued: Queued, deployed: &Deployed) -> bool {
     }
 }
 
-/// What earlier scenarios have left that healing does not undo, and that this one would see.
+/// Describes state that earlier scenarios left, that healing does not undo, and that would affect this scenario.
 async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Option<String> {
     let planned = &shared.planned(queued);
     let info = planned.scenario.info();
@@ -315,8 +317,8 @@ fn not_started(shared: &Shared, planned: &Planned) {
     }
 }
 
-/// Reports why the deployment does not come up as the verdict of [`startup::SCENARIO`]: of `own`, or else of one that
-/// was not planned. Returns whether there was a failure to report.
+/// Reports why the deployment does not come up, as the verdict of [`startup::SCENARIO`]. `own` is that scenario if the
+/// run planned it; otherwise it is added. Returns whether there was a failure to report.
 pub(crate) fn report_start_failure(shared: &Shared, own: Option<&Planned>) -> bool {
     let Some(StartFailure { planned, checks, facts }) = shared.take_start_failure() else { return false };
     let name = own.map_or_else(|| shared.unjudged_name(startup::SCENARIO, planned.kubernetes), Planned::name);
@@ -611,8 +613,8 @@ fn namespaces(shared: &Shared, ctx: &ScenarioContext) -> BTreeSet<String> {
     &shared.release.namespaces() | &ctx.release.namespaces()
 }
 
-/// Fails if something other than the deployment may be why checks did not hold. What has ended a scenario may have
-/// failed its last checks too: the loss of the cluster, or Ctrl-C, which also reaches the programs that it runs.
+/// Returns an error if something other than the deployment may be why checks did not pass. Losing the cluster can fail
+/// a scenario's last checks, and so can Ctrl-C, which also reaches the programs that the scenario runs.
 async fn check_surroundings(shared: &Shared, ctx: &ScenarioContext, observations: &Observations) -> Result<(), Error> {
     if !observations.errors.is_empty() && observations.checks.iter().any(CheckResult::is_failed) {
         let answer = shared.interrupted.run_until_cancelled(ctx.access().version()).await;
@@ -621,7 +623,7 @@ async fn check_surroundings(shared: &Shared, ctx: &ScenarioContext, observations
     check_runtime(ctx, observations)
 }
 
-/// Checks that did not hold say nothing about the deployment if a node could not create one of its containers.
+/// Checks that did not pass say nothing about the deployment if a node could not create one of its containers.
 fn check_runtime(ctx: &ScenarioContext, observations: &Observations) -> Result<(), Error> {
     if !observations.checks.iter().any(|check| check.is_failed() || check.outcome == Outcome::Inconclusive) {
         return Ok(());
@@ -804,7 +806,8 @@ fn panic_message(error: tokio::task::JoinError) -> String {
     text.or_else(|| payload.downcast_ref::<&str>().map(|s| (*s).to_owned())).unwrap_or_else(|| "no message".to_owned())
 }
 
-/// The verdict after an error that may explain all that was seen. It takes over the other errors.
+/// The verdict after an error that may explain all observations. The errors in `observations` are moved into the
+/// verdict.
 fn voided(error: Error, observations: &mut Observations) -> Verdict {
     let mut messages: Vec<String> = std::iter::once(error.message).chain(observations.errors.drain(..)).collect();
     messages.dedup();

@@ -1,4 +1,4 @@
-//! The part of the control that the scenarios of a run share: a load without any fault, which is read back.
+//! The part of the control that the scenarios of a run share: clients write without any fault, and read the data back.
 
 use super::ScenarioContext;
 use gauntlet_core::{Control, Error};
@@ -7,26 +7,27 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-/// The clients whose load was read back whole, in one repetition on one version of Kubernetes.
+/// The sets of clients that have read back all their writes, in one repetition on one version of Kubernetes.
 #[derive(Default)]
 pub(crate) struct Controls(Mutex<BTreeSet<String>>);
 
 impl ScenarioContext {
-    /// Whether the load of these `clients` was clean in an earlier scenario.
+    /// Whether these `clients` have passed a control in an earlier scenario.
     pub fn has_control(&self, clients: &str) -> bool {
         self.shared_controls().0.lock().contains(clients)
     }
 
-    /// After a fault, the system may no longer be the one that a control has seen.
+    /// The controls that this scenario may rely on. After a fault, an earlier control may no longer describe the
+    /// system.
     fn shared_controls(&self) -> Arc<Controls> {
         self.controls.clone().filter(|_| !self.faults.is_disturbed.load(Ordering::Relaxed)).unwrap_or_default()
     }
 
-    /// Runs `read_back`, unless it was clean for these `clients` in an earlier scenario.
-    /// Returns its result if that is not clean.
+    /// Runs `read_back`, unless it passed for these `clients` in an earlier scenario. Returns its result if it does not
+    /// pass.
     ///
     /// # Errors
-    /// Those of `read_back`.
+    /// Any error that `read_back` returns.
     pub async fn read_back_once(
         &self,
         clients: String,

@@ -36,7 +36,8 @@ pub struct DeploymentContext {
     pub(crate) release: Arc<Release>,
     /// The release to upgrade to.
     pub(crate) next: Option<Arc<Release>>,
-    /// The next release, once it counts as the deployed one; or the deployed one with its late workloads.
+    /// Replaces `release` once set: either the next release after an upgrade, or the same release with the workloads
+    /// that controllers created later.
     pub(crate) upgraded: Arc<OnceLock<Arc<Release>>>,
     pub(crate) cluster: Arc<dyn Cluster>,
     pub(crate) view: Arc<View>,
@@ -50,7 +51,7 @@ impl DeploymentContext {
     /// The contract, resolved for the run's overlay.
     pub fn overlay_contract(&self) -> OverlayContract<'_> {
         let overlay = self.contract.overlays.get_key_value(&self.overlay);
-        // The run was planned with this very overlay of this very contract.
+        // The run was planned with this overlay, so the contract must contain it.
         let (overlay_name, overlay) = overlay.expect("the overlay of the run is in its contract");
         OverlayContract { contract: &self.contract, overlay_name, overlay }
     }
@@ -103,7 +104,8 @@ impl DeploymentContext {
         poll_until(self.progress(), what, within, look).await
     }
 
-    /// Who calls whom: by the settings, and as seen on this cluster at the start and in scenarios without a fault.
+    /// Which workload calls which, according to the configuration and to the calls observed on this cluster during
+    /// startup and in scenarios without a fault.
     pub fn connections(&self) -> Graph {
         self.connections.graph()
     }
@@ -121,7 +123,7 @@ impl DeploymentContext {
         self.upgraded.get().unwrap_or(&self.release)
     }
 
-    /// The release that is to take the place of the deployed one.
+    /// The release to upgrade to.
     ///
     /// # Errors
     /// The scenario does not start from a previous release.
@@ -129,7 +131,7 @@ impl DeploymentContext {
         self.next.as_ref().ok_or_else(|| Error::harness("there is no release to upgrade to"))
     }
 
-    /// The objects of the deployment that runs, as they were applied, and those that operators have created for them.
+    /// The objects of the running deployment as they were applied, plus the objects that operators created for them.
     pub fn deployed_objects(&self) -> &[Value] {
         &self.deployed_release().deployed
     }
@@ -152,7 +154,7 @@ impl DeploymentContext {
         &self.release.system.left_out
     }
 
-    /// As [`Self::workloads`], also within the plan that has adopted the next release.
+    /// As [`Self::workloads`], but up to date even if the current plan has adopted the next release.
     pub fn current_workloads(&self) -> Arc<[WorkloadRef]> {
         self.upgraded.get().map_or_else(|| self.workloads.clone(), |release| release.workloads_of_scenarios())
     }
@@ -163,7 +165,7 @@ impl DeploymentContext {
         self.current_workloads().iter().filter(|workload| !workload.may_run_on).cloned().collect()
     }
 
-    /// The directory of the contract, to which paths in it and in commands of the document are relative.
+    /// The directory of the contract. Paths in the contract and in documented commands are relative to this directory.
     pub fn contract_directory(&self) -> &Path {
         &self.release.system.directory
     }
@@ -174,17 +176,17 @@ impl DeploymentContext {
         system.mutant.clone().unwrap_or_else(|| system.directory.join(&self.overlay_contract().overlay.path.value))
     }
 
-    /// Ports of the deployment on which stubs answer and the real programs may not: nothing is judged of them.
+    /// Ports on which stubs answer although the real programs may not. Checks of these ports are not evaluated.
     pub fn undeclared_ports(&self) -> &[UndeclaredPort] {
         &self.release.undeclared_ports
     }
 
-    /// The custom resources for which nothing was created.
+    /// The custom resources for which no controller has created anything.
     pub fn unserved_resources(&self) -> &[UnservedResource] {
         &self.release.created.unserved
     }
 
-    /// The custom resources whose status still said that they are not done, as `Kind namespace/name`.
+    /// The custom resources whose status still reported work in progress, as `Kind namespace/name`.
     pub fn unfinished_resources(&self) -> &[String] {
         &self.release.created.unfinished
     }

@@ -1,4 +1,4 @@
-//! Judges the workloads that controllers have created after the deployment had come up.
+//! Checks late workloads: those that controllers create after the deployment has come up.
 
 use super::ScenarioContext;
 use crate::controllers::{self, Controllers, CreatedByControllers};
@@ -27,17 +27,18 @@ findings! {
     CreatedLate = "created-late" => "a controller created it after the deployment was up, so only its start is judged";
 }
 
-/// The reasons of the Events with which Kubernetes gives up a Job.
+/// The Event reasons with which Kubernetes reports a failed Job.
 const JOB_FAILURES: [&str; 3] = ["BackoffLimitExceeded", "DeadlineExceeded", "PodFailurePolicy"];
 
-/// How long the containers of such a workload must have run, since some fail late.
+/// How long the containers of a late workload must run before it passes, since some fail only after a while.
 const AGE: Duration = Duration::from_secs(30);
 
 impl ScenarioContext {
-    /// To be called at the end of a scenario. After [`startup::SCENARIO`], they are part of the deployed release.
+    /// Checks the late workloads; call this at the end of a scenario. After [`startup::SCENARIO`], these workloads
+    /// become part of the deployed release.
     ///
     /// # Errors
-    /// The cluster or the harness keeps one from coming up.
+    /// The cluster or the harness prevents a workload from starting.
     pub(crate) async fn check_late_workloads(&self) -> Result<(), Error> {
         if self.is_uninstalled() || self.results().iter().any(CheckResult::is_failed) {
             return Ok(());
@@ -94,7 +95,8 @@ impl ScenarioContext {
         Ok(Box::pin(controllers.finish(self.progress())).await?.objects)
     }
 
-    /// Only Events show a created Job that was deleted as soon as it had failed. After faults they say nothing.
+    /// Finds Jobs that a controller deleted as soon as they failed, which only Events still show. After a fault, such
+    /// Events prove nothing.
     async fn check_deleted_jobs(&self) -> Result<(), Error> {
         if self.info.name != startup::SCENARIO || self.release.search.is_none() || self.earlier_runs > 0 {
             return Ok(());
@@ -128,7 +130,7 @@ impl ScenarioContext {
         Ok(())
     }
 
-    /// Watches the pods that were ready `before`, until their containers have their [`AGE`].
+    /// Watches the pods that were ready in `before`, until their containers have run for [`AGE`].
     async fn check_stays_ready(&self, workload: &WorkloadRef, before: &Snapshot) {
         let restarts = |pod: &Pod| ready::statuses(pod).map(|status| status.restart_count).sum::<i32>();
         let failed = |snapshot: &Snapshot| -> Vec<String> {
@@ -144,7 +146,7 @@ impl ScenarioContext {
             pods => Ok(pods),
         };
         let what = format!("{} to stay ready", workload.name);
-        // At the deadline nothing has failed, whatever the clock of its node says.
+        // A timeout means that nothing failed, even if the node's clock makes the containers look younger.
         let pods = self.view().wait_for(&what, AGE, self.progress(), is_decided).await.unwrap_or_default();
         let check = self.check(STAYS_READY, built_in_check::STAYS_READY.id).when(Situation::NoFault);
         let check = check.about(Subject::workload(&workload.name));

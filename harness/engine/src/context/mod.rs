@@ -1,4 +1,5 @@
-//! The contexts of a scenario. Each dereferences to the one before it, and a function takes the first that suffices.
+//! The contexts of a scenario. Each one dereferences to the previous one in this list. A function should take the first
+//! context that is sufficient.
 //!
 //! 1. [`DeploymentContext`] reads the contract, the releases and the cluster.
 //! 2. [`ResultContext`] also records results and notes.
@@ -40,15 +41,16 @@ pub struct ScenarioContext {
     pub(crate) inspection: InspectionContext,
     pub(crate) fault_context: FaultContext,
     pub(crate) provider: Arc<dyn Provider>,
-    /// How the last rollout has ended, until that is checked.
+    /// The outcome of the last rollout, kept until it is checked.
     pub(crate) rolled_out: Arc<Mutex<Option<Result<Release, StartupFailure>>>>,
-    /// `None` if its cluster differs from those of other scenarios.
+    /// The shared controls; `None` if this scenario's cluster differs from the clusters of other scenarios.
     pub(crate) controls: Option<Arc<controls::Controls>>,
     /// Whether the command line sets the number of nodes.
     pub has_given_nodes: bool,
-    /// Whether the command line selects it by name. Otherwise it may run in a short form.
+    /// Whether the command line selects the scenario by name. If not, the scenario may run in a short form.
     pub is_selected: bool,
-    /// Whether the command line has its whole name. Only that is consent to effects outside of the cluster.
+    /// Whether the command line has the scenario's full name. Only the full name permits effects outside of the
+    /// cluster.
     pub is_named: bool,
 }
 
@@ -72,8 +74,8 @@ impl ScenarioContext {
         ctx
     }
 
-    /// A copy of the context that does not report these phases: for faults that run side by side and so have no common
-    /// phase, or for a fault from which nothing has to recover. Faults are injected, proven and healed as always.
+    /// A copy of the context that does not report these phases. Use it for concurrent faults, which have no common
+    /// phase, or for a fault that needs no recovery. Faults are still injected, proven and healed.
     #[must_use]
     pub fn without_phases(&self, phases: &'static [Phase]) -> Self {
         let mut ctx = self.clone();
@@ -81,7 +83,7 @@ impl ScenarioContext {
         ctx
     }
 
-    /// The context with nothing reported or counted.
+    /// A copy of the context that reports nothing, and whose results do not count.
     pub(crate) fn muted(mut self) -> Self {
         let reporting = &mut self.inspection.reporting;
         reporting.emitter = Emitter::muted();
@@ -105,8 +107,8 @@ impl ScenarioContext {
         self.progress().acted(action);
     }
 
-    /// Puts on disk what the set-up and earlier scenarios have written, so that no result depends on how long ago that
-    /// was. The engine does so before each subject, unless the scenario needs a deployment that has just started.
+    /// Flushes to disk what the setup and earlier scenarios have written, so that no result depends on how recent those
+    /// writes are. The engine calls this before each subject, unless the scenario needs a freshly started deployment.
     ///
     /// # Errors
     /// The cluster does not answer.

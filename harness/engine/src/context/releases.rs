@@ -1,4 +1,4 @@
-//! Rolls out releases, rolls them back, and records how that has ended.
+//! Rolls releases out and back, and records the outcome.
 
 use super::ScenarioContext;
 use crate::diagnostics;
@@ -23,7 +23,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-/// How long the garbage collector may take to begin with the pods of a pruned workload.
+/// How long the garbage collector may take to start deleting the pods of a pruned workload.
 const PRUNED_WITHIN: Duration = Duration::from_secs(60);
 
 impl ScenarioContext {
@@ -36,7 +36,7 @@ impl ScenarioContext {
         ctx
     }
 
-    /// Lets the next release count as the deployed one for the rest of the scenario, once it is applied.
+    /// Treats the next release as the deployed one for the rest of the scenario. Call this once the release is applied.
     ///
     /// # Errors
     /// The scenario does not start from a previous release.
@@ -57,8 +57,8 @@ impl ScenarioContext {
         learn_secrets(self.access(), &self.redactor, &namespaces).await.map_err(Error::harness)
     }
 
-    /// The objects of a release that the API would refuse. Those of charts are left to Helm:
-    /// a hook may make way for them. Hooks of Argo CD that are created anew update nothing.
+    /// The objects of a release that the API would refuse. Objects of charts are not checked, because a Helm hook may
+    /// first remove the obstacle. Argo CD hooks that are recreated are not checked either, because they update nothing.
     ///
     /// # Errors
     /// The API does not answer.
@@ -75,7 +75,8 @@ impl ScenarioContext {
         Ok(refusals)
     }
 
-    /// Those objects of a release that Gauntlet applies itself. Helm leaves `crds/` alone after the installation.
+    /// The objects that Gauntlet applies itself rather than through Helm. Helm does not touch `crds/` after the
+    /// installation.
     fn without_charts(&self, release: &Release, objects: &[Value]) -> Vec<Value> {
         let installed = release.charts().into_iter().filter(|chart| self.is_installed(chart));
         let definitions: Vec<String> = installed.flat_map(|chart| &chart.definitions).map(name_of).collect();
@@ -91,8 +92,9 @@ impl ScenarioContext {
             .any(|deployed| (&deployed.name, deployed.namespace()) == (&chart.name, chart.namespace()))
     }
 
-    /// The fault that rolls a release out, which may be the deployed one, phase by phase: charts by `helm upgrade`,
-    /// and other objects by applying them with those `beside`. [`Self::check_release`] records how that has ended.
+    /// The fault that rolls out a release, which may be the deployed one, phase by phase. Charts go through
+    /// `helm upgrade`; other objects are applied together with the objects in `beside`. [`Self::check_release`] records
+    /// the outcome.
     pub fn upgrade_to(&self, release: &Arc<Release>, beside: Vec<Value>) -> Upgrade {
         self.rollout(release, Step::Upgrade, beside)
     }
@@ -125,7 +127,7 @@ impl ScenarioContext {
         let start = self.start(release, &namespaces);
         let rolled_out = InProgress::new(release);
         let mut phases = phases::split(&release.objects, &release.system.inputs);
-        // With the first objects, which include the namespaces.
+        // Add the extra objects to the first phase that has objects, because that phase creates the namespaces.
         let first = phases.iter().position(|phase| !phase.objects.is_empty()).unwrap_or(0);
         phases[first].objects.extend(beside);
         let runs = PhaseRun::from_phases(&phases, release, start, &self.run, self.progress());
@@ -153,7 +155,7 @@ impl ScenarioContext {
         phase.finish(&rolled_out.current()).await
     }
 
-    /// Deletes what the applications of the `next` release no longer have.
+    /// Deletes the objects that the Flux or Argo CD applications of the `next` release no longer contain.
     async fn prune(&self, next: &Release) -> Result<(), Error> {
         let before = self.deployed_release();
         let mut gone = self.without_charts(before, &before.objects);
@@ -181,10 +183,10 @@ impl ScenarioContext {
         Ok(release.clone())
     }
 
-    /// Has Helm test or uninstall a deployed chart, and records the result.
+    /// Runs `helm test` or `helm uninstall` for a deployed chart, and records the result.
     ///
     /// # Errors
-    /// The cluster or the harness keeps it from succeeding.
+    /// The cluster or the harness prevents the command from succeeding.
     pub async fn check_helm(&self, step: Step, chart: &Package) -> Result<(), Error> {
         self.faults.is_disturbed.store(true, Ordering::Relaxed);
         self.faults.is_uninstalled.fetch_or(matches!(step, Step::Uninstall), Ordering::Relaxed);
@@ -198,7 +200,7 @@ impl ScenarioContext {
         Ok(())
     }
 
-    /// Records why a command of Helm or a rollout has not succeeded. A failure is saved as the result of its step.
+    /// Records why a Helm command or a rollout did not succeed. A failure is saved as the result of its step.
     fn record_failed_step(&self, result: CheckResult) {
         if result.is_failed() {
             self.judge(&Default::default(), &StepResult::new(result.check.clone(), Some(result.finding.clone())));
@@ -210,7 +212,7 @@ impl ScenarioContext {
         self.faults.is_uninstalled.load(Ordering::Relaxed)
     }
 
-    /// Runs a command of Helm, and records its success. Returns what it has rendered.
+    /// Runs a Helm command, and records its success. Returns the objects that Helm rendered.
     async fn helm(&self, release: &Release, step: Step, chart: &Package) -> Result<Ended, StartupFailure> {
         let namespaces = diagnostics::namespaces(&release.system);
         let start = self.start(release, &namespaces);
@@ -225,7 +227,7 @@ impl ScenarioContext {
     /// Waits until a release that was rolled out is up, and records whether it is, or why it will not be.
     ///
     /// # Errors
-    /// The cluster or the harness keeps it from coming up.
+    /// The cluster or the harness prevents the release from coming up.
     pub async fn check_release(&self, release: &Release, check: &Check) -> Result<bool, Error> {
         let namespaces = diagnostics::namespaces(&release.system);
         let rolled_out = self.rolled_out.lock().take();

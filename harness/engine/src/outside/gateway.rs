@@ -1,4 +1,4 @@
-//! Access to hosts through Gateways, and the status of their routes. Pure.
+//! Access to hosts through Gateways, and the status of their routes. Does no I/O.
 //!
 //! Rules: gateway-api.sigs.k8s.io/reference/spec, under `RouteParentStatus` and `GatewayConditionType`.
 
@@ -12,12 +12,12 @@ use std::collections::BTreeSet;
 /// the deployment.
 const NOT_YET: [&str; 5] = ["Pending", "NotReconciled", "NoResources", "AddressNotAssigned", "AddressNotUsable"];
 
-/// The ways to reach a host through the routes that match it.
+/// The entry points for a host, from the routes that match it.
 pub fn by_routes(host: &str, gateways: &[Value], routes: &[Value]) -> Vec<EntryPoint> {
     routes.iter().flat_map(|route| route_entry_points(host, gateways, route)).collect()
 }
 
-/// The ways to a host by the Gateways that listen for it, whether or not a route is known.
+/// The entry points for a host, from the Gateways that listen for it, whether or not a route is known.
 pub fn by_listeners(host: &str, gateways: &[Value]) -> Vec<EntryPoint> {
     let listening = gateways.iter().filter(|gateway| listeners(host, gateway, &Value::Null).next().is_some());
     listening.map(|gateway| gateway_entry_point(host, gateway, &Value::Null)).collect()

@@ -1,11 +1,11 @@
-//! Access to hosts through an Ingress. Pure.
+//! Access to hosts through an Ingress. Does no I/O.
 
 use super::EntryPoint;
 use gauntlet_core::manifests::certificate::{covers, secrets_of_ingress};
 use gauntlet_core::manifests::list;
 use serde_json::Value;
 
-/// The way to reach a host, if a rule of the Ingress matches it.
+/// The entry point for a host, if a rule of the Ingress matches the host.
 pub fn entry_point(host: &str, ingress: &Value) -> Option<EntryPoint> {
     let mut rules = list(&ingress["spec"], "rules").map(|rule| rule["host"].as_str().unwrap_or("*"));
     rules.find(|rule| covers(rule, host))?;

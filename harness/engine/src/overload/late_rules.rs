@@ -1,5 +1,4 @@
-//! Requests that failed while the cluster was late in updating its Service rules,
-//! and routed them to pods that were gone.
+//! Detects requests that failed because the cluster updated its Service rules late, and so routed them to deleted pods.
 
 use super::EVERY;
 use gauntlet_cluster::Cluster;
@@ -17,7 +16,7 @@ findings! {
         => format!("the machine was too slow for a verdict, and updated Service rules {} late", seconds(*us));
 }
 
-/// Asks the cluster for its late updates until dropped.
+/// Polls the cluster for late updates of Service rules until dropped.
 pub(crate) struct LateRules {
     updates: watch::Receiver<Vec<TimeWindow>>,
     _asking: AbortOnDropHandle<()>,
@@ -52,13 +51,13 @@ fn explains(update: TimeWindow, result: &CheckResult) -> bool {
     let Some(moment) = result.moment.as_ref().filter(|_| result.is_failed()) else { return false };
     let at_us = moment.at_ms * 1000;
     if result.finding.is::<FailedRequests>() {
-        // The moment is that of the median failed request.
+        // `at_us` is the time of the median failed request.
         return update.contains(at_us);
     }
     match result.finding.read() {
         // Clients reach shards by the addresses of pods, without a Service.
         None | Some(Unavailable { group: Some(OperationGroup::Shard(_)), .. }) => false,
-        // The moment is when the limit was reached.
+        // `at_us` is when the limit was reached.
         Some(Unavailable { us, limit_us, .. }) => {
             let from_us = at_us.saturating_sub(limit_us);
             let overlap_us = update.to_us.min(from_us + us).saturating_sub(update.from_us.max(from_us));

@@ -1,5 +1,5 @@
-//! Limits that assume enough CPU: stores that stall for seconds elect leaders late and consider their peers failed.
-//! Pure.
+//! Decides whether CPU overload explains an exceeded limit. The limits assume enough CPU: a store that stalls for
+//! seconds elects its leader late and considers its peers failed. Does no I/O.
 
 use super::pressure::{Pressure, Readings};
 use gauntlet_core::checks::findings::{Allowed, FailedRequests, Losses, Unavailable, WithoutPods};
@@ -17,11 +17,12 @@ findings! {
 /// A limit exceeded by more than this factor counts as failed, unless the pressure was extreme and sustained.
 const EXCEEDED_AT_MOST: f64 = 4.0;
 
-/// A start that fails sooner has failed on any machine: programs and probes wait about this long for dependencies, and
-/// every machine is busy while all pods start.
+/// A start that fails sooner than this would fail on any machine: programs and probes wait about this long for
+/// dependencies, and every machine is busy while all pods start.
 const SLOW_START_US: u64 = 60_000_000;
 
-/// A request times out because of the pressure after it was sent. A starved client took this long to give up.
+/// How long after a request was sent CPU pressure can still explain its timeout. A starved client was measured to take
+/// this long to give up.
 const IN_FLIGHT_US: u64 = 5_000_000;
 
 /// Extreme pressure that lasts this long makes probes restart stores, and their clients fail in turn.
@@ -54,7 +55,7 @@ pub fn unless_pods_starved(result: CheckResult, readings: &Readings, now_us: u64
     inconclusive_under(result, sustained(readings, at_us, at_us))
 }
 
-/// Results without a moment are recorded as soon as they are seen.
+/// When a result's failure happened. A result without a time was recorded as soon as it was seen, so `now_us` applies.
 fn moment_us(result: &CheckResult, now_us: u64) -> u64 {
     result.moment.as_ref().map_or(now_us, |moment| moment.at_ms * 1000)
 }
@@ -71,12 +72,12 @@ fn inconclusive_under(result: CheckResult, pressure: Option<Pressure>) -> CheckR
 fn explaining_pressure(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
     let at_us = moment_us(result, now_us);
     let finding = Some(&result.finding).filter(|_| result.is_failed())?;
-    // The moment is when the timeout expired. How much longer it would have taken is unknown.
+    // `at_us` is when the timeout expired. How much longer the operation would have taken is unknown.
     if let Some(TimedOut { after_us, limit_us, .. }) = finding.read() {
         let from_us = at_us.saturating_sub(limit_us.unwrap_or(after_us));
         return readings.during(from_us, at_us).filter(Pressure::explains_any_delay);
     }
-    // The moment is when one of the failed requests was sent, or when the last pod became unready.
+    // `at_us` is when one of the failed requests was sent, or when the last pod became unready.
     if finding.is::<FailedRequests>() || finding.is::<WithoutPods>() {
         let is_narrow = time_of_excess(result).is_some();
         let in_flight_us = if finding.is::<FailedRequests>() { IN_FLIGHT_US } else { 0 };
@@ -114,7 +115,7 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
     let at_us = result.moment.as_ref().filter(|_| result.is_failed())?.at_ms * 1000;
     let finding = &result.finding;
     let (times, from_us, to_us) = if let Some(Unavailable { us, limit_us, .. }) = finding.read() {
-        // The moment is when the limit was reached.
+        // `at_us` is when the limit was reached.
         let from_us = at_us.saturating_sub(limit_us);
         (us as f64 / limit_us as f64, from_us, from_us + us)
     } else if let Some(Losses { lost, acknowledged, allowed: Allowed::Percent(percent), .. }) = finding.read() {
@@ -123,7 +124,7 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
         // A stall of the machine fails the requests that are in flight, and no later ones.
         (failed as f64 * 100.0 / of as f64 / limit_percent, at_us, at_us)
     } else {
-        // The moment is that of the check, soon after the last job finished. How late the jobs were is unknown.
+        // `at_us` is the time of the check, soon after the last job finished. How late the jobs were is unknown.
         let late = finding.read::<JobsNotDone>().filter(|jobs| jobs.states.is_empty())?;
         (1.0, at_us.saturating_sub(late.limit_us), at_us)
     };

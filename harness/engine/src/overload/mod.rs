@@ -155,12 +155,12 @@ mod tests {
         Arc::new(serde_json::from_value(pod).unwrap())
     }
 
-    /// A minute on two processors.
+    /// Readings for one minute on two processors.
     pub fn readings(runnable: u64) -> Readings {
         readings_from(0, runnable)
     }
 
-    /// The same, with only one runnable task before the second `busy_from`.
+    /// As `readings`, but with only one runnable task until second `busy_from`.
     pub fn readings_from(busy_from: u64, runnable: u64) -> Readings {
         let mut readings = Readings::default();
         for second in 0..=60 {

@@ -1,4 +1,4 @@
-//! This machine's CPU pressure over an interval, and whether it explains a probe timeout. Pure.
+//! This machine's CPU pressure over an interval, and whether it explains a probe timeout. Does no I/O.
 
 use std::time::Duration;
 
@@ -28,13 +28,12 @@ pub struct Reading {
 }
 
 impl Reading {
-    /// From `/proc/pressure/cpu`, which not every kernel has, and `/proc/stat`.
-    /// `None` where the latter is not as expected.
+    /// Parses `/proc/pressure/cpu`, which not every kernel has, and `/proc/stat`. `None` if `/proc/stat` is malformed.
     pub fn parse(at_us: u64, pressure: &str, stat: &str) -> Option<Self> {
         let some = pressure.lines().find(|line| line.starts_with("some "));
         let total = some.and_then(|line| line.rsplit_once("total=")?.1.trim().parse().ok());
         let times = stat.lines().find_map(|line| line.strip_prefix("cpu "))?;
-        // User, nice, system, idle, iowait, irq, softirq, steal. What follows is counted among the first two.
+        // User, nice, system, idle, iowait, irq, softirq, steal. The later guest fields are included in user and nice.
         let times: Vec<u64> = times.split_whitespace().take(8).map_while(|time| time.parse().ok()).collect();
         let is_processor = |line: &&str| {
             line.strip_prefix("cpu").is_some_and(|rest| rest.starts_with(|character: char| character.is_ascii_digit()))

@@ -1,4 +1,5 @@
-//! Determines whether pods were only slow: their probes timed out, or their containers are still being created. Pure.
+//! Determines whether pods were only slow: their probes timed out, or their containers are still being created.
+//! Does no I/O.
 
 use crate::containers::{restarts, terminated};
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, Event, Pod, Probe};

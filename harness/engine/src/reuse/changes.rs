@@ -18,14 +18,14 @@ const TASKS: [&str; 3] = ["Job", "CronJob", "Pod"];
 
 const CONFIGURATION: [&str; 2] = ["ConfigMap", "Secret"];
 
-/// Other kinds leave traces of their old version: a connection outlasts a Service or a NetworkPolicy, and a pod the
-/// rules that have admitted it.
+/// The other kinds that can be updated on a reused cluster. Most kinds cannot, because their old version has lasting
+/// effects: a connection outlives a Service or a NetworkPolicy, and a pod outlives the rules that admitted it.
 const WITHOUT_TRACES: [&str; 2] = ["PodDisruptionBudget", "Ingress"];
 
-/// What a cluster has got, as digests by name.
+/// What is deployed on a cluster, as digests by name.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Contents {
-    /// What cannot be changed on a running cluster, with causes before what follows from them.
+    /// The settings that cannot change on a running cluster. A setting comes before those that are derived from it.
     pub fixed: Vec<(String, String)>,
     pub images: BTreeMap<String, String>,
     pub objects: BTreeMap<String, Entry>,
@@ -37,7 +37,7 @@ pub struct Entry {
     pub reference: Value,
     pub digest: String,
     pub is_of_chart: bool,
-    /// Whether it is the workload of a store, which reads some of its settings only while it has no data.
+    /// Whether the object is a store's workload. A store reads some of its settings only while it has no data.
     pub is_store: bool,
 }
 
@@ -60,10 +60,10 @@ pub struct Changes {
 }
 
 impl Changes {
-    /// `objects` are those of `after`.
+    /// Computes the changes that turn `before` into `after`, whose objects are `objects`.
     ///
     /// # Errors
-    /// Why it takes a new cluster.
+    /// The reason why a new cluster is needed.
     pub fn between(before: &Contents, after: &Contents, objects: &[Value]) -> Result<Self, String> {
         if let Some((name, _)) = after.fixed.iter().find(|entry| !before.fixed.contains(entry)) {
             return Err(format!("{name} has changed"));
@@ -103,7 +103,8 @@ impl Changes {
         } else if is_any(object, &[CONTROLLERS, TASKS].concat()) && !is_among(objects) {
             Some("and what it did would stay without it")
         } else if is_any(object, &CONFIGURATION) {
-            // The old version of a workload may have used one that is removed, as with a hash in its name.
+            // The old version of a workload may have used an object that is now removed, such as a ConfigMap with a
+            // hash suffix.
             let is_superseded =
                 is_among(&self.deleted) && self.deleted.iter().any(|object| is_any(object, &CONTROLLERS));
             let is_unused = !is_superseded && !objects.iter().any(|workload| uses(workload, object));
@@ -127,7 +128,7 @@ fn is_any(object: &Value, kinds: &[&str]) -> bool {
     kinds.iter().any(|kind| object["kind"] == *kind)
 }
 
-/// Whether the pods of a workload get a ConfigMap or a Secret of this name.
+/// Whether the pods of a workload use this ConfigMap or Secret.
 fn uses(workload: &Value, object: &Value) -> bool {
     let field = if object["kind"] == "Secret" { "secret" } else { "configMap" };
     let spec = spec_path(workload).and_then(|path| workload.pointer(path));
@@ -162,7 +163,7 @@ mod tests {
         ]
     }
 
-    /// With another digest for the setting, the image or the object that is `changed`.
+    /// The contents of these objects, with a different digest for the setting, image or object named `changed`.
     fn contents(objects: &[Value], changed: &str) -> Contents {
         let digest = |name: &str| (name.to_owned(), (name == changed).to_string());
         let entry = |object: &Value| {

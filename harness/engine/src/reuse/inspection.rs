@@ -1,4 +1,4 @@
-//! Checks that a retained cluster is as its record says, and that it can take the changes.
+//! Checks that a retained cluster still matches its record, and that the changes can be rolled out on it.
 
 use super::changes::{Changes, Contents};
 use super::record::Record;
@@ -18,7 +18,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// # Errors
-/// Why it takes a new cluster.
+/// The reason why a new cluster is needed.
 pub async fn check(cluster: &dyn Cluster, record: &Record, release: &Release, changes: &Changes) -> Result<(), Error> {
     let access = cluster.access();
     let late = cluster.late_images().await?;
@@ -59,7 +59,7 @@ pub async fn live_digests(access: &Access, contents: &Contents) -> Result<BTreeM
     Ok(digests)
 }
 
-/// Leaves out what controllers and restarts change.
+/// The digest of an object, without the fields that controllers and restarts change.
 fn digest(mut object: Value) -> String {
     object["status"] = Value::Null;
     object["metadata"] = object["metadata"]["labels"].take();

@@ -1,5 +1,5 @@
-//! `--reuse`: one cluster is retained for each deployment, and the next run rolls out only what has changed.
-//! In every doubt, that run says why and deploys on a new cluster, which takes the place of the old one.
+//! `--reuse`: one cluster is retained for each deployment, and the next run rolls out only what has changed. If reuse
+//! might affect the result, that run says why and replaces the cluster with a new one.
 //!
 //! - `record`: what is on the cluster; `inspection`: whether that is still true
 //! - `changes`: what has to be rolled out; [`rollout`]: old clients and images
@@ -46,22 +46,23 @@ findings! {
 /// How long a retained cluster may take to show that it can be used.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 
-/// A run's hold on the cluster that is retained for its deployment.
+/// A run's exclusive access to the cluster that is retained for its deployment.
 pub(crate) struct Reuse {
     file: RecordFile,
     emitter: Emitter,
-    /// That of the cluster which this run has taken or launched last.
+    /// The record of the cluster that this run last took over or launched.
     record: Mutex<Option<Record>>,
 }
 
-/// The cluster of an earlier run, which has the images of this one.
+/// A cluster from an earlier run that has been given this run's images.
 pub(crate) struct Reused {
     pub cluster: Arc<dyn Cluster>,
     pub changes: Changes,
     pub earlier_runs: u32,
     /// See [`Cluster::found`].
     pub found: BTreeMap<String, String>,
-    /// The calls of the pods that stay. Their connections are open, so that they are not observed again.
+    /// The calls of the pods that are not replaced. Their connections are already open, so they would not be observed
+    /// again.
     pub calls: Vec<Edge>,
 }
 
@@ -78,7 +79,7 @@ impl Reuse {
         Some(Self { file: file.ok()?, emitter: emitter.clone(), record: Mutex::default() })
     }
 
-    /// Takes the retained cluster, or else deletes it to make way for the one that is `wanted`.
+    /// Takes over the retained cluster if it is usable. Otherwise deletes it to make way for the `wanted` cluster.
     ///
     /// # Errors
     /// The record cannot be written, or the old cluster cannot be deleted.
@@ -117,7 +118,7 @@ impl Reuse {
         Ok(None)
     }
 
-    /// Why the history of a cluster keeps this run from using it.
+    /// Why earlier runs have made the cluster unsuitable for this run, if they have.
     fn obstacle(&self, old: &Record, options: &Options, planned: &Planned) -> Option<String> {
         let mut applying = options.scenarios.iter().filter(|scenario| scenario.applies(&options.system).is_ok());
         if self.record.lock().is_some() || planned.cluster(&options.system) != ClusterNeed::Shared {
@@ -154,7 +155,7 @@ impl Reuse {
         }
     }
 
-    /// Leaves a cluster to the next run. Returns whether it is fit for that.
+    /// Leaves a cluster to the next run. Returns whether the cluster is fit for reuse.
     pub fn retain(&self, cluster: &str, calls: &Graph) -> bool {
         let Some(record) = self.record.lock().clone().filter(|record| record.cluster == cluster && record.is_intact)
         else {
@@ -174,7 +175,7 @@ fn remark(emitter: &Emitter, remark: impl Into<Finding>) {
     emitter.emit(Event::Remark { remark: remark.into() });
 }
 
-/// Whether a scenario judges the restarts of pods, or their spread over nodes, which a rollout changes too.
+/// Whether a scenario checks pod restarts or the spread of pods over nodes, which earlier use of the cluster changes.
 fn sees_history(planned: &Planned, deployment: OverlayContract<'_>, has_had_faults: bool) -> bool {
     let info = planned.scenario.info();
     let needs = [info.needs, &planned.scenario.further_needs(deployment)].concat();
@@ -183,7 +184,7 @@ fn sees_history(planned: &Planned, deployment: OverlayContract<'_>, has_had_faul
 }
 
 /// # Errors
-/// Why it takes a new cluster.
+/// The reason why a new cluster is needed.
 async fn take_over(
     old: &Record,
     contents: &Contents,
@@ -205,7 +206,7 @@ async fn take_over(
     Ok(Reused { cluster: cluster.into(), changes, earlier_runs: old.runs, found: old.found.clone(), calls })
 }
 
-/// What a new cluster would get.
+/// The contents that a new cluster would have.
 async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSpec) -> Result<Contents, Error> {
     let system = &release.system;
     let deployment = system.known_deployment()?;

@@ -15,12 +15,12 @@ use std::path::{Path, PathBuf};
 #[serde(default)]
 pub struct Record {
     pub cluster: String,
-    /// The deployment is up, no scenario was broken off, and all faults are healed. In the file it is set only between
-    /// runs, so a run that is killed leaves it unset.
+    /// Whether the deployment is up, no scenario was aborted, and all faults are healed. The file has this flag only
+    /// between runs, so a run that is killed leaves it unset.
     pub is_intact: bool,
     pub has_had_faults: bool,
     pub has_operators: bool,
-    /// How many runs have used it.
+    /// How many runs have used the cluster.
     pub runs: u32,
     pub contents: Contents,
     /// The digests of the objects as the API had them in the steady state, by name.
@@ -44,7 +44,7 @@ impl RecordFile {
         let path = directory.join(hash_bytes(deployment.as_bytes()));
         let doing = || format!("cannot lock {}", path.display());
         std::fs::create_dir_all(&directory).with_context(doing)?;
-        // Weak passwords could be guessed from the digests of Secrets.
+        // Keep the file private: weak passwords could be guessed from the digests of Secrets.
         let lock = File::options().append(true).create(true).mode(0o600).open(&path).with_context(doing)?;
         match lock.try_lock() {
             Err(TryLockError::WouldBlock) => return Err(Error::harness("another run is using the retained one")),

@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::{Namespace, Pod};
 use kube::ResourceExt;
 use kube::api::{Api, DeleteParams, ListParams};
 
-/// Begins to delete the clients of earlier runs. This run's have namespaces of their own.
+/// Starts deleting the clients of earlier runs. This run's clients use different namespaces, so nothing waits for that.
 pub async fn delete_clients(access: &Access) -> Result<(), Error> {
     let doing = || "cannot delete the clients of earlier runs";
     let api: Api<Namespace> = Api::all(access.client.clone());
@@ -36,7 +36,7 @@ pub fn check_images(start: Start<'_>) -> Result<(), Error> {
         .hint("run it again: the next run deploys on a new cluster"))
 }
 
-/// An image that runs in a pod with another digest than the one that it has now.
+/// An image that the pod still runs with an outdated digest.
 fn old_image(pod: &Pod, digest: impl Fn(&str) -> Option<String>) -> Option<&str> {
     let spec = pod.spec.as_ref()?;
     let status = pod.status.as_ref()?;

@@ -1,5 +1,5 @@
-//! The start of workloads that depend on an absent operator. They are not awaited for long, and only their own
-//! mistakes count. All other workloads are judged as usual.
+//! The start of dependents: workloads that depend on an operator which is not installed. The wait for them is short,
+//! and only problems that the missing operator cannot explain count. All other workloads are checked as usual.
 
 use super::{NAMED, Start, StartupDelays, last_lines, result};
 use crate::generated::may_depend_on_values;
@@ -21,7 +21,7 @@ use tokio::time::Instant;
 const OTHERS_UP_FOR: Duration = Duration::from_secs(15);
 
 impl Start<'_> {
-    /// The problems that no absent operator explains, and an unknown result for each workload with others.
+    /// Returns the problems that no absent operator explains, and an inconclusive result for each remaining workload.
     pub(super) async fn set_dependents_aside(
         &self,
         deployment: OverlayContract<'_>,
@@ -55,7 +55,8 @@ impl Start<'_> {
         calls.map_or_else(|| absent.dependents().clone(), |calls| absent.dependents_with(&calls))
     }
 
-    /// The names of the workloads that can wait for no other: they have no calls, and no PVC that others may fill.
+    /// The names of the workloads that cannot be waiting for another: they make no calls, and have no PVC that another
+    /// workload may fill.
     pub(super) async fn isolated(&self) -> BTreeSet<String> {
         let Some(mut calls) = self.calls().await else { return BTreeSet::new() };
         let all = Manifest::rendered(self.system.known_objects());
@@ -119,7 +120,8 @@ impl DependentsTimer {
         (start.workloads.iter().filter(is_awaited).cloned().collect(), problems)
     }
 
-    /// The problems of the dependents, once the `awaited` workloads have stayed up. `waited` is the time so far.
+    /// The problems of the dependents, once the `awaited` workloads have stayed up. `waited` is the time elapsed so
+    /// far.
     pub fn given_up(
         &mut self,
         start: &Start<'_>,

@@ -1,4 +1,4 @@
-//! Runs a command of Helm and follows its hooks, so that one that fails or waits in vain is named with its cause.
+//! Runs a Helm command and watches its hooks, so that a hook that fails or hangs is reported with its cause.
 
 use super::logs::StartLogs;
 use super::{POLL_INTERVAL, Start, StartupFailure};
@@ -57,10 +57,10 @@ pub(crate) struct HelmRun<'a> {
 }
 
 impl HelmRun<'_> {
-    /// Runs it, and returns the objects that it has rendered.
+    /// Runs the command, and returns the objects that Helm rendered.
     ///
     /// # Errors
-    /// Why it has failed, or is certain to.
+    /// The reason why the command has failed, or is certain to fail.
     pub async fn finish(&self) -> Result<Ended, StartupFailure> {
         let Self { start, step, chart, run, .. } = *self;
         if matches!(step, Step::Install)
@@ -122,7 +122,8 @@ impl HelmRun<'_> {
         hooks.created(snapshot).into_keys().chain(created).collect()
     }
 
-    /// Waits for a problem of a hook that will not resolve by itself. Those of other workloads may, by a later hook.
+    /// Waits until a hook has a problem that will not resolve by itself. Other workloads are ignored, because a later
+    /// hook may fix their problems.
     async fn await_failure(&self, hooks: &Hooks<'_>) -> Problem {
         let mut startup = self.start.startup(self.timeout());
         let mut logs = StartLogs::default();
@@ -168,7 +169,7 @@ impl HelmRun<'_> {
 
     /// The result for a hook's problem, followed by those of workloads that it may be waiting for.
     async fn judge(&self, problem: Problem, hooks: &Hooks<'_>, processors: &Processors) -> StartupFailure {
-        // Earlier hooks may have created Secrets that its log shows.
+        // Earlier hooks may have created Secrets whose values appear in this hook's log.
         if let Err(error) = learn_secrets(self.start.access(), self.start.redactor, self.start.namespaces).await {
             return Error::harness(error).into();
         }
@@ -196,8 +197,8 @@ impl HelmRun<'_> {
         judged
     }
 
-    /// Whether a Secret is missing that the chart leaves to its user. Gauntlet generates only those of the
-    /// installation.
+    /// Whether a Secret is missing that the chart expects its user to create. Gauntlet generates such Secrets only for
+    /// the installation.
     fn lacks_secret_of_user(&self, cause: &StartupCause) -> bool {
         let StartupCause::MissingObject { object } = cause else { return false };
         let mut secrets =
@@ -209,7 +210,8 @@ impl HelmRun<'_> {
     }
 }
 
-/// A hook that would wait for ever for a Secret of its own chart. The generated Secret exists too early to show that.
+/// Finds a hook that would wait forever for a Secret that its own chart creates later. The run would not reveal this,
+/// because Gauntlet generates the Secret up front.
 fn hook_before_source(objects: &[Value]) -> Option<Finding> {
     let is_early = |manifest: &Manifest| {
         manifest.object["metadata"]["annotations"][HOOK].as_str().is_some_and(|events| events.contains("pre-install"))
@@ -230,7 +232,7 @@ fn hook_before_source(objects: &[Value]) -> Option<Finding> {
 /// The Jobs and Pods that one command creates as hooks.
 struct Hooks<'a> {
     namespaces: &'a BTreeSet<String>,
-    /// The uids of what existed before it.
+    /// The UIDs of the objects that existed before the command.
     earlier: BTreeSet<Option<String>>,
     of_others: Vec<WorkloadRef>,
     begun: Instant,
@@ -242,7 +244,7 @@ impl<'a> Hooks<'a> {
         Self { namespaces, earlier, of_others: vec![], begun: Instant::now() }
     }
 
-    /// Each with its events.
+    /// The hooks created so far, each with its hook events, such as `pre-install`.
     fn created(&self, snapshot: &Snapshot) -> BTreeMap<WorkloadRef, String> {
         let hook = |(kind, metadata): (&str, &ObjectMeta)| {
             let namespace = metadata.namespace.as_ref().filter(|name| self.namespaces.contains(*name))?;
@@ -255,11 +257,11 @@ impl<'a> Hooks<'a> {
         jobs_and_pods(snapshot).filter_map(hook).filter(|(workload, _)| !self.of_others.contains(workload)).collect()
     }
 
-    /// Why one has not succeeded. Helm runs one at a time.
+    /// The problem of the hook that has not succeeded. Helm runs only one hook at a time.
     fn unfinished(&self, snapshot: &Snapshot, existing: &Existing) -> Option<Problem> {
         let hooks = Vec::from_iter(self.created(snapshot).into_keys());
         let after = self.begun.elapsed();
-        // A pod that runs is ready, and so has no problem as a workload.
+        // A running hook pod is ready, so the usual startup checks find no problem with it.
         let running = hooks.iter().filter_map(|hook| {
             let pod = hook.pods(snapshot).find(|pod| !ready::is_finished(pod))?;
             let container = pod.spec.as_ref()?.containers.first().map(|container| container.name.clone());

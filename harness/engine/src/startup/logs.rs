@@ -1,5 +1,5 @@
-//! Reads logs while a deployment starts: those of crashing containers for the user, who need not wait for the verdict
-//! to see them, and those of starting workloads for signs of progress.
+//! Reads logs while a deployment starts. The logs of crashing containers are shown to the user without waiting for the
+//! verdict. The logs of starting workloads are scanned for signs of progress.
 
 use super::{Start, last_lines};
 use gauntlet_cluster::Progress;
@@ -13,10 +13,10 @@ use tokio::time::Instant;
 /// The time from a first crash until its log is shown. Many healthy programs are up by their second attempt.
 const SHOWN_AFTER: Duration = Duration::from_secs(20);
 
-/// The interval between two looks for progress.
+/// The interval between two reads of the logs.
 const READ_EVERY: Duration = Duration::from_secs(5);
 
-/// Lines of a log that one look reads.
+/// The number of log lines fetched per read.
 const LINES: i64 = 5;
 
 /// What has been read so far.
@@ -55,7 +55,7 @@ impl StartLogs {
             let place = ContainerRef { namespace: &workload.namespace, pod: &pod, container: &container };
             match exec::logs(start.cluster.access(), place, false, Some(LINES)).await {
                 Ok(tail) => startup.read_log(Instant::now(), workload, &tail),
-                // It then has the time of one that writes nothing.
+                // The workload then gets the same timeout as one that logs nothing.
                 Err(error) => tracing::debug!(%error, "the log of {place} cannot be read"),
             }
         }

@@ -98,7 +98,8 @@ impl From<Error> for StartupFailure {
 /// Checks, before a cluster is started, that a release has its images.
 ///
 /// # Errors
-/// One does not exist, which breaks a check of `scenario`; or one cannot be had, which is also emitted.
+/// An image does not exist, which fails a check of `scenario`. Or an image is not available, which is also emitted as
+/// an error event.
 pub(crate) fn check_images(scenario: &str, release: &Release, emitter: &Emitter) -> Result<(), StartupFailure> {
     let deployment = release.system.known_deployment()?;
     let failed = |problem| result(scenario, deployment, problem, Outcome::Failed, vec![], StartupDelays::default());
@@ -220,7 +221,7 @@ impl Start<'_> {
             let mut certain = startup.permanent_problems(Instant::now(), &awaited, &snapshot, &present);
             certain.retain(|problem| part::is_judged(problem, &beside, &present, &snapshot));
             if self.is_any_tolerated(&mut startup, &certain, &snapshot).await {
-                // The other programs may be waiting for that one.
+                // The crashing programs may only be waiting for the container that a delay of the cluster has held up.
                 certain.retain(|problem| !problem.is_crash());
             }
             if certain.is_empty() {
@@ -284,7 +285,7 @@ impl Start<'_> {
         let all = problems.drain(..).map(|problem| (problem, Outcome::Failed));
         let all = all.chain(others.into_iter().map(|problem| (problem, Outcome::Inconclusive)));
         let (mut all, of_dependents) = self.set_dependents_aside(deployment, all.collect()).await;
-        // However many others wait for it, a workload with generated values is named.
+        // Always report a workload with generated values, even if many workloads that wait for it fill the list.
         let has_generated = |problem: &Problem| !self.system.generated_values(problem, &snapshot).is_empty();
         if let Some(at) = all.iter().position(|(problem, _)| has_generated(problem)).filter(|at| *at >= NAMED) {
             all.swap(at, NAMED - 1);
@@ -350,7 +351,7 @@ impl Start<'_> {
         StartupFailure::Failed(results)
     }
 
-    /// Why a container that crashes or does not become ready might run elsewhere.
+    /// Why a container that crashes or does not become ready might work on a real cluster.
     async fn why_inconclusive(&self, problem: &Problem, snapshot: &Snapshot, log: &[String]) -> Option<Error> {
         let name = problem.pod.as_ref()?;
         if let Some(error) = runtime_error::of_node(problem.pod_in(snapshot)?) {
@@ -370,10 +371,10 @@ impl Start<'_> {
         let missed_hosts = self.cluster.missed_hosts(&problem.workload.namespace, name).await;
         let mut resolved_images = self.system.resolved_images.clone();
         if !self.system.contract.packaged_programs {
-            // Without them, no failure of a controller's pod is inconclusive.
+            // If these images cannot be listed, failures of pods that controllers created count as usual.
             resolved_images.extend(self.cluster.late_images().await.unwrap_or_default());
         }
-        // Higher codes are those of signals.
+        // Exit codes from 128 up mean that a signal killed the container.
         let exits = matches!(problem.cause, StartupCause::CrashLoop { exit_code: Some(1..128), .. });
         let is_meant = |container: &&Value| problem.container.as_ref().is_none_or(|name| container["name"] == *name);
         images::containers(&pod).filter(is_meant).find_map(|container| {
@@ -456,7 +457,7 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
         .collect()
 }
 
-/// Whether the kubelet or the runtime has refused the container for what its pod says.
+/// Whether the kubelet or the runtime refused to start the container because of its pod spec.
 fn is_mistake(problem: &Problem, snapshot: &Snapshot) -> bool {
     let Some(pod) = problem.pod_in(snapshot) else { return false };
     let statuses = gauntlet_cluster::ready::statuses(pod);
@@ -466,12 +467,12 @@ fn is_mistake(problem: &Problem, snapshot: &Snapshot) -> bool {
     is_misconfigured || runtime_error::has_mistake(pod)
 }
 
-/// Whether a problem cannot follow from another workload that does not start. The `isolated` workloads wait for no
-/// other, and the `creators` may have been meant to create an object.
+/// Whether a problem cannot be caused by another workload that does not start. The `isolated` workloads wait for no
+/// other workload. The `creators` may be responsible for creating a missing object.
 fn is_independent(problem: &Problem, isolated: &BTreeSet<String>, creators: &BTreeSet<WorkloadRef>) -> bool {
     match &problem.cause {
         StartupCause::MissingObject { .. } => creators.iter().all(|creator| *creator == problem.workload),
-        // The other workload may be the provisioner of its PVC.
+        // Another workload may be the provisioner of the pod's PVC.
         StartupCause::NotScheduled { message } => !message.to_lowercase().contains("volume"),
         StartupCause::CrashLoop { .. } => isolated.contains(&problem.workload.name),
         cause => cause.has_invalid_image_name(),
@@ -488,7 +489,8 @@ fn creators(problems: &[(Problem, Outcome)], snapshot: &Snapshot, objects: &[Val
     problems.iter().map(|(problem, _)| problem).filter(has_role).map(|problem| problem.workload.clone()).collect()
 }
 
-/// The error for a workload whose failure has an external cause. It names the others of those that have problems.
+/// The error for a workload whose failure has an external cause. The error also lists the other workloads with
+/// problems.
 fn inconclusive_start(external_cause: Error, workload: &WorkloadRef, mut with_problems: BTreeSet<String>) -> Error {
     with_problems.remove(&workload.name);
     let error = external_cause.doing(does_not_start(workload));
@@ -589,7 +591,7 @@ pub struct StartupDelays {
     pub delays: Vec<Delay>,
 }
 
-/// The finding of a problem, with the container's last log lines and the delays of the cluster that it has met.
+/// The finding for a problem, with the container's last log lines and the cluster delays that affected its pod.
 pub fn not_started(problem: Problem, log: Vec<String>, late: StartupDelays) -> Finding {
     let StartupDelays { may_be_too_early, delays } = late;
     let Problem { pod, container, cause, .. } = problem;

@@ -1,4 +1,4 @@
-//! The start of a part of a deployment, for which the rest waits.
+//! Waits for one part of a deployment to start, such as a sync wave, before the rest is applied.
 
 use super::{Start, StartupDelays, StartupFailure, result};
 use crate::phases::{input_of, is_synced};
@@ -10,9 +10,10 @@ use gauntlet_core::startup::StartupCause;
 
 #[derive(Default)]
 pub(crate) struct Part {
-    /// Its Jobs and Pods that must succeed: it is not enough that they run.
+    /// The part's Jobs and Pods that must run to successful completion.
     pub ending: Vec<WorkloadRef>,
-    /// The other workloads. It may be waiting for those that start meanwhile, and their problems are not judged yet.
+    /// The workloads outside of the part. The part may depend on those that start concurrently, but their own problems
+    /// are not reported yet.
     pub beside: Vec<WorkloadRef>,
 }
 
@@ -26,7 +27,8 @@ impl Part {
     }
 }
 
-/// Whether a problem counts for the part. While others start, their next waves may bring an object that it lacks.
+/// Whether a problem counts against the part. While other inputs are starting, one of their later waves may still
+/// create an object that the part lacks.
 pub(super) fn is_judged(problem: &Problem, beside: &[WorkloadRef], present: &[Problem], snapshot: &Snapshot) -> bool {
     let starts = |workload: &WorkloadRef| {
         workload.is_pending(snapshot) && present.iter().all(|other| other.workload != *workload)
@@ -36,7 +38,8 @@ pub(super) fn is_judged(problem: &Problem, beside: &[WorkloadRef], present: &[Pr
 }
 
 impl Start<'_> {
-    /// Generated Secrets exist from the beginning, and would hide that their sources are in a later wave.
+    /// Checks that no workload needs a Secret whose source is in a later wave. The run would not reveal this, because
+    /// Gauntlet generates such Secrets up front.
     ///
     /// # Errors
     /// The workloads that need such a Secret.

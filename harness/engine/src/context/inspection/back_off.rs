@@ -1,5 +1,6 @@
-//! Waits for a recovery without counting the back-off that faults have caused. A container that exits while its
-//! database is away may not start again for minutes after that is back, and no deployment can change this.
+//! Waits for a recovery without counting the restart back-off that faults have caused. A container that exits while its
+//! database is down may wait in `CrashLoopBackOff` for minutes after the database is back, and no manifest can change
+//! that.
 
 use super::InspectionContext;
 use super::intervals::{Intervals, OPEN};
@@ -23,10 +24,10 @@ const SECOND_US: u64 = 1_000_000;
 /// A kubelet's longest back-off.
 const LONGEST_US: u64 = 300 * SECOND_US;
 
-/// A run of a container, after which it waits for its next start.
+/// One run of a container that has exited and is waiting to be restarted.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Exit {
-    /// Its [`workload_key`].
+    /// The [`workload_key`] of the container's workload.
     workload: String,
     pod: String,
     started_us: u64,
@@ -34,9 +35,9 @@ struct Exit {
 }
 
 impl Exit {
-    /// How much of the time for which it `waited` was left over from faults that had hindered its run.
+    /// How much of the `waited` window is back-off left over from faults that made the container exit.
     fn tolerated_us(&self, waited: TimeWindow, hindrances: &[TimeWindow]) -> u64 {
-        // The API has whole seconds.
+        // Timestamps in the API have a resolution of one second.
         let met = hindrances
             .iter()
             .filter(|hindrance| hindrance.from_us < self.ended_us + SECOND_US && self.started_us <= hindrance.to_us);
@@ -72,7 +73,7 @@ fn exits(workloads: &[WorkloadRef], snapshot: &Snapshot) -> Vec<Exit> {
     exits
 }
 
-/// When containers were seen to wait. The windows of those that still do are open.
+/// The window in which each container was seen in back-off. The window is open while the container still waits.
 #[derive(Default)]
 struct BackOffs(BTreeMap<Exit, TimeWindow>);
 
@@ -84,7 +85,7 @@ impl BackOffs {
         }
     }
 
-    /// The longest time that is tolerated so far, and its pod.
+    /// The longest tolerated back-off so far, and the name of its pod.
     fn tolerated(&self, intervals: &Intervals, now_us: u64) -> Option<(u64, &str)> {
         let each = self.0.iter().map(|(exit, waited)| {
             let so_far = TimeWindow { to_us: waited.to_us.min(now_us), ..*waited };
@@ -99,7 +100,7 @@ impl InspectionContext {
     /// caused it.
     ///
     /// # Errors
-    /// That limit has passed.
+    /// The extended limit has passed.
     pub async fn await_recovery<T: Send>(
         &self,
         what: &str,

@@ -1,4 +1,4 @@
-//! The faults of a scenario so far. Clients are judged by them, and only a `ScenarioContext` adds to them.
+//! The faults of a scenario so far. Client histories are checked against them. Only a `ScenarioContext` adds faults.
 
 use super::InspectionContext;
 use super::intervals::Intervals;
@@ -26,7 +26,7 @@ impl InspectionContext {
         self.faults.intervals.lock()
     }
 
-    /// The scenario's faults so far. What has not ended yet ends now.
+    /// The intervals of the scenario's faults so far. Intervals that are still open end at the current time.
     pub fn fault_intervals(&self) -> Vec<FaultInterval> {
         self.intervals().until(now_us())
     }

@@ -1,4 +1,4 @@
-//! Causes of a failure that are not the system's: an overloaded machine, and values that Gauntlet generated.
+//! Detects failures that the deployment did not cause: an overloaded machine, or values that Gauntlet generated.
 
 use super::InspectionContext;
 use crate::killed;
@@ -50,8 +50,8 @@ impl InspectionContext {
         if result.is_failed() { self.grading.processors.unless_pods_starved(result) } else { result }
     }
 
-    /// The result for a Job that has not succeeded `within` its time: failed, with its cause and log. It is
-    /// inconclusive if the Job might succeed elsewhere: with its real image and Secrets, or with hosts outside of the
+    /// The result for a Job that has not succeeded `within` the limit: failed, with the cause and the log. The result
+    /// is inconclusive if the Job might succeed with its real image and Secrets, or with access to hosts outside the
     /// cluster.
     pub async fn judge_failed_job(&self, check: &Check, job: &WorkloadRef, within: Duration) -> CheckResult {
         let namespaces = BTreeSet::from([job.namespace.clone()]);

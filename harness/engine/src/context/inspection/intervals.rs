@@ -1,5 +1,5 @@
-//! Records faults as intervals. A fault says which pods it hits; pods that are shut down gracefully, and the return of
-//! every workload, are observed.
+//! Records faults as time intervals. Each fault declares which pods it targets. Graceful shutdowns and the recovery of
+//! each workload are observed on the cluster.
 
 use gauntlet_chaos::Disturbance;
 use gauntlet_cluster::ready::is_ready;
@@ -14,18 +14,18 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The end of a window that has not ended.
 pub(super) const OPEN: u64 = u64::MAX;
 
-/// The faults of a scenario, and what became of its workloads.
+/// The faults of a scenario, and their observed effects on workloads.
 #[derive(Debug, Default)]
 pub(crate) struct Intervals {
-    /// In the order of the scenario's fault records. The windows of targets end once the fault is healed.
+    /// The faults, in the order of the scenario's fault records. A target's window ends when its fault is healed.
     faults: Vec<FaultInterval>,
     /// For each fault, the names of the pods that it may shut down gracefully.
     stoppable: Vec<BTreeSet<String>>,
     /// The names of the pods that have been ready and are not terminating, by workload and uid.
     members: BTreeMap<String, BTreeMap<String, String>>,
-    /// Each such pod that began to terminate.
+    /// The pods of `members` that have begun to terminate.
     stops: Vec<Target>,
-    /// What was lacking, from each time at which that changed.
+    /// The workloads that were short of ready pods, with a new entry at each change.
     shortages: Vec<(u64, Shortage)>,
 }
 
@@ -33,7 +33,7 @@ pub(crate) struct Intervals {
 struct Shortage {
     /// The workloads with fewer ready pods than replicas.
     workloads: BTreeSet<String>,
-    /// Whether one of them has none. It may be in a back-off that the fault of another one has caused.
+    /// Whether one of these workloads has no ready pod. It may be in a back-off caused by a fault in another workload.
     is_any_down: bool,
 }
 
@@ -59,7 +59,7 @@ fn target(workload: &WorkloadRef, snapshot: &Snapshot, mut pods: Vec<String>, im
 }
 
 impl Intervals {
-    /// Takes the next state of the cluster.
+    /// Records a new snapshot of the cluster.
     pub fn observe(&mut self, workloads: &[WorkloadRef], snapshot: &Snapshot, at_us: u64) {
         let mut shortage = Shortage::default();
         for workload in workloads.iter().filter(|workload| workload.is_serving()) {
@@ -118,7 +118,8 @@ impl Intervals {
         fault.targets.iter_mut().for_each(|target| target.window.to_us = healing.to_us);
     }
 
-    /// The index of the fault that a stop belongs to: the last one before it, or one beside that which stops this pod.
+    /// The index of the fault that caused a pod to stop: the last fault before the stop, or a concurrent fault that may
+    /// shut this pod down.
     fn cause_of(&self, stop: &Target) -> Option<usize> {
         let last = self.faults.iter().rposition(|fault| fault.window.from_us <= stop.window.from_us)?;
         let is_cause = |index: &usize| {
@@ -128,7 +129,7 @@ impl Intervals {
         (0..=last).rfind(is_cause).or(Some(last))
     }
 
-    /// The intervals as they are known now. A stop before any fault belongs to the first.
+    /// The intervals as known at `now_us`. A pod that stopped before any fault is attributed to the first fault.
     pub(super) fn until(&self, now_us: u64) -> Vec<FaultInterval> {
         let mut faults = self.faults.clone();
         for fault in &mut faults {
@@ -146,8 +147,8 @@ impl Intervals {
         faults
     }
 
-    /// The times in which faults explain that a container of this workload exits: while one is in place, and until
-    /// another workload that it has hit is back.
+    /// The windows in which faults explain why a container of this workload exits: while a fault is active, and until
+    /// any other workload that the fault hit has recovered.
     pub(super) fn hindrances(&self, key: &str) -> Vec<TimeWindow> {
         let untargeted = self.faults.iter().filter(|fault| fault.targets.is_empty() && fault.window.to_us != OPEN);
         let mut windows: Vec<TimeWindow> = untargeted.map(|fault| fault.window).collect();
@@ -160,14 +161,14 @@ impl Intervals {
         windows
     }
 
-    /// The first time from this one at which all pods of the workload were ready.
+    /// The first time at or after `from_us` at which all pods of the workload were ready.
     fn complete_again(&self, key: &str, from_us: u64) -> Option<u64> {
         let current = self.shortages.iter().rposition(|(at_us, _)| *at_us <= from_us)?;
         let (at_us, _) = self.shortages[current..].iter().find(|(_, shortage)| !shortage.workloads.contains(key))?;
         Some(from_us.max(*at_us))
     }
 
-    /// Whether a fault had ended the pod, so that its deletion was no graceful shutdown.
+    /// Whether a fault had already killed the pod, so that its deletion was not a graceful shutdown.
     fn is_forced(&self, stop: &Target) -> bool {
         let targets = self.faults.iter().flat_map(|fault| &fault.targets);
         let mut ended = targets.filter(|target| target.impact.is_absence() || target.impact == Impact::Killed);
@@ -178,7 +179,7 @@ impl Intervals {
         })
     }
 
-    /// The times in which the target's workload had not returned, in order.
+    /// The windows in which the target's workload had not recovered, in chronological order.
     fn absences(&self, target: &Target) -> impl Iterator<Item = TimeWindow> {
         let key = target.key();
         let ends = self.shortages.iter().skip(1).map(|(at_us, _)| *at_us).chain([OPEN]);
@@ -193,7 +194,8 @@ impl Intervals {
         self.absences(stop).fold(stop.window.from_us, extend)
     }
 
-    /// The last return before the next fault: a pod may still count as ready when its node comes back.
+    /// When the target last recovered before the next fault. An earlier recovery may be false: a pod can still be
+    /// marked ready when its node comes back.
     fn last_return(&self, target: &Target, effective_us: u64) -> u64 {
         let healed_us = target.window.to_us;
         let earliest_us = if target.impact.is_replacement() { effective_us } else { healed_us };
@@ -220,7 +222,7 @@ mod tests {
         [WorkloadRef::new("StatefulSet", "shop", "db")]
     }
 
-    /// The one pod of `db`, with its uid.
+    /// A snapshot in which `db` has a single pod with this UID.
     fn snapshot(uid: &str, is_ready: bool) -> Snapshot {
         let owner = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "set"});
         let pod = json!({"metadata": {"name": "db-0", "namespace": "shop", "uid": uid, "ownerReferences": [owner]},
@@ -228,7 +230,7 @@ mod tests {
         Snapshot { pods: vec![Arc::new(serde_json::from_value(pod).unwrap())], ..Snapshot::default() }
     }
 
-    /// The targets of a fault from 10 to 50, with these later states of the pod.
+    /// The targets of a fault that lasts from time 10 to 50, given these later states of the pod.
     fn targets(fault: impl Fault, states: &[(u64, &str, bool)]) -> Vec<(Impact, u64, u64)> {
         let mut intervals = Intervals::default();
         intervals.observe(&workloads(), &snapshot("old", true), 0);

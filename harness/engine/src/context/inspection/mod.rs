@@ -1,4 +1,4 @@
-//! What a scenario without faults can do: start Gauntlet's own pods, wait, and use what is noticed in the background.
+//! What a scenario without faults can do: start Gauntlet's own pods, wait, and read the results of background checks.
 //!
 //! - `noticed`: background checks that run in every scenario
 //! - `faults`: the faults so far; `intervals`: when they were in place, and what they hit
@@ -29,11 +29,11 @@ pub struct InspectionContext {
     pub(crate) reporting: ResultContext,
     pub(crate) noticed: Noticed,
     pub(crate) faults: Faults,
-    /// The id of the run that has made the cluster, with which all objects on it are labelled.
+    /// The id of the run that created the cluster. All objects on the cluster are labelled with this id.
     pub run: String,
     /// How many runs have used the cluster before this one.
     pub(crate) earlier_runs: u32,
-    /// The number of the scenario's plan that runs, counted from 0.
+    /// The index of the plan that the scenario is running, counted from 0.
     pub(crate) subject: usize,
     /// The seed of all random choices.
     pub seed: Seed,
@@ -50,7 +50,7 @@ impl Deref for InspectionContext {
 }
 
 impl InspectionContext {
-    /// A copy of the context with another model of the same overlay.
+    /// A copy of the context with a different contract for the same overlay.
     #[must_use]
     pub fn with_contract(&self, contract: Contract) -> Self {
         let mut ctx = self.clone();

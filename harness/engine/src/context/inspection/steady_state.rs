@@ -40,15 +40,15 @@ impl InspectionContext {
         })
     }
 
-    /// Waits until the system is in its steady state, and records whether it was in time. The check's kind is
-    /// [`STEADY_STATE`], whatever that of `check` is.
+    /// Waits until the system is in its steady state, and records whether it got there in time. The result always has
+    /// the kind [`STEADY_STATE`], regardless of the kind of `check`.
     pub async fn check_steady_state(&self, check: &Check, within: Duration) -> bool {
         let workloads = self.long_running_workloads();
         let unmet = |snapshot: &Snapshot| unmet_conditions(&workloads, snapshot, ready::now());
         self.check_until(check.named(STEADY_STATE), "the steady state", within, unmet).await
     }
 
-    /// Waits until nothing is unmet any more, and records whether that was in time.
+    /// Waits until no condition is unmet, and records whether that happened in time.
     pub async fn check_until(
         &self,
         check: Check,

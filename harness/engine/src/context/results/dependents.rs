@@ -1,5 +1,5 @@
-//! Results about running workloads that depend on an absent operator. Neither a pass nor a failure says how they
-//! behave with it.
+//! Results about running workloads that depend on an operator which is not installed. Neither a pass nor a failure
+//! shows how such a workload would behave with the operator.
 
 use super::ResultContext;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -15,7 +15,7 @@ impl ResultContext {
         if absent.is_empty() { Dependents::new() } else { absent.dependents_with(&self.connections()) }
     }
 
-    /// Changes the outcome to inconclusive if the check is about dependents only, their pods or their Services.
+    /// Changes the outcome to inconclusive if the check concerns only such workloads, their pods or their Services.
     pub(super) fn unless_operator_absent(&self, result: CheckResult) -> CheckResult {
         let is_judged = matches!(result.outcome, Outcome::Passed | Outcome::Failed);
         if !is_judged || self.release.system.absent_operators.is_empty() {

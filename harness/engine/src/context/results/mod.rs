@@ -35,13 +35,13 @@ pub struct ResultContext {
     pub(crate) observations: Arc<Mutex<Observations>>,
     /// The clients that have run, with the groups of their operations.
     pub(crate) clients: Arc<Mutex<BTreeMap<String, BTreeSet<OperationGroup>>>>,
-    /// The groups whose operations have done more than to open a connection.
+    /// The groups whose operations did more than open a connection.
     pub(crate) requested: Arc<Mutex<BTreeSet<OperationGroup>>>,
     pub(crate) diagnostics: Arc<DiagnosticsSession>,
     pub(crate) emitter: Emitter,
     /// Phases whose beginning is not reported.
     pub(crate) omitted_phases: &'static [Phase],
-    /// Nothing that it records is saved.
+    /// Whether results and notes are discarded instead of saved.
     pub(crate) is_muted: bool,
     /// The scenario's output directory, for histories and the like.
     pub directory: PathBuf,
@@ -73,9 +73,9 @@ impl ResultContext {
         Check::new(self.info.name, kind, self.contract.promise_of(promise))
     }
 
-    /// Records a result. Unconfirmed promises and expected failures do not affect the verdict. A stub's responses
-    /// on an undeclared port are not judged, and a limit narrowly exceeded on an overloaded machine, or while Service
-    /// rules were late, is unknown.
+    /// Records a result. Unconfirmed promises and expected failures do not affect the verdict. A stub's responses on an
+    /// undeclared port are not evaluated. A check is inconclusive if its limit was narrowly exceeded on an overloaded
+    /// machine, or while Service rules were late.
     pub fn record(&self, result: CheckResult) {
         let Grading { is_strict, expected_failures, processors, late_rules } = &*self.grading;
         let result = self.unless_operator_absent(result.strict(*is_strict));
@@ -97,7 +97,7 @@ impl ResultContext {
     /// A finding if a check passed only because a stub answered on an undeclared port, which says nothing about the
     /// real program.
     fn answered_by_stub(&self, result: &CheckResult) -> Option<Finding> {
-        // Pods are ready or not, whatever port they listen on.
+        // The check that a Service always has a ready pod does not depend on which port answers.
         let is_of_answers = result.outcome == Outcome::Passed && !result.check.is(ALWAYS_A_POD);
         let Some(Subject::Client(name)) = result.check.subject.as_ref().filter(|_| is_of_answers) else { return None };
         let endpoint = self.endpoints.iter().find(|endpoint| endpoint.name == *name)?;
@@ -128,7 +128,8 @@ impl ResultContext {
         self.observe(|observations| observations.inapplicable = Some(cause.into()));
     }
 
-    /// Breaks a promise because the deployment lacks what it is about: a defect must not switch off its own test.
+    /// Fails a check because the deployment lacks the thing to be checked. Skipping would let a defect disable its own
+    /// test.
     pub fn record_absent(&self, check: Check, absent: impl Into<Finding>) {
         self.record(check.when(Situation::NoFault).failed(absent));
     }
@@ -138,14 +139,14 @@ impl ResultContext {
         self.check_histories(&ClientHistories::new(), input)
     }
 
-    /// Records how an action has ended, and returns whether it has succeeded.
+    /// Records the outcome of an action, and returns whether the action succeeded.
     pub fn check_step(&self, check: &Check, ending: Result<(), Finding>) -> bool {
         let has_succeeded = ending.is_ok();
         self.check_input(StepResult::new(check.clone(), ending.err()));
         has_succeeded
     }
 
-    /// As [`Self::check_input`], with the histories that the input is about among `histories`.
+    /// As [`Self::check_input`], for an input that refers to client histories in `histories`.
     pub fn check_histories(&self, histories: &ClientHistories, input: impl CheckInput) -> Checked {
         let checked = self.judge(histories, &input);
         checked.results.iter().for_each(|result| self.record(result.clone()));
@@ -201,12 +202,12 @@ impl ResultContext {
         self.emitter.emit(Event::Remark { remark: remark.into() });
     }
 
-    /// Whether limits of availability apply while the scenario's faults last.
+    /// Whether availability limits apply during the scenario's faults.
     pub fn judges_availability(&self) -> bool {
         !self.info.suspends_availability
     }
 
-    /// The scenario injects no fault by design, so its checks decide alone.
+    /// Declares that the scenario injects no fault by design, so that its checks alone decide the verdict.
     pub fn without_fault(&self) {
         self.observe(|observations| observations.without_fault = true);
     }

@@ -56,7 +56,7 @@ findings! {
 /// The termination reason of a container killed by its memory limit or by its node running out of memory.
 const OUT_OF_MEMORY: &str = "OOMKilled";
 
-/// What is noticed in the background while a scenario runs.
+/// The observations that background checks collect while a scenario runs.
 #[derive(Clone, Default)]
 pub(crate) struct Noticed {
     /// When the system was first in its steady state.
@@ -77,8 +77,8 @@ impl InspectionContext {
         self.noticed.ready_pods = self.workloads.iter().map(ready_pods).collect();
     }
 
-    /// Records each workload with a container that was OOM-killed since the scenario began, unless that was the
-    /// purpose of a fault.
+    /// Records a result for each workload with a container that was OOM-killed since the scenario began, unless a fault
+    /// was meant to cause that.
     pub(crate) fn check_memory(&self) {
         let snapshot = self.view().snapshot();
         let disturbances = self.faults.injected.lock().clone();
@@ -94,8 +94,8 @@ impl InspectionContext {
         }
     }
 
-    /// Records the OOM and repeated-warning checks as passed, if they have. For scenarios that have observed the system
-    /// long enough; otherwise these checks are recorded only when they fail.
+    /// Records the OOM and repeated-warning checks as passed if they found nothing. Call this only in scenarios that
+    /// have observed the system long enough; in other scenarios these checks are recorded only when they fail.
     pub fn confirm_unremarkable(&self) {
         let snapshot = self.view().snapshot();
         let lacks_memory = |workload| first_end(workload, &snapshot, self.noticed.begun, is_oom_killed).is_some();
@@ -112,8 +112,8 @@ impl InspectionContext {
         }
     }
 
-    /// Records changes since the scenario began, provided that the system has not been disturbed. Changes caused only
-    /// by an overloaded machine break no promise.
+    /// Records unexpected changes since the scenario began, provided that the system has not been disturbed. Changes
+    /// caused only by an overloaded machine fail no check.
     pub(crate) async fn check_undisturbed(&self) {
         if self.faults.is_disturbed.load(Ordering::Relaxed) {
             return;

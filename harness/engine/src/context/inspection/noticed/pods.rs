@@ -13,7 +13,7 @@ use std::sync::Arc;
 /// Labels that identify a pod's template revision.
 const REVISIONS: [&str; 2] = ["pod-template-hash", "controller-revision-hash"];
 
-/// The pods of one workload that were ready at one moment, by their UIDs.
+/// The pods of one workload that were ready when a baseline snapshot was taken, by UID.
 #[derive(Debug, Clone, Default)]
 pub struct ReadyPods(BTreeMap<String, Arc<Pod>>);
 
@@ -23,7 +23,7 @@ impl ReadyPods {
         Self(ready.filter_map(|pod| Some((pod.uid()?, Arc::clone(pod)))).collect())
     }
 
-    /// The pods that have not been continuously ready since that moment.
+    /// The pods that have not been continuously ready since the baseline.
     pub fn unready(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
         let now = workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
         // The cluster's clock may differ from this machine's, so cluster timestamps are compared only with each other.
@@ -34,12 +34,12 @@ impl ReadyPods {
         now.filter(has_lost).cloned().collect()
     }
 
-    /// Whether containers of the pod have terminated since that moment, rather than only before it.
+    /// Whether a container of the pod has terminated since the baseline.
     pub fn has_restarted(&self, pod: &Pod) -> bool {
         self.first(pod).is_none_or(|first| restarts(pod) > restarts(first) || !is_ready(pod))
     }
 
-    /// Whether this very pod was ready at that moment, and containers of it were restarted since.
+    /// Whether the same pod was ready at the baseline, and one of its containers has restarted since.
     pub fn has_stayed_and_restarted(&self, pod: &Pod) -> bool {
         self.first(pod).is_some_and(|first| restarts(pod) > restarts(first))
     }
@@ -48,7 +48,7 @@ impl ReadyPods {
         self.0.get(&pod.uid()?)
     }
 
-    /// The pods that were replaced by pods of the same revision, although their nodes are in use.
+    /// The pods that were replaced by pods of the same revision, although their nodes are ready and schedulable.
     pub fn moved(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Vec<String> {
         let now: BTreeMap<String, &Arc<Pod>> = workload
             .pods(snapshot)

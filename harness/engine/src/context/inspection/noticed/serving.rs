@@ -62,7 +62,8 @@ mod tests {
     use serde_json::json;
     use std::sync::Arc;
 
-    /// One pod a letter: `r`eady, `u`nready, `l`eaving while it still serves; a second for each moment.
+    /// Each string of `moments` is one second, with one letter per pod: `r`eady, `u`nready, or `l`eaving but still
+    /// serving.
     fn longest(moments: &[&str], window: (u64, u64)) -> Option<u64> {
         let labels = BTreeMap::from([("app".to_owned(), "web".to_owned())]);
         let endpoint = Endpoint { name: "web".into(), namespace: "shop".into(), labels, ..Endpoint::default() };
@@ -96,7 +97,7 @@ mod tests {
         assert_eq!(longest(&["rr", "ll", "uu", "", "ur"], (0, 9)), Some(3));
         assert_eq!(longest(&["rr", "lluu", "llrr", "rr"], (0, 9)), Some(1), "all were terminating at once");
         assert_eq!(longest(&["rr", "uu"], (0, 9)), Some(8));
-        // Before and after the window it does not matter.
+        // Outages before and after the window do not count.
         assert_eq!(longest(&["uu", "rr", "uu"], (1, 2)), Some(0));
         assert_eq!(longest(&[], (0, 9)), None, "nothing was recorded");
     }

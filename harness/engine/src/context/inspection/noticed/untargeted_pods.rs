@@ -1,5 +1,5 @@
-//! Containers that exit with an error during a fault, in pods that the fault does not target. They may depend on the
-//! target, which cannot be determined, so they are reported as remarks and break no promise.
+//! Detects containers that exit with an error during a fault, in pods that the fault does not target. Such a container
+//! may depend on the target, and Gauntlet cannot tell. The exit is therefore a remark and fails no check.
 
 use super::{OUT_OF_MEMORY, first_end};
 use crate::context::InspectionContext;

@@ -7,7 +7,8 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The minimum occurrences while undisturbed, and in total: one-off warnings are common while pods start.
+/// How often a warning must occur to be reported, while undisturbed and in total. Single warnings are common while pods
+/// start.
 const SEEN: usize = 2;
 const IN_ALL: i32 = 3;
 
@@ -38,7 +39,7 @@ struct Warning {
 }
 
 impl Warning {
-    /// Whether its object is this workload, or a ReplicaSet of this Deployment: `NAME-HASH`.
+    /// Whether the warning is about this workload, or about a ReplicaSet of this Deployment (named `NAME-HASH`).
     fn is_about(&self, workload: &WorkloadRef) -> bool {
         match (self.kind.as_str(), workload.kind.as_str()) {
             ("ReplicaSet", "Deployment") => {
@@ -56,7 +57,7 @@ fn is_of_readiness(event: &Event) -> bool {
     event.reason.as_deref() == Some(PROBE_FAILED) && !is_of_liveness
 }
 
-/// Whether Kubernetes can have made this as the hash of a pod template. It encodes each decimal digit as one of these.
+/// Whether the text can be a `pod-template-hash`. Kubernetes maps each decimal digit of the hash to a fixed character.
 fn is_template_hash(text: &str) -> bool {
     text.chars().all(|letter| "456789bcdf".contains(letter))
 }
@@ -71,7 +72,7 @@ pub struct Repeated {
     pub pods: BTreeSet<String>,
     /// Whether any of the objects is not a pod.
     pub is_of_others: bool,
-    /// Whether they concern a workload of the deployment or its pods.
+    /// Whether the warnings concern a workload of the deployment or its pods.
     pub is_of_workload: bool,
 }
 
