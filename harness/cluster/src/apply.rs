@@ -101,8 +101,8 @@ pub async fn refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result
     }
 }
 
-/// Dry-runs objects that another program is going to create, which waits out transient refusals. Returns the API's
-/// warnings if it accepts all of them: that program reports refusals.
+/// Dry-runs objects that another program is going to create, and retries until transient refusals have passed. Returns
+/// the API's warnings if all objects are accepted. Refusals are left for that program to report.
 ///
 /// # Errors
 /// The API does not answer.
@@ -198,7 +198,7 @@ impl Refused {
 fn is_about_the_object(code: u16, message: &str) -> bool {
     match code {
         400 | 422 => true,
-        // Server-side apply reports unknown fields and wrong types so.
+        // Server-side apply reports unknown fields and wrong types with status 500.
         500 => message.contains("failed to create typed patch object"),
         403 => !(message.contains("User \"") && message.contains(" cannot ")),
         _ => false,
@@ -352,7 +352,7 @@ pub fn label(object: &mut Value, run: &str) {
     }
 }
 
-/// Metadata or labels that are no map are left as they are: the API refuses the object.
+/// Sets the run label. Metadata or labels that are not a map are left unchanged, since the API refuses such an object.
 fn set_label(object: &mut Value, run: &str) {
     let is_map = |value: &Value| value.is_object() || value.is_null();
     if is_map(object) && is_map(&object["metadata"]) && is_map(&object["metadata"]["labels"]) {

@@ -145,7 +145,7 @@ async fn run(
         AttachParams::default().container(place.container).stdin(input.is_some()).stdout(true).stderr(true);
     let process = pods.exec(place.pod, command.iter().copied(), &parameters).await;
     let mut process = process.map_err(|error| Interrupted::from_open_error(&error))?;
-    // It stays open to the end: older API servers close the whole stream with it.
+    // Keep stdin open until the command ends: older API servers close the whole stream when stdin closes.
     let mut stdin = process.stdin();
     if let Some((stdin, input)) = stdin.as_mut().zip(input) {
         stdin.write_all(input.as_bytes()).await.map_err(|error| Interrupted::StreamBroke(error.to_string()))?;
@@ -207,7 +207,7 @@ pub async fn logs(
     read_log(&access.client, place, parameters).await
 }
 
-/// Programs write any bytes. Those that are not UTF-8 become replacement characters.
+/// Reads a log. Bytes that are not valid UTF-8 become replacement characters.
 async fn read_log(client: &Client, place: ContainerRef<'_>, parameters: LogParams) -> Result<String, String> {
     let pods: Api<Pod> = Api::namespaced(client.clone(), place.namespace);
     let parameters = LogParams { container: Some(place.container.to_owned()), ..parameters };

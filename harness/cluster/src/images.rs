@@ -3,8 +3,9 @@
 //! The embedded cluster finds stubs by the names of the images that they replace. A cluster that pulls images needs
 //! the agent's image instead, with a command that runs the stub.
 //!
-//! A listener knows only its ports, so anything that needs the real program is removed: the command, and probes and
-//! hooks that run a program of the image. In a container that runs to completion, a listener exits immediately.
+//! A listener is a stub that only answers on its ports. Anything that needs the real program is therefore removed: the
+//! command, and probes and hooks that run a program of the image. In a container that runs to completion, a listener
+//! exits immediately.
 
 use crate::agent_pod;
 use gauntlet_core::contract::workload::{Image, ImageSource, JobPart};
@@ -53,7 +54,7 @@ fn allow_low_ports(spec: &mut Value) {
     let ports = containers.filter_map(listener_arguments).flatten().filter_map(|argument| argument.parse().ok());
     let Some(sysctl) = agent_pod::sysctl_for(ports) else { return };
     let mut sysctls: Vec<Value> = list(&spec["securityContext"], "sysctls").cloned().collect();
-    // The API refuses a security context that is no map.
+    // Leave a security context alone if it is not a map, since the API refuses it anyway.
     let is_map = spec["securityContext"].is_object() || spec["securityContext"].is_null();
     if is_map
         && spec["hostNetwork"] != true
@@ -91,7 +92,7 @@ fn as_listener(image: &Image, ends: bool) -> Option<(&[u16], &[JobPart])> {
 struct ContainerContext<'a> {
     /// The container runs to completion.
     ends: bool,
-    /// Ports that the manifests name for it.
+    /// The ports that the manifests name for the container.
     named: Option<&'a BTreeSet<u16>>,
     /// The pod's termination grace period.
     killed_after_seconds: u64,
@@ -150,7 +151,7 @@ pub fn entry<'a>(name: &str, images: &'a [Image]) -> Option<&'a Image> {
     images.iter().find(|image| pattern::matches(&image.name.value, without_tag(name)))
 }
 
-/// Whether something else runs under the name of an image.
+/// Whether a stub runs in place of this image.
 pub fn has_stub(name: &str, images: &[Image]) -> bool {
     entry(name, images).is_some_and(|image| image.stub().is_some())
 }
@@ -208,9 +209,10 @@ fn part(jobs: &JobPart) -> [String; 2] {
 fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], context: ContainerContext<'_>) {
     let end = context.ends.then(|| ENDS.to_owned());
     let parts = jobs.iter().filter(|part| part.ends() == context.ends).flat_map(part);
-    // An image runs in several workloads, and in each it answers on the ports that it has there.
+    // An image may run in several workloads, and its listener answers on the ports that each container declares.
     let declared: Vec<u16> = container_ports(container).map(|(_, port)| port).collect();
-    // A port that only a probe or a Service names is a mistake where both the container and the contract list others.
+    // If both the container and the contract list ports, any other port that a probe or a Service names is a defect, so
+    // the listener does not open it.
     let is_own_port =
         |port: &u16| declared.is_empty() || ports.is_empty() || declared.contains(port) || ports.contains(port);
     let ports: Vec<u16> = match context.named {

@@ -188,7 +188,7 @@ pub fn ended(snapshot: &Snapshot, namespace: &str, name: &str) -> Result<Ended, 
 /// The annotation of a CronJob that Gauntlet has suspended.
 const SUSPENDED: &str = "gauntlet.test/suspended";
 
-/// The objects, in which the CronJobs with these names start no Job by their schedules.
+/// The objects, with the CronJobs of these names suspended.
 pub fn suspended(mut objects: Vec<Value>, names: &BTreeSet<String>) -> Vec<Value> {
     let is_meant = |object: &&mut Value| {
         object["kind"] == "CronJob" && names.iter().any(|name| object["metadata"]["name"] == *name)

@@ -20,7 +20,7 @@ const LINES: usize = 3;
 pub struct Kubectl<'a> {
     pub access: &'a Access,
     pub run: &'a str,
-    /// On a cluster that has other users, commands keep to these.
+    /// On a shared cluster, commands are restricted to these namespaces.
     pub namespaces: BTreeSet<String>,
 }
 
@@ -37,7 +37,7 @@ impl Kubectl<'_> {
     /// Runs a command in a directory, and kills it after `within`.
     ///
     /// # Errors
-    /// `kubectl` is not installed. Invalid input: the command reaches outside of the run.
+    /// `kubectl` is not installed. Or, as an input error, the command tries to access objects outside of the run.
     pub async fn run(&self, command: &Command, directory: &Path, within: Duration) -> Result<Ended, Error> {
         let scope = Scope { namespaces: self.namespaces.clone() };
         let proxy = Proxy::bind(self.access, self.run, self.access.is_shared.then_some(scope)).await?;

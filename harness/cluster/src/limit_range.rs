@@ -11,7 +11,7 @@ use kube::api::{Api, ListParams};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// The resources that are fitted, each with the number of units in a quantity of 1: amounts are millicores or bytes.
+/// The resources that are adapted, each with the factor that converts a quantity to millicores or bytes.
 const RESOURCES: [(&str, f64); 3] = [("cpu", 1000.0), ("memory", 1.0), ("ephemeral-storage", 1.0)];
 
 const MEBIBYTE: u128 = 1 << 20;
@@ -106,7 +106,7 @@ fn amount(text: &str, scale: f64) -> Option<u128> {
     quantity::parse(text).map(|number| u128::from((number * scale).round() as u64))
 }
 
-/// An amount as a quantity.
+/// Formats an amount in millicores or bytes as a Kubernetes quantity.
 fn written(resource: &str, amount: u128) -> String {
     match (resource, amount / MEBIBYTE, amount % MEBIBYTE) {
         ("cpu", _, _) => format!("{amount}m"),

@@ -50,7 +50,7 @@ mod tests {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    /// Namespaces named after the run that they belong to.
+    /// A fake API in which each namespace is named after the run that owns it.
     fn access(is_shared: bool, asked: Arc<AtomicUsize>) -> Access {
         let service = tower::service_fn(move |request: Request<Body>| {
             asked.fetch_add(1, Ordering::Relaxed);

@@ -123,7 +123,7 @@ async fn request_eviction(
             let why: Vec<String> = std::iter::once(status.message.clone()).chain(causes).collect();
             Ok(Eviction::Refused { why: why.join(" ") })
         }
-        // Two PDBs for one pod are a mistake of the deployment: its nodes can never be drained.
+        // Two PDBs for one pod are a defect of the deployment: the pod's node can never be drained.
         Err(kube::Error::Api(status)) if status.message.contains("more than one PodDisruptionBudget") => {
             Ok(Eviction::Refused { why: status.message.clone() })
         }
@@ -162,9 +162,9 @@ pub struct Drained {
     pub refusals: u64,
 }
 
-/// Evicts every pod from a node that is cordoned, and waits until they are gone.
-/// Pods of DaemonSets and mirrors of static pods stay, as with `kubectl drain --ignore-daemonsets`.
-/// After a refused eviction it gives up if the drain `is_hopeless`.
+/// Evicts every pod from a cordoned node, and waits until they are gone. Pods of DaemonSets and mirrors of static pods
+/// stay, as with `kubectl drain --ignore-daemonsets`. After a refused eviction, the drain gives up if `is_hopeless`
+/// says so.
 ///
 /// # Errors
 /// The API server failed or stayed overloaded, so the result says nothing about the node.

@@ -42,7 +42,7 @@ pub async fn render(
 /// Checks the keys of the overlay at `path`.
 ///
 /// # Errors
-/// One has no effect on such manifests.
+/// A key has no effect on this kind of manifests.
 pub fn check_keys(path: &Path, overlay: &Overlay) -> Result<(), Error> {
     let refused = |rule: &str| {
         Error::input(format!("{rule}, and {} is not one", path.display()))

@@ -14,9 +14,9 @@ use std::time::Duration;
 /// The namespaces of a shared cluster in which objects may be created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Namespaces {
-    /// Only those that the run owns.
+    /// Only the namespaces that the run owns.
     OfRun,
-    /// Those of other owners, too. Their objects are not changed.
+    /// Also the namespaces of other owners, whose objects are not changed.
     Any,
 }
 
@@ -50,7 +50,7 @@ pub async fn create(
     }
 }
 
-/// Applies the pending pods once. The outer error means that some lack room; only those stay pending.
+/// Applies the pending pods once. The outer error means that some pods exceed a quota; only those stay pending.
 async fn attempt(
     access: &Access,
     run: &str,
@@ -78,7 +78,7 @@ fn only_lack_room(refusals: &[Refusal]) -> bool {
 }
 
 /// Whether the API's message says that a quota is exceeded, is not yet computed, or was changed by a concurrent
-/// request. The status codes are those of other refusals, too.
+/// request. The status code does not distinguish these from other refusals.
 fn lacks_room(message: &str) -> bool {
     ["exceeded quota:", "status unknown for quota:", "Operation cannot be fulfilled on resourcequotas"]
         .iter()

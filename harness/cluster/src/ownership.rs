@@ -164,7 +164,7 @@ async fn remove_namespace(
     let uid = namespace.uid().unwrap_or_default();
     let doing = || format!("cannot remove namespace {name}");
     match api.delete(&name, &exactly(&uid)).await {
-        // It may already be terminating.
+        // The namespace may already be terminating.
         Err(kube::Error::Api(status)) if status.code == 404 || status.code == 409 => {}
         other => drop(other.with_context(doing)?),
     }

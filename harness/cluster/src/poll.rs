@@ -33,7 +33,7 @@ impl<E> TimedOut<E> {
         }
     }
 
-    /// The same for a wait in several parts, which took this time in all.
+    /// The same timeout for a wait in several parts, whose total duration was `time`.
     #[must_use]
     pub fn in_all(self, time: Duration) -> Self
     where

@@ -108,7 +108,8 @@ pub fn crds_and_pvcs(deployment: OverlayContract<'_>, directory: &Path) -> Resul
     Ok(objects)
 }
 
-/// What decides the prerequisites, without the values that are generated. It has the literal values of Secrets.
+/// A description of the prerequisites for detecting changes. It omits generated values, but includes the literal values
+/// of Secrets.
 ///
 /// # Errors
 /// A file that cannot be read.
@@ -195,7 +196,8 @@ fn sourced_secret(sourced: &SourcedSecret, mut data: BTreeMap<String, String>) -
     object
 }
 
-/// Random pieces keep their text while this process runs, so that the Secrets of two releases agree.
+/// The text of one piece of a Secret's value. A random piece is generated once per process, so that the Secrets of two
+/// releases agree.
 fn text(piece: &Piece) -> String {
     static DRAWN: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
     match piece {

@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio_rustls::TlsConnector;
 use x509_parser::extensions::GeneralName;
 
-/// A server that has another protocol may wait for ever.
+/// The timeout for a handshake. A server that speaks another protocol may never answer.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
 
 /// PostgreSQL's `SSLRequest`: its length and its code.
@@ -33,14 +33,14 @@ pub enum TlsPreamble {
     Request,
 }
 
-/// The certificates in a PEM file; none if it has anything invalid.
+/// The certificates in a PEM file; empty if any part of the file is invalid.
 pub fn chain_in(pem: &[u8]) -> Chain {
     let found: Result<Chain, _> =
         CertificateDer::pem_slice_iter(pem).map(|parsed| parsed.map(|certificate| certificate.to_vec())).collect();
     found.unwrap_or_default()
 }
 
-/// A host name that the certificate covers, for servers that choose by it.
+/// A host name that the certificate covers, for servers that select their certificate by SNI.
 pub fn host_of(certificate: &[u8]) -> Option<String> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     parsed.subject_alternative_name().ok()??.value.general_names.iter().find_map(|name| match name {
@@ -49,7 +49,8 @@ pub fn host_of(certificate: &[u8]) -> Option<String> {
     })
 }
 
-/// How TLS begins on a port, and what it presents to clients of `host`; `None` if no opening leads to a certificate.
+/// Finds out which preamble a port needs before TLS, and which certificates it presents to clients of `host`. `None` if
+/// no preamble leads to a certificate.
 ///
 /// # Errors
 /// The port could not be forwarded.
@@ -62,7 +63,7 @@ pub async fn discover(access: &Access, port: Port<'_>, host: &str) -> Result<Opt
     Ok(None)
 }
 
-/// What a port presents to clients of `host`; `None` if it presents nothing after this opening.
+/// The certificates that a port presents to clients of `host`; `None` if it presents none after this preamble.
 ///
 /// # Errors
 /// As [`discover`].
@@ -70,7 +71,7 @@ pub async fn chain(access: &Access, port: Port<'_>, opening: TlsPreamble, host: 
     let (stream, refusal) = forward::connect(access, port).await.map_err(|interrupted| interrupted.why())?;
     let recorder = Arc::new(CertificateRecorder::default());
     tokio::select! {
-        // It always fails: the recorder accepts no certificate.
+        // The handshake always fails, because the recorder accepts no certificate.
         _ = tokio::time::timeout(ANSWERS_WITHIN, handshake(stream, opening, host, recorder.clone())) => {}
         Some(_) = refusal => {}
     }
@@ -101,7 +102,7 @@ async fn handshake(
     TlsConnector::from(Arc::new(configuration)).connect(name, stream).await.map(drop)
 }
 
-/// Keeps the certificates that it is asked to verify, and refuses them.
+/// A TLS verifier that records the server's certificates, and then rejects them.
 #[derive(Debug, Default)]
 struct CertificateRecorder(OnceLock<Chain>);
 

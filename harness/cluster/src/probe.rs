@@ -155,7 +155,8 @@ pub async fn confinement(access: &Access, place: ContainerRef<'_>) -> Result<Con
     report(access, place, "confinement").await
 }
 
-/// What a container [added beside](add_container_beside) the target achieves when it tries what must be refused.
+/// Tries operations that the target's confinement should forbid, from a container [added beside](add_container_beside)
+/// the target, and returns the outcomes.
 ///
 /// # Errors
 /// The agent could not be run there, or could not see the processes.

@@ -5,8 +5,7 @@ use std::time::{Duration, Instant};
 
 /// Receives progress updates. Must not block.
 pub trait Progress: Send + Sync {
-    /// Something is awaited. Called when waiting begins, whenever what was last seen changes,
-    /// and once a minute while it does not.
+    /// Reports an ongoing wait. Called when the wait begins, whenever `last_seen` changes, and otherwise once a minute.
     fn waiting(&self, what: &str, last_seen: &str, waited: Duration, deadline: Duration);
     /// An informational message.
     fn note(&self, text: &str);

@@ -109,7 +109,7 @@ impl Pvc {
         let Some(pod) = api.get_opt(name).await.with_context(doing)? else { return Ok(()) };
         match api.delete(name, &DeleteParams::default()).await {
             Ok(_) => {}
-            // It was terminating already.
+            // The pod was already terminating, and is gone now.
             Err(kube::Error::Api(status)) if status.code == 404 => return Ok(()),
             Err(error) => return Err(Error::harness(format!("{}: {}", doing(), error_message(&error)))),
         }
@@ -120,7 +120,7 @@ impl Pvc {
         }
     }
 
-    /// An idle agent with the PVC.
+    /// The manifest of an idle agent pod that mounts the PVC.
     fn pod(&self, name: &str) -> Value {
         let mut container = agent_pod::container("agent", &self.image);
         container["args"] = json!(["idle"]);
@@ -130,7 +130,7 @@ impl Pvc {
         });
         container["volumeMounts"] = json!([{"name": "pvc", "mountPath": MOUNT}]);
         if self.security["runAsUser"] == 0 {
-            // Root has this by default, and its programs leave files of other users.
+            // Root has `DAC_OVERRIDE` by default, and programs that run as root may leave files that other users own.
             container["securityContext"]["capabilities"]["add"] = json!(["DAC_OVERRIDE"]);
         }
         json!({

@@ -39,7 +39,8 @@ pub(crate) fn counts(kind: &str, place: NamespacedName<'_>, snapshot: &Snapshot)
             let current = status.observed_generation >= object.metadata.generation;
             let wanted = object.spec.as_ref()?.replicas.unwrap_or(1);
             let ready = status.ready_replicas.unwrap_or(0).min(status.updated_replicas.unwrap_or(0));
-            // With surplus pods a rollout is under way, and the status does not say whose pods are the ready ones.
+            // Surplus pods mean that a rollout is under way, and the status does not say which revision the ready pods
+            // have.
             Some((if current && status.replicas.unwrap_or(0) <= wanted { ready } else { 0 }, wanted))
         }
         "StatefulSet" => {
@@ -117,7 +118,8 @@ pub fn pods_of(workload: &contract::workload::WorkloadEntry, snapshot: &Snapshot
     let carries = |pod: &Arc<Pod>| selector::carries(pod.labels(), &workload.labels);
     let runs = |pod: &Pod| is_run_by(pod, workload.kind.as_str(), (&workload.namespace.value, &workload.name.value));
     let is_free = |pod: &Pod| pod.owner_references().is_empty() && workload.kind.as_str() != "Pod";
-    // Between a CronJob and its pods there is a Job of any name.
+    // A CronJob owns its pods only through Jobs with arbitrary names, so ownership is checked only for serving
+    // workloads.
     let is_own_pod = |pod: &Arc<Pod>| !workload.kind.is_serving() || is_free(pod) || runs(pod);
     let pods = snapshot.pods.iter().filter(|pod| pod.namespace() == namespace && carries(pod) && is_own_pod(pod));
     pods.cloned().collect()
@@ -193,7 +195,7 @@ pub fn port_of(pod: &Pod, port: &Value) -> Option<u64> {
     listed.and_then(|port| u64::try_from(port).ok()).or_else(|| name.parse().ok())
 }
 
-/// The known ends of a container, the latest first.
+/// The known terminations of a container, the latest first.
 pub fn terminations<'a>(pod: &'a Pod, container: &'a str) -> impl Iterator<Item = &'a ContainerStateTerminated> {
     let statuses = statuses(pod).filter(move |status| status.name == container);
     statuses

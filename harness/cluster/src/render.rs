@@ -26,7 +26,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use tokio::sync::OnceCell;
 
-/// The first kustomize that knows all that today's overlays use; kubectl has it since 1.27.
+/// The oldest kustomize that supports the features of current overlays. kubectl has included it since 1.27.
 const OLDEST_KUSTOMIZE: (u32, u32) = (5, 0);
 /// The first kubectl with that kustomize.
 pub const OLDEST_KUBECTL: (u32, u32) = (1, 27);
@@ -41,7 +41,7 @@ const OF_MUTANT: &str = "gauntlet.test/load-restrictor";
 pub const TO_READ_OUTSIDE: &str = "move the file, or allow this kustomization to read any file of the repository: \
     --load-restrictor LoadRestrictionsNone, or `loadRestrictor: LoadRestrictionsNone` in the contract's overlay";
 
-/// What a user does about a renderer that has reached a limit.
+/// The hint for a renderer that has reached a resource limit.
 pub(crate) const TO_NEED_LESS: &str =
     "look for YAML aliases or loops that multiply, or render it yourself and name the result";
 
@@ -55,7 +55,7 @@ pub fn kustomization_of(directory: &Path) -> Option<PathBuf> {
     KUSTOMIZATIONS.iter().map(|name| directory.join(name)).find(|path| path.is_file())
 }
 
-/// Why there are no objects.
+/// Why rendering produced no objects.
 #[derive(Debug, Clone)]
 pub enum NotRendered {
     /// The kustomization in the directory `root` reads a file that is not in or below it.
@@ -67,9 +67,9 @@ pub enum NotRendered {
         overlay: PathBuf,
         limit: Exceeded,
     },
-    /// A remote chart, dependency or base cannot be had. That says nothing about the input: the exit code is 3.
+    /// A remote chart, dependency or base cannot be fetched. The input may still be valid, so the exit code is 3.
     Unavailable(Error),
-    /// It needs one of the [`tools`].
+    /// The input needs one of the [`tools`] that Gauntlet does not run.
     OtherTool(Error),
     Other(Error),
 }
@@ -227,7 +227,7 @@ pub fn parse(name: &str, text: &str) -> Result<Vec<Value>, Error> {
 /// The program that renders on this machine.
 ///
 /// # Errors
-/// Why neither program will do.
+/// Why neither kustomize nor kubectl can be used.
 pub async fn find_renderer() -> Result<Renderer, String> {
     static FOUND: OnceCell<Renderer> = OnceCell::const_new();
     FOUND.get_or_try_init(installed_renderer).await.cloned()
@@ -259,7 +259,7 @@ async fn installed_renderer() -> Result<Renderer, String> {
 /// The version of this machine's Helm.
 ///
 /// # Errors
-/// Why there is none.
+/// Why Helm cannot be used.
 pub async fn find_helm() -> Result<String, String> {
     static FOUND: OnceCell<String> = OnceCell::const_new();
     FOUND.get_or_try_init(installed_helm).await.cloned()

@@ -1,6 +1,7 @@
 //! Volumes that were provisioned for a run's PVCs and would outlive them, because their reclaim policy is `Retain`.
 //!
-//! They have no run label. Changing their policy to `Delete` makes their provisioner remove them with their data.
+//! These volumes have no run label. Changing their policy to `Delete` makes their provisioner remove them with their
+//! data.
 
 use crate::access::{Access, error_message, run_of};
 use gauntlet_core::Error;
@@ -59,8 +60,9 @@ fn is_provisioned_for(volume: &str, pvc_uid: &str) -> bool {
     !pvc_uid.is_empty() && volume.contains(pvc_uid)
 }
 
-/// Whether a retained volume was provisioned for a PVC in this namespace. An older one was kept from an earlier
-/// namespace of that name. One that the run's manifests contain was not provisioned by this run, whatever it says.
+/// Whether a retained volume was provisioned for a PVC in this namespace. A volume that is older than the namespace
+/// comes from an earlier namespace of the same name. A volume from the run's manifests was not provisioned, whatever
+/// its fields say.
 fn is_retained_for(volume: &PersistentVolume, namespace: &Namespace) -> bool {
     let Some((spec, pvc)) = volume.spec.as_ref().and_then(|spec| Some((spec, spec.claim_ref.as_ref()?))) else {
         return false;

@@ -1,4 +1,4 @@
-//! Reads which containers run in a pod. Pure.
+//! Reads which containers run in a pod. Does no I/O.
 
 use gauntlet_core::checks::restarts::{Instance, Restart};
 use k8s_openapi::api::core::v1::{Container, ContainerStatus, Pod, PodSpec};

@@ -1,7 +1,8 @@
-//! Tells a runtime that could not create a container from a program that ran, or that its image lacks. Pure.
+//! Distinguishes a node's failure to create a container from errors of the pod, such as a command that the image lacks.
+//! Does no I/O.
 //!
-//! Kubernetes gives one reason for all errors of the runtime, so only their text says whose fault they are. An unknown
-//! error is the node's: no program of the deployment has run.
+//! Kubernetes gives the same reason for all errors of the runtime, so only the message shows the cause. An unknown
+//! error is blamed on the node, since no program of the deployment has run.
 
 use gauntlet_core::Error;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
@@ -43,18 +44,20 @@ pub fn of_node(pod: &Pod) -> Option<Error> {
     of_node_since(pod, Timestamp::MAX)
 }
 
-/// The same, also for a container that runs again, if its previous attempt was refused at or after that time.
+/// As [`of_node`], but also covers a container that is running again, if its previous attempt was refused at or after
+/// `since`.
 pub fn of_node_since(pod: &Pod, since: Timestamp) -> Option<Error> {
     let (container, message) = refusals(pod, since).find(|(_, message)| !is_of_pod(message))?;
     Some(error(&format!("the container {}/{container}", pod.name_any()), message))
 }
 
-/// Whether the runtime refuses a container of this pod for a mistake in the pod or its image.
+/// Whether the runtime refuses a container of this pod because of a defect in the pod or its image.
 pub fn has_mistake(pod: &Pod) -> bool {
     refusals(pod, Timestamp::MAX).any(|(_, message)| is_of_pod(message))
 }
 
-/// The node's error for a sandbox, from the text that says why the pod is not ready. Only events tell of that.
+/// The node's error for a pod sandbox, from the text that says why the pod is not ready. Only Events report such
+/// errors.
 pub fn of_sandbox(why: &str) -> Option<Error> {
     let is_waiting = why.contains("ContainerCreating") && why.contains("Failed to create pod sandbox");
     (is_waiting && !is_of_pod(why)).then(|| error("the pod's sandbox", why))

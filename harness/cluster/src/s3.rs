@@ -54,7 +54,7 @@ pub struct Object {
     stamp: String,
 }
 
-/// A server that speaks plain HTTP. Each request fails if it does not answer in time, or refuses.
+/// An S3 server that speaks plain HTTP. A request fails if the server refuses it or does not answer in time.
 #[derive(Clone)]
 pub struct Server {
     pub namespace: String,
@@ -131,7 +131,7 @@ impl Server {
 }
 
 impl Credentials {
-    /// A GET request with a signature of version 4, for the host that port forwarding names.
+    /// A GET request signed with AWS Signature Version 4, for the host that port forwarding names.
     fn request(&self, path: &str, query: &str, now: Timestamp) -> http::request::Builder {
         const SIGNED: &str = "host;x-amz-content-sha256;x-amz-date";
         let time = now.strftime("%Y%m%dT%H%M%SZ").to_string();
@@ -157,7 +157,8 @@ fn listed(bucket: &str, page: &str) -> Result<Vec<Object>, Error> {
     elements(page, "Contents").map(object).collect()
 }
 
-/// What is inside the elements of this name. In listings they have no attributes, and do not contain each other.
+/// The contents of the XML elements with this name. In S3 listings, these elements have no attributes and are not
+/// nested.
 fn elements<'a>(xml: &'a str, name: &str) -> std::vec::IntoIter<&'a str> {
     let start = format!("<{name}>");
     let end = format!("</{name}>");

@@ -1,5 +1,5 @@
-//! A new cluster proves itself with a pod of Gauntlet's own, so that a fault of the machine is not taken for one of
-//! the deployment. The pod runs `agent self-test`.
+//! Tests a new cluster with a pod that runs `agent self-test`, so that a problem of the machine is not mistaken for a
+//! defect of the deployment.
 
 use crate::agent_pod::{self, AGENT_LABEL};
 use crate::images::PROGRAM;
@@ -14,26 +14,26 @@ use std::time::Duration;
 /// What a passed self-test has shown.
 pub const PROOF: &str = "a pod started, wrote to a volume, watched the API, resolved a name and reached a Service";
 
-/// A namespace of its own would take seconds to delete.
+/// The pod uses an existing namespace, because a new one would take seconds to delete.
 const NAMESPACE: &str = "kube-system";
 const NAME: &str = "gauntlet-self-test";
 const CONTAINER: &str = "agent";
 const PORT: u16 = 8080;
 const MOUNT: &str = "/volume";
 
-/// Leaves the agent its own time for a step, so that it can say which one failed.
+/// Longer than the agent's own timeout for a step, so that the agent can report which step failed.
 const ENDS_WITHIN: Duration = Duration::from_secs(180);
 
 /// What the pod writes to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Volume {
     EmptyDir,
-    /// Of the default storage class.
+    /// A PVC of the default storage class.
     Pvc,
 }
 
 impl Volume {
-    /// A cluster need not provision volumes for objects that have no PVC.
+    /// The kind of volume to test. A PVC is tested only if the objects have one.
     pub fn needed_by(objects: &[Value]) -> Self {
         let pvcs = |object: &Value| {
             object["kind"] == "PersistentVolumeClaim" || object["spec"]["volumeClaimTemplates"][0].is_object()
@@ -60,7 +60,7 @@ pub async fn run(cluster: &dyn Cluster, view: &View, volume: Volume, progress: &
     test.await.map_err(|error| error.doing("the cluster has failed its self-test"))
 }
 
-/// How the pod has ended. The outer error is its state until then.
+/// The result of the pod once it has finished. Until then, the outer error describes its state.
 fn outcome(snapshot: &Snapshot) -> Result<Result<(), Error>, String> {
     let pod = ready::find(&snapshot.pods, (NAMESPACE, NAME)).ok_or("its pod does not exist")?;
     if let Some(error) = runtime_error::of_node(pod) {
@@ -115,7 +115,7 @@ fn pod(cluster: &dyn Cluster, volume: Volume) -> Value {
     container["command"] = json!([PROGRAM, "agent", "self-test", NAME, PORT.to_string(), MOUNT]);
     container["volumeMounts"] = json!([{"name": "volume", "mountPath": MOUNT}]);
     container["terminationMessagePolicy"] = "FallbackToLogsOnError".into();
-    // Limits make the runtime use the controllers of cgroups.
+    // Set limits, so that the test also covers the runtime's use of cgroup controllers.
     container["resources"] = json!({"requests": {"cpu": "100m"}, "limits": {"cpu": "1", "memory": "256Mi"}});
     let volume = match volume {
         Volume::EmptyDir => json!({"name": "volume", "emptyDir": {}}),

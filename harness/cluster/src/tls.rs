@@ -1,5 +1,5 @@
-//! Certificates generated for each run. Their keys exist only in memory and in the cluster's Secrets; the authorities'
-//! keys only in memory.
+//! Certificates generated for each run. Their keys exist only in memory and in the cluster's Secrets. The keys of the
+//! certificate authorities exist only in memory.
 
 use gauntlet_core::Error;
 use gauntlet_core::contract::prerequisites::{Authority, Certificate, KeyUsage, TlsKey};
@@ -59,7 +59,7 @@ impl Issuer {
 /// The issuer of each certificate of a run. Clones share this state, and the keys are dropped with the last clone.
 #[derive(Clone, Default)]
 pub struct Signers {
-    /// By the certificate in PEM.
+    /// The issued certificates, keyed by their PEM text.
     issued: Arc<Mutex<BTreeMap<String, Signed>>>,
 }
 

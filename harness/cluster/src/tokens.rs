@@ -23,7 +23,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// Longer than any run takes.
+/// How long a token is valid: longer than any run takes.
 const VALID_FOR: Duration = Duration::from_secs(7 * 24 * 3600);
 
 /// How long ago a token was issued, so that the clock of a validator may be behind.

@@ -8,7 +8,7 @@ pub use gauntlet_core::node_agent::DialOutcome;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
-/// What the parties of faults know a pod by.
+/// The identity by which traffic faults select a pod.
 pub fn identity(pod: &Pod) -> PodIdentity {
     PodIdentity {
         namespace: pod.namespace().unwrap_or_default(),

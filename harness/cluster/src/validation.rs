@@ -1,4 +1,5 @@
-//! Asks an API server that runs nothing which objects it refuses and how it defaults the others, by creating them.
+//! Validates objects by creating them on an API server that runs no workloads. This shows which objects the server
+//! refuses, and how it defaults the others.
 
 use crate::Kubernetes;
 use crate::access::{Access, error_message};
@@ -17,7 +18,7 @@ use std::net::IpAddr;
 /// Supplies API servers that validate objects.
 #[async_trait]
 pub trait Validator: Send + Sync {
-    /// What an API server of that version, or of its own choice, says of these objects.
+    /// Validates the objects on an API server of the given version, or of the validator's default version.
     async fn answers(&self, objects: &[Value], version: Option<Kubernetes>) -> Answers;
 }
 
@@ -25,8 +26,8 @@ pub trait Validator: Send + Sync {
 const FIRST: [&[&str]; 2] =
     [&["Namespace", "CustomResourceDefinition"], &["PriorityClass", "RuntimeClass", "StorageClass"]];
 
-/// Kinds that are only tried. They would make the server call pods, or refuse objects for lack of a controller or
-/// depending on how soon it has loaded them.
+/// Kinds that are only dry-run. Creating them would make the server call pods, or refuse other objects because a
+/// controller is missing or depending on timing.
 const TRIED: [&str; 6] = [
     "APIService",
     "LimitRange",
@@ -36,7 +37,7 @@ const TRIED: [&str; 6] = [
     "ValidatingWebhookConfiguration",
 ];
 
-/// How many requests are sent at once. The server holds each for two seconds if its kind was just defined.
+/// How many requests are sent at once. The server delays a request by two seconds if its CRD was just created.
 const AT_ONCE: usize = 64;
 
 /// The answer to each object. Namespaces and RuntimeClasses that they name are assumed to exist. Objects of
@@ -49,7 +50,7 @@ pub async fn answers(access: &Access, objects: &[Value]) -> Answers {
     let mut all = vec![Ok(Value::Null); objects.len()];
     let mut kinds = discover(access).await?;
     for current in [Some(0), Some(1), None] {
-        // Services claim node ports, so the same one must be refused each time.
+        // Create Services in order: if two ask for the same node port, the same one must be refused in every run.
         let due = objects.iter().enumerate().filter(|(_, object)| stage(object) == current);
         let (services, others): (Vec<_>, Vec<_>) = due.partition(|(_, object)| object["kind"] == "Service");
         for (objects, at_once) in [(services, 1), (others, AT_ONCE)] {
@@ -96,7 +97,7 @@ fn assumed(objects: &[Value]) -> Vec<Value> {
     named("/metadata/namespace").into_iter().filter(|name| !is_defined(name)).map(namespace).chain(classes).collect()
 }
 
-/// A Service without what is valid or not depending on a cluster's address ranges.
+/// A copy of a Service without the fields whose validity depends on a cluster's address ranges.
 fn for_any_network(service: &Value) -> Value {
     let mut service = service.clone();
     let Some(spec) = service.get_mut("spec").and_then(Value::as_object_mut) else { return service };
@@ -155,7 +156,7 @@ async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Re
     }
 }
 
-/// Tries a definition as it is, and then creates it without its conversion webhook.
+/// Dry-runs a CRD as written, and then creates it without its conversion webhook.
 async fn define(access: &Access, url: &str, definition: &Value) -> Result<Option<String>, Error> {
     let mut refusal = None;
     let mut plain = definition.clone();

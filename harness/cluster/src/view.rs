@@ -1,4 +1,4 @@
-//! The live state of a cluster: kept up to date by watches, waited on by conditions over it.
+//! A watch cache of a cluster's objects, with functions that wait for conditions on those objects.
 
 use crate::access::{Access, error_message};
 use crate::poll::TimedOut;
@@ -24,7 +24,7 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-/// Watches of everything that decides whether a system is in order.
+/// Watches all kinds that determine whether a system is healthy.
 pub struct View {
     pods: Store<Pod>,
     deployments: Store<Deployment>,
@@ -174,7 +174,7 @@ impl View {
         })
     }
 
-    /// Returns when `is_met` succeeds or the deadline passes. Compiled once, and not with every condition.
+    /// Returns when `is_met` succeeds or the deadline passes. Not generic, so that it is compiled only once.
     fn watch_until<'a>(
         &'a self,
         waiting: &'a mut Waiting<'_>,
@@ -279,8 +279,8 @@ pub fn pod_changes(access: &Access) -> BoxStream<'static, Pod> {
     pods.boxed()
 }
 
-/// All changes of a kind. The objects are given a type only afterwards: a watch of its own for every type is what most
-/// of this crate's code would be.
+/// Watches all changes of a kind as dynamic objects. Callers convert them to their type, because a generic watch for
+/// each type would make up most of this crate's compiled code.
 fn watch_kind(client: Client, kind: ApiResource) -> BoxStream<'static, Event<DynamicObject>> {
     let events = watcher(Api::all_with(client, &kind), watches()).backoff(Pauses(Pauses::FIRST));
     let events = events.filter_map(|event| async move {

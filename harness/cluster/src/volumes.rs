@@ -1,4 +1,4 @@
-//! PVCs of StatefulSets, and their replicas.
+//! Reads and changes the replica counts and PVCs of StatefulSets.
 
 use crate::access::{Access, error_message, unless_missing};
 use gauntlet_core::Error;

@@ -8,13 +8,13 @@ use kube::config::Kubeconfig;
 /// The `proxy-url` of the context's cluster, or else the proxy that the environment names for `server`.
 ///
 /// # Errors
-/// It is of a kind that cannot be used. The library's error would show its password.
+/// The proxy's scheme is not supported. The library's own error would show the proxy's password.
 pub fn choose(file: &Kubeconfig, context: Option<&str>, server: &Uri) -> Result<Option<Uri>, Error> {
     let proxy = stated(file, context).or_else(|| Proxies::from_environment().for_cluster(server));
     let Some(proxy) = proxy else { return Ok(None) };
     match proxy.scheme_str().unwrap_or_default() {
         "http" | "https" | "socks5" => Ok(Some(proxy)),
-        // The library lets every such proxy resolve names.
+        // The library lets every SOCKS5 proxy resolve names, so `socks5h` means the same as `socks5`.
         "socks5h" => Ok(proxy.to_string().replacen("socks5h", "socks5", 1).parse().ok()),
         _ => Err(Error::input(format!("cannot use the proxy {} for {server}", proxy.host().unwrap_or_default()))
             .hint("begin its URL with http://, https:// or socks5://")),

@@ -1,7 +1,7 @@
 //! Shortens the messages in which the API quotes a whole structure, such as a pod template,
 //! before it says what is wrong.
 
-/// What precedes the quotation.
+/// The text that precedes the quoted value in a message.
 const MARK: &str = "Invalid value: ";
 
 /// Quotations of up to this many bytes are kept: a selector is worth reading.
@@ -22,8 +22,8 @@ pub(crate) fn without_long_values(message: &str) -> String {
     shortened + rest
 }
 
-/// The length in bytes of the structure with which the text begins. That is JSON, or in older versions of Kubernetes
-/// Go's syntax, which has the name of a type first.
+/// The length in bytes of the structure at the start of the text. The structure is JSON or, in older versions of
+/// Kubernetes, Go syntax that begins with a type name.
 fn structure_length(text: &str) -> Option<usize> {
     let mut depth = 0_usize;
     let mut is_in_string = false;

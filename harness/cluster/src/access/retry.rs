@@ -214,7 +214,7 @@ mod tests {
         assert_eq!(after(None, TIMES), None);
     }
 
-    /// A server that answers with these codes one after the other, the last one ever after.
+    /// Sends a request to a server that answers with these codes in turn, and then repeats the last one.
     async fn answered(method: Method, codes: &'static [u16]) -> (u16, u32, Option<String>) {
         let asked = Arc::new(AtomicU32::new(0));
         let count = asked.clone();

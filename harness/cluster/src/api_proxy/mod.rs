@@ -1,5 +1,5 @@
-//! A proxy on loopback between one `kubectl` or Helm and the API. It keeps the cluster's credentials:
-//! the program gets a token that is good for this proxy alone. `scope` says which requests it passes on.
+//! A loopback proxy between one `kubectl` or Helm process and the API server. The proxy keeps the cluster's credentials
+//! to itself: the process gets a token that only this proxy accepts. `scope` decides which requests are forwarded.
 
 mod scope;
 
@@ -31,13 +31,14 @@ use tokio_rustls::TlsAcceptor;
 
 const HOST: &str = "127.0.0.1";
 
-/// How the answer begins if the API gave none.
+/// The start of the proxy's response if the API server did not answer.
 pub const NOT_FORWARDED: &str = "the API cannot be reached";
 
 pub struct Proxy<'a> {
     access: &'a Access,
     run: &'a str,
-    /// `None` allows every request: on a cluster of the run's own, and for Helm, whose objects are checked before.
+    /// `None` allows every request. That applies on a cluster that the run created, and to Helm, whose objects are
+    /// checked in advance.
     scope: Option<Scope>,
     listener: TcpListener,
     /// `kubectl` sends a token only over TLS.
@@ -104,7 +105,7 @@ impl<'a> Proxy<'a> {
         self.refused.get().map(String::as_str)
     }
 
-    /// Serves for as long as some work takes.
+    /// Serves requests until `work` finishes.
     ///
     /// # Errors
     /// The work fails, or no connection can be accepted.
@@ -128,7 +129,7 @@ impl<'a> Proxy<'a> {
         }
     }
 
-    /// `kubectl` reports a connection that breaks.
+    /// Serves one connection. Errors are ignored here, because `kubectl` reports a broken connection itself.
     async fn serve_connection(&self, stream: TcpStream) {
         let Ok(stream) = self.tls.accept(stream).await else { return };
         let service = hyper::service::service_fn(|request| self.answer(request));

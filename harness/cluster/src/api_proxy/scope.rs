@@ -1,11 +1,11 @@
-//! Which API requests a command may send to a cluster that has other users. Pure.
+//! Which API requests a command may send to a cluster that has other users. Does no I/O.
 //!
 //! Rule: kubernetes.io/docs/reference/using-api/api-concepts, "Resource URIs".
 
 use http::Method;
 use std::collections::BTreeSet;
 
-/// What one command may use.
+/// The parts of the API that one command may use.
 #[derive(Debug, Clone)]
 pub struct Scope {
     /// The run's namespaces.
@@ -15,7 +15,7 @@ pub struct Scope {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Decision {
     Allow,
-    /// The path is that of an object without a namespace, which must have the run's label.
+    /// The path names a cluster-scoped object. The request is allowed only if the object has the run's label.
     AllowIfOwned,
     Refuse,
 }
@@ -23,7 +23,7 @@ pub enum Decision {
 impl Scope {
     pub fn decide(&self, method: &Method, path: &str) -> Decision {
         let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
-        // A server may resolve these, and so serve another path than the one that was judged.
+        // A server may normalize such a path, and then serve a different one than was checked here.
         if path.to_lowercase().contains("%2") || parts.iter().any(|part| ["", ".", ".."].contains(part)) {
             return Decision::Refuse;
         }

@@ -1,5 +1,5 @@
-//! Turns what addresses have tried into edges between workloads. A policy is named only if no attempt passed,
-//! and its rules deny the connection. Pure.
+//! Turns connection attempts between addresses into edges between workloads. A NetworkPolicy is blamed only if no
+//! attempt succeeded and its rules deny the connection. Does no I/O.
 
 use embedded_traffic::activity::{Activity, Attempt};
 use gauntlet_core::connections::policies::{End, Policies, Subject};
@@ -39,7 +39,8 @@ impl<'a> Live<'a> {
     pub fn new(objects: &'a [Manifest], workloads: &[Workload<'_>]) -> Self {
         let pods = objects.iter().filter_map(Workload::from_pod).filter(|pod| pod.spec()["hostNetwork"] != true);
         let mut pods: Vec<Workload<'a>> = pods.collect();
-        // A pod that has ended still shows its address, which a running one may have by now.
+        // A terminated pod still shows its address, which a running pod may have reused. Sort so that the running pod
+        // wins.
         pods.sort_by_key(|pod| pod.manifest.object["status"]["phase"] == "Running");
         let pods = pods.into_iter().filter_map(|pod| {
             let address = pod.manifest.object["status"]["podIP"].as_str()?.parse().ok()?;

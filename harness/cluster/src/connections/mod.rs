@@ -41,7 +41,7 @@ pub async fn observed(cluster: &dyn Cluster, manifests: &Manifests<'_>) -> Resul
     Ok(live.graph(&activity))
 }
 
-/// The objects that give addresses their meaning.
+/// The objects that are needed to map addresses to workloads and Services.
 async fn objects(access: &Access, namespaces: BTreeSet<&str>) -> Result<Vec<Value>, Error> {
     let client = || access.client.clone();
     let mut objects = list::<Namespace>(Api::all(client())).await?;
@@ -58,7 +58,7 @@ async fn objects(access: &Access, namespaces: BTreeSet<&str>) -> Result<Vec<Valu
     Ok(objects)
 }
 
-/// All but Gauntlet's own.
+/// Lists the objects of one kind, except Gauntlet's own.
 async fn list<K: Clone + Debug + DeserializeOwned + Serialize>(api: Api<K>) -> Result<Vec<Value>, Error> {
     let listed = api.list(&ListParams::default().labels(&format!("!{AGENT_LABEL}"))).await;
     Ok(listed

@@ -12,7 +12,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 const SYN_SENT: &str = "02";
 const LISTEN: &str = "0A";
 
-/// A pod adds nothing if its first container does not run or has no `cat`.
+/// Samples the connections of these pods. A pod is left out if its first container is not running or has no `cat`.
 pub(super) async fn sample(access: &Access, pods: Vec<&Manifest>) -> Activity {
     let reads: Vec<_> = pods.into_iter().map(|pod| pod_attempts(access, pod)).collect();
     Activity { attempts: futures::future::join_all(reads).await.concat(), ..Activity::default() }
@@ -39,7 +39,7 @@ fn outgoing(table: &str) -> Vec<Attempt> {
         .collect()
 }
 
-/// An address is written in little-endian words of 32 bits.
+/// Parses an address from `/proc/net/tcp`, which writes it as little-endian 32-bit words.
 fn address(text: &str) -> Option<SocketAddr> {
     let (host, port) = text.split_once(':')?;
     let mut bytes = u128::from_str_radix(host, 16).ok()?.to_be_bytes();

@@ -11,8 +11,8 @@ use kube::ResourceExt;
 use std::path::Path;
 
 /// Writes the last `room` bytes of the log of each of the pod's containers, and returns the bytes written. If a log
-/// cannot be read and has not been saved before, the error is written instead. A log never replaces a longer one:
-/// that of a pod which is going may already be empty, or be its successor's.
+/// cannot be read and has not been saved before, the error is written instead. A saved log is never replaced by a
+/// shorter one, because the log of a terminating pod may already be empty, or belong to its replacement.
 pub async fn keep_logs(access: &Access, pod: &Pod, directory: &Path, redactor: &Redactor, room: usize) -> usize {
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();
@@ -40,7 +40,7 @@ pub async fn keep_logs(access: &Access, pod: &Pod, directory: &Path, redactor: &
     taken
 }
 
-/// Removes what [`keep_logs`] has saved of a pod that has stayed after all.
+/// Removes the logs that [`keep_logs`] saved for a pod that was not deleted after all.
 pub fn discard_logs(pod: &Pod, directory: &Path) {
     for container in logs::started(pod) {
         // Most pods have no such file.

@@ -150,7 +150,7 @@ async fn own_view(scope: Scope<'_>, found: &Found, sink: &Sink<'_>) {
 /// pods.
 ///
 /// # Errors
-/// They cannot be listed.
+/// The objects cannot be listed.
 pub async fn learn_secrets(access: &Access, redactor: &Redactor, namespaces: &BTreeSet<String>) -> Result<(), String> {
     let kinds =
         [ApiResource::erase::<Secret>(&()), ApiResource::erase::<ConfigMap>(&()), ApiResource::erase::<Pod>(&())];

@@ -4,7 +4,7 @@ use crate::{ready, running};
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
 
-/// `not running (CrashLoopBackOff)`; `None` where a container runs.
+/// Describes why the pod is not running, as in `not running (CrashLoopBackOff)`; `None` if a container runs.
 pub fn not_running(pod: &Pod) -> Option<String> {
     let statuses = running::statuses(pod);
     if statuses.iter().any(ready::is_running) {

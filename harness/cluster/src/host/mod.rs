@@ -50,7 +50,7 @@ pub fn unobtainable(contract: &Contract, objects: &[Value], tools: &[Tool]) -> V
         return vec![];
     }
     let mut needed = programs::needed(contract, objects, tools, &[]);
-    // The commands of Debian do for most scripts.
+    // Where apt is available, BusyBox is optional: Debian's own commands suffice for most scripts.
     needed.extend((!has_apt() && programs::use_busybox(objects, &[])).then_some(Program::new("busybox", BUSYBOX)));
     programs::missing(&needed).iter().filter(|program| program.newer().is_none()).map(|program| program.name).collect()
 }
@@ -82,7 +82,7 @@ pub async fn ensure_busybox(no_install: bool) {
 /// Tries to fetch an optional program. `otherwise` describes the consequence of a failure, which reports also mention.
 ///
 /// # Errors
-/// Its source is slow or busy. That must not decide which program a run tests.
+/// The download source is slow or busy. That is an error, so that chance does not decide which program a run tests.
 async fn try_to_fetch(release: &Release, otherwise: &str, no_install: bool) -> Result<(), Error> {
     match Finder::default().ensure(release, no_install).await {
         Err(error) if error.exit_code() != ExitCode::BadInput => return Err(error),

@@ -21,7 +21,7 @@ impl Program {
         Self { name, package }
     }
 
-    /// The release that is wanted, where the package's is too old.
+    /// The upstream release to fetch, if the packaged version is too old.
     pub fn newer(&self) -> Option<Release> {
         releases::tools().into_iter().find(|release| release.programs.contains(&self.name))
     }
@@ -80,15 +80,15 @@ pub enum Tool {
     /// Prometheus, with its Alertmanager.
     Prometheus,
     Kubectl,
-    /// Answers for the buckets of CronJobs.
+    /// An S3 server for the buckets that CronJobs use.
     S3Server,
 }
 
 impl Tool {
-    /// For a cluster on which any scenario may run.
+    /// All tools, for a cluster on which any scenario may run.
     pub const ALL: [Self; 4] = [Self::IngressProxy, Self::Prometheus, Self::Kubectl, Self::S3Server];
 
-    /// Whether it is among the scenarios' `tools`, or the deployment runs it itself.
+    /// Whether the tool is among the scenarios' `tools`, or the deployment runs it itself.
     pub(super) fn is_used(self, tools: &[Self], objects: &[Value]) -> bool {
         let endings: &[&str] = match self {
             Self::IngressProxy => &["ingress-nginx/controller", "traefik"],
@@ -137,14 +137,15 @@ fn packaged<'a>(objects: &'a [Value], real: &'a [String]) -> impl Iterator<Item 
     objects.iter().flat_map(images::names).filter(|name| !real.iter().any(|real| real == name))
 }
 
-/// Whether containers may use BusyBox commands that this machine lacks. They can start without them.
+/// Whether containers may use BusyBox commands that this machine lacks. The containers can start without those
+/// commands.
 pub fn use_busybox(objects: &[Value], real: &[String]) -> bool {
     let of_tools = ["busybox", "alpine", "natsio/nats-box", "registry.k8s.io/e2e-test-images/busybox"];
     packaged(objects, real).any(|image| of_tools.contains(&short_name(image)) || image.contains("-alpine"))
 }
 
-/// The packaged programs for an image, the main one first. One that only shares the last part of
-/// an official name has none.
+/// The packaged programs for an image, the main one first. Empty for an image that only shares the last part of its
+/// name with an official image.
 fn image_programs(image: &str) -> Vec<Program> {
     match short_name(image) {
         "redis" => REDIS.to_vec(),
@@ -156,7 +157,7 @@ fn image_programs(image: &str) -> Vec<Program> {
         "patroni" => PATRONI.to_vec(),
         "quay.io/coreos/etcd" | "gcr.io/etcd-development/etcd" | "registry.k8s.io/etcd" => ETCD.to_vec(),
         "edoburu/pgbouncer" => PGBOUNCER.to_vec(),
-        // Containers do not see one that pip has installed in a home directory.
+        // Use the absolute path, because containers do not see an `aws` that pip installed in a home directory.
         "amazon/aws-cli" | "public.ecr.aws/aws-cli/aws-cli" => vec![Program::new("/usr/bin/aws", "awscli")],
         "rclone/rclone" | "ghcr.io/rclone/rclone" => vec![Program::new("rclone", "rclone")],
         "minio/mc" | "quay.io/minio/mc" => vec![Program::new("mc", "minio-client")],
@@ -207,8 +208,9 @@ pub fn with_own(mut contract: Contract) -> Contract {
     contract
 }
 
-/// Adapts the contract to a cluster that pulls images: an image with its own or a nearest program runs as itself, since
-/// its stub is only a fallback. MinIO's image keeps the stub: its makers have deleted it.
+/// Adapts the contract to a cluster that pulls images. An image for which the contract names its own or a similar
+/// program runs as itself, since its stub is only a fallback. MinIO keeps its stub, because its image is no longer
+/// published.
 #[must_use]
 pub fn with_pulled(mut contract: Contract) -> Contract {
     let published = contract.images.iter_mut().filter(|image| image.name.as_str() != "minio/minio");

@@ -20,16 +20,16 @@ use std::process::Stdio;
 use std::time::Duration;
 use tokio::process::Command;
 
-/// Kills its process group once its input ends, which also happens if Gauntlet is killed.
+/// A shell script that kills its process group when its stdin closes, which also happens if Gauntlet is killed.
 const WATCHDOG: &str = "read -r line; kill -KILL 0";
 
-/// The most that is kept of each output.
+/// The maximum number of bytes kept of stdout and of stderr.
 const LONGEST_OUTPUT: u64 = 16 << 20;
 
 pub struct HostCommand<'a> {
     pub access: &'a Access,
     pub run: &'a str,
-    /// Those of the deployment. On a cluster that has other users, the kubeconfig is good for no others.
+    /// The deployment's namespaces. On a shared cluster, the kubeconfig gives access to these only.
     pub namespaces: BTreeSet<String>,
     /// The default namespace of the kubeconfig.
     pub namespace: &'a str,
@@ -42,7 +42,7 @@ pub struct HostCommand<'a> {
 /// How a command has ended.
 pub struct Ended {
     pub output: Output,
-    /// It was killed at its time limit.
+    /// Whether the command was killed at its time limit.
     pub is_late: bool,
 }
 
@@ -83,7 +83,7 @@ async fn ended(mut command: Command, within: Duration) -> std::io::Result<Ended>
     command.stdin(Stdio::null()).stdout(stdout.try_clone()?).stderr(stderr.try_clone()?);
     let mut child = command.process_group(group.cast_signed()).kill_on_drop(true).spawn()?;
     let status = tokio::time::timeout(within, child.wait()).await.ok().transpose()?;
-    // This closes its input.
+    // `wait` closes the watchdog's stdin, which makes it kill the process group.
     watchdog.wait().await?;
     let code = status.and_then(|status| status.code()).unwrap_or(-1);
     Ok(Ended { output: Output { stdout: text(stdout)?, stderr: text(stderr)?, code }, is_late: status.is_none() })

@@ -21,7 +21,7 @@ const HOST: &str = "127.0.0.1";
 
 pub(super) struct ServicePorts<'a> {
     access: &'a Access,
-    /// Of two Services with one name, the earlier gets the variables.
+    /// The forwarded ports. If two Services have the same name, the earlier one gets the environment variables.
     ports: Vec<ServicePort>,
 }
 
@@ -61,10 +61,11 @@ impl<'a> ServicePorts<'a> {
         Ok(Self { access, ports })
     }
 
-    /// For example `WEB_SERVICE_HOST`, `WEB_SERVICE_PORT` for its first port, and `WEB_SERVICE_PORT_METRICS`.
+    /// The environment variables for the ports: for example `WEB_SERVICE_HOST`, `WEB_SERVICE_PORT` for the first port
+    /// of the Service `web`, and `WEB_SERVICE_PORT_METRICS`.
     pub fn variables(&self) -> BTreeMap<String, String> {
         let mut variables = BTreeMap::new();
-        // A program that finds these would take itself for a pod, and ignore the kubeconfig.
+        // A program that finds `KUBERNETES_SERVICE_HOST` would assume that it runs in a pod, and ignore the kubeconfig.
         for port in self.ports.iter().filter(|port| port.service != "kubernetes").rev() {
             let mut set = |suffix: &str, value: String| {
                 variables.insert(format!("{}_service_{suffix}", port.service).to_uppercase().replace('-', "_"), value);
@@ -78,7 +79,7 @@ impl<'a> ServicePorts<'a> {
         variables
     }
 
-    /// Forwards connections for as long as some work takes.
+    /// Forwards connections until `work` finishes.
     pub async fn serving<T>(&self, work: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
         let mut connections = FuturesUnordered::new();
         let mut work = std::pin::pin!(work);
@@ -95,7 +96,7 @@ impl<'a> ServicePorts<'a> {
         }
     }
 
-    /// `None` if no pod can be reached. The command then sees its connection close.
+    /// Forwards one connection. Returns `None` if no pod can be reached; the command then sees its connection close.
     async fn forward(&self, port: &ServicePort, mut local: TcpStream) -> Option<()> {
         let slices = Api::<EndpointSlice>::namespaced(self.access.client.clone(), &port.namespace);
         let of_service = ListParams::default().labels(&format!("kubernetes.io/service-name={}", port.service));

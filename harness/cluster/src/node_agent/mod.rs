@@ -40,7 +40,7 @@ const RUN_WITHIN: Duration = Duration::from_secs(180);
 /// A busy node may be slow to start a command.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 
-/// Several times within the lease.
+/// The interval between lease renewals, short enough for several attempts before the lease expires.
 const RENEW_EVERY: Duration = Duration::from_secs(6);
 
 /// Timeout for one renewal: an unresponsive node must not let the other nodes' leases expire.
@@ -61,7 +61,7 @@ pub const GIVE: [Capability; 2] = [Capability::CrashContainer, Capability::Shape
 /// The agents on the nodes of a cluster.
 pub struct NodeAgents {
     inner: Arc<Inner>,
-    /// Ends the renewal when this is dropped.
+    /// The task that renews the leases. Dropping it stops the renewal.
     _renewal: JoinSet<()>,
 }
 
@@ -82,7 +82,7 @@ type ContainerKey = (String, String, String);
 /// An active traffic fault.
 struct ActiveFault {
     fault: TrafficFault,
-    /// The rules last sent to each node; none for a node that may have some, but has not confirmed them.
+    /// The rules last sent to each node. The list is empty for a node that may have rules but has not confirmed them.
     sent: BTreeMap<String, Vec<Rule>>,
 }
 
@@ -209,7 +209,7 @@ impl Containers for NodeAgents {
         let mut kept_down = self.inner.kept_down.lock().await;
         let now = place(&self.inner.view.snapshot(), namespace, pod);
         let Some((node, target)) = kept_down.get(&key).cloned() else {
-            // An earlier process may have crashed it.
+            // An earlier Gauntlet process may have crashed the container.
             let Some((node, pod)) = now else { return Ok(()) };
             let target = Container { pod, container: container.to_owned() };
             return self.inner.request(&node, &Request::Release(target)).await.map(drop);
@@ -252,7 +252,7 @@ impl Traffic for NodeAgents {
         let mut active = self.inner.active.lock().await;
         let request = restore(id);
         let Some(known) = active.get(id) else {
-            // An earlier process may have injected it.
+            // An earlier Gauntlet process may have injected the fault.
             return self
                 .inner
                 .request_all(&request)
@@ -396,7 +396,8 @@ impl Inner {
                 }
                 match self.send_rules(id, &known.sent, &rules).await {
                     Ok(()) => known.sent = rules,
-                    // The next change tries again: a pod has an address before it has processes.
+                    // A pod has an address before it has processes, so this can fail. The next change to the cluster
+                    // triggers a retry.
                     Err(error) => tracing::debug!(error = error.message, "a fault is not up to date"),
                 }
             }

@@ -1,4 +1,4 @@
-//! What a cluster can do beyond the Kubernetes API, by concern: each of its capabilities needs one of these traits.
+//! What a cluster can do beyond the Kubernetes API. Each trait groups the operations of related capabilities.
 //!
 //! Healing a fault that is not in effect is not an error.
 
@@ -18,26 +18,26 @@ pub trait Containers: Send + Sync {
     /// Kills the container's process and keeps it from starting again.
     ///
     /// # Errors
-    /// There is no such container, or its node refuses.
+    /// There is no such container, or its node refuses the request.
     async fn crash(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error>;
 
-    /// Kills all containers of the pod with this uid (SIGKILL), and returns how many ran. None of them starts again for
-    /// `down_for`, which ends by itself.
+    /// Sends SIGKILL to all containers of the pod with this UID, and returns how many were running. The containers stay
+    /// down for `down_for`, and then restart without further action.
     ///
     /// # Errors
     /// There is no such pod, or its node does not answer.
     async fn kill(&self, namespace: &str, pod: &str, uid: &str, down_for: Duration) -> Result<usize, Error>;
 
-    /// Acts on a process, or on the clocks of all, and returns the state that it had before.
+    /// Acts on one process of a container, or on the clocks of all its processes. Returns the previous state.
     ///
     /// # Errors
-    /// Its node refuses, or the process was resumed prematurely.
+    /// The container's node refuses the request, or the process was resumed prematurely.
     async fn process(&self, request: ProcessRequest<ContainerRef<'_>>) -> Result<ProcessState, Error>;
 
-    /// Starts, renews or ends stress, and returns the state that it had before.
+    /// Starts, renews or ends stress in a container. Returns the previous state.
     ///
     /// # Errors
-    /// Without [`Capability::StressContainer`], or the stress has ended prematurely.
+    /// The cluster lacks [`Capability::StressContainer`], or the stress has ended prematurely.
     async fn stress(&self, _request: StressRequest<ContainerRef<'_>>) -> Result<StressState, Error> {
         Err(super::unsupported(Capability::StressContainer))
     }
@@ -45,14 +45,14 @@ pub trait Containers: Send + Sync {
     /// Lets a crashed container start again. The fault ends with its pod, and never affects a new pod of that name.
     ///
     /// # Errors
-    /// Its node refuses, or the container was released prematurely.
+    /// The container's node refuses the request, or the container was released prematurely.
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error>;
 
     /// Whether a crashed container that shows as running is paused: some nodes pause the replacement of the killed
     /// process.
     ///
     /// # Errors
-    /// Its node does not answer.
+    /// The container's node does not answer.
     async fn is_paused(&self, _namespace: &str, _pod: &str, _container: &str) -> Result<bool, Error> {
         Ok(false)
     }
@@ -89,7 +89,7 @@ pub trait Traffic: Send + Sync {
 /// PersistentVolumes can be filled, on a cluster that was launched with separate volumes.
 #[async_trait]
 pub trait Volumes: Send + Sync {
-    /// Leaves no room on a volume, or gives it back. Its files stay as they are.
+    /// Fills a volume completely, or frees the space again. Existing files are not changed.
     ///
     /// # Errors
     /// The cluster has not provisioned such a volume.
@@ -176,8 +176,8 @@ pub trait ApiLifecycle: Send + Sync {
     /// The cluster refuses.
     async fn start_api(&self) -> Result<(), Error>;
 
-    /// Whether the provider sees that no API server runs. It is needed only where a proxy accepts connections in front
-    /// of them, so that clients cannot tell.
+    /// Whether the provider can confirm that no API server is running. This is needed only if a proxy in front of the
+    /// API servers accepts connections, so that clients cannot tell.
     ///
     /// # Errors
     /// The cluster does not answer.

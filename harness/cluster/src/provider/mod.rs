@@ -25,9 +25,9 @@ use tokio_util::sync::CancellationToken;
 /// The specification of a cluster to launch.
 #[derive(Debug, Clone)]
 pub struct ClusterSpec {
-    /// Unique on this machine; names it for `cluster list` and `clean`.
+    /// The cluster's id, which is unique on this machine. `cluster list` and `clean` identify the cluster by it.
     pub id: String,
-    /// The run it is for: the value of [`RUN_LABEL`](crate::access::RUN_LABEL) on what is created in it.
+    /// The id of the run, which is the value of [`RUN_LABEL`](crate::access::RUN_LABEL) on the objects that it creates.
     pub run: String,
     /// Namespaces that the run will create.
     pub namespaces: Vec<String>,
@@ -41,7 +41,7 @@ pub struct ClusterSpec {
     pub workers: u8,
     /// Whether volumes are to be filled, which needs [`Capability::FillVolumes`].
     pub has_separate_volumes: bool,
-    /// One of several versions on which a run qualifies its deployment; `None` for that of the provider.
+    /// The version of Kubernetes, if the run tests several; `None` for the provider's default.
     pub kubernetes: Option<Kubernetes>,
     /// Where the images of the system come from.
     pub images: Vec<Image>,
@@ -78,52 +78,55 @@ impl ClusterSpec {
 /// Supplies clusters of one type.
 #[async_trait]
 pub trait Provider: Send + Sync {
-    /// The name that `--cluster` knows it by.
+    /// The name that selects this provider in `--cluster`.
     fn name(&self) -> &'static str;
 
-    /// Distinguishes its clusters from those of other providers of the same type, in run records.
+    /// A key for run records that distinguishes this provider's clusters from those of other providers of the same
+    /// type.
     fn key(&self) -> String {
         self.name().to_owned()
     }
 
-    /// Whether nodes pull images by themselves. Otherwise they can run programs of this machine too.
+    /// Whether nodes pull images themselves. Nodes that do not can also run programs installed on this machine.
     fn pulls_images(&self) -> bool {
         true
     }
 
-    /// What runs for each image, where Gauntlet and not the nodes has fetched them.
+    /// What runs for each image, if Gauntlet rather than the nodes fetches the images.
     async fn resolved_images(&self) -> ResolvedImages {
         ResolvedImages::new()
     }
 
-    /// The objects as such a cluster can run them. `images` says what runs under the names of the system's images.
+    /// Adapts the objects so that this provider's clusters can run them. `images` says what runs in place of each
+    /// image.
     fn adapt(&self, objects: Vec<Value>, _images: &[Image]) -> Vec<Value> {
         objects
     }
 
-    /// What these objects ask for and its nodes accept but cannot supply. Real nodes have nothing of the kind.
+    /// Remarks on features that these objects request, and that the provider's nodes accept but do not implement. Empty
+    /// for real nodes.
     fn remarks(&self, _objects: &[Value]) -> Vec<Finding> {
         Vec::new()
     }
 
-    /// How many clusters a run may use at once. Without a `requested` number, it uses only as many of them as this
-    /// machine has room for.
+    /// How many clusters a run may use at once. Without a `requested` number, the run uses fewer if this machine lacks
+    /// the capacity.
     ///
     /// # Errors
-    /// This provider cannot supply as many.
+    /// This provider cannot supply the requested number of clusters.
     fn parallelism(&self, requested: Option<usize>) -> Result<usize, Error> {
         Ok(requested.unwrap_or(1))
     }
 
-    /// The versions of the programs that decide how a run of the system goes, by name.
+    /// The versions of the programs that affect the result of a run, by name.
     ///
     /// # Errors
-    /// One of them does not answer.
+    /// A program does not report its version.
     async fn versions(&self, _system: &Contract) -> Result<BTreeMap<String, String>, Error> {
         Ok(BTreeMap::new())
     }
 
-    /// Whether this machine can have such a cluster at all; nothing is started.
+    /// Checks that this machine can run the provider's clusters. Nothing is started.
     ///
     /// # Errors
     /// What is missing, and what to do about it.
@@ -135,7 +138,7 @@ pub trait Provider: Send + Sync {
     /// Why the launch failed, and what to do about it.
     async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error>;
 
-    /// What cannot be changed of such a cluster once it runs, each with a name for messages.
+    /// The settings that cannot change once the cluster runs, each with a name for messages.
     ///
     /// # Errors
     /// As [`Provider::launch`].
@@ -152,16 +155,16 @@ pub trait Provider: Send + Sync {
         Err(Error::harness(format!("the provider {} cannot renew the images of a cluster", self.name())))
     }
 
-    /// Ids of all clusters there are, dead ones too.
+    /// The ids of all existing clusters, including dead ones.
     ///
     /// # Errors
-    /// They cannot be listed.
+    /// The clusters cannot be listed.
     fn ids(&self) -> Result<Vec<String>, Error>;
 
     /// Finds a running cluster again; `None` when there is none of that id.
     ///
     /// # Errors
-    /// It is there but cannot be reached.
+    /// The cluster exists but cannot be reached.
     async fn find(&self, id: &str) -> Result<Option<Box<dyn Cluster>>, Error>;
 
     /// Brings back a control plane that a fault has stopped: [`Provider::find`] needs the cluster's API. Does nothing
@@ -176,7 +179,7 @@ pub trait Provider: Send + Sync {
     /// Removes everything that exists of a cluster, even a partly launched one.
     ///
     /// # Errors
-    /// Some of it could not be removed.
+    /// Part of the cluster could not be removed.
     async fn discard(&self, id: &str) -> Result<(), Error>;
 }
 
@@ -188,7 +191,7 @@ pub trait Cluster: Send + Sync {
     fn access(&self) -> &Access;
     fn capabilities(&self) -> BTreeSet<Capability>;
 
-    /// Why a capability is missing, where there is more to say than that.
+    /// Why a capability is missing, if a specific reason is known.
     fn missing_reason(&self, _capability: Capability) -> Option<String> {
         None
     }
@@ -198,8 +201,8 @@ pub trait Cluster: Send + Sync {
         BTreeMap::new()
     }
 
-    /// Whether the cluster has no machines of its own, so that an image that it lacks or an unschedulable
-    /// pod says nothing about the deployment.
+    /// Whether the cluster's nodes are simulated. If so, a missing image or an unschedulable pod says nothing about the
+    /// deployment.
     fn is_simulated(&self) -> bool {
         false
     }
@@ -209,18 +212,18 @@ pub trait Cluster: Send + Sync {
         false
     }
 
-    /// The delays that affected a pod, of those that `--ideal` switches off.
+    /// The deliberate delays that affected a pod. `--ideal` switches these delays off.
     async fn met_delays(&self, _namespace: &str, _pod: &str) -> Vec<Delay> {
         vec![]
     }
 
-    /// The hosts outside of the cluster that a pod has looked for, and that this cluster keeps it from.
+    /// The external hosts that a pod has looked up, and that this cluster does not let it reach.
     async fn missed_hosts(&self, _namespace: &str, _pod: &str) -> Vec<String> {
         vec![]
     }
 
-    /// What its nodes lack that usual ones have, if a container that does not start has met that. `spec` is that of its
-    /// pod, and `lines` are its last log lines and the kubelet's message.
+    /// An error if a container fails to start because this cluster's nodes lack a feature of ordinary nodes. `spec` is
+    /// the pod spec; `lines` are the container's last log lines and the kubelet's message.
     fn shortcoming(&self, _spec: &Value, _container: &Value, _lines: &[String]) -> Option<Error> {
         None
     }
@@ -239,7 +242,7 @@ pub trait Cluster: Send + Sync {
         Ok(ResolvedImages::new())
     }
 
-    /// The files in the places to which a running container may write, as far as its node tells.
+    /// The files in a running container's writable locations, as far as its node can report them.
     ///
     /// # Errors
     /// The container does not run, or the cluster does not answer.
@@ -252,12 +255,13 @@ pub trait Cluster: Send + Sync {
         true
     }
 
-    /// When the rules of Services followed a change later than the cluster's own delays allow, as far as it can tell.
+    /// The windows in which Service rules lagged behind a change for longer than the cluster's deliberate delays allow.
+    /// Empty if the cluster cannot tell.
     async fn late_service_rules(&self) -> Vec<TimeWindow> {
         vec![]
     }
 
-    /// Makes a simulated DNS cache forget its answers. Other clusters keep theirs.
+    /// Clears the DNS cache of a simulated cluster. Does nothing on other clusters.
     ///
     /// # Errors
     /// The cluster does not answer.
@@ -265,7 +269,7 @@ pub trait Cluster: Send + Sync {
         Ok(())
     }
 
-    /// Writes all data of volumes to disk, where a node that is stopped would lose it.
+    /// Flushes all volume data to disk, on clusters where stopping a node would lose unflushed data.
     ///
     /// # Errors
     /// The cluster does not answer.
@@ -284,51 +288,51 @@ pub trait Cluster: Send + Sync {
         AGENT_IMAGE
     }
 
-    /// Hosts outside of the cluster that its pods may be allowed to reach. Probes of them stay on this machine.
+    /// External hosts that the cluster's pods may be allowed to reach. Probes of these hosts never leave this machine.
     fn outside_hosts(&self) -> &[OutsideHost] {
         &[]
     }
 
-    /// Lets a pod answer for hosts outside of the cluster, in place of an earlier diversion. `None` ends that.
+    /// Diverts traffic for external hosts to a pod, replacing any earlier diversion. `None` ends the diversion.
     ///
     /// # Errors
-    /// Without [`Capability::DivertHosts`], or an address is in use.
+    /// The cluster lacks [`Capability::DivertHosts`], or an address is in use.
     async fn divert(&self, _diversion: Option<Diversion>) -> Result<(), Error> {
         Err(unsupported(Capability::DivertHosts))
     }
 
     /// # Errors
-    /// Without [`Capability::CrashContainer`].
+    /// The cluster lacks [`Capability::CrashContainer`].
     fn containers(&self) -> Result<&dyn Containers, Error> {
         Err(unsupported(Capability::CrashContainer))
     }
 
     /// # Errors
-    /// Without [`Capability::ShapeNetwork`].
+    /// The cluster lacks [`Capability::ShapeNetwork`].
     fn traffic(&self) -> Result<&dyn Traffic, Error> {
         Err(unsupported(Capability::ShapeNetwork))
     }
 
     /// # Errors
-    /// Without [`Capability::FillVolumes`].
+    /// The cluster lacks [`Capability::FillVolumes`].
     fn volumes(&self) -> Result<&dyn Volumes, Error> {
         Err(unsupported(Capability::FillVolumes))
     }
 
     /// # Errors
-    /// Without [`Capability::LoadPods`].
+    /// The cluster lacks [`Capability::LoadPods`].
     fn pod_load(&self) -> Result<&dyn PodLoad, Error> {
         Err(unsupported(Capability::LoadPods))
     }
 
     /// # Errors
-    /// Without [`Capability::StopNode`].
+    /// The cluster lacks [`Capability::StopNode`].
     fn node_lifecycle(&self) -> Result<&dyn NodeLifecycle, Error> {
         Err(unsupported(Capability::StopNode))
     }
 
     /// # Errors
-    /// Without [`Capability::StopApi`].
+    /// The cluster lacks [`Capability::StopApi`].
     fn api_lifecycle(&self) -> Result<&dyn ApiLifecycle, Error> {
         Err(unsupported(Capability::StopApi))
     }

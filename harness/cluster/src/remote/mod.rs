@@ -1,8 +1,8 @@
 //! A running cluster reached through a kubeconfig. Its capabilities come from the Kubernetes API, the node agents
 //! (where allowed), and its backend. The kubeconfig and kind providers share it.
 //!
-//! - [`nodes`]: which of its nodes may be disturbed
-//! - [`discovery`]: its features
+//! - [`nodes`]: which of the cluster's nodes may be disturbed
+//! - [`discovery`]: the cluster's features
 
 pub mod discovery;
 pub mod nodes;
@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The provider-specific part of a cluster, including its shutdown.
 #[async_trait]
 pub trait ClusterBackend: Send + Sync {
-    /// Why a capability cannot be counted on, such as for lack of permissions; `None` if nothing is against it.
+    /// Why a capability is unavailable, such as missing permissions; `None` if the backend knows of no obstacle.
     fn denies(&self, _capability: Capability) -> Option<String> {
         None
     }
@@ -39,7 +39,7 @@ pub trait ClusterBackend: Send + Sync {
         None
     }
 
-    /// Whether its nodes run on this machine.
+    /// Whether the cluster's nodes run on this machine.
     fn is_on_this_machine(&self) -> bool {
         false
     }

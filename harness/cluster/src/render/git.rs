@@ -8,13 +8,13 @@ use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use std::path::Path;
 
-/// What git needs of the directory that it is installed in, such as `/usr/local`.
+/// The paths that git needs below its installation prefix, such as `/usr/local`.
 const INSTALLED: [&str; 5] = ["bin/git", "lib", "libexec/git-core", "share/git-core", "ssl/cacert.pem"];
 
 /// The files of the home directory with git's settings and credentials for HTTPS. SSH finds `~/.ssh` by itself.
 const PERSONAL: [&str; 3] = [".gitconfig", ".git-credentials", ".netrc"];
 
-/// Kustomize with git, if that is installed.
+/// Gives the confined kustomize access to git, if git is installed.
 pub(super) fn with_git(kustomize: Confined) -> Result<Confined, Error> {
     let Some(git) = gauntlet_programs::find("git").and_then(|git| git.canonicalize().ok()) else {
         return Ok(kustomize);

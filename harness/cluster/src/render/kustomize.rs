@@ -72,7 +72,7 @@ fn failure(overlay: &Path, command: &str, stderr: &str) -> NotRendered {
 fn message(stderr: &str) -> String {
     let stderr = stderr.trim();
     let quoted = stderr.split_once("err=").and_then(|(_, error)| serde_json::from_str::<String>(error).ok());
-    // Several lines are between angle brackets.
+    // A multi-line error is enclosed in angle brackets.
     let several = stderr.split_once("err=<").map(|(_, error)| error.trim_end_matches('>').trim());
     quoted.as_deref().or(several).unwrap_or(stderr).to_owned()
 }

@@ -10,8 +10,8 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-/// Each file is at its absolute path below the root, and links stay links. So relative paths and the load restrictor
-/// have the same effect as on the original. It is deleted when this is dropped.
+/// The copy. Each file is at its absolute path below the root, and links stay links, so relative paths and the load
+/// restrictor behave as on the original. Dropping the mirror deletes the copy.
 pub struct Mirror(Scratch);
 
 impl Mirror {
@@ -37,8 +37,8 @@ impl Mirror {
         self.root().join(original.strip_prefix("/").unwrap_or(original))
     }
 
-    /// Adds a link to the original for all that is not copied in and below a directory. Without a load restrictor,
-    /// kustomize then also finds the files whose names only it can tell.
+    /// Links everything in and below a directory that was not copied to its original. Without a load restrictor,
+    /// kustomize then also finds files whose names Gauntlet cannot work out.
     ///
     /// # Errors
     /// The directory cannot be read, or a link cannot be created.

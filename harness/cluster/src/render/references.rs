@@ -1,7 +1,8 @@
-//! What a kustomization and its local bases name. What cannot be read is skipped, since kustomize reports it.
+//! Finds the files that a kustomization and its local bases refer to. Unreadable files are skipped, since kustomize
+//! reports them.
 //!
-//! This says which application a file belongs to, and what a [mirror](super::mirror) needs. It protects nothing, and
-//! kustomize may read more.
+//! The result says which application a file belongs to, and what a [mirror](super::mirror) needs. It is not a security
+//! boundary: kustomize may read more.
 
 use super::kustomization_of;
 use gauntlet_confinement::text_of;
@@ -34,7 +35,7 @@ const FILES: [&str; 12] = [
 const DATA: [&str; 7] =
     ["metadata", "labels", "commonLabels", "annotations", "commonAnnotations", "valuesInline", "fieldSpecs"];
 
-/// Paths are absolute, and may lead through links.
+/// The files and charts that a kustomization refers to. Paths are absolute, and may lead through links.
 #[derive(Debug, Default)]
 pub struct References {
     /// The files, and the directories of kustomizations, that exist.
@@ -48,11 +49,11 @@ pub struct References {
 pub(super) struct ChartEntry {
     pub name: String,
     pub version: Option<String>,
-    /// The repository from which kustomize would fetch it.
+    /// The repository from which kustomize would fetch the chart.
     pub fetched_from: Option<String>,
-    /// The directory that kustomize would unpack it in.
+    /// The directory into which kustomize would unpack the chart.
     pub home: PathBuf,
-    /// Its directory and its files of values, as far as they exist.
+    /// The chart's directory and values files, as far as they exist.
     pub paths: Vec<PathBuf>,
 }
 
@@ -68,7 +69,7 @@ impl References {
         references
     }
 
-    /// Those of a directory, if its kustomization had this content.
+    /// The references that a directory would have if its kustomization had this content.
     pub fn from_content(directory: &Path, content: &Value) -> Self {
         let mut references = Self::default();
         references.paths.extend(kustomization_of(directory).into_iter().chain([directory.to_owned()]));
@@ -83,7 +84,7 @@ impl References {
         all.filter_map(|path| path.canonicalize().ok()).collect::<BTreeSet<PathBuf>>().into_iter().collect()
     }
 
-    /// Whether rendering takes Helm.
+    /// Whether rendering needs Helm.
     pub fn has_charts(&self) -> bool {
         !self.charts.is_empty()
     }
@@ -174,7 +175,7 @@ fn entries<'a>(value: &'a Value, keys: &'a [&str]) -> impl Iterator<Item = &'a s
     own.flat_map(move |key| list(value, key)).filter_map(Value::as_str)
 }
 
-/// Kustomize reads a key in any case.
+/// Whether `keys` contains the key. Kustomize ignores the case of keys.
 fn is_among(key: &str, keys: &[&str]) -> bool {
     keys.iter().any(|known| known.to_uppercase() == key.to_uppercase())
 }
@@ -183,7 +184,7 @@ fn documents_in(file: &Path) -> Vec<Value> {
     text_of(file).ok().and_then(|text| yaml::parse_all("kustomization", &text).ok()).unwrap_or_default()
 }
 
-/// The path that kustomize opens for an entry. It drops `NAME/..` from a relative one, whatever `NAME` is.
+/// The path that kustomize opens for an entry. Kustomize drops `NAME/..` from a relative path, whatever `NAME` is.
 fn joined(root: &Path, entry: &str) -> PathBuf {
     if Path::new(entry).is_absolute() {
         return entry.into();
@@ -199,7 +200,7 @@ fn joined(root: &Path, entry: &str) -> PathBuf {
     path
 }
 
-/// Whether kustomize takes the entry for something on a server.
+/// Whether kustomize treats the entry as a remote address.
 pub(super) fn is_address(entry: &str) -> bool {
     let entry = entry.trim_start_matches("git::");
     let is_like_scp = entry.split_once(':').is_some_and(|(host, _)| host.contains('@') && !host.contains(['/', ' ']));

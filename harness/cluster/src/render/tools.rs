@@ -24,7 +24,7 @@ impl Tool {
             return None;
         }
         let entries = entries(path);
-        // Jsonnet beside manifests is often the source of those, or of a dashboard.
+        // Jsonnet files next to YAML manifests are often just the source of those manifests, or of a dashboard.
         let has_manifests = entries.iter().any(|entry| is_yaml(name(entry))) && !path.join("jsonnetfile.json").exists();
         let mut tools = entries.iter().filter_map(|entry| Self::from_name(name(entry)));
         match tools.find(|tool| *tool != Self::Jsonnet || !has_manifests)? {

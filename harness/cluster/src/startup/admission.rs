@@ -14,7 +14,8 @@ use kube::api::{Api, ListParams};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Longer than policies take to admit a pod, and a program to make its first connection.
+/// An exit within this time counts as early. It exceeds the time for policies to admit a pod plus the time for a
+/// program to make its first connection.
 const EARLY: Duration = Duration::from_secs(5);
 
 /// Exit codes of containers that could not be started, or were terminated by SIGKILL or SIGTERM.
@@ -50,10 +51,11 @@ pub(super) fn gave_up_early<'a>(problem: &Problem, snapshot: &'a Snapshot) -> Op
     problem.pod_in(snapshot).filter(|pod| failed_early(pod, container))
 }
 
-/// Counted from the start of the pod's first container: policies have admitted a pod whose init containers took long.
+/// Whether the container failed early, counted from the start of the pod's first container. After slow init containers,
+/// policies have already admitted the pod.
 fn failed_early(pod: &Pod, container: &str) -> bool {
     let Some(first_start) = first_start(pod) else { return false };
-    // Before the second restart the node waits for longer than policies take.
+    // The back-off before a second restart is longer than policies take to admit a pod.
     let Some(status) = statuses(pod).find(|status| status.name == container && status.restart_count <= 1) else {
         return false;
     };

@@ -8,7 +8,7 @@ use crate::view::Snapshot;
 use serde_json::Value;
 use std::time::Duration;
 
-/// Three sync periods. An autoscaler that has not acted by then is left to the scenarios that judge it.
+/// Three sync periods. If an autoscaler has not acted by then, the wait ends, and the autoscaling scenarios report it.
 pub const SCALED_WITHIN: Duration = Duration::from_secs(45);
 
 /// Describes each workload with fewer replicas than its HorizontalPodAutoscaler in `objects` demands. Zero replicas

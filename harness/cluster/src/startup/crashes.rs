@@ -7,7 +7,7 @@ use gauntlet_core::startup::StartupCause;
 use kube::ResourceExt;
 
 impl WorkloadRef {
-    /// The container of its pods that last exited with an error, even if it runs again.
+    /// The container of the workload's pods that most recently exited with an error, even if it is running again.
     pub fn last_crash(&self, snapshot: &Snapshot) -> Option<Problem> {
         let containers = self.pods(snapshot).flat_map(|pod| statuses(pod).map(move |status| (pod, status)));
         let ends = containers.filter_map(|(pod, status)| {

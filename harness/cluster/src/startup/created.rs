@@ -27,16 +27,18 @@ const KINDS: [(&str, &str); 11] = [
     ("", "PersistentVolumeClaim"),
 ];
 
-/// The search on one cluster: everywhere if the run owns it, and otherwise in the namespaces with the run's label.
+/// Searches one cluster for created objects: in all namespaces if the run owns the cluster, and otherwise in those with
+/// the run's label.
 #[derive(Debug)]
 pub struct Search {
     run: String,
-    /// The uids of what the cluster had before the deployment.
+    /// The UIDs of the objects that existed before the deployment.
     earlier: BTreeSet<String>,
 }
 
 impl Search {
-    /// To be called before anything is deployed. On a cluster that `is_reused`, workloads may be from its controllers.
+    /// Call this before anything is deployed. If the cluster `is_reused`, existing workloads may have been created by
+    /// the deployment's controllers.
     ///
     /// # Errors
     /// An API request failed.

@@ -13,7 +13,7 @@ const RBAC_KINDS: [&str; 5] = ["ServiceAccount", "Role", "ClusterRole", "RoleBin
 /// Identifies the pods that may create missing objects.
 #[derive(Debug, Default)]
 pub(super) struct Creators {
-    /// Accounts with their roles and bindings, where the cluster has no others.
+    /// All ServiceAccounts with their roles and bindings; `None` if the cluster may have others.
     known: Option<Vec<Manifest>>,
 }
 
@@ -74,7 +74,7 @@ mod tests {
             (with_rights(), "maker", false, missing("Secret tls"), false),
             (with_rights(), "default", true, missing("Secret tls"), false),
             (with_rights(), "of-others", true, missing("Secret tls"), true),
-            // Others may have given it rights there.
+            // On a shared cluster, someone else may have given the account permissions.
             (Creators::default(), "maker", true, missing("Secret tls"), true),
             (Creators::default(), "default", true, missing("Secret tls"), false),
         ] {

@@ -1,4 +1,4 @@
-//! Which of the delays that a cluster has on purpose may be why a workload does not start.
+//! Determines which of a cluster's deliberate delays may explain why a workload does not start.
 
 use super::DNS_CACHED_FOR;
 use super::admission::{first_start, gave_up_early, may_be_too_early};
@@ -36,9 +36,9 @@ pub async fn met_delays(
     met
 }
 
-/// A delay explains no failure that has outlasted it. A stale DNS answer or a late admission can make a program fail; a
-/// slow image pull only delays it, and matters if it took a good part of the wait. A pod's own start delay is too short
-/// to explain a missed deadline.
+/// Whether a delay may cause this failure. A failure that outlasted the delay has another cause. A stale DNS answer or
+/// a late admission can make a program fail. A slow image pull only delays the program, and matters if it took a large
+/// part of the wait. A pod's own start delay is too short to explain a missed deadline.
 fn may_cause(delay: &Delay, cause: &StartupCause, is_too_early: bool, retried_for: Duration) -> bool {
     match (delay.kind, cause) {
         (DelayKind::ImagePull, StartupCause::NotReady { after_us, .. }) => delay.us >= after_us / 4,

@@ -41,7 +41,7 @@ fn endless_loop(script: &str) -> Option<&'static str> {
         _ => return None,
     };
     let has_no_condition = body.iter().find(|word| **word != ";") == Some(&"do");
-    // In the background or before a pipe the loop may end with something else.
+    // A loop that runs in the background or feeds a pipe may end when another command does.
     let is_alone = |(at, word): (usize, &&str)| {
         !word.contains("done") || (*word == "done" && body.get(at + 1).is_none_or(|next| *next == ";"))
     };

@@ -1,10 +1,10 @@
-//! What the log of a running job shows: that it works, or that it only polls for something else.
+//! Reads the log of a running job to tell whether it is working, or only polling for something else.
 
 use std::collections::HashSet;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// What programs write, in lowercase, between attempts to reach something.
+/// Words, in lower case, that programs log while they retry a connection.
 const WAITS: [&str; 8] =
     ["waiting", "retry", "refused", "unavailable", "not ready", "not yet", "no response", "timed out"];
 
@@ -14,10 +14,10 @@ const POLLS_WITHIN: Duration = Duration::from_secs(20);
 /// The log of one job over time.
 #[derive(Debug, Default)]
 pub(super) struct JobLog {
-    /// With their timestamps.
+    /// The lines seen so far, with their timestamps.
     lines: HashSet<String>,
     messages: HashSet<String>,
-    /// When it last wrote something new.
+    /// When the job last logged something new.
     pub worked: Option<Instant>,
     polled: Option<Instant>,
 }

@@ -18,7 +18,7 @@ const AWAITED_FOR: Duration = Duration::from_secs(45);
 /// Tracks a deployment's startup when no contract requires its jobs to complete first.
 #[derive(Debug, Default)]
 pub struct AwaitedJobs {
-    /// Since when everything else is up.
+    /// Since when all workloads other than jobs have been up.
     since: Option<Instant>,
 }
 
@@ -52,7 +52,8 @@ impl WorkloadRef {
         Self { may_run_on: !self.is_serving(), ..self.clone() }
     }
 
-    /// Whether others may be waiting for it: it is not up, or it is a job that runs, even if its end is not awaited.
+    /// Whether other workloads may be waiting for this one: it is not up, or it is a running job, even one that is not
+    /// awaited.
     pub fn is_pending(&self, snapshot: &Snapshot) -> bool {
         let runs = self.may_run_on && !self.is_undecided(snapshot) && self.pods(snapshot).any(|pod| is_ready(pod));
         runs || self.is_unready(snapshot)
@@ -66,7 +67,7 @@ impl WorkloadRef {
         self.awaited(snapshot).into_iter().next().or_else(|| pods.find_map(|pod| initial(pod)))
     }
 
-    /// For how long this job has run, where it still does.
+    /// How long this job has been running; `None` if it is not running.
     pub fn runs_for(&self, snapshot: &Snapshot, now: Timestamp) -> Option<Duration> {
         let started = find(&snapshot.jobs, self.place())?.status.as_ref()?.start_time.as_ref()?;
         let runs = self.pods(snapshot).any(|pod| is_ready(pod));
@@ -195,7 +196,7 @@ mod tests {
         for (workloads, runs, after, is_in_order) in [
             (vec![job.clone()], true, 44, false),
             (vec![job.clone()], true, 45, true),
-            // Between two tries it does not run.
+            // The job is not running between two attempts.
             (vec![job.clone()], false, 45, false),
             (vec![job, web], true, 300, false),
         ] {

@@ -15,7 +15,7 @@
 //! - [`volumes`]: volumes held by pods on other nodes
 //!
 //! Many problems are transient: programs exit until their database answers, and operators create Secrets. So each kind
-//! of problem has its own grace period before it is certain.
+//! of problem has its own grace period, after which it counts as certain, that is, permanent.
 
 mod admission;
 mod autoscalers;
@@ -81,7 +81,7 @@ const ENDLESS_FOR: Duration = Duration::from_secs(5);
 /// The longest time for which a cluster's DNS caches an answer.
 const DNS_CACHED_FOR: Duration = Duration::from_secs(30);
 
-/// Restarts before the third crash.
+/// The restart count at which a container has crashed three times.
 const RESTARTS: i32 = 2;
 
 /// Identifies a problem across observations.
@@ -94,7 +94,7 @@ enum StartupState {
     Starting,
     /// A container that crashes has not tried again since the last progress. Others may be waiting for it.
     Retrying,
-    /// Nothing.
+    /// Nothing is making progress.
     Still,
 }
 
@@ -113,15 +113,15 @@ pub struct Startup {
 }
 
 impl Startup {
-    /// On a simulated cluster no image appears in a registry, and no node is added. `within` is the time that the start
-    /// may take: a job that shows no sign of work gets half of it, since a program that waits for the job needs about
-    /// as long again for its next attempt.
+    /// Creates a tracker. On a simulated cluster, no image appears in a registry later, and no node is added. `within`
+    /// is the time that the start may take. A job that shows no sign of work gets half of that, because a program that
+    /// waits for the job may need as long again for its next attempt.
     pub fn new(is_simulated: bool, within: Duration) -> Self {
         Self { standstill: ProgressTracker::new(is_simulated, within / 2), ..Self::default() }
     }
 
-    /// Unknown programs may take long to start. Beside a crash they have the time of a job,
-    /// and otherwise all of `within`.
+    /// Declares whether the deployment runs unknown programs, which may be slow to start. They get all of `within`, or
+    /// only the time of a job while another container is crashing.
     #[must_use]
     pub fn with_unknown_programs(mut self, has_some: bool) -> Self {
         self.standstill.has_unknown_programs = has_some;
@@ -164,8 +164,9 @@ impl Startup {
         certain
     }
 
-    /// Whether a problem that seemed certain may still resolve: a program may exit until DNS stops giving it stale
-    /// answers. Crashes then count again once those have expired. `met` are the delays of the problem's pod.
+    /// Whether a problem that seemed permanent may still resolve: a program may keep exiting while DNS gives it stale
+    /// answers. Crashes count again once those answers have expired. `met` are the delays that affected the problem's
+    /// pod.
     pub fn is_tolerated(&mut self, now: Instant, problem: &Problem, met: &[Delay]) -> bool {
         let mut stale = met.iter().filter(|delay| delay.kind == DelayKind::DnsCache).peekable();
         if !matches!(problem.cause, StartupCause::CrashLoop { .. }) || stale.peek().is_none() {
@@ -216,8 +217,8 @@ impl Startup {
         }
     }
 
-    /// Jobs that never end, once everything else is up. On a simulated cluster also workloads that wait for nothing but
-    /// probes which do not succeed, or init containers that do not end.
+    /// The problems of jobs that never end, once everything else is up. On a simulated cluster, also of workloads that
+    /// only wait for probes that keep failing, or for init containers that do not end.
     pub fn stalled_problems(
         &mut self,
         now: Instant,
@@ -276,8 +277,8 @@ impl Startup {
     }
 }
 
-/// Whether a container has crashed too often for chance. Each attempt of a job in a new pod may meet the delays of a
-/// new pod, so it gets one more.
+/// Whether a container has crashed too often to blame chance. A job that retries in new pods gets one more attempt,
+/// because each new pod may be hit by the cluster's delays again.
 fn crashes_repeatedly(problem: &Problem, snapshot: &Snapshot) -> bool {
     let StartupCause::CrashLoop { restarts, .. } = problem.cause else { return false };
     restarts >= RESTARTS + i32::from(problem.pod_in(snapshot).is_some_and(is_finished))

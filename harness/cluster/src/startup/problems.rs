@@ -44,7 +44,7 @@ impl Problem {
         matches!(self.cause, StartupCause::CrashLoop { .. })
     }
 
-    /// Its pod, if it has one that still exists.
+    /// The problem's pod, if there is one and it still exists.
     pub fn pod_in<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Pod> {
         find(&snapshot.pods, (&self.workload.namespace, self.pod.as_ref()?)).map(|pod| &**pod)
     }
@@ -64,7 +64,7 @@ pub fn workloads(objects: &[Value]) -> Vec<WorkloadRef> {
     Manifest::rendered(objects).iter().filter_map(Workload::started_by).map(WorkloadRef::from).collect()
 }
 
-/// Everything that keeps these workloads from starting, one for each container.
+/// The problems that keep these workloads from starting, one for each container.
 pub fn problems(workloads: &[WorkloadRef], snapshot: &Snapshot, existing: &Existing) -> Vec<Problem> {
     let unready = workloads.iter().filter(|workload| workload.is_unready(snapshot));
     unready.flat_map(|workload| workload.problems(snapshot, existing)).collect()
@@ -78,7 +78,7 @@ pub fn awaited_driver<'a>(
 ) -> Option<(&'a WorkloadRef, String)> {
     workloads.iter().filter(|workload| workload.is_unready(snapshot)).find_map(|workload| {
         let specs = workload.pods(snapshot).filter_map(|pod| pod.spec.as_ref());
-        // Without the other objects that it refers to, the pod would not start with the driver either.
+        // A pod that also lacks other objects would not start even with the driver.
         let mut specs = specs.filter(|spec| existing.missing(&workload.namespace, spec).is_empty());
         Some((workload, specs.find_map(|spec| existing.awaited_driver(&workload.namespace, spec))?))
     })
@@ -127,7 +127,7 @@ impl WorkloadRef {
         }
     }
 
-    /// Whether its pods are meant to stay.
+    /// Whether the workload's pods are meant to keep running.
     pub fn is_serving(&self) -> bool {
         self.kind != "Job" && !self.is_deleted_at_end
     }
@@ -136,7 +136,7 @@ impl WorkloadRef {
         (&self.namespace, &self.name)
     }
 
-    /// Whether it still has to come up.
+    /// Whether the workload still has to come up.
     pub(crate) fn is_unready(&self, snapshot: &Snapshot) -> bool {
         match self.kind.as_str() {
             "Job" => match find(&snapshot.jobs, self.place()) {
@@ -197,7 +197,7 @@ impl WorkloadRef {
         }
     }
 
-    /// The pods that it runs, by their owners: labels may fit pods of others.
+    /// The workload's pods, found by owner references, because its labels may also match other workloads' pods.
     pub fn pods<'a>(&'a self, snapshot: &'a Snapshot) -> impl Iterator<Item = &'a Arc<Pod>> {
         snapshot.pods.iter().filter(|pod| self.runs(pod))
     }
@@ -257,7 +257,7 @@ impl WorkloadRef {
         refused.into_iter().chain(of_pod).collect()
     }
 
-    /// The container of its pods that failed last.
+    /// The container that failed most recently among the workload's pods.
     fn last_failure<'a>(&'a self, snapshot: &'a Snapshot) -> Option<(&'a Pod, String)> {
         let failures = self.pods(snapshot).flat_map(|pod| {
             statuses(pod).filter_map(move |status| {
@@ -317,7 +317,7 @@ impl WorkloadRef {
     }
 }
 
-/// The pods of a StatefulSet without the volumes that its controller replaces: those with the name of a PVC template.
+/// The pod spec of a StatefulSet, without the volumes that its controller replaces: those named like a PVC template.
 pub(super) fn without_claimed_volumes(set: &StatefulSetSpec) -> Option<PodSpec> {
     let mut pods = set.template.spec.clone()?;
     let is_claimed = |name: &str| set.volume_claim_templates.iter().flatten().any(|pvc| pvc.name_any() == name);

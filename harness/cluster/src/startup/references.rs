@@ -208,7 +208,7 @@ fn references(spec: &PodSpec) -> Vec<(&'static str, String)> {
     let needed = workload::references(&written).into_iter().filter(|reference| !reference.is_optional);
     let needed = needed.map(|reference| (reference.object.kind, reference.object.name.to_owned()));
     let account = spec.service_account_name.filter(|name| !name.is_empty()).map(|name| (ACCOUNT, name));
-    // Only a driver whose CSIDriver says so has volumes that live as long as their pod.
+    // An inline CSI volume needs a `CSIDriver` object, which declares that the driver supports ephemeral volumes.
     let drivers = spec.volumes.into_iter().flatten().filter_map(|volume| Some((DRIVER, volume.csi?.driver)));
     needed.chain(account).chain(drivers).collect()
 }

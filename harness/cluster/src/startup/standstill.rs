@@ -1,6 +1,6 @@
 //! Whether anything still makes progress that a failing program could be waiting for.
 //!
-//! Only what lasts is progress: a pod that became ready and then crashed has made none.
+//! Only lasting changes count as progress: a pod that became ready and then crashed has made none.
 
 use super::STILL_FOR;
 use super::job_log::JobLog;
@@ -28,10 +28,10 @@ struct ContainerProgress {
     restarts: i32,
 }
 
-/// Something that a workload has reached.
+/// A milestone in the start of a workload.
 #[derive(Debug, PartialEq, Eq, Hash)]
 enum Step {
-    /// It is up; a job has completed.
+    /// The workload is up, or the job has completed.
     Up,
     /// This pod serves or has succeeded.
     Pod(String),
@@ -42,13 +42,13 @@ enum Step {
 /// What was seen of one workload.
 #[derive(Debug, Default)]
 struct WorkloadProgress {
-    /// Since when each step has held.
+    /// When each step was reached, if it still applies.
     reached: HashMap<Step, Instant>,
     /// By pod and container: the restart count, and when it was first seen.
     attempts: HashMap<(String, String), (i32, Instant)>,
     /// When the last attempt began that ended in a repeated crash.
     failed_attempt: Option<Instant>,
-    /// The state of its pods, and since when they are in it.
+    /// The state of the workload's pods, and when it last changed.
     state: Option<(Vec<PodState>, Instant)>,
     log: JobLog,
 }
@@ -61,7 +61,7 @@ pub(super) struct ProgressTracker {
     pub has_unknown_programs: bool,
     /// How long a running job may show no sign of work.
     job_quiet_for: Duration,
-    /// Until then, programs may fail because of the cluster.
+    /// Until this time, programs may fail because of the cluster's delays.
     pub tolerated_until: Option<Instant>,
     workloads: HashMap<WorkloadRef, WorkloadProgress>,
     begun: Option<Instant>,
@@ -118,8 +118,8 @@ impl ProgressTracker {
         self.workloads.get(workload).is_some_and(|seen| seen.failed_attempt > moment)
     }
 
-    /// Whether the container that has crashed is starting in another replica. Replicas that start together may fail
-    /// each other once, as when both migrate a database.
+    /// Whether the crashed container is still starting in another replica. Replicas that start together may make each
+    /// other fail once, for example when both migrate a database.
     pub fn starts_in_another_replica(&self, now: Instant, crash: &Problem, snapshot: &Snapshot) -> bool {
         let Some((seen, container)) = self.workloads.get(&crash.workload).zip(crash.container.as_ref()) else {
             return false;
@@ -141,8 +141,8 @@ impl ProgressTracker {
         seen.state.as_ref().map(|(_, since)| *since).max(worked)
     }
 
-    /// Whether a workload that is starting has had its time. On a real cluster images and programs may be slow to
-    /// start, so only a job that runs can stall there.
+    /// Whether a starting workload has shown no progress for too long. On a real cluster, images and programs may be
+    /// slow to start, so only a running job can stall there.
     pub fn has_stalled(&self, now: Instant, workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
         let quiet = self.last_change(workload, snapshot).max(self.progress()).map_or(Duration::ZERO, |at| now - at);
         let polls = self.workloads.get(workload).is_some_and(|seen| seen.log.polls(now));

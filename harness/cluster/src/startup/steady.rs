@@ -12,8 +12,8 @@ use std::time::Duration;
 /// about to exit.
 const RUNS_FOR: Duration = Duration::from_secs(5);
 
-/// Everything that keeps these workloads from their steady state; empty when they are in order.
-/// `now` is compared with the times that the cluster reports.
+/// The conditions that keep these workloads from their steady state; empty once it is reached. `now` is compared with
+/// the times that the cluster reports.
 pub fn unmet_conditions(workloads: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp) -> Vec<String> {
     let unready = workloads.iter().filter(|workload| workload.is_unready(snapshot));
     let lacks: Vec<String> = unready.map(|workload| lacking_workload(workload, snapshot)).collect();

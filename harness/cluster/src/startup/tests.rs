@@ -1,4 +1,4 @@
-//! When it is certain that a workload does not start.
+//! Tests of when a startup problem counts as permanent.
 
 use super::standstill::ready_within;
 use super::*;
@@ -79,7 +79,7 @@ fn a_crash_loop_is_certain_after_a_crash_beside_everything_else() {
     let none = Existing::default();
     let cause = |restarts| vec![StartupCause::CrashLoop { restarts, exit_code: Some(3) }];
     assert_eq!(certain(false, &none, &[(0, &one, true), (9, &two, true)]), cause(2));
-    // It may have waited for the database.
+    // The container may have been waiting for the database.
     assert_eq!(certain(false, &none, &[(0, &two, false), (9, &three, false)]), []);
     assert_eq!(certain(false, &none, &[(0, &two, false), (9, &three, true)]), []);
     assert_eq!(certain(false, &none, &[(0, &two, false), (9, &three, true), (30, &four, true)]), cause(4));
@@ -134,10 +134,10 @@ fn a_crash_loop_is_certain_once_starting_workloads_stall() {
     for (is_simulated, looks, expected) in [
         (true, [(0, &one, false), (59, &two, false)], None),
         (true, [(0, &one, false), (60, &two, false)], Some(2)),
-        // It has not been started again since.
+        // The container has not been restarted since.
         (true, [(0, &two, false), (60, &two, false)], None),
         (true, [(0, &two, false), (60, &three, false)], Some(3)),
-        // What was starting has come up: it may have waited for that.
+        // The database has come up, and the container may have been waiting for it.
         (true, [(0, &one, false), (60, &two, true)], None),
         // Programs that were pulled may take long to start.
         (false, [(0, &one, false), (250, &two, false)], None),
@@ -240,7 +240,7 @@ fn a_missing_object_is_certain_within_seconds() {
     let looks = [(0, &creating, false), (4, &creating, false)];
     assert_eq!(certain(false, &existing, &looks), []);
     let missing = StartupCause::MissingObject { object: "ConfigMap settings".into() };
-    // Both Deployments refer to it.
+    // Both Deployments refer to the missing object.
     assert_eq!(certain(false, &existing, &[looks[0], (6, &creating, false)]), [missing.clone(), missing]);
     let settings =
         json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings", "namespace": "shop"}});
@@ -375,9 +375,9 @@ fn a_failed_job_names_the_container_that_failed_last() {
 /// The state of the job `migrate`.
 #[derive(Clone, Copy)]
 enum Migration {
-    /// It runs, and its log ends with this line.
+    /// The job runs, and its log ends with the line that this function returns.
     Runs(fn(u64) -> String),
-    /// So many pods have failed.
+    /// This many of the job's pods have failed.
     Failed(u8),
     Complete,
 }

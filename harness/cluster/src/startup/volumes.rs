@@ -13,7 +13,7 @@ use kube::ResourceExt;
 const REVISION: &str = "pod-template-hash";
 
 impl WorkloadRef {
-    /// Why the pod does not get its volume, where that is in use by a ready pod of this workload.
+    /// Why the pod does not get its volume, if a ready pod of the same workload is using that volume.
     pub(super) fn kept_volume(&self, pod: &Pod, snapshot: &Snapshot, existing: &Existing) -> Option<StartupCause> {
         // The Multi-Attach event remains after the pod has got its volume.
         let has_begun = statuses(pod).any(|status| {

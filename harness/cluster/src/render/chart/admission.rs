@@ -1,5 +1,5 @@
-//! Checks what Helm has rendered for a cluster before it changes anything there. With `lookup` and the cluster's
-//! capabilities, that may differ from what the user has confirmed.
+//! Checks what Helm has rendered for a cluster, before Helm changes anything there. Because of `lookup` and the
+//! cluster's capabilities, the objects may differ from what the user confirmed.
 
 use super::{Package, hooks};
 use crate::access::{Access, MANAGER};
@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 
 const RELEASE_NAME: &str = "meta.helm.sh/release-name";
 
-/// The objects that Helm may create: all but definitions that other users of the cluster have installed. Those that
-/// Gauntlet has created before are handed over to the release.
+/// The objects that Helm may create: all except CRDs that other users of the cluster have installed. Objects that
+/// Gauntlet created earlier are handed over to the Helm release.
 ///
 /// # Errors
 /// On a shared cluster, an object is not the run's or was not confirmed.
@@ -70,7 +70,8 @@ pub(super) async fn admitted(
     Ok(admitted)
 }
 
-/// Whether an object is in a release's way only because Gauntlet has applied it, or names releases after their charts.
+/// Whether an existing object conflicts with a release only because Gauntlet applied it, or because Gauntlet names
+/// releases after their charts.
 fn is_handed_over(found: &DynamicObject, release: &str) -> bool {
     match found.annotations().get(RELEASE_NAME) {
         Some(owner) => owner != release,

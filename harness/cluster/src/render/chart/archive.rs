@@ -14,7 +14,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use tokio::sync::Mutex;
 
-/// How deep dependencies in other directories may nest. They may form a circle.
+/// The maximum nesting of dependencies in other directories, which guards against cycles.
 const DEPTH: u8 = 8;
 
 /// The directory with the links to a chart, below Helm's own.
@@ -61,7 +61,8 @@ fn packed(chart: &Path, depth: u8) -> BoxFuture<'_, Result<Vec<u8>, NotRendered>
         for (index, dependency) in missing.into_iter().enumerate() {
             let doing = format!("its dependency {}", dependency["name"].as_str().unwrap_or_default());
             let archive = fetched(chart, dependency, depth).await.map_err(|error| error.doing(doing))?;
-            // No file of the chart has this name, so that it is not written through a link.
+            // Use a name that no file of the chart has, so that the write cannot follow a link into the chart's
+            // directory.
             let unique = rand::random::<u64>();
             helm.write(&format!("{LINKED}/charts/fetched-{index}-{unique:x}.tgz"), archive)?;
         }
@@ -69,8 +70,8 @@ fn packed(chart: &Path, depth: u8) -> BoxFuture<'_, Result<Vec<u8>, NotRendered>
     })
 }
 
-/// Fills a directory with links to the parts of a chart. It has no `.git`, which Helm would try to pack,
-/// and its `charts` is a directory of its own, which takes the missing dependencies.
+/// Fills a directory with links to the parts of a chart. `.git` is left out, because Helm would try to pack it.
+/// `charts` is a real directory, so that missing dependencies can be added to it.
 fn link(chart: &Path, directory: &Path) -> Result<(), Error> {
     let doing = || format!("cannot create links to {}", chart.display());
     std::fs::create_dir_all(directory.join("charts")).with_context(doing)?;

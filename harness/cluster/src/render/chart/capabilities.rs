@@ -1,5 +1,5 @@
-//! Makes `helm install` see the APIs of `--api-versions`. It has no such option and asks the cluster, so those that the
-//! cluster lacks are defined while it runs.
+//! Makes `helm install` see the APIs of `--api-versions`. `helm install` has no such option and asks the cluster, so
+//! placeholder CRDs define the missing APIs while it runs.
 
 use crate::access::Access;
 use crate::apply::{self, await_served};
@@ -16,15 +16,15 @@ use std::time::Duration;
 
 const GONE_WITHIN: Duration = Duration::from_secs(60);
 
-/// The names of the definitions that were created.
+/// The names of the placeholder CRDs that were created.
 #[must_use]
 pub(super) struct Placeholders(Vec<String>);
 
 impl Placeholders {
-    /// Defines what the cluster lacks of these APIs.
+    /// Creates a placeholder CRD for each of these APIs that the cluster lacks.
     ///
     /// # Errors
-    /// It lacks one and has other users, or the API is one of Kubernetes itself.
+    /// An API is missing and the cluster is shared, or the missing API is built into Kubernetes.
     pub(super) async fn create(access: &Access, run: &str, api_versions: &[String]) -> Result<Self, Error> {
         let mut names = Vec::new();
         for ([group, kind], versions) in lacking(access, api_versions).await? {
@@ -39,7 +39,7 @@ impl Placeholders {
         Ok(Self(names))
     }
 
-    /// Deletes them, so that a later input can bring the real definitions.
+    /// Deletes the placeholders, so that a later input can install the real CRDs.
     pub(super) async fn remove(self, access: &Access) -> Result<(), Error> {
         let api = &Api::<CustomResourceDefinition>::all(access.client.clone());
         for name in &self.0 {
@@ -82,7 +82,7 @@ async fn lacking<'a>(access: &Access, api_versions: &'a [String]) -> Result<Lack
     Ok(lacking)
 }
 
-/// The group, version and kind of `[GROUP/]VERSION[/KIND]`. What is absent is empty.
+/// Splits `[GROUP/]VERSION[/KIND]` into group, version and kind. Absent parts are empty.
 pub(super) fn parts(api: &str) -> [&str; 3] {
     let (rest, kind) =
         api.rsplit_once('/').filter(|(_, kind)| kind.starts_with(char::is_uppercase)).unwrap_or((api, ""));
@@ -95,7 +95,7 @@ fn definition(group: &str, kind: &str, versions: &BTreeSet<&str>) -> Value {
     let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
     let version = |(at, name)| json!({"name": name, "served": true, "storage": at == 0, "schema": schema});
     let versions: Vec<Value> = versions.iter().enumerate().map(version).collect();
-    // The API server requires it for groups below k8s.io.
+    // The API server requires this annotation for groups below k8s.io.
     let annotations = json!({"api-approved.kubernetes.io": "unapproved"});
     json!({
         "apiVersion": "apiextensions.k8s.io/v1",

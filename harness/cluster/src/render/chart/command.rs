@@ -1,4 +1,5 @@
-//! Runs Helm against a cluster, with this process as its post-renderer. From Helm 4 on, that sees hooks too.
+//! Runs Helm against a cluster, with this process as its post-renderer. From Helm 4 on, a post-renderer also sees
+//! hooks.
 //!
 //! Helm renders the chart again, so it is confined, and reaches the API through a proxy that keeps the credentials.
 
@@ -20,7 +21,7 @@ use tokio::process::{ChildStdin, ChildStdout, Command};
 /// Starts Helm with this process's pipes as descriptors 3 and 4, which its plugin inherits.
 const WITH_PIPES: &str = r#"exec "$0" "$@" 3<&0 4>&1 </dev/null >/dev/null"#;
 
-/// The plugin: it sends the manifests and a zero byte, and prints the answer.
+/// The post-renderer plugin. It sends the manifests and a zero byte to this process, and prints the answer.
 const RELAY: &str = r"cat >&4 && printf '\000' >&4 && cat <&3";
 
 /// Parts of Helm's errors that are about the cluster or the user's permissions, and say nothing about the chart.
@@ -43,7 +44,7 @@ pub enum Step {
     Uninstall,
 }
 
-/// One command of Helm.
+/// One Helm command.
 pub struct Helm<'a> {
     pub step: Step,
     pub chart: &'a Package,
@@ -58,9 +59,9 @@ pub struct Helm<'a> {
 /// How a command has ended.
 #[derive(Default)]
 pub struct Ended {
-    /// What it has rendered, after the changes. Only an installation and an upgrade render.
+    /// The objects that Helm rendered, after Gauntlet's changes. Only an installation and an upgrade render objects.
     pub objects: Vec<Value>,
-    /// The same before the changes.
+    /// The same objects before Gauntlet's changes.
     pub unchanged: Vec<Value>,
     /// Helm's error.
     pub failure: Option<String>,
@@ -121,7 +122,7 @@ impl Helm<'_> {
                 "runtimeConfig": {"platformCommand": [{"command": "/bin/sh", "args": ["-c", RELAY]}]},
             });
             helm.write("plugins/gauntlet/plugin.yaml", plugin.to_string())?;
-            // Every release that Helm 3 has installed is patched on the client's side.
+            // Use client-side patches, as for every release that Helm 3 installed.
             command.args(["--post-renderer=gauntlet", "--skip-crds", "--server-side=false"]);
             command.args((self.step == Step::Upgrade).then_some("--reset-values"));
             command.arg(format!("--labels={RUN_LABEL}={}", self.run)).args(self.chart.arguments(helm)?);
@@ -153,7 +154,8 @@ impl Helm<'_> {
     }
 }
 
-/// An object of the run as YAML. Helm rewrites it, and would then take one that begins with a brace for JSON.
+/// Serializes an object of the run as YAML. Helm rewrites the document, and would then mistake one that begins with a
+/// brace for JSON.
 fn document(mut object: Value, run: &str) -> String {
     apply::label(&mut object, run);
     hooks::keep_if_failed(&mut object);

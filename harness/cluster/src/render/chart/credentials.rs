@@ -15,7 +15,7 @@ use std::path::PathBuf;
 /// The keys of a repository that name files for TLS.
 const TLS_FILES: [&str; 3] = ["caFile", "certFile", "keyFile"];
 
-/// Helm with the network and the credentials to fetch from a URL. It must not be given anything to render.
+/// A Helm that has network access and the credentials to fetch from a URL. Never use it to render templates.
 pub(super) fn helm_for(url: &str) -> Result<Confined, Error> {
     let mut helm = Confined::new("helm")?.with_downloads();
     if let Some(file) = repositories_file() {
@@ -46,7 +46,8 @@ pub(super) fn url_of(repository: &str) -> Option<String> {
     list(&repositories(), "repositories").find(|known| known["name"] == repository)?["url"].as_str().map(str::to_owned)
 }
 
-/// Null if the file is missing or invalid. Helm reports the latter.
+/// The content of Helm's repositories file; null if the file is missing or invalid. Helm itself reports an invalid
+/// file.
 fn repositories() -> Value {
     let text = repositories_file().and_then(|file| std::fs::read_to_string(file).ok());
     text.and_then(|text| yaml::parse("repositories.yaml", &text).ok()).unwrap_or_default()

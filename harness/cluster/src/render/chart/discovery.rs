@@ -1,5 +1,5 @@
-//! What `helm template` takes for a cluster: a server on loopback that has a version, APIs and no objects.
-//! Without a server, Helm shows every API group that it was compiled with, also removed ones such as `policy/v1beta1`.
+//! A fake API server on loopback for `helm template`, with a version and APIs but no objects. Without a server, Helm
+//! shows charts every API group that it was compiled with, including removed ones such as `policy/v1beta1`.
 
 use super::capabilities::parts;
 use futures::StreamExt;
@@ -47,7 +47,7 @@ impl Discovery {
         }
     }
 
-    /// Helm reports a connection that breaks.
+    /// Serves one connection. Errors are ignored here, because Helm reports a broken connection itself.
     async fn serve_connection(&self, stream: TcpStream) {
         let service = hyper::service::service_fn(|request: Request<Incoming>| {
             std::future::ready(self.response(request.uri().path()))
@@ -74,7 +74,8 @@ impl Discovery {
             ["api"] => json!({"kind": "APIVersions", "versions": ["v1"]}),
             ["apis"] => self.groups(),
             ["api", "v1"] => self.resources("", "v1"),
-            // An unknown group has no kinds, and is no error: the cluster of a run may have it, for `lookup`.
+            // An unknown group is served as empty and not as an error, because `lookup` may name a group that the real
+            // cluster has.
             ["apis", group, version] => self.resources(group, version),
             _ => return None,
         })

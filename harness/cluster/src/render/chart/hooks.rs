@@ -1,4 +1,4 @@
-//! What the annotations of an object say about it as a Helm hook. Pure.
+//! What the annotations of an object say about it as a Helm hook. Does no I/O.
 
 use serde_json::Value;
 
@@ -26,14 +26,14 @@ pub fn is_test(object: &Value) -> bool {
     words(object, HOOK).iter().any(|event| ["test", "test-success"].contains(event))
 }
 
-/// Whether it is a hook that has ended or is gone once Helm has succeeded.
+/// Whether the object is a hook that has finished or been deleted by the time Helm succeeds.
 pub fn is_transient(object: &Value) -> bool {
     let ends = object["kind"] == "Job" || object["kind"] == "Pod";
     is_hook(object) && (ends || words(object, DELETE_POLICY).contains(&"hook-succeeded"))
 }
 
-/// Keeps Helm from deleting a hook that fails, and its log with it. The policy is renamed to one that Helm ignores:
-/// without any, its default would apply.
+/// Keeps Helm from deleting a failed hook together with its log. The delete policy is renamed to one that Helm ignores,
+/// because removing it would make Helm's default apply.
 pub(super) fn keep_if_failed(object: &mut Value) {
     let policies = words(object, DELETE_POLICY);
     if policies.contains(&"hook-failed") {

@@ -1,4 +1,4 @@
-//! Helm charts. `helm template` shows what a chart has, for plans and for `lint`; on a cluster Helm renders it again.
+//! Helm charts. `helm template` renders a chart for planning and for `lint`; on a cluster, Helm renders it again.
 //!
 //! - `archive`: from a chart's name to its content, with its dependencies
 //! - `remote`: charts of repositories; `credentials`: the caller's settings for those
@@ -37,26 +37,28 @@ use tokio::net::TcpListener;
 /// The file that makes a directory a chart.
 pub const CHART: &str = "Chart.yaml";
 
-/// With a server, Helm refuses to print an object whose kind that lacks. It does not check those that go into files.
+/// The arguments of `helm template`. The output goes to files: with a server, Helm refuses to print an object whose
+/// kind the server lacks, but does not check objects that it writes to files.
 const TEMPLATE: [&str; 5] =
     ["template", "--dry-run=server", "--output-dir=out", "--disable-openapi-validation", "--qps=1000"];
 
-/// The options of Helm with these names.
+/// How to render a chart. The fields correspond to Helm's options of the same names.
 #[derive(Clone, Default)]
 pub struct Settings {
     pub values: Vec<PathBuf>,
-    /// Values that follow those of the files.
+    /// Values that are merged after the values files.
     pub inline_values: Vec<Value>,
     pub set: Vec<String>,
     pub set_string: Vec<String>,
     pub version: Option<String>,
     /// The URL of a repository, with `http`, `https` or `oci`. The chart is then a name in it.
     pub repository: Option<String>,
-    /// By default the name of the chart.
+    /// The name of the Helm release; by default the name of the chart.
     pub release_name: Option<String>,
     /// APIs that the chart sees besides those of Kubernetes: `GROUP/VERSION` or `GROUP/VERSION/KIND`.
     pub api_versions: Vec<String>,
-    /// Only for `helm template`: an installation sees the cluster's. By default that of embedded clusters.
+    /// The Kubernetes version for `helm template`; by default the version of embedded clusters. An installation sees
+    /// the cluster's own version.
     pub kube_version: Option<String>,
     pub skip_crds: bool,
     pub skip_schema_validation: bool,
@@ -73,10 +75,10 @@ impl Settings {
     }
 }
 
-/// A chart with its values, as it was when it was read: that is what gets installed, even if its directory changes.
+/// A snapshot of a chart with its values. The snapshot is what gets installed, even if the chart's directory changes.
 #[derive(Default, PartialEq, Eq)]
 pub struct Package {
-    /// The name of its release.
+    /// The name of the Helm release.
     pub name: String,
     pub namespace: Option<String>,
     pub archive: Vec<u8>,
@@ -86,13 +88,13 @@ pub struct Package {
     api_versions: Vec<String>,
     /// What Helm creates at the installation. Namespaces are not among them: the run creates those beforehand.
     pub objects: Vec<Value>,
-    /// The content of `crds/`. No post-renderer sees it, so the run applies it.
+    /// The content of `crds/`. Post-renderers never see these objects, so the run applies them itself.
     pub definitions: Vec<Value>,
     /// The hooks of tests, upgrades, rollbacks and the deletion.
     pub later_hooks: Vec<Value>,
 }
 
-/// Without the values, which may be secret.
+/// Omits the values, which may be secret.
 impl fmt::Debug for Package {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.name)
@@ -140,7 +142,7 @@ impl Package {
         }
         arguments.extend(self.options.iter().map(OsString::from));
         let archive = helm.write("chart.tgz", &self.archive)?;
-        // The chart chooses its name, which must not pass for an option.
+        // The chart chooses its own name, so `--` keeps that name from being parsed as an option.
         arguments.extend(["--".into(), self.name.as_str().into(), archive.into()]);
         Ok(arguments)
     }
@@ -164,7 +166,7 @@ impl Package {
         written(&log, |file| helm.read(&Path::new("out").join(file)))
     }
 
-    /// Records the objects of the documents, and leaves in those only the ones that are installed.
+    /// Records the objects of the documents, and removes from the documents those that are not installed.
     fn sort(&mut self, documents: &mut [Document]) {
         let selected_objects = |is_template: bool| -> Vec<Value> {
             documents
@@ -207,7 +209,8 @@ pub struct Document {
 }
 
 impl Document {
-    /// Whether it is not from the directory `crds` of the chart, or of one in `charts/NAME`.
+    /// Whether the document comes from a template, rather than from `crds/` of the chart or of a subchart in
+    /// `charts/NAME`.
     fn is_template(&self) -> bool {
         self.template
             .iter()
@@ -286,7 +289,8 @@ async fn release_name(chart: &Path, archive: &[u8], settings: &Settings) -> Resu
     Ok(metadata(&helm, &file).await?["name"].as_str().unwrap_or("release").to_owned())
 }
 
-/// The text of a file of values, which may be a pipe. It is checked here, since Helm would name its copy.
+/// The text of a values file, which may be a pipe. The text is validated here, because Helm's error would name a
+/// temporary copy.
 fn values_in(file: &Path) -> Result<String, Error> {
     let name = file.display().to_string();
     let text = gauntlet_confinement::text(&name, gauntlet_confinement::open(file)?)?;
@@ -313,7 +317,7 @@ async fn output(helm: &Confined, arguments: Vec<OsString>) -> Result<String, Err
 pub(super) fn message(stderr: &[u8]) -> String {
     let text = format!("\n{}", String::from_utf8_lossy(stderr));
     let error = text.split_once("\nError: ").map_or(text.as_str(), |(_, error)| error);
-    // Without an error it has crashed, and the stack of each thread follows.
+    // If Helm printed no error, it has crashed. Drop the stack traces that follow the message.
     let error = error.split_once("\nfatal error: ").and_then(|(_, rest)| rest.lines().next()).unwrap_or(error);
     error.replace("Use --debug flag to render out invalid YAML", "").trim().to_owned()
 }
@@ -324,7 +328,7 @@ fn only_file(helm: &Confined, directory: &str) -> Result<Vec<u8>, Error> {
     helm.read(&first().with_context(|| "cannot find the archive that helm has made")?.path())
 }
 
-/// What Helm has written into the directory `out`, as it would have printed it. Its log has a line for each document.
+/// Joins the files that Helm wrote into `out`, as Helm would have printed them. `log` has a line for each document.
 fn written(log: &str, read: impl Fn(&str) -> Result<Vec<u8>, Error>) -> Result<String, Error> {
     let mut files: BTreeMap<&str, VecDeque<String>> = BTreeMap::new();
     let order: Vec<&str> = log.lines().filter_map(|line| line.strip_prefix("wrote out/")).collect();

@@ -1,4 +1,5 @@
-//! Fetches charts from repositories. The Helm that does so has the caller's credentials, and cannot read the input.
+//! Fetches charts from repositories. The Helm process that fetches has the caller's credentials, and cannot read the
+//! input.
 
 use super::credentials::{self, url_of};
 use super::{CHART, only_file, output};
@@ -11,7 +12,7 @@ use std::path::Path;
 
 /// A chart of a repository.
 pub struct Remote<'a> {
-    /// Its name in the repository. Without one, a name that [`is_remote`].
+    /// The chart's name in the repository. Without a repository, a name that [`is_remote`].
     pub name: &'a str,
     /// A URL. For a dependency, also `@NAME` or `alias:NAME` after `helm repo add`.
     pub repository: Option<&'a str>,
@@ -20,14 +21,14 @@ pub struct Remote<'a> {
 }
 
 impl Remote<'_> {
-    /// Its archive, as `helm pull` finds it.
+    /// The chart's archive, fetched with `helm pull`.
     pub(super) async fn pulled(&self) -> Result<Vec<u8>, NotRendered> {
         let helm = self.pull(vec!["--destination=archive".into()], None).await?;
         Ok(only_file(&helm, "archive")?)
     }
 
-    /// Unpacks it in a directory. Helm can write only below `writable`, whatever the directory and the chart are
-    /// called.
+    /// Unpacks the chart into a directory. Helm can write only below `writable`, whatever the directory and the chart
+    /// are called.
     pub async fn unpack(&self, directory: &Path, writable: &Path) -> Result<(), NotRendered> {
         self.pull(vec!["--untar".into(), "--untardir".into(), directory.into()], Some(writable)).await.map(drop)
     }
@@ -49,7 +50,7 @@ impl Remote<'_> {
         Ok(helm)
     }
 
-    /// Its archive, as `helm dependency update` finds it for an otherwise empty chart.
+    /// The chart's archive, fetched with `helm dependency update` as the dependency of an otherwise empty chart.
     pub(super) async fn as_dependency(&self) -> Result<Vec<u8>, NotRendered> {
         let helm = credentials::helm_for(self.repository.unwrap_or_default())?;
         let dependency = json!({"name": self.name, "repository": self.repository, "version": self.version});
@@ -57,7 +58,7 @@ impl Remote<'_> {
         helm.write(&format!("parent/{CHART}"), parent.to_string())?;
         let updated = output(&helm, ["dependency", "update", "parent"].map(OsString::from).to_vec()).await;
         updated.map_err(|error| {
-            // Helm reports a repository that does not answer as a file that its cache lacks.
+            // Helm reports an unreachable repository as a file that is missing from its cache.
             let has_no_index = error.message.contains("no cached repository");
             self.unavailable(if has_no_index { "the repository gives no index" } else { &error.message })
         })?;
@@ -70,8 +71,8 @@ impl Remote<'_> {
     }
 }
 
-/// Whether this is no file, and a name under which Helm fetches a chart: `REPOSITORY/CHART`,
-/// `oci://…` or an archive's URL.
+/// Whether the name is not a local file but a chart that Helm fetches: `REPOSITORY/CHART`, `oci://…` or an archive's
+/// URL.
 pub fn is_remote(name: &Path) -> bool {
     !name.exists() && name.to_str().and_then(url_of_chart).is_some()
 }

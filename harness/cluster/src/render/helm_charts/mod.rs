@@ -1,5 +1,5 @@
-//! Lets kustomize render `helmCharts`. It unpacks remote charts beside the kustomization, so it gets a copy of that,
-//! and it starts Helm through `helm.sh`.
+//! Lets kustomize render `helmCharts`. Kustomize unpacks remote charts next to the kustomization, so it runs on a copy.
+//! It starts Helm through `helm.sh`.
 
 use super::mirror::Mirror;
 use super::references::{ChartEntry, References};
@@ -13,7 +13,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Output;
 
-/// Runs a command of kustomize on the overlay, with Helm enabled. Its errors have the paths of the original.
+/// Runs a kustomize command on the overlay, with Helm enabled. Errors name the original paths, not those of the copy.
 pub(super) async fn run(
     kustomize: Confined,
     [verb, restrictor]: [&str; 2],
