@@ -18,7 +18,7 @@ static FORMAT: OnceLock<Format> = OnceLock::new();
 
 /// Selects the format of standard output. Until this is called, the format is text.
 pub fn set_format(format: Format) {
-    // There is one command in a process.
+    // A process runs only one command, so the format is set only once.
     let _ = FORMAT.set(format);
 }
 
@@ -32,7 +32,7 @@ static RUN_REDACTOR: OnceLock<Redactor> = OnceLock::new();
 
 /// Passes all later errors and logs through this redactor, which may still learn more secrets.
 pub fn redact_with(redactor: Redactor) {
-    // There is one run in a process.
+    // A process executes only one run, so the redactor is set only once.
     let _ = RUN_REDACTOR.set(redactor);
 }
 

@@ -31,7 +31,8 @@ fn main() -> std::process::ExitCode {
     }
 }
 
-/// The Kubernetes library refuses odd values of these variables, and some programs would send loopback to a proxy.
+/// Normalises the proxy variables. The Kubernetes client refuses unusual values, and some programs would send loopback
+/// traffic to the proxy.
 #[allow(unsafe_code)]
 fn normalise_proxies() {
     let proxies = Proxies::from_environment();

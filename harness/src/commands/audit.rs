@@ -52,7 +52,7 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
             "a mutant is the overlay broken in one way: a kustomization in mutants/SCENARIO/NAME beside the contract",
         ));
     }
-    // A scenario without a mutant can raise false alarms too.
+    // Scenarios without a mutant also run on the healthy deployment, since they can raise false alarms too.
     let mut scenarios = deployment.map(|deployment| applicable(&known, deployment)).unwrap_or_default();
     scenarios.retain(|name| is_chosen(name, &arguments.only));
     let tries = tries::tries(&found.contract, &mutants, &scenarios, arguments.healthy, effort);
@@ -74,7 +74,7 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     if all.len() < planned {
         print_line(format!("interrupted: {} of {planned} planned results are missing", planned - all.len()));
     }
-    // There may be more shards than runs.
+    // A shard without runs passes: there may be more shards than runs.
     let exit = if tries.is_empty() { ExitCode::Passed } else { exit_code(&all) };
     let exit = if interrupted.is_cancelled() { ExitCode::Interrupted } else { exit };
     let lacking: Vec<Audited> = tries.iter().flat_map(|one| missing(one, &all)).collect();
@@ -96,7 +96,7 @@ fn expected(known: &[&dyn Scenario], one: &Try) -> Duration {
     if one.effort == Effort::Manifests { scenarios } else { scenarios + plan::USUAL_START }
 }
 
-/// What must be the same in all shards.
+/// The inputs that must be equal in all shards, so that `gauntlet merge` can combine their results.
 fn inputs(arguments: &AuditArgs, found: &Found, tries: &[Try]) -> Result<Inputs, Error> {
     let short = |text: String| digest::abbreviated(&digest::hash_bytes(text.as_bytes())).to_owned();
     let runs = tries.iter().map(|one| format!("{} {:?} {:?}\n", one.overlay, one.scenarios, one.target.mutant_name()));
@@ -111,7 +111,7 @@ fn inputs(arguments: &AuditArgs, found: &Found, tries: &[Try]) -> Result<Inputs,
     Ok(inputs.into_iter().chain(commit).map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
-/// Unclear results for a run that an interruption has prevented.
+/// Results with the grade `Unclear` for a run that did not happen because the audit was interrupted.
 fn missing(one: &Try, all: &[Audited]) -> Vec<Audited> {
     let mut results = grade::graded(one, &RunModel::default(), false, Duration::ZERO);
     results.retain(|result| all.iter().all(|known| known.name() != result.name()));
@@ -140,7 +140,7 @@ fn applicable(known: &[&dyn Scenario], deployment: OverlayContract<'_>) -> Vec<&
     applicable.map(|scenario| scenario.info().name).collect()
 }
 
-/// The effort needed to run a scenario. `None` if the healthy deployment would be rolled out over itself.
+/// The effort needed to run a scenario. `None` if the scenario would upgrade the healthy deployment to itself.
 fn effort(scenario: &dyn Scenario, deployment: Option<OverlayContract<'_>>) -> Option<Effort> {
     let info = scenario.info();
     if deployment.is_some() && info.cluster == ClusterNeed::PreviousRelease {
@@ -180,7 +180,7 @@ fn command(arguments: &AuditArgs, one: &Try) -> Result<Command, Error> {
     let program = std::env::current_exe().with_context(|| "cannot find this program")?;
     let mut command = Command::new(program);
     command.args(["run", &arguments.system, "--overlay", &one.overlay, "--exact", "--only", &one.scenarios.join(",")]);
-    // A skipped scenario has a grade of its own.
+    // A run that only skips its scenario is not an error here: the audit grades it as `Skipped`.
     command.arg("--allow-empty");
     // Several scenarios share one cluster.
     command.args(["--parallel", "1", "--events", "-", "--report"]).arg(&arguments.report);

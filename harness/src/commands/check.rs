@@ -19,7 +19,7 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let run = RunModel::from_records(&bus::read(&path.join("events.jsonl"))?);
     let directory = Directory::existing(path);
     let judged = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));
-    // A search keeps only the histories of its findings, which are results of their own.
+    // Skip the search itself: it saves histories only for its findings, and each finding is a separate outcome.
     let judged = judged.filter(|outcome| outcome.observations.searched.is_none());
     let mut saved = false;
     let mut rechecked = Vec::<Recheck>::new();

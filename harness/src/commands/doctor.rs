@@ -15,7 +15,8 @@ use gauntlet_provider_embedded::{ControlPlane, Embedded};
 use serde_json::{Value, json};
 use std::fmt::Display;
 
-/// Only the embedded cluster decides the exit code. What some runs need besides is a note.
+/// Runs the diagnosis. Only the embedded cluster decides the exit code. Tools that only some runs need are reported as
+/// notes.
 ///
 /// # Errors
 /// The kind provider cannot be set up.
@@ -54,7 +55,7 @@ async fn check_cluster(log: &mut Log, no_install: bool) -> bool {
     let Err(error) = try_cluster(log, &Embedded { control_plane, ..Embedded::default() }).await else { return true };
     log.step("failed", "cluster", &error);
     error.hints.iter().for_each(|hint| log.hint(hint.clone()));
-    // crun has stood in for runc, which works on more machines.
+    // If crun was used because runc is missing, suggest installing runc, which works on more machines.
     log.install_hint(&programs::missing(&programs::CLUSTER));
     false
 }

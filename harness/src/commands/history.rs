@@ -38,8 +38,8 @@ pub fn history(arguments: &HistoryArgs) -> Result<ExitCode, Error> {
     Ok(ExitCode::Passed)
 }
 
-/// The whole runs below `reports`, with links from the directory `into`. One that cannot be read is named and left out,
-/// so that an old night does not end the history.
+/// Reads the complete runs below `reports`, with links relative to the directory `into`. An unreadable run is reported
+/// and left out, so that one old run cannot break the whole history.
 fn recorded(reports: &Path, into: &Path) -> Result<Vec<Recorded>, Error> {
     let mut runs = Vec::new();
     let mut shards = 0;

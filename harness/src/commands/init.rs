@@ -61,7 +61,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
             .hint("this is a bug in gauntlet: please report it with these manifests")
     })?;
     let mut files = vec![(into.join(CONTRACT), proposal.text)];
-    // The schema of an earlier proposal is no reason to refuse this one.
+    // An identical schema file from an earlier `init` must not count as a file that exists already.
     if std::fs::read_to_string(into.join(SCHEMA_FILE)).ok().as_deref() != Some(SCHEMA) {
         files.push((into.join(SCHEMA_FILE), SCHEMA.to_owned()));
     }
@@ -85,7 +85,8 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     Ok(ExitCode::Passed)
 }
 
-/// The overlay of a contract is not followed to other applications.
+/// Refuses manifests with a Flux or Argo CD declaration, since a contract does not follow those to the applications
+/// that they deploy.
 fn check_deployed_directly(read: &manifests::Read, path: &Path) -> Result<(), Error> {
     let Some(found) = read.manifests.iter().find(|manifest| is_declaration(manifest)) else { return Ok(()) };
     let path = path.display();
@@ -93,8 +94,9 @@ fn check_deployed_directly(read: &manifests::Read, path: &Path) -> Result<(), Er
         .hint(format!("name the overlay or the chart that it deploys; `gauntlet run {path}` needs no contract")))
 }
 
-/// The overlay's files of values, relative to the contract. A contract has no `--set`, and names only files below the
-/// directory that has both it and the chart. In other cases the values are merged into a further file.
+/// The overlay's Helm values files, relative to the contract. A contract has no `--set`, and can only name files below
+/// the directory that contains both the contract and the chart. Values that cannot be named so are merged into an
+/// additional file.
 async fn values(given: &ChartArgs, read: &mut manifests::Read, into: &Path) -> Result<Vec<String>, Error> {
     const MERGED: &str = "deploy/values.yaml";
     let Some(chart) = read.by.chart() else { return Ok(vec![]) };

@@ -1,11 +1,13 @@
-//! `gauntlet lint PATH...`: findings in manifests, found without a cluster.
+//! `gauntlet lint PATH...`: finds problems in manifests without deploying them.
 //!
-//! - `inputs`: from paths to applications
-//! - `clusters`: which of them are deployed together; `unread`: what is not known of those
-//! - `validation`: what an API server refuses; `rules`: all findings of one cluster
-//! - `lines`, `patches`: where a finding is written
-//! - `causes`: one finding for a cause that applications share
-//! - `order`: what comes too late; `redaction`: what must not be printed
+//! - `inputs`: reads the paths as applications
+//! - `clusters`: groups the applications that are deployed together
+//! - `unread`: reports the applications and settings that could not be read
+//! - `validation`: asks an API server which objects it refuses; `rules`: collects the findings of one cluster
+//! - `lines`, `patches`: find the file and line of a finding
+//! - `causes`: merges the findings that several applications share
+//! - `order`: finds objects that are deployed after the pods that need them
+//! - `redaction`: removes secrets from messages
 
 mod causes;
 mod clusters;
@@ -74,7 +76,8 @@ async fn check(arguments: &LintArgs, entries: &[Entry], lines: &mut Lines) -> Re
         report.is_rules_only = true;
     }
     for cluster in &clusters {
-        // Tracing a refusal to its patch takes a server for each layer, which is too slow for many overlays.
+        // Finding the patch that caused a refusal needs an API server for each kustomize layer. That is too slow for
+        // many overlays, so it is done only for a single application.
         let server = Some(server).filter(|_| entries.len() == 1 && !cluster.refused.is_empty());
         rules::record(cluster, server, lines, &mut report).await;
     }
@@ -82,7 +85,7 @@ async fn check(arguments: &LintArgs, entries: &[Entry], lines: &mut Lines) -> Re
     report
 }
 
-/// Each remark once, with the applications that have it.
+/// The distinct remarks, each with the applications to which it applies.
 fn notes(entries: &[Entry]) -> Vec<String> {
     let mut names: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for Entry { application, .. } in entries.iter().filter(|entry| entry.is_selected) {
@@ -91,7 +94,7 @@ fn notes(entries: &[Entry]) -> Vec<String> {
     names.into_iter().map(|(remark, names)| format!("note: {}: {remark}", names.join(", "))).collect()
 }
 
-/// Marks the expected findings, and names the ids that match none.
+/// Marks the findings that the user expects, and reports the ids that match no finding.
 fn mark_expected(expected_findings: &[ExpectedFinding], report: &mut Report) {
     for expected in expected_findings {
         let mut matching =
@@ -106,7 +109,7 @@ fn mark_expected(expected_findings: &[ExpectedFinding], report: &mut Report) {
     }
 }
 
-/// Whether there is nothing to check without a tool that is not started.
+/// Whether everything in the input needs a tool that Gauntlet does not run, so that there is nothing to check.
 fn is_all_of_other_tools(entries: &[Entry]) -> bool {
     let selected = || entries.iter().filter(|entry| entry.is_selected);
     selected().any(|entry| matches!(entry.application.content, Err(NotRead::OtherTool(_))))

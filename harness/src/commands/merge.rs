@@ -1,4 +1,4 @@
-//! `gauntlet merge PATH...`: one directory of reports and one exit code for the shards of a run or an audit.
+//! `gauntlet merge PATH...`: combines the shards of a run or an audit into one report directory and one exit code.
 
 use super::{directories_with, report, run_id, write};
 use crate::cli::MergeArgs;
@@ -14,14 +14,14 @@ use gauntlet_report::{json, junit, markdown, table};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// The file in the directory of an audit's shard.
+/// The file in which a shard of an audit saves its results.
 pub const AUDIT: &str = "audit.json";
 
 const HINT: &str =
     "name the directories of all shards of one run, and no others; each needs the same options, files and images";
 
 /// # Errors
-/// A shard is missing, there twice or unreadable, or the shards had different inputs. Nothing is written then.
+/// A shard is missing, duplicated or unreadable, or the shards had different inputs. Nothing is written then.
 pub fn merge(arguments: &MergeArgs) -> Result<ExitCode, Error> {
     let found = |file| -> Result<Vec<PathBuf>, Error> {
         let all = arguments.paths.iter().map(|path| directories_with(path, file)).collect::<Result<Vec<_>, Error>>()?;
@@ -102,7 +102,8 @@ fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Dir
     Ok((run.finished.map_or(ExitCode::Inconclusive, |finished| finished.exit), directory))
 }
 
-/// The names of the files with a search's findings. A path would lead out of the shard's directory.
+/// The names of the files with a search's findings. Only plain names count, since a path could lead out of the shard's
+/// directory.
 fn found_files(part: &Part) -> impl Iterator<Item = String> {
     let found = part.records.iter().filter_map(|record| match &record.event {
         Event::ScenarioFinished { observations, .. } => observations.found.as_ref(),
@@ -111,7 +112,7 @@ fn found_files(part: &Part) -> impl Iterator<Item = String> {
     found.map(|found| found.file.clone()).filter(|file| !file.contains('/'))
 }
 
-/// Copies files and directories. Links are left out: a run writes none, and they might lead anywhere.
+/// Copies files and directories. Symlinks are skipped: a run writes none, and they could point anywhere.
 fn copy(from: &Path, to: &Path) -> std::io::Result<()> {
     std::fs::create_dir_all(to)?;
     for entry in std::fs::read_dir(from)? {

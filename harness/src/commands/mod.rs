@@ -71,8 +71,8 @@ fn run_directory(run: &Path) -> Result<PathBuf, Error> {
     })
 }
 
-/// The directories at or below `root` that have a file of this name, sorted. Those below them, and links, are not
-/// searched.
+/// The directories at or below `root` that contain a file of this name, sorted. The search does not descend into a
+/// matching directory, and does not follow symlinks.
 fn directories_with(root: &Path, file: &str) -> Result<Vec<PathBuf>, Error> {
     if root.join(file).is_file() {
         return Ok(vec![root.to_owned()]);

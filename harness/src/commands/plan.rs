@@ -40,7 +40,8 @@ pub struct RunPlan {
 }
 
 impl RunPlan {
-    /// Loads the deployment, and keeps what runs of the [`selected`] scenarios, or of the `search` in their place.
+    /// Loads the deployment and plans this shard's share of the [`selected`] scenarios, or of the `search` if there is
+    /// one.
     ///
     /// # Errors
     /// The input is invalid.
@@ -54,7 +55,7 @@ impl RunPlan {
         }
         let (system, planned) = without_unasked(system, selected, arguments);
         let mut system = deployment::images::replaced(system, &arguments.image).await?;
-        // Only there can no pod reach a real bucket.
+        // Only an embedded cluster keeps pods from reaching a real bucket, so suspend scheduled backups elsewhere.
         if arguments.cluster.cluster != "embedded" {
             gauntlet_backups::suspend_schedules(&mut system).await?;
         }
@@ -81,13 +82,14 @@ impl RunPlan {
             .hint("if you trust the tests, add --allow-run; otherwise leave this one out with --skip"))
     }
 
-    /// The scenarios that have something to judge.
+    /// The planned scenarios that apply to the deployment, and so will not be skipped.
     pub fn applying(&self) -> impl Iterator<Item = &Planned> {
         self.scenarios.iter().filter(|planned| planned.applies(&self.system).is_ok())
     }
 }
 
-/// The names of the scenarios that a run would start. Its cluster may still lack what one of them needs.
+/// The names of the scenarios that a run would start. A scenario may still be skipped if the cluster lacks a
+/// capability.
 ///
 /// # Errors
 /// The input is invalid.
@@ -101,7 +103,7 @@ pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
     Ok(plan.applying().map(Planned::name).collect())
 }
 
-/// The scenarios that the options select among those that are built in and the user's `tests`.
+/// The built-in scenarios and the user's `tests` that the options select.
 ///
 /// # Errors
 /// A filter selects nothing, or an option has no effect on what is selected.
@@ -112,16 +114,16 @@ pub fn selected(arguments: &RunArgs, tests: &[&'static Test]) -> Result<Vec<Plan
         registry::with_tests(tests).into_iter().filter(|scenario| !arguments.smoke || scenario.info().is_smoke_test);
     let mut planned = plan::plan(&all.collect::<Vec<_>>(), &selection, repetitions)?;
     if arguments.schedule.is_some() {
-        // A copy of a built-in experiment may have its name.
+        // The schedule may be a copy of a built-in experiment and share its name. Keep only the user's file.
         planned.retain(|planned| planned.scenario.info().group.is_some());
     }
     check_selection(arguments, &planned)?;
     Ok(plan::on_each(planned, &arguments.kind.versions()?))
 }
 
-/// One search for each shard. Each is a repetition, and so has a seed of its own.
+/// Plans one search for each shard. Each search counts as a repetition, and so gets its own seed.
 fn searches(settings: Settings) -> Vec<Planned> {
-    // Plans refer to their scenarios until the program ends.
+    // Leaked because plans hold `'static` references to their scenarios.
     let search: &'static Search = Box::leak(Box::new(Search::new(settings)));
     let shards = settings.shard.map_or(1, |shard| shard.of);
     (1..).take(shards).map(|repetition| Planned { repetition, ..Planned::new(search) }).collect()
@@ -142,8 +144,8 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     Ok(())
 }
 
-/// Without `--only`, leaves out the scenarios that must be asked for, and notes that in the reports:
-/// long ones that the contract does not ask for, and on an existing cluster those that may reach outside of the run.
+/// Without `--only`, drops the opt-in scenarios and notes that in the reports. Opt-in are long scenarios that the
+/// contract does not request and, on an existing cluster, scenarios that may affect objects outside of the run.
 fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
     let plans =
         |planned: &Planned| system.overlay_contract().and_then(|deployment| planned.scenario.plan(deployment).ok());

@@ -1,5 +1,5 @@
-//! Properties of plans, over the deployments in this repository: a contract only adds, a rerun command plans the same
-//! scenario on the same input, and `--list` is the plan.
+//! Tests properties of plans on all deployments in this repository: a contract never removes checks, a rerun command
+//! plans the same scenario on the same input, and `--list` prints what a run would execute.
 
 use super::plan::RunPlan;
 use super::rerun::rerun_command;
@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
-/// Each directory in these has deployments or a contract.
+/// Directories whose subdirectories each contain deployments or a contract.
 const COLLECTIONS: [&str; 4] =
     ["docs/applications", "harness/tests/defects", "harness/tests/track-record", "scenarios/tests/deployments"];
 
@@ -61,10 +61,11 @@ async fn plan(command: &str) -> RunPlan {
     try_plan(command).await.unwrap_or_else(|error| panic!("{command}: {error}"))
 }
 
-/// The scenarios that run, the subjects of all that could be selected, and what their checks are about.
+/// The names of the scenarios that run, the subjects of all selectable scenarios, and the subjects of their checks.
 fn planned_checks(plan: &RunPlan) -> BTreeSet<String> {
     let deployment = plan.system.overlay_contract().unwrap();
-    // Those that only await the answers of servers are settled by a contract that lists the stores.
+    // Leave out scenarios that apply only if the running servers say so: a contract that lists the stores may rule them
+    // out in advance.
     let certain = plan.applying().filter(|planned| planned.scenario.plan(deployment).is_ok());
     let mut all: BTreeSet<String> = certain.map(Planned::name).collect();
     for scenario in registry::all() {
@@ -82,7 +83,7 @@ fn planned_checks(plan: &RunPlan) -> BTreeSet<String> {
     all
 }
 
-/// A deployment as one file, in a directory that takes contracts.
+/// A deployment rendered to one file, in a directory to which the test can write contracts.
 struct Sample {
     origin: PathBuf,
     directory: TempDir,
@@ -156,7 +157,7 @@ impl Sample {
         for command in [self.without_contract(), self.with_contract(json!({})) + " --from other"] {
             let first = plan(&command).await;
             let rerun = rerun_command(&arguments(&command), first.system.overlay_of_contract());
-            // The commands of the other scenarios differ from the first only in their names.
+            // The rerun commands of the other scenarios differ from the first one's only in the scenario name.
             let upgrades = first.applying().filter(|planned| planned.starts_from_previous_release());
             for planned in first.applying().take(1).chain(upgrades) {
                 let command = rerun.scenario(planned, Seed(7), None);
@@ -169,7 +170,8 @@ impl Sample {
         }
     }
 
-    /// Compares with what the shards of a run on another kind of cluster expect to spend time on.
+    /// Asserts that `--list` prints the scenarios that the shards of a run on another kind of cluster would spend time
+    /// on.
     async fn assert_list_is_the_plan(&self) {
         for command in [self.without_contract(), self.with_contract(json!({})) + " --from other"] {
             let mut runs = BTreeSet::new();
@@ -214,7 +216,7 @@ async fn the_same_holds_for_charts_and_kustomizations() {
     for directory in deployments().filter(|path| path.is_dir() && !has_contract(path)) {
         let sample = match try_plan(&command(&directory, "")).await {
             Ok(plan) => Sample::new(&directory, &plan),
-            // That it does not render may be its defect.
+            // A `before` directory is defective on purpose, and its defect may be that it does not render.
             Err(_) if directory.ends_with("before") => continue,
             Err(error) => panic!("{}: {error}", directory.display()),
         };
@@ -235,11 +237,12 @@ async fn the_contracts_in_this_repository_only_add() {
             let with = plan(&command(&directory, &format!("--overlay {overlay}"))).await;
             let sample = Sample::new(&directory.join(overlay), &with);
             let mut lost = &planned_checks(&plan(&sample.without_contract()).await) - &planned_checks(&with);
-            // An entry under `backups` says that other scenarios take its Job, and restore from it too.
+            // With an entry under `backups`, other scenarios run the backup Job, and also restore from it.
             if text.contains("\nbackups:") {
                 lost.retain(|check| !check.starts_with("backup.jobs"));
             }
-            // Without a contract, only the running servers show that nothing could take over.
+            // This contract says that there is no replica to fail over to. Without it, only the running servers show
+            // that.
             if text.contains("replicasPerPrimary: 0") {
                 lost.retain(|check| !check.starts_with("redis.failover") && !check.starts_with("store.partition"));
             }

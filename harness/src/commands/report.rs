@@ -27,7 +27,7 @@ pub fn report(arguments: &ReportArgs, verbose: bool) -> Result<ExitCode, Error> 
 /// Writes the reports of a run again.
 ///
 /// # Errors
-/// Its events cannot be read, or a report not be written.
+/// The run's events cannot be read, or a report cannot be written.
 pub fn write_all(directory: &Path) -> Result<RunModel, Error> {
     let run = RunModel::from_records(&bus::read(&directory.join("events.jsonl"))?);
     write(&directory.join("junit.xml"), junit::render(&run, directory))?;

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 /// Builds the commands that repeat the run or one of its scenarios. Options for report locations are left out.
 ///
-/// `overlay` is the one that was deployed, where the deployment has a contract.
+/// `overlay` names the deployed overlay if the deployment has a contract.
 pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand {
     let previous = arguments.from.iter().map(|from| format!(" --from {}", quoted(from))).collect();
     RerunCommand { command: command(arguments, overlay), previous, selection: selection(arguments), search: None }
@@ -23,7 +23,7 @@ pub fn search_options(settings: Settings) -> String {
     format!("--for {}{shrinking}", whole(settings.length))
 }
 
-/// `90s`: other formats may round.
+/// Formats a duration in whole seconds, such as `90s`, since other formats may round it.
 fn whole(time: Duration) -> String {
     match time.as_secs() {
         seconds if seconds > 0 && seconds.is_multiple_of(60) => format!("{}m", seconds / 60),
@@ -31,7 +31,7 @@ fn whole(time: Duration) -> String {
     }
 }
 
-/// The command of the run that this one is a shard of. It has nothing in which shards may differ.
+/// The command for the whole run of which this run is a shard. It omits every option in which shards may differ.
 pub fn unsharded_command(arguments: &RunArgs, rerun: &RerunCommand) -> String {
     let mut words = QuotedArgs(vec![rerun.whole()]);
     words.options("--seed", arguments.seed);
@@ -39,7 +39,7 @@ pub fn unsharded_command(arguments: &RunArgs, rerun: &RerunCommand) -> String {
     words.joined()
 }
 
-/// Redacts those values of `--set` that look secret, or that the rendered `objects` have as secrets.
+/// Redacts the values of `--set` that look like secrets, or that occur as secrets in the rendered `objects`.
 pub fn redact<'a>(set: &mut [String], objects: impl IntoIterator<Item = &'a Value>) {
     let redactor = Redactor::default();
     redactor.learn(objects);
@@ -95,7 +95,7 @@ fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
     words.joined()
 }
 
-/// The options for the share of this machine, and those of [`scenarios`].
+/// The options that choose this machine's share of the run, plus the options from [`scenarios`].
 fn selection(arguments: &RunArgs) -> String {
     let mut words = QuotedArgs(vec![]);
     words.options("--shard", arguments.shard);
@@ -121,7 +121,8 @@ fn scenarios(arguments: &RunArgs) -> String {
     words.joined()
 }
 
-/// Then each scenario is repeated on its own version.
+/// Whether the run uses several Kubernetes versions. If so, a scenario's rerun command names the version that it ran
+/// on.
 fn has_several_versions(arguments: &RunArgs) -> bool {
     arguments.kind.versions().is_ok_and(|versions| versions.len() > 1)
 }

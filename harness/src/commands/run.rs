@@ -75,7 +75,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let interrupted = interrupt::token()?;
     let prepared = PreparedRun { arguments: &arguments, system: &system, scenarios: &planned };
     let prepare = async {
-        // Invalid input is reported first, also if the cluster does not answer.
+        // The error of an unreachable cluster is delayed until here, so that invalid input is reported first.
         running_version?;
         provider.prepare(prepared).await?;
         versions(&system, provider.as_ref()).await
@@ -108,7 +108,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     });
     let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
     console::redact_with(redactor.clone());
-    // An existing cluster says its version, with a suffix of its vendor.
+    // An existing cluster reports its version with a vendor suffix, such as `v1.32.7-eks-4f2`.
     let of_cluster = versions.get("kubernetes").and_then(|reported| Kubernetes::nearest(reported));
     let version = wanted_versions.first().copied().or(of_cluster).unwrap_or_default();
     let validator = Arc::new(ControlPlane { version, no_install: arguments.no_install });
@@ -133,7 +133,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         workers: arguments.nodes,
         keep: keep(&arguments),
         is_smoke_test: arguments.smoke,
-        // `gauntlet merge` sees whether all shards together are empty.
+        // A single shard may be empty. `gauntlet merge` checks whether the whole run is.
         allow_empty: arguments.allow_empty || arguments.shard.is_some(),
         required: if arguments.allow_empty { vec![] } else { arguments.only.clone() },
         directory,

@@ -4,12 +4,12 @@ use gauntlet_core::RunId;
 use gauntlet_engine::bus::now_ms;
 use std::path::Path;
 
-/// For a run without reports.
+/// A new id for a run that writes no reports, and so need not avoid existing directories.
 pub fn any() -> RunId {
     RunId::new(now_seconds(), entropy())
 }
 
-/// One that no directory in `reports` has.
+/// A new id that no directory in `reports` uses.
 pub fn unused(reports: &Path) -> RunId {
     first_unused(reports, now_seconds(), entropy())
 }
@@ -23,7 +23,7 @@ fn now_seconds() -> i64 {
     i64::try_from(now_ms() / 1000).unwrap_or(0)
 }
 
-/// The second field of a UUID has neither its version nor its variant.
+/// Sixteen random bits: the second field of a UUID, which contains no version or variant bits.
 fn entropy() -> u16 {
     uuid::Uuid::new_v4().as_fields().1
 }

@@ -11,10 +11,10 @@ use gauntlet_report::RunModel;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// How many of the latest runs are searched for one of the same overlay.
+/// How many recent runs are searched for an earlier run of the same overlay.
 const SEARCHED: usize = 5;
 
-/// The scenarios of this shard, or all.
+/// The scenarios of this shard, or all scenarios if the run is not sharded.
 pub fn select_shard(shard: Option<Shard>, planned: Vec<Planned>, system: &System) -> Vec<Planned> {
     match shard {
         Some(shard) => shard.select(planned, |planned| planned.expected(system).unwrap_or_default()),
@@ -22,7 +22,8 @@ pub fn select_shard(shard: Option<Shard>, planned: Vec<Planned>, system: &System
     }
 }
 
-/// First come the scenarios that have failed last time, then the smoke tests, then those that fail often.
+/// Decides the order and parallelism of the scenarios. Scenarios that failed in the last run come first, then the smoke
+/// tests, then scenarios that often find defects.
 ///
 /// # Errors
 /// The provider cannot supply as many clusters as are asked for.
@@ -32,7 +33,7 @@ pub fn schedule(
     planned: &[Planned],
     system: &System,
 ) -> Result<Schedule, Error> {
-    // Clusters that are kept would never make room for others.
+    // A retained cluster never frees its slot for another, so such runs default to one cluster at a time.
     let is_serial = arguments.reuse || arguments.keep == Some(KeepClusters::All);
     let parallel = provider.parallelism(arguments.parallel.map(usize::from).or(is_serial.then_some(1)))?;
     let named = |is_meant: fn(gauntlet_core::Info) -> bool| {
@@ -48,8 +49,8 @@ pub fn schedule(
     Ok(Schedule { parallel, adapts: arguments.parallel.is_none() && parallel > 1, first })
 }
 
-/// The failures of the latest run of this overlay in `reports`. Only the order depends on them,
-/// so a run that cannot be read has none.
+/// The scenarios that failed in the latest run of this overlay in `reports`. They only affect the order, so an
+/// unreadable run counts as having no failures.
 fn failed_last_time(reports: &Path, system: &System) -> BTreeSet<String> {
     let entries = std::fs::read_dir(reports).into_iter().flatten().flatten();
     let files: BTreeSet<PathBuf> =

@@ -1,4 +1,4 @@
-//! What the command line puts in place of a deployment's images: other images, and stubs.
+//! Replaces a deployment's images with the other images or stubs that the command line asks for.
 
 use gauntlet_cluster::images::names;
 use gauntlet_core::contract::workload::{Image, ImageSource};
@@ -11,7 +11,7 @@ use gauntlet_proposal::add_stubs;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// The system with the images of `--image NAME=IMAGE`. Its previous release keeps its own.
+/// Applies `--image NAME=IMAGE` to the system. The previous release keeps its own images.
 ///
 /// # Errors
 /// The manifests do not render, or have no image of such a name.
@@ -36,7 +36,7 @@ pub async fn replaced(mut system: System, replacements: &[(String, String)]) -> 
     Ok(system)
 }
 
-/// The system and its previous release with a listener for each image that cannot be had.
+/// Adds a listening stub for each unavailable image of the system and of its previous release.
 pub async fn with_stubs(mut system: System, resolved_images: &ResolvedImages) -> System {
     let lacking = resolved_images
         .iter()
@@ -50,7 +50,7 @@ pub async fn with_stubs(mut system: System, resolved_images: &ResolvedImages) ->
 }
 
 async fn add(system: &mut System, names: &BTreeSet<&str>) {
-    // The run reports an overlay that does not render.
+    // The run itself reports an overlay that does not render.
     let Ok(objects) = system.all_objects().await else { return };
     let remark = add_stubs(Arc::make_mut(&mut system.contract), &objects, names);
     system.remarks.extend(remark);

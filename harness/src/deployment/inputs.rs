@@ -24,14 +24,14 @@ findings! {
         => format!("tested only as {input} has them, not as an earlier input does: {}", objects.join(", "));
 }
 
-/// What a path of the command line has.
+/// The manifests and applications found at one path of the command line.
 struct Found {
     path: String,
-    /// Its own manifests; `None` for a repository.
+    /// The manifests at the path itself; `None` if the path is a repository.
     read: Option<Read>,
-    /// Empty for manifests that declare none.
+    /// The applications at the path. Empty for manifests that declare none.
     applications: Vec<Application>,
-    /// The indices of those that are to run.
+    /// The indices of the applications to run.
     named: Vec<usize>,
 }
 
@@ -72,7 +72,8 @@ impl Found {
         Ok(Selection { units: vec![unit], ..Selection::default() })
     }
 
-    /// Such an input comes first, unless it needs the operator of another one.
+    /// Whether this input has a Service that replaces a host outside of the cluster, and so is deployed first. False if
+    /// the input has custom resources, which may need an operator from another input.
     fn replaces_outside_host(&self) -> bool {
         self.read.as_ref().is_some_and(|Read { manifests, .. }| {
             manifests.iter().any(|manifest| !replacement::hosts(&manifest.object).is_empty())
@@ -80,7 +81,7 @@ impl Found {
         })
     }
 
-    /// Whether it is built upon another input, and their pods would answer for each other.
+    /// Whether this input is an overlay of `base`, and a Service would select the pods of both if both were deployed.
     fn replaces_base(&self, base: &Self) -> bool {
         let [own, other] =
             [self, base].map(|input| Some((input.read.as_ref()?, Path::new(&input.path).canonicalize().ok()?)));
@@ -103,7 +104,7 @@ impl Found {
         }
     }
 
-    /// The files and directories that it is rendered from.
+    /// The files and directories that this input is rendered from.
     fn sources(&self, deployed: &[Manifest]) -> Vec<PathBuf> {
         let is_deployed = |own: &Manifest| deployed.iter().any(|manifest| manifest.object == own.object);
         let used = self
@@ -116,7 +117,7 @@ impl Found {
     }
 }
 
-/// The system of these inputs, with an empty contract. The last one names it.
+/// Builds a system with an empty contract from these inputs. The system is named after the last input.
 pub async fn load(paths: &[String], settings: &Settings, arguments: &RunArgs) -> Result<System, Error> {
     let mut inputs = Vec::new();
     for path in paths {
@@ -146,7 +147,7 @@ pub async fn load(paths: &[String], settings: &Settings, arguments: &RunArgs) ->
     Ok(system)
 }
 
-/// Finds the applications of these names. Without any, manifests stand for all that they declare.
+/// Selects the applications with these names. If no name is given, manifests select all applications that they declare.
 fn choose(inputs: &mut [Found], names: &[String]) -> Result<(), Error> {
     for name in names {
         let mut is_known = false;
@@ -166,7 +167,7 @@ fn choose(inputs: &mut [Found], names: &[String]) -> Result<(), Error> {
     Ok(())
 }
 
-/// Adds an input, which waits for all earlier ones.
+/// Appends an input, which is deployed after all earlier inputs.
 fn append(all: &mut Selection, next: Selection, input: &str) {
     let earlier =
         all.units.iter().flat_map(|unit| &unit.manifests).map(|manifest| (name_of(&manifest.object), &manifest.object));
@@ -184,12 +185,12 @@ fn append(all: &mut Selection, next: Selection, input: &str) {
     all.remarks.extend(next.remarks);
 }
 
-/// The last definition of each object. A namespace without labels never replaces one that has some.
+/// The last definition of each object. A Namespace without labels never replaces one with labels.
 fn merged(units: &[Unit]) -> Vec<Manifest> {
     let numbered =
         || units.iter().enumerate().flat_map(|(at, unit)| unit.manifests.iter().map(move |manifest| (at, manifest)));
     let last = BTreeMap::from_iter(numbered().map(|(at, manifest)| (name_of(&manifest.object), at)));
-    // Only within a unit may hooks share a name.
+    // Hooks of one unit may share a name. Across units, only the last unit's hooks of that name are kept.
     let stays = |(at, manifest): &(usize, &Manifest)| {
         !sync::is_hook(&manifest.object) || last[&name_of(&manifest.object)] == *at
     };

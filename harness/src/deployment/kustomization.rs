@@ -16,7 +16,7 @@ pub struct Kustomization {
 }
 
 impl Kustomization {
-    /// `None` if the directory has none that can be read.
+    /// Reads the kustomization in a directory. `None` if it is missing or unreadable.
     pub fn read(directory: &Path) -> Option<Self> {
         let file = kustomization_of(directory)?;
         let text: Value = yaml::parse("kustomization", &gauntlet_confinement::text_of(&file).ok()?).ok()?;

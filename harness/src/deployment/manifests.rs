@@ -26,7 +26,7 @@ pub struct Read {
     pub overlay: String,
     /// The path that a run renders, relative to the contract.
     pub path: String,
-    /// What `path` needs in order to render.
+    /// The kustomize load restrictor with which `path` renders.
     pub restrictor: LoadRestrictor,
     /// Additional files to write, with paths relative to the contract.
     pub further: Vec<(PathBuf, String)>,
@@ -71,7 +71,7 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
 /// `namespace` is for objects that name none, and that of a chart's release.
 ///
 /// # Errors
-/// There are none, or they cannot be read or rendered.
+/// There are no manifests, or they cannot be read or rendered.
 pub async fn read(
     from: &Path,
     into: &Path,
@@ -199,7 +199,7 @@ pub fn is_contract(file: &Path) -> bool {
 /// form cycles.
 pub(super) fn files_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
-    // By default, the reports of earlier runs are below the current directory, and they contain manifests.
+    // Skip Gauntlet's own files: reports are written below the current directory by default, and contain manifests.
     let is_of_gauntlet = |path: &Path| path.ends_with(TESTS) || path.join("events.jsonl").exists();
     let mut files = Vec::new();
     for path in gauntlet_confinement::entries(directory)?.into_iter().filter(|path| !is_hidden(path)) {
@@ -263,7 +263,8 @@ pub async fn without_patches(
     components: &[PathBuf],
     namespace: Option<&str>,
 ) -> Result<Vec<Manifest>, Error> {
-    // The kustomization has rendered with its restrictor, and its files are outside of the scratch directory.
+    // The restrictor is off because the files are outside of the scratch directory. The kustomization has already
+    // rendered with its own restrictor.
     let (_, Rendered { objects, .. }) = origins(resources, components, LoadRestrictor::Off, &[]).await?;
     let manifest = |mut object: Value| {
         taken_origin(&mut object);

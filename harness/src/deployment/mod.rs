@@ -1,5 +1,5 @@
-//! Resolves what a run deploys: a bundled system, a directory with a contract, or manifests without one.
-//! They differ only in how they are read. Each then gets its model in the same way.
+//! Resolves what a run deploys: a bundled system, a directory with a contract, or manifests without one. The three
+//! differ only in how they are read. The model of the system is then built in the same way for each.
 //!
 //! - [`images`]: images and stubs that the command line chooses
 //! - `inputs`: manifests that the command line names; [`overlays`]: those that a contract names
@@ -77,7 +77,7 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
     let overlays =
         overlays.filter_map(|overlay| Some(overlay.directory.join(&overlay.overlay_contract()?.overlay.path.value)));
-    // The overlays of a repository are among its sources.
+    // Also check the overlays of a repository, which are the sources that have patches.
     let overlays = overlays.chain(
         system
             .sources
@@ -88,17 +88,18 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     Ok(system)
 }
 
-/// A release with the model of its own manifests, and with the requests of the next one.
+/// Prepares a release as the previous one of an upgrade. Its model comes from its own manifests, and its clients send
+/// the same requests as for the new release.
 async fn as_previous(release: System, arguments: &RunArgs, pulls_images: bool) -> Result<Arc<System>, Error> {
     let release = release.modelled(!pulls_images, &registry::sections()).await?;
     release.check_replacements(!pulls_images)?;
     requests::with_urls(release, &arguments.get).map(Arc::new)
 }
 
-/// Checks what the contract of a modelled system names outside of itself.
+/// Checks that the objects which a modelled system's contract refers to exist.
 ///
 /// # Errors
-/// It names a Service, a port, a Secret or a workload that does not exist.
+/// The contract names a Service, a port, a Secret or a workload that does not exist.
 pub async fn check_names(system: &System) -> Result<(), Error> {
     gauntlet_proposal::check_names(overlay(&system.contract, Some(&system.overlay))?, &system.all_objects().await?)
         .map_err(|problems| Error::input(format!("the contract cannot be used:\n{problems}")))
@@ -142,7 +143,8 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
     inputs::load(&arguments.deployments, &arguments.chart.settings(), arguments).await
 }
 
-/// Failures that the command expects, given as `PROMISE=REASON`, or with the id of one finding in the manifests.
+/// Parses `--expect-failure`. Each value is `PROMISE=REASON`, or has the id of one lint finding in place of the
+/// promise.
 ///
 /// # Errors
 /// No promise or built-in check has that id, or there is no reason.
@@ -173,7 +175,7 @@ pub fn expected_failures(contract: &Contract, given: &[String]) -> Result<Vec<Ex
         }
         let promise = contract.promise_of(id);
         if promise != id {
-            // It would match everything else that the promise covers.
+            // Accepting the id would also mark every other failure of that promise as expected.
             return Err(Error::input(format!("--expect-failure: `{id}` is judged as the promise `{promise}`"))
                 .hint("name that promise, or one check of it under `expectedFailures` in the contract"));
         }

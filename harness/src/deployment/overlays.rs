@@ -32,7 +32,7 @@ pub async fn load(name: &str, arguments: &RunArgs) -> Result<System, Error> {
     Ok(system)
 }
 
-/// The system, once this machine has what renders its overlay.
+/// Makes sure that this machine has the program that renders the system's overlay, and returns the system.
 ///
 /// # Errors
 /// A program is missing, and cannot or must not be installed; or a directory of plain manifests cannot be read.

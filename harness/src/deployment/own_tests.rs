@@ -1,4 +1,4 @@
-//! The user's tests of a deployment: those beside it, or the one of `--schedule`.
+//! Loads the user's own tests: the files next to the deployment, or the file of `--schedule`.
 
 use super::manifests::STANDARD_INPUT;
 use super::overlay;
@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 /// Reads the tests, and checks them against the model of the system.
 ///
 /// # Errors
-/// A test cannot be read, has a mistake, or has the name of another scenario.
+/// A test cannot be read, is invalid, or has the name of another scenario.
 pub async fn load(system: &System, arguments: &RunArgs) -> Result<Vec<&'static Test>, Error> {
     let tests = match &arguments.schedule {
         Some(file) => vec![files::read(file).map_err(|error| error.doing("--schedule"))?],
@@ -40,7 +40,7 @@ pub async fn load(system: &System, arguments: &RunArgs) -> Result<Vec<&'static T
 /// Checks the tests beside the contract of a modelled system.
 ///
 /// # Errors
-/// One cannot be read, or has a mistake.
+/// A test cannot be read, or is invalid.
 pub async fn check_beside_contract(system: &System) -> Result<(), Error> {
     for test in files::find(std::slice::from_ref(&system.directory))? {
         check(system, test).await?;
@@ -56,7 +56,8 @@ async fn check(system: &System, test: &Test) -> Result<(), Error> {
     gauntlet_proposal::check_names(deployment, &system.all_objects().await?).map_err(unusable)
 }
 
-/// The directory of the contract; or each directory that the command line names, and the one that has it or its file.
+/// The directories in which to look for tests: the contract's directory or, without a contract, each directory on the
+/// command line and the parent directory of each path.
 fn directories(system: &System, arguments: &RunArgs) -> Vec<PathBuf> {
     if system.contract.origin.file.is_some() {
         return vec![system.directory.clone()];

@@ -1,5 +1,5 @@
-//! The release that `--from` names. It has the stubs and prerequisites of the new one's contract, so that the two
-//! differ only where their manifests do.
+//! Loads the previous release that `--from` names. It uses the stubs and prerequisites of the new release's contract,
+//! so that the two releases differ only in their manifests.
 
 use super::revision::Checkout;
 use super::{ensure_renderer, inputs, is_found, overlay, overlays};
@@ -12,7 +12,8 @@ use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
 
-/// Another overlay of the same contract, other manifests, another version of a chart, or a git revision.
+/// Loads `from`, which is another overlay of the same contract, other manifests, another version of a chart, or a git
+/// revision.
 pub async fn load(from: &str, system: &System, arguments: &RunArgs) -> Result<System, Error> {
     let has_contract = system.contract.is_written();
     let settings =
@@ -30,7 +31,7 @@ pub async fn load(from: &str, system: &System, arguments: &RunArgs) -> Result<Sy
     }
 }
 
-/// The same inputs and files of values, as a git revision has them.
+/// Loads the same inputs and values files from a git revision.
 async fn at_revision(from: &str, system: &System, arguments: &RunArgs) -> Result<System, Error> {
     let path = system.directory.join(&overlay(&system.contract, Some(&system.overlay))?.overlay.path.value);
     let checkout = Checkout::create(from, &path)?.map_err(|why| {
@@ -48,13 +49,13 @@ async fn at_revision(from: &str, system: &System, arguments: &RunArgs) -> Result
         inputs::load(&inputs, &Settings { values, ..arguments.chart.settings() }, arguments).await
     };
     let mut previous = previous.map_err(|error| error.doing(format!("--from: cannot read the revision {from}")))?;
-    // That of the checkout is the new release's.
+    // The commit that is checked out belongs to the new release, not to this one.
     previous.commit = None;
     Ok(previous)
 }
 
-/// The system with the manifests at `path` in place of its overlay. A chart gets the values of that overlay, as the
-/// `checkout` has them.
+/// The system with the manifests at `path` in place of its overlay. A chart gets that overlay's values, in the version
+/// of the `checkout`.
 async fn by_contract(
     path: &Path,
     checkout: Option<&Checkout>,

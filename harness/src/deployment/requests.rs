@@ -1,4 +1,4 @@
-//! The URLs of `--get`, which become entries of the contract's `endpoints`.
+//! Turns the URLs of `--get` into entries of the contract's `endpoints`.
 
 use gauntlet_core::contract::objective::Serving;
 use gauntlet_core::manifests::endpoint::endpoints;
@@ -7,14 +7,15 @@ use gauntlet_engine::system::System;
 use serde_json::json;
 use std::sync::Arc;
 
-/// The system whose clients request these URLs. The first one of each Service replaces its probe.
+/// Makes the system's clients request these URLs. The first URL of each Service replaces the default request to its
+/// probe path.
 ///
 /// # Errors
-/// One is not an HTTP URL of a Service.
+/// A URL is not an HTTP URL of a Service.
 pub fn with_urls(mut system: System, urls: &[String]) -> Result<System, Error> {
     for mut entry in entries(urls)? {
         let endpoints = &mut Arc::make_mut(&mut system.contract).endpoints;
-        // The contract's own entry has limits, which stay with its request.
+        // Add a separate entry, so that the contract's own entry keeps its request and its limits.
         if endpoints.iter().any(|known| known.service() == entry.service() && known.is_of_service()) {
             entry.name.clone_from(&entry.url);
         }
@@ -26,7 +27,7 @@ pub fn with_urls(mut system: System, urls: &[String]) -> Result<System, Error> {
 /// Checks that each URL leads to a Service that clients can request.
 ///
 /// # Errors
-/// One does not, or the manifests do not render.
+/// A URL does not lead to such a Service, or the manifests do not render.
 pub async fn check(system: &System, urls: &[String]) -> Result<(), Error> {
     for (entry, url) in entries(urls)?.iter().zip(urls) {
         let known = endpoints(&system.render().await?.objects);

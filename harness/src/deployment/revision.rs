@@ -8,7 +8,7 @@ use gauntlet_core::error::WithContext;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Settings with which git would run the repository's programs, write to it, or leave out files.
+/// Overrides for the git settings that could run the repository's programs, write to it, or omit files.
 const SWITCHED_OFF: [&str; 6] = [
     "safe.bareRepository=explicit",
     "core.hooksPath=/dev/null",
@@ -18,7 +18,8 @@ const SWITCHED_OFF: [&str; 6] = [
     "submodule.recurse=false",
 ];
 
-/// A whole revision, since overlays and charts refer to directories beside them. It is deleted when this is dropped.
+/// A temporary copy of a revision, deleted on drop. It has the whole tree, since overlays and charts refer to
+/// neighbouring directories.
 pub struct Checkout {
     revision: String,
     repository: PathBuf,
@@ -27,8 +28,8 @@ pub struct Checkout {
 }
 
 impl Checkout {
-    /// Checks out a revision of the repository that has the file or directory `inside`.
-    /// The inner error says why there is none.
+    /// Checks out a revision of the repository that contains the path `inside`. The inner error says why the repository
+    /// or the revision was not found.
     ///
     /// # Errors
     /// The revision's files cannot be written.
@@ -39,7 +40,7 @@ impl Checkout {
         };
         let doing = || format!("--from: cannot check out {revision} of {}", repository.display());
         let scratch = Scratch::new()?;
-        // A deployment may be named after the repository's directory.
+        // Keep the name of the repository's directory, since a deployment may be named after it.
         let files = scratch.path().join("files").join(repository.file_name().unwrap_or_default());
         std::fs::create_dir_all(&files).with_context(doing)?;
         for words in [["read-tree", commit.as_str()], ["checkout-index", "--all"]] {
@@ -47,7 +48,7 @@ impl Checkout {
             command.env("GIT_INDEX_FILE", scratch.path().join("index")).arg("--work-tree").arg(&files).args(words);
             output(&mut command).map_err(|why| Error::input(format!("{}: {why}", doing())))?;
         }
-        // It marks the top of the repository, and its remotes say which sources of Flux and Argo CD are local.
+        // `.git` marks the repository's root, and its remotes show which Flux and Argo CD sources are local.
         let git_dir = output(git(&repository).args(["rev-parse", "--absolute-git-dir"])).map_err(Error::input)?;
         std::fs::write(files.join(".git"), format!("gitdir: {git_dir}\n")).with_context(doing)?;
         Ok(Ok(Self { revision: revision.to_owned(), repository, files, _scratch: scratch }))
@@ -61,7 +62,7 @@ impl Checkout {
     /// The revision's version of a file or directory.
     ///
     /// # Errors
-    /// It has none.
+    /// The revision does not contain the path.
     pub fn version_of(&self, path: &Path) -> Result<PathBuf, Error> {
         self.find(path).ok_or_else(|| {
             Error::input(format!("--from: the revision {} has no {}", self.revision, path.display()))
@@ -69,14 +70,14 @@ impl Checkout {
         })
     }
 
-    /// The revision's version, or else the path itself: values with passwords are rarely committed.
+    /// The revision's version of a path, or else the current file: values files with passwords are rarely committed.
     pub fn version_or_current(&self, path: &Path) -> PathBuf {
         self.find(path).unwrap_or_else(|| path.to_owned())
     }
 }
 
-/// The commit that is checked out where this file or directory is. `None` outside of a repository,
-/// and for a name that is no path.
+/// The `HEAD` commit of the repository that contains this path. `None` outside of a repository, or if the path does not
+/// exist.
 pub fn head(inside: &Path) -> Option<Commit> {
     let (repository, id) = resolve("HEAD", inside).ok()?;
     let status =
@@ -86,7 +87,8 @@ pub fn head(inside: &Path) -> Option<Commit> {
 
 /// The root of the repository, and the commit's id.
 fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
-    // Left to itself, git would take a committed directory for a bare repository, and run the programs of its `config`.
+    // Find the root without git, which could mistake a committed directory for a bare repository and run the programs
+    // that its `config` names.
     let root = gauntlet_confinement::checkout_of(inside);
     let root = root.ok_or_else(|| format!("no git repository was found for {}", inside.display()))?;
     // This reports a repository that git refuses, such as that of another user.
@@ -102,7 +104,7 @@ fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
 fn git(directory: &Path) -> Command {
     let mut command = Command::new("git");
     command.current_dir(directory).args(SWITCHED_OFF.iter().flat_map(|setting| ["-c", *setting])).stdin(Stdio::null());
-    // Git sets the first two for its hooks, which may start a run.
+    // Git sets the first two variables for its hooks, and Gauntlet may be started from a hook.
     command
         .env_remove("GIT_DIR")
         .env_remove("GIT_WORK_TREE")

@@ -1,5 +1,5 @@
-//! The files that a deployment is rendered from, in which reports look for the line of a cause.
-//! No verdict depends on them, so one that cannot be read is left out.
+//! Collects the source files of a deployment, so that reports can point to the line that caused a failure. No verdict
+//! depends on these files, so an unreadable one is skipped.
 
 use super::kustomization::Kustomization;
 use super::manifests::{files_in, relative};
@@ -22,7 +22,7 @@ pub fn from_inputs(inputs: &[PathBuf], known: &[Manifest]) -> Vec<Source> {
             .filter(|manifest| manifest.file == file)
             .map(|manifest| [manifest.kind(), manifest.name()].map(str::to_owned))
             .collect();
-        // A path that climbs far is longer than the absolute one.
+        // Use the absolute path if the relative one is longer, as it is with many `..`.
         let file = if file.len() <= path.as_os_str().len() { file } else { path.display().to_string() };
         Some(Source { file, text: gauntlet_confinement::text_of(&path).ok()?, objects, has_patches })
     };

@@ -1,4 +1,4 @@
-//! A run does not begin while something that it has to deploy is unread, unless the user expects that.
+//! Refuses to start a run if something that it must deploy could not be read, unless the user expects that gap.
 
 use super::selection::controllers::is_declaration;
 use gauntlet_cluster::apply::name_of;

@@ -94,7 +94,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_run_is_ended_once_it_is_decided_and_cleans_up() {
-        // Without the signal it would go on for an hour.
+        // The script would sleep for an hour if it did not get SIGTERM.
         let script = format!(
             "trap 'kill -KILL $!; echo '\\''{INTERRUPTED}'\\''; exit 130' TERM; \
              sleep 3600 >&- & echo '{INTERRUPTED}'; wait"

@@ -15,7 +15,7 @@ use std::time::Duration;
 /// either it involves no fault or every injected fault is proven to have taken effect.
 pub fn is_decided(one: &Try, records: &[Record]) -> bool {
     let last = records.last().map(|record| &record.event);
-    // Without a cluster there is nothing to wait for.
+    // A run without a cluster ends quickly by itself, so it is never terminated early.
     if one.effort == Effort::Manifests || !matches!(last, Some(Event::Checked { .. } | Event::FaultProven { .. })) {
         return false;
     }
@@ -57,7 +57,7 @@ pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -
     one.scenarios.iter().map(graded).collect()
 }
 
-/// The scenario's outcome, or the failure to start for which it was skipped.
+/// The outcome by which a scenario is graded: its own, or the startup failure that caused it to be skipped.
 fn deciding<'a>(run: &'a RunModel, scenario: &str) -> Option<&'a ScenarioOutcome> {
     let outcome = run.outcome(scenario)?;
     if outcome.verdict != (Verdict::Skipped { reason: SkipReason::NotStarted }) {
@@ -88,15 +88,15 @@ fn grade_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_e
             (Grade::KilledByAnother, format!("by {}, and not for `{}`", names(failures(outcome)), target.expected()))
         }
         Verdict::Passed(_) => (Grade::Survived, String::new()),
-        // The verdict only reflects that the run was terminated.
+        // The verdict of a terminated run only reflects the termination, so grade by the expected check.
         _ if is_ended_early && expected().any(|result| is_proven(&outcome.observations, result)) => by_expected(),
         _ => (Grade::Unclear, unclear(run, outcome)),
     }
 }
 
-/// Whether the result involves no fault or is proven to be due to the fault. This is what a verdict requires, except
-/// for the proof of healing, which a terminated run cannot have. [`is_decided`] has seen the proof of every fault up to
-/// the decision; the termination may have cut off that of a later one.
+/// Whether a result can be trusted: it involves no fault, or the fault is proven to have caused it. A verdict also
+/// requires proof of healing, which a terminated run cannot have. [`is_decided`] has already seen the proof of every
+/// fault up to the decision. A later fault may lack its proof because of the termination.
 fn is_proven(observations: &Observations, result: &CheckResult) -> bool {
     let faults = &observations.faults;
     is_without_fault(result)

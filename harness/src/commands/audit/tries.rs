@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 pub enum Effort {
     /// The manifests alone decide, without a cluster.
     Manifests,
-    /// A cluster on which nothing is disturbed.
+    /// A cluster, but no faults.
     Cluster,
     /// A cluster with faults.
     Faults,
@@ -31,7 +31,7 @@ pub enum Target {
     Healthy,
     Mutant {
         mutant: Mutant,
-        /// Ids under which results may report the failed promise: that of a built-in check, or of the equivalent
+        /// The ids under which results may report the failed promise: the id of a built-in check, or of the equivalent
         /// promise. Empty if any promise counts.
         promises: Vec<String>,
     },
@@ -57,11 +57,10 @@ impl Target {
     }
 }
 
-/// Plans one run per mutant, and `healthy` runs of the same scenarios on the mutants' base overlays and of `scenarios`
-/// on the default overlay; quickest first.
+/// Plans the runs, quickest first: one per mutant, and `healthy` runs without a mutant. The healthy runs cover the
+/// mutants' scenarios on their base overlays, and `scenarios` on the default overlay.
 ///
-/// A scenario without `effort` is not run on the healthy deployment: that would be rolled out over itself,
-/// which changes nothing.
+/// A scenario without an `effort` gets no healthy run, since upgrading a deployment to itself changes nothing.
 pub fn tries(
     contract: &Contract,
     mutants: &[Mutant],

@@ -1,4 +1,4 @@
-//! A problem in a file that several applications use is one finding.
+//! Merges findings, so that a problem in a file that several applications share is reported once.
 
 use super::inputs::Entry;
 use super::patches::kind_and_name;
@@ -32,7 +32,7 @@ pub fn merged(mut found: Vec<Located>) -> Vec<Located> {
     causes
 }
 
-/// A base need not work alone: its findings count only if one of its overlays has them too.
+/// Tolerates the findings of a kustomize base unless one of its overlays has them too: a base need not work alone.
 pub fn tolerate_in_bases(entries: &[Entry], report: &mut Report) {
     let selected = || entries.iter().filter(|entry| entry.is_selected).map(|entry| &entry.application);
     for base in selected().filter(|base| selected().any(|application| base.overlays.contains(&application.name))) {
@@ -48,13 +48,14 @@ pub fn tolerate_in_bases(entries: &[Entry], report: &mut Report) {
     }
 }
 
-/// Whether both say the same of the same place, apart from the name and the namespace that an overlay gives.
+/// Whether two findings report the same problem at the same place, ignoring the name and namespace that an overlay
+/// gives to the object.
 fn is_same_cause(one: &Located, other: &Located) -> bool {
     if (&one.file, one.line, one.breaks) != (&other.file, other.line, other.breaks) {
         return false;
     }
     let [own, others] = [one, other].map(|located| kind_and_name(&located.object));
-    // Objects whose line is not known are all on the first.
+    // Line 1 does not identify an object: it is also the fallback when the line is unknown.
     let is_same_object = own == others || (own.0 == others.0 && one.line > 1);
     let general = |located: &Located| {
         let names = located.object.split([' ', '/']).skip(1);

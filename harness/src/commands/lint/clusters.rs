@@ -1,5 +1,6 @@
-//! Which applications are deployed together. A repository says so itself. Paths of the command line are siblings unless
-//! they have a file or an object in common: then they are alternatives, as a base and its overlay are.
+//! Groups applications by the cluster to which they are deployed. A repository declares this itself. Paths on the
+//! command line are deployed together (they are *siblings*) unless they share a file or an object. Paths that do are
+//! *alternatives*, like a base and its overlay, and are checked separately.
 
 use super::inputs::Entry;
 use gauntlet_core::manifests::Manifest;
@@ -9,13 +10,13 @@ use std::path::Path;
 
 pub struct Cluster<'a> {
     pub members: Vec<&'a Entry>,
-    /// Applications of other clusters that may be deployed beside them, such as shared infrastructure.
+    /// Applications of other clusters that may also be deployed to this one, such as shared infrastructure.
     pub suppliers: Vec<&'a Entry>,
-    /// The members whose findings are taken from this cluster. An application is judged in only one.
+    /// The members whose findings are reported from this cluster. Each application is checked in only one cluster.
     pub judged: Vec<&'a Entry>,
     /// The last definition of each object.
     pub manifests: Vec<Manifest>,
-    /// The index and the message of each that an API server has refused.
+    /// The objects that an API server refused: the index in `manifests`, and the server's message.
     pub refused: Vec<(usize, String)>,
 }
 
@@ -23,7 +24,7 @@ pub struct Cluster<'a> {
 struct Part<'a> {
     input: &'a Path,
     entries: Vec<&'a Entry>,
-    /// The kinds and names of its objects, and their files.
+    /// The kinds, names and files of the part's objects. Two parts that share any of these are alternatives.
     marks: BTreeSet<[&'a str; 2]>,
 }
 
@@ -48,7 +49,8 @@ pub fn all(entries: &[Entry]) -> Vec<Cluster<'_>> {
     clusters
 }
 
-/// A note if files are alternatives because they differ in an object: they may be all the files of one directory.
+/// A note for the user if two files were checked as alternatives because they define an object differently. The user
+/// may have meant to apply both, as with `gauntlet lint dir/*.yaml`.
 pub fn note_on_files(entries: &[Entry]) -> Option<String> {
     let files = entries.iter().filter(|entry| entry.input.path.is_file() && entry.application.declaration.is_none());
     let of_files = files.map(|entry| entry.manifests().to_vec());
@@ -78,11 +80,12 @@ fn parts(entries: &[Entry]) -> Vec<Part<'_>> {
     parts
 }
 
-/// The part `own`, and those of other paths that fit beside it. Of alternatives the first is taken.
+/// The indices of the part `own` and of the parts of other paths that can be deployed with it. Among alternatives, the
+/// first one is chosen.
 fn siblings(parts: &[Part<'_>], own: usize) -> BTreeSet<usize> {
     let mut together = BTreeSet::from([own]);
     for (at, part) in parts.iter().enumerate() {
-        // Nothing shows whether an overlay that was not read is an alternative.
+        // Leave out an overlay that could not be read, since it might be an alternative.
         let is_known = !part.marks.is_empty() || !part.input.exists();
         if is_known
             && together

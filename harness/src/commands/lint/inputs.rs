@@ -1,4 +1,5 @@
-//! Reads the paths of the command line as applications. Plain manifests, an overlay or a chart are a single one.
+//! Reads the paths of the command line as applications. Plain manifests, an overlay or a chart each count as one
+//! application.
 
 use super::lines::Lines;
 use crate::cli::LintArgs;
@@ -17,24 +18,26 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-/// An application, and how it has come into the command.
+/// An application, and the command-line input that it came from.
 pub struct Entry {
     pub application: Application,
     pub input: Rc<Input>,
-    /// Whether it is reported. The others only supply objects.
+    /// Whether the application's findings are reported. Unselected applications only supply objects to the others.
     pub is_selected: bool,
-    /// The directory of a kustomization and the file outside of it, if that is why it was not read.
+    /// Set if a kustomization was not read because it uses a file outside of its directory: the directory and that
+    /// file.
     pub outside: Option<[PathBuf; 2]>,
 }
 
 impl Entry {
-    /// Empty if it was not read.
+    /// The application's manifests; empty if it could not be read.
     pub fn manifests(&self) -> &[Manifest] {
         self.application.content.as_ref().map_or(&[], |content| &content.manifests)
     }
 }
 
-/// A path with its options. The directory of a contract stands for its overlay, with what the contract says about it.
+/// A path from the command line, with its options. A directory with a contract stands for the contract's overlay, with
+/// the contract's settings.
 pub struct Input {
     pub path: PathBuf,
     pub settings: Settings,
@@ -68,7 +71,8 @@ pub async fn read(arguments: &LintArgs, lines: &mut Lines) -> Result<Vec<Entry>,
     Ok(entries)
 }
 
-/// One of several inputs does not end the command.
+/// Turns an input that did not render into an entry, so that the other inputs are still checked. Some errors end the
+/// command instead, such as a path that does not exist.
 fn unread(input: &Rc<Input>, why: NotRendered, is_alone: bool) -> Result<Entry, Error> {
     let mut outside = None;
     let why = match why.clone() {
@@ -84,7 +88,7 @@ fn unread(input: &Rc<Input>, why: NotRendered, is_alone: bool) -> Result<Entry, 
     Ok(Entry { application: input.application(Err(why)), input: input.clone(), is_selected: true, outside })
 }
 
-/// Puts the path of the input before the names of its applications.
+/// Prefixes the names of an entry's applications with the path of its input.
 fn qualify(Entry { application, input, .. }: &mut Entry) {
     let names = [&mut application.name].into_iter().chain(&mut application.parent).chain(&mut application.overlays);
     for name in names.chain(&mut application.suppliers).filter(|name| !Path::new(name).starts_with(&input.path)) {
@@ -92,7 +96,7 @@ fn qualify(Entry { application, input, .. }: &mut Entry) {
     }
 }
 
-/// Narrows the report to the applications with these names, or ends of names, and to those that they declare.
+/// Selects the applications whose names equal or end with one of `names`, and the applications that these declare.
 fn select(entries: &mut [Entry], names: &[String]) -> Result<(), Error> {
     let known = || entries.iter().map(|entry| entry.application.name.as_str());
     let mut selected = BTreeSet::new();
@@ -154,7 +158,7 @@ impl Input {
         }
         let mut read = self.read(no_install, lines).await?;
         if let Some(system) = &self.system {
-            // Objects without a name are among the errors.
+            // Leave out objects without a name, which are reported as errors.
             let named = read.manifests.iter().filter(|manifest| !manifest.name().is_empty());
             let system = system.with_objects(named.map(|manifest| manifest.object.clone()).collect(), read.by.clone());
             let modelled = system.modelled(false, &gauntlet_scenarios::registry::sections()).await?;
@@ -175,7 +179,7 @@ impl Input {
             lines.files.extend(read.manifests.first().map(|manifest| (manifest.file.clone(), text)));
             read
         } else {
-            // Its absence is no error of the input.
+            // A missing renderer does not make the input invalid.
             ensure_renderer(&self.path, no_install).await.map_err(NotRendered::OtherTool)?;
             manifests::read(&self.path, &lines.here, &self.settings, namespace, self.restrictor).await?
         };
@@ -198,7 +202,7 @@ fn contract_in(directory: &Path, name: Option<&str>) -> Result<Option<System>, E
         let message = format!("--overlay is for systems with a contract, and {} has none", directory.display());
         return if name.is_some() { Err(Error::input(message)) } else { Ok(None) };
     }
-    // With a slash it is never the name of a bundled system.
+    // The trailing slash keeps the path from being taken for the name of a bundled system.
     let found =
         gauntlet_systems::load(&directory.join("").to_string_lossy(), &gauntlet_scenarios::registry::sections())?;
     let name = overlay(&found.contract, name)?.overlay_name.to_owned();

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 pub struct Lines {
     /// The directory that the names of files are relative to.
     pub here: PathBuf,
-    /// The texts that have been read, by name. Standard input is among them.
+    /// The contents of the files read so far, by name, including standard input.
     pub files: HashMap<String, String>,
 }
 

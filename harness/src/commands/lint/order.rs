@@ -1,4 +1,4 @@
-//! Errors in the order of an application: its pods need what comes only after them.
+//! Finds errors in the deployment order: pods that need an object which is deployed only after them.
 
 use super::inputs::Entry;
 use crate::deployment::repository::Tool;
@@ -16,7 +16,7 @@ findings! {
         => format!("its pods need {object} of {application}, which waits for them by `dependsOn`");
 }
 
-/// `cluster` has the entry and its siblings.
+/// The ordering errors of one application. `cluster` contains that entry and its siblings.
 pub fn findings<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<LintFinding<'a>> {
     let own = entry.manifests();
     let application = &entry.application;

@@ -43,7 +43,8 @@ pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: 
             if inherited.is_empty() {
                 break;
             }
-            // It has rendered with its restrictor as a part of the overlay.
+            // The directory has already passed the load restrictor as part of the overlay, so the restrictor can be
+            // off.
             let read = manifests::read(directory, here, &Default::default(), settings.0, LoadRestrictor::Off).await;
             let has = async { findings(&read?.manifests, settings.1).await }.await;
             let Ok(open) = take(&mut inherited, found, renames, has) else { continue };
@@ -87,7 +88,8 @@ fn is_same(old: &Located, new: &Located, renames: bool) -> bool {
 }
 
 impl Kustomization {
-    /// The findings of its resources with only the first `components` components applied.
+    /// The findings of this kustomization's resources, without its patches and with only the first `components`
+    /// components applied.
     async fn without_patches(
         &self,
         components: usize,
@@ -115,7 +117,7 @@ impl Kustomization {
 }
 
 fn is_name(word: &str, name: &str, renames: bool) -> bool {
-    /// Shorter words are in too many names.
+    /// A shorter word would match too many names by chance.
     const SHORTEST: usize = 3;
     word == name || (renames && word.len() >= SHORTEST && name.contains(word))
 }

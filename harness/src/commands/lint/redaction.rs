@@ -1,4 +1,5 @@
-//! Takes the values of Secrets out of messages. They get there as variables of Flux, and as values of charts.
+//! Removes the values of Secrets from messages. Such values can get into a message through Flux variables and chart
+//! values.
 
 use super::inputs::Entry;
 use gauntlet_core::redact::Redactor;

@@ -1,4 +1,5 @@
-//! Applies the rules to all objects of a cluster, and gives each finding to the applications that have its object.
+//! Applies the lint rules to all objects of a cluster, and assigns each finding to the applications that contain its
+//! object.
 
 use super::clusters::Cluster;
 use super::inputs::Entry;
@@ -20,7 +21,8 @@ findings! {
         => format!("{finding}, unless a setting that is not understood changes that");
 }
 
-/// Adds the findings of a cluster. With a `server`, refusals are traced to patches too.
+/// Adds the findings of a cluster to the report. With a `server`, the API server's refusals are also traced to the
+/// patches that caused them.
 pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: &mut Lines, report: &mut Report) {
     let all = || cluster.members.iter().chain(&cluster.suppliers);
     let unread: Vec<Unread> = all().flat_map(|entry| unread::supplies(entry)).collect();
@@ -56,7 +58,8 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
     }
 }
 
-/// A warning may rest on any value of its object.
+/// Whether a finding may be caused by a setting that Gauntlet does not understand. This is assumed for every warning
+/// about an affected object, since a warning can depend on any of the object's values.
 fn may_follow_from_unknown(entry: &Entry, LintFinding { manifest, problem, .. }: &LintFinding<'_>) -> bool {
     let mut unknowns = entry.application.unknowns.iter().filter(|unknown| unknown.affects(manifest));
     unknowns.any(|unknown| problem.is_warning || unknown.may_cause(&problem.kind.to_string()))
@@ -69,7 +72,8 @@ fn has(entry: &Entry, finding: &LintFinding<'_>) -> bool {
     entry.manifests().iter().any(is_same_object)
 }
 
-/// The definitions that are known as they are applied. A controller takes over the objects that it is set up from.
+/// The object definitions of a cluster whose applied form is known. An object that is used to bootstrap Flux or Argo
+/// CD, and that the controller then manages, counts once.
 fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
     fn origin(manifest: &Manifest) -> [&str; 3] {
         [&manifest.file, manifest.kind(), manifest.name()]
@@ -102,8 +106,8 @@ fn unrendered_secrets<'a>(entry: &Entry, manifests: &'a [Manifest]) -> Vec<LintF
     known.map(|(chart, values)| gauntlet_lint::unrendered_secrets(manifests, &chart.name, &values)).unwrap_or_default()
 }
 
-/// The defaults of a chart's directory and all values that are given. `None` for an archive, for a declared release,
-/// and for YAML that only Helm accepts.
+/// A chart directory's default values, merged with all values that the user gave. `None` for an archive, for a release
+/// that Flux or Argo CD declares, and for YAML that only Helm accepts.
 fn values_of_chart(Entry { input, application, .. }: &Entry) -> Option<Value> {
     let directory = application.path.as_ref().filter(|path| path.is_dir() && application.declaration.is_none())?;
     let defaults = Some(directory.join("values.yaml")).filter(|file| file.exists());

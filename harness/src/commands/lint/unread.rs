@@ -1,5 +1,5 @@
-//! Applications that were not read, and settings that are not understood: how they are reported, and what they may
-//! supply to their siblings.
+//! Reports applications that could not be read and settings that are not understood, and estimates which objects those
+//! applications may supply to their siblings.
 
 use super::inputs::Entry;
 use super::lines::Lines;
@@ -20,7 +20,8 @@ findings! {
     NotDeployable { message: String } = "not-deployable" => message.clone();
 }
 
-/// Adds what is not known of an application. An error that hides its objects cannot be marked as expected.
+/// Adds to the report what could not be read of an application. An error that hides the application's objects cannot be
+/// marked as expected.
 pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
     let application = &entry.application;
     let (file, line, object) = place(entry, lines);
@@ -60,7 +61,7 @@ fn named_line(message: &str) -> Option<(String, usize)> {
     Some((file.to_owned(), rest.split_once(':')?.0.parse().ok()?))
 }
 
-/// The file, the line and the object that stand for an application.
+/// The file, line and object at which a problem of the whole application is reported.
 fn place(Entry { application, outside, .. }: &Entry, lines: &mut Lines) -> (String, usize, String) {
     if let Some(declaration) = &application.declaration {
         return (declaration.file.clone(), lines.line_number(declaration), name_of(&declaration.object));
@@ -79,7 +80,7 @@ fn place(Entry { application, outside, .. }: &Entry, lines: &mut Lines) -> (Stri
     (relative(&kustomization, &lines.here), line.map_or(1, |line| line + 1), "Kustomization".to_owned())
 }
 
-/// What an application may have beyond its known objects.
+/// The objects that an application may contain in addition to those that were read.
 pub fn supplies(entry: &Entry) -> Vec<Unread> {
     let application = &entry.application;
     let namespace = application.namespace.as_deref();

@@ -1,4 +1,4 @@
-//! Asks an API server about the objects. Clusters share one, unless that could change an answer.
+//! Validates objects with an API server. Several clusters share one server, unless that could change its answers.
 
 use super::clusters::Cluster;
 use gauntlet_cluster::validation::Validator;
@@ -11,14 +11,15 @@ use gauntlet_report::lint::{Gap, GapKind};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-/// What an API server refuses of these manifests; nothing without one.
+/// The manifests that an API server refuses. Empty if `server` is `None`.
 pub async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusals {
     let Some(server) = server else { return Ok(vec![]) };
     let objects: Vec<Value> = manifests.iter().map(|manifest| manifest.object.clone()).collect();
     gauntlet_lint::refusals(&server.answers(&objects, None).await)
 }
 
-/// Records the refusals of each cluster. The server validates an object before it sees that its name is taken.
+/// Records which objects of each cluster the API server refuses. Clusters that share a server may have objects of the
+/// same name, because the server validates an object before it checks whether the name is taken.
 ///
 /// # Errors
 /// No API server could be asked.
@@ -41,13 +42,13 @@ pub async fn ask_for_all(server: ControlPlane, clusters: &mut [Cluster<'_>]) -> 
     Ok(())
 }
 
-/// What a report says if no server could be asked about the input.
+/// The gap to report if no API server could validate the input.
 pub fn gap(input: &str, error: Error) -> Gap {
     let error = error.hint("--rules-only needs no API server");
     Gap { kind: GapKind::Validation, application: input.to_owned(), file: input.to_owned(), line: 1, error }
 }
 
-/// What the objects of a cluster leave in a server, and what their answers depend on.
+/// The server state that a cluster's objects create, and the state on which their validation depends.
 #[derive(Default)]
 struct State<'a> {
     defined: BTreeMap<String, Vec<&'a Value>>,
@@ -72,7 +73,7 @@ impl<'a> State<'a> {
     }
 }
 
-/// What a server has only once.
+/// The server-wide resources that an object takes, such as a node port or the default PriorityClass.
 fn claims(manifest: &Manifest) -> Vec<String> {
     let spec = &manifest.object["spec"];
     match manifest.kind() {
@@ -87,7 +88,7 @@ fn claims(manifest: &Manifest) -> Vec<String> {
     }
 }
 
-/// What a server looks up when it admits the object.
+/// The state that an API server looks up when it admits the object.
 fn needs(manifest: &Manifest) -> Vec<String> {
     if manifest.kind() != "Pod" {
         return vec![format!("group {}", manifest.group())];
@@ -101,7 +102,7 @@ fn needs(manifest: &Manifest) -> Vec<String> {
     ]
 }
 
-/// The indexes of the clusters for each server.
+/// Groups the clusters that can share an API server. Each group is a list of cluster indexes.
 fn batches(states: &[State<'_>]) -> Vec<Vec<usize>> {
     let mut batches: Vec<Vec<usize>> = Vec::new();
     for (at, state) in states.iter().enumerate() {

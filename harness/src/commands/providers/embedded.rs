@@ -1,5 +1,5 @@
-//! Embedded clusters: the images of the system are fetched first, and this machine must have
-//! the programs for the others.
+//! Prepares runs on embedded clusters: fetches the system's images, and checks that this machine has packaged programs
+//! for the images that cannot be fetched.
 
 use super::{CommandLineProvider, Details, PreparedRun, kind, orphans};
 use async_trait::async_trait;
@@ -53,7 +53,7 @@ impl CommandLineProvider for Embedded {
         let resolved_images = self.resolved_images().await;
         let real = never_packaged(&resolved_images);
         let ensured = match host::ensure(contract, &objects, &tools, &real, arguments.no_install).await {
-            // The tools of scenarios have images too.
+            // The tools that scenarios use can also run from images, so retry without requiring their packages.
             Err(error) if can_pull && !tools.is_empty() && error.exit_code() == ExitCode::BadInput => {
                 host::ensure(contract, &objects, &[], &real, arguments.no_install).await
             }
@@ -62,7 +62,7 @@ impl CommandLineProvider for Embedded {
         ensured.map_err(|error| image_hints(&resolved_images).fold(error, Error::hint))
     }
 
-    /// Cleans clusters of kind too, since both live on this machine.
+    /// Also cleans up kind clusters, since they run on this machine too.
     async fn clean(&self, yes: bool) -> Result<Cleaned, Error> {
         let kind = kind::from_arguments(&Details::default())?;
         let remarks = orphans::adopt(&kind, yes).await.unwrap_or_else(|error| {
@@ -81,7 +81,7 @@ impl CommandLineProvider for Embedded {
     }
 }
 
-/// The images that run as themselves or not at all, and so need no package.
+/// The images that are never replaced by a packaged program, and so need no package on this machine.
 fn never_packaged(resolved_images: &ResolvedImages) -> Vec<String> {
     let kept = resolved_images
         .iter()

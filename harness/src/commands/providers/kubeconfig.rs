@@ -1,4 +1,4 @@
-//! Existing clusters: they have other users, so every change needs confirmation in advance.
+//! Prepares runs on existing clusters. These have other users, so every change needs confirmation in advance.
 
 use super::{CommandLineProvider, Details, PreparedRun};
 use crate::cli::ClusterArgs;
@@ -139,7 +139,7 @@ fn charts(system: &System) -> impl Iterator<Item = &Package> {
     std::iter::once(system).chain(system.previous.as_deref()).flat_map(System::charts)
 }
 
-/// Every object that the run may apply, once: those of the overlay and of the release before it.
+/// Every distinct object that the run may apply, from the overlay and from the previous release.
 async fn all_objects(system: &System) -> Result<Vec<Value>, Error> {
     let mut objects = system.all_objects().await?;
     if let Some(previous) = &system.previous {

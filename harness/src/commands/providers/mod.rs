@@ -27,7 +27,7 @@ pub trait CommandLineProvider: Provider {
     /// Something is missing, or the user did not agree.
     async fn prepare(&self, run: PreparedRun<'_>) -> Result<(), Error>;
 
-    /// The version of Kubernetes of a cluster that exists before the run.
+    /// The Kubernetes version of the cluster, if the cluster exists before the run.
     ///
     /// # Errors
     /// That cluster does not answer.
@@ -59,14 +59,14 @@ pub struct Details<'a> {
     pub kind: Option<&'a KindArgs>,
     /// Pods of an embedded cluster may be given this machine's files and devices.
     pub host_access: bool,
-    /// Services of an embedded cluster follow their pods at once.
+    /// The Services of an embedded cluster route to changed pods without the usual propagation delay.
     pub ideal: bool,
     /// How many seconds the DNS of an embedded cluster caches an answer.
     pub dns_ttl: Option<u32>,
     /// The number of worker nodes.
     pub nodes: Option<u8>,
     pub images: Option<&'a ImageArgs>,
-    /// Listeners run for the images that an embedded cluster cannot have.
+    /// Images that an embedded cluster cannot get are replaced by stubs that only listen on their ports.
     pub stubs: bool,
     /// The cluster of an earlier run is used again.
     pub reuse: bool,

@@ -1,5 +1,5 @@
-//! Kind clusters that exist in Docker but are not recorded on this machine. Those of local dead runs are adopted;
-//! others may belong to other users and are deleted only with `--yes`.
+//! Finds kind clusters that exist in Docker but have no record on this machine. A cluster of a dead local run is
+//! adopted for cleanup. Any other may belong to another user, and is deleted only with `--yes`.
 
 use gauntlet_core::Error;
 use gauntlet_engine::directory::RunRecord;
@@ -41,9 +41,9 @@ fn belongs_to_any(id: &str, runs: &[String]) -> bool {
 /// Local knowledge about an unrecorded cluster.
 #[derive(Debug, Clone, Copy)]
 struct Known {
-    /// Its run is alive.
+    /// The cluster's run is still alive.
     lives: bool,
-    /// Its run died.
+    /// The cluster's run has died.
     died: bool,
     is_kept: bool,
 }

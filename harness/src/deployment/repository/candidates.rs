@@ -21,7 +21,8 @@ const SKIPPED: [&str; 3] = ["node_modules", "vendor", "testdata"];
 /// The hidden directories that are searched.
 const HIDDEN: [&str; 6] = [".argocd", ".deploy", ".flux", ".helm", ".k8s", ".kubernetes"];
 
-/// How the `apiVersion` begins in files that look like manifests, and that programs read without a cluster.
+/// Prefixes of `apiVersion` in files that look like manifests, but configure a program and are never applied to a
+/// cluster.
 const NOT_FOR_CLUSTERS: [&str; 9] = [
     "skaffold/",
     "kustomize.config.k8s.io",
@@ -49,12 +50,12 @@ pub enum Form {
 pub struct Candidate {
     pub path: PathBuf,
     pub form: Form,
-    /// The files and directories that it is rendered from.
+    /// The files and directories that the candidate is rendered from.
     pub reads: BTreeSet<PathBuf>,
 }
 
 impl Candidate {
-    /// Whether it seems to have objects that deploy directories.
+    /// Whether the candidate seems to contain Flux or Argo CD objects that deploy other directories.
     pub fn declares(&self) -> bool {
         let is_own = |text: String| states(&text, "apiVersion", "kustomize.toolkit.fluxcd.io/") || is_of_argo(&text);
         self.reads.iter().filter(|file| is_yaml(file)).any(|file| gauntlet_confinement::text_of(file).is_ok_and(is_own))
@@ -63,7 +64,7 @@ impl Candidate {
 
 pub struct Candidates {
     pub all: Vec<Candidate>,
-    /// Whether some YAML or JSON file is a part of none.
+    /// Whether some YAML or JSON file belongs to no candidate.
     has_other_files: bool,
 }
 
@@ -92,7 +93,8 @@ impl Candidates {
         Ok(Self { all, has_other_files })
     }
 
-    /// False for a directory that is one input: that of another tool, or one that `kubectl apply -f` is meant for.
+    /// Whether the directory is a repository of applications. False if it is a single input: the project of another
+    /// tool, or a directory meant for `kubectl apply -f`.
     pub fn are_repository(&self, top: &Path, is_exhaustive: bool) -> bool {
         let declares = self.all.iter().any(Candidate::declares);
         let has_git = top.join(".git").exists();
@@ -101,7 +103,7 @@ impl Candidates {
         let is_readable = |candidate: &&Candidate| !matches!(candidate.form, Form::Template | Form::Other(_));
         match (own.first().map(|candidate| &candidate.form), &below[..]) {
             (Some(Form::Other(tools::Tool::Jsonnet)), _) => {
-                // Plain manifests are probably its output.
+                // Plain manifests below a Jsonnet project are probably its output, so they do not count.
                 declares || below.iter().any(|candidate| matches!(candidate.form, Form::Kustomization | Form::Chart))
             }
             (Some(Form::Other(_)), _) => declares,
@@ -119,8 +121,8 @@ impl Candidates {
     }
 }
 
-/// What may be deployable below a directory and is no candidate: archives of charts outside of a chart's or a
-/// kustomization's directory, and links to directories elsewhere.
+/// Paths below a directory that may be deployable but are not candidates: chart archives outside of any chart or
+/// kustomization, and symlinks to directories elsewhere.
 pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, Error> {
     let files = files_below(top, is_searched)?;
     let directories: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
@@ -135,13 +137,15 @@ pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, 
     Ok(found.into_iter().collect())
 }
 
-/// Whether a directory has a kustomization. Flux's object of that kind may be in a file of the same name.
+/// Whether a directory has a kustomization for kustomize. A file of the same name may hold Flux's `Kustomization`
+/// object instead.
 pub fn is_for_kustomize(directory: &Path) -> bool {
     let is_of_flux = |file: &Path| Manifest::rendered(&documents_in(file)).iter().any(is_of_controller);
     render::kustomization_of(directory).is_some_and(|file| !is_of_flux(&file))
 }
 
-/// What a file of manifests is deployed as: its directory, or itself if it is one of several named after environments.
+/// The path as which a manifest file is deployed: normally its directory, but the file itself if it is one of several
+/// that are named after environments.
 fn unit_of<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
     let is_variant =
         |path: &Path| is_yaml(path) && USUAL_NAMES.iter().any(|name| path.file_stem() == Some(name.as_ref()));
@@ -150,8 +154,8 @@ fn unit_of<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
     file.parent().filter(|_| !is_alone).unwrap_or(file)
 }
 
-/// The objects of Flux and Argo CD below a directory, as they are written. Files that cannot be read are reported where
-/// they are used.
+/// The Flux and Argo CD objects below a directory, without rendering. Unreadable files are skipped here, and reported
+/// where they are used.
 pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
     let is_relevant = |text: &String| {
         (text.contains(".fluxcd.io/") || is_of_argo(text)) && !states(text, "kind", "CustomResourceDefinition")
@@ -168,11 +172,11 @@ pub fn looks_like_manifests(text: &str) -> bool {
         || yaml::parse_all("", text).is_ok_and(|documents| documents.iter().any(is_object))
 }
 
-/// Whether a document is meant for a cluster. Of one that is encrypted as a whole, that is not known.
+/// Whether a document is meant for a cluster. For a fully encrypted document, this cannot be known.
 fn is_object(document: &Value) -> bool {
     let [version, kind] = ["apiVersion", "kind"].map(|key| document[key].as_str().unwrap_or_default());
     let is_other = sops::is_encrypted(kind) || NOT_FOR_CLUSTERS.iter().any(|start| version.starts_with(start));
-    // The settings of Kubernetes' own programs have a kind too, but none of these keys.
+    // The configuration files of Kubernetes components also have a `kind`, but none of these keys.
     let is_of_object =
         |key: &String| ["spec", "data"].contains(&key.as_str()) || suggest::misspelt(key, &["metadata"]).is_some();
     let lacks_metadata = ![version, kind].contains(&"")
@@ -198,12 +202,12 @@ pub fn local_subcharts(chart: &Path) -> BTreeSet<PathBuf> {
     found
 }
 
-/// None if the file cannot be read, which its renderer reports.
+/// The documents in a file. Empty if the file cannot be read: the renderer reports that later.
 fn documents_in(file: &Path) -> Vec<Value> {
     gauntlet_confinement::text_of(file).ok().and_then(|text| yaml::parse_all("", &text).ok()).unwrap_or_default()
 }
 
-/// The candidate of a directory that takes a program to render.
+/// The candidate for a directory that needs a program, such as kustomize or Helm, to render it.
 fn rendered(directory: &Path, files: &[PathBuf]) -> Option<Candidate> {
     let (form, reads) = if directory.join(CHART).is_file() {
         (
@@ -223,8 +227,9 @@ fn rendered(directory: &Path, files: &[PathBuf]) -> Option<Candidate> {
     Some(Candidate { path: directory.to_owned(), form, reads: reads.into_iter().collect() })
 }
 
-/// `None` if the file has no manifests, or belongs to one of these. A kustomization does not deploy the files below
-/// it that it omits, but its Application is often kept there.
+/// The form of a single file. `None` if the file has no manifests, or belongs to one of the `others`. A file that a
+/// kustomization omits from its own directory is normally not deployed, but the Application that deploys the
+/// kustomization is often kept there.
 fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
     if others.iter().any(|other| other.reads.contains(file)) {
         return None;
@@ -232,7 +237,7 @@ fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
     let is_in =
         |directory: &Path| if directory == top { file.parent() == Some(top) } else { file.starts_with(directory) };
     let is_omitted = others.iter().any(|candidate| candidate.form == Form::Kustomization && is_in(&candidate.path));
-    // The reader reports why a YAML file cannot be read.
+    // An unreadable YAML file stays a candidate, so that the reader reports the error.
     let Ok(text) = gauntlet_confinement::text_of(file) else {
         return (!has_extension(file, &["json"])).then_some(Form::Files);
     };
@@ -247,7 +252,7 @@ fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
     }
 }
 
-/// Whether it is a component or a library chart.
+/// Whether the candidate is a kustomize component or a library chart, which cannot be deployed alone.
 fn is_only_part(candidate: &Candidate) -> bool {
     let has = |file: &Path, key: &str, value: &str| documents_in(file).iter().any(|document| document[key] == value);
     has(&candidate.path.join(CHART), "type", "library")
@@ -258,7 +263,7 @@ fn is_of_argo(text: &str) -> bool {
     states(text, "apiVersion", "argoproj.io/") && states(text, "kind", "Application")
 }
 
-/// Whether YAML, JSON or a template has the key, with a value that begins so.
+/// Whether YAML, JSON or a template contains `key` with a value that begins with `start`.
 fn states(text: &str, key: &str, start: &str) -> bool {
     let mut values = text.split(key).skip(1).filter_map(|rest| rest.trim_start_matches(['"', ' ']).strip_prefix(':'));
     values.any(|value| value.trim_start_matches([' ', '"', '\'']).starts_with(start))

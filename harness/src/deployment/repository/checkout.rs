@@ -1,4 +1,4 @@
-//! The repository on disk: where its top is, its remotes, and its files. Git is not started.
+//! The repository on disk: its root directory, remotes and files. This module never runs git.
 
 use gauntlet_confinement::grants::is_readable;
 use gauntlet_core::Error;
@@ -8,7 +8,7 @@ use gauntlet_gitops::identity::Identity;
 use gauntlet_gitops::{Checkout, Objects, declaration};
 use std::path::{Path, PathBuf};
 
-/// How far above the input the top is looked for, if nothing marks it.
+/// How many directories above the input are searched for the repository's root if there is no `.git`.
 const LEVELS: usize = 4;
 
 pub struct Directory {
@@ -17,8 +17,8 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// The directory at or above `input` that has most of the paths which these manifests declare.
-    /// Among equals it is the one with `.git`, or else the nearest.
+    /// Finds the repository's root: the directory at or above `input` that contains most of the paths which these
+    /// manifests declare. A tie goes to the directory with `.git`, or else to the nearest.
     pub fn around(input: &Path, manifests: &[Manifest], here: &Path) -> Self {
         let mut objects = Objects::default();
         objects.add(manifests);
@@ -35,9 +35,10 @@ impl Directory {
         self.top.join(".git").exists()
     }
 
-    /// What its remotes say. Without a readable configuration it has none.
+    /// Identifies the repository by its git remotes. It has none if the git configuration is unreadable.
     pub fn identity(&self) -> Identity {
-        // This is the only reader of `.git`, which is the caller's: no commit can have a path of that name.
+        // This is the only place that reads `.git`. Its content can be trusted, since no commit can contain a path of
+        // that name.
         let text = |file: &Path| std::fs::read_to_string(file).unwrap_or_default();
         // In a linked work tree and in a submodule, `.git` is a file that names the directory.
         let own = self.top.join(text(&self.top.join(".git")).trim().strip_prefix("gitdir: ").unwrap_or(".git"));
@@ -50,7 +51,7 @@ impl Directory {
     /// The absolute path, with links resolved.
     ///
     /// # Errors
-    /// It does not exist, or is outside.
+    /// The path does not exist, or is outside of the repository.
     pub fn resolved(&self, path: &Path) -> Result<PathBuf, Error> {
         let found = gauntlet_confinement::resolve(&self.top.join(path))?;
         if found.starts_with(&self.top) { Ok(found) } else { Err(outside(path.display())) }
@@ -77,7 +78,8 @@ impl Checkout for Directory {
     }
 }
 
-/// The files of a directory and of the subdirectories that are entered, sorted. Links to directories are not followed.
+/// The files of a directory and of the subdirectories that `is_entered` accepts, sorted. Symlinks to directories are
+/// not followed.
 pub fn files_below(directory: &Path, is_entered: fn(&Path) -> bool) -> Result<Vec<PathBuf>, Error> {
     let mut files = Vec::new();
     let mut open = vec![directory.to_owned()];
@@ -94,8 +96,8 @@ pub fn files_below(directory: &Path, is_entered: fn(&Path) -> bool) -> Result<Ve
     Ok(files)
 }
 
-/// The directories up to the one with `.git`, or else up to the working directory. Without `.git`, a directory above
-/// the start is none if it has unrelated things, as a home directory has.
+/// The possible roots of the repository: `start` and its ancestors up to the one with `.git`, or else up to the working
+/// directory. Without `.git`, general directories such as the home directory are excluded.
 fn possible_tops<'a>(start: &'a Path, here: &Path) -> Vec<&'a Path> {
     if let Some(level) = start.ancestors().position(|ancestor| ancestor.join(".git").exists()) {
         return start.ancestors().take(level + 1).collect();

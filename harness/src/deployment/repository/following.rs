@@ -1,4 +1,4 @@
-//! Follows declarations to what they deploy, and the declarations in that, until none is left.
+//! Follows Flux and Argo CD declarations recursively to the applications that they deploy.
 
 use super::checkout::Directory;
 use super::rendering::Rendering;
@@ -11,19 +11,19 @@ use gauntlet_gitops::identity::Identity;
 use gauntlet_gitops::{Context, Objects, Reference, Resolution, Source, declaration, is_source};
 use std::collections::BTreeSet;
 
-/// How many applications are followed, and how deep. Templates can declare new ones without end.
+/// Limits on the number and nesting depth of applications, since templates can declare new ones endlessly.
 const APPLICATIONS: usize = 2000;
 const DEPTH: usize = 32;
 
-/// How often a directory may be among the applications that lead to it. A chart of Applications may serve several
-/// levels.
+/// How often one directory may occur in a chain of applications that declare each other. A chart of Applications may be
+/// used at several levels.
 const REPEATS: usize = 3;
 
 pub struct Follower<'a> {
     rendering: Rendering<'a>,
     identity: Identity,
     sources: Vec<Manifest>,
-    /// Clusters share most of their sources.
+    /// A cache of rendered sources, since clusters share most of them.
     rendered: Vec<(Source, Result<Content, NotRead>)>,
 }
 
@@ -31,7 +31,7 @@ pub struct Follower<'a> {
 struct Pending {
     declaration: Manifest,
     parent: usize,
-    /// Whether it deploys the file that it is in.
+    /// Whether the declaration deploys the file that contains it.
     manages_itself: bool,
 }
 
@@ -43,7 +43,8 @@ struct Controller {
 }
 
 impl Controller {
-    /// Lets a declaration wait as long as another one may bring what it refers to.
+    /// Takes the next declaration to follow. A declaration that refers to a missing object is postponed, since another
+    /// declaration may supply that object.
     fn next(&mut self) -> Option<Pending> {
         let rank = |pending: &Pending| {
             let waits =
@@ -58,7 +59,7 @@ impl Controller {
 }
 
 impl<'a> Follower<'a> {
-    /// `written` are the objects of the controllers in all files of the repository.
+    /// `written` are the Flux and Argo CD objects from all files of the repository.
     pub fn new(checkout: &'a Directory, written: &[Manifest], options: &'a Options<'a>) -> Self {
         let sources: Vec<Manifest> = written.iter().filter(|manifest| is_source(manifest)).cloned().collect();
         let mut objects = Objects::new(sources.clone());
@@ -68,7 +69,7 @@ impl<'a> Follower<'a> {
         Self { rendering: Rendering { checkout, options }, identity, sources, rendered: vec![] }
     }
 
-    /// The roots, and then all that they deploy. A base is followed through its overlays only.
+    /// Returns the roots, followed by all applications that they deploy. A base is followed only through its overlays.
     pub async fn follow(&mut self, mut nodes: Vec<Node>) -> Vec<Node> {
         let roots = nodes.len();
         let places: BTreeSet<Place> = nodes.iter().map(|root| root.place.clone()).collect();
@@ -99,7 +100,8 @@ impl<'a> Follower<'a> {
         Context { checkout: self.rendering.checkout, identity: &self.identity, objects }
     }
 
-    /// Shows the objects of an application to the controller. A declaration that returns is not followed again.
+    /// Registers an application's objects with the controller. A declaration that was seen before is not followed
+    /// again.
     fn register(&mut self, nodes: &[Node], parent: usize, controller: &mut Controller) {
         let Rendering { checkout, options } = self.rendering;
         let manifests = nodes[parent].manifests();
@@ -117,7 +119,7 @@ impl<'a> Follower<'a> {
         }
     }
 
-    /// `written` is `own`, or the ApplicationSet that has generated it.
+    /// Reads the application that `own` declares. `written` is `own` itself, or the ApplicationSet that generated it.
     async fn read(
         &mut self,
         own: &Manifest,
@@ -162,7 +164,7 @@ impl<'a> Follower<'a> {
         node
     }
 
-    /// Renders the sources. Those that cannot be had go to `unread`, unless no other one is left.
+    /// Renders the sources. Unavailable sources are added to `unread`, but it is an error if all are unavailable.
     async fn parts(&mut self, sources: &[Source], unread: &mut Vec<NotRead>) -> Result<Vec<Content>, NotRead> {
         let mut parts = Vec::new();
         for source in sources {
@@ -204,7 +206,7 @@ impl<'a> Follower<'a> {
     }
 }
 
-/// Gives the last application a child for each source that it lacks.
+/// Adds a child to the last application for each of its sources that was not read.
 fn add_unread_sources(nodes: &mut Vec<Node>) {
     let parent = nodes.len() - 1;
     let Some(own) = nodes[parent].application.declaration.clone() else { return };
@@ -226,7 +228,7 @@ fn declared(own: &Manifest, nodes: &[Node], parent: usize, content: Result<Conte
     node
 }
 
-/// Whether `later` is the same object once more. It may have been given a namespace, or have been patched.
+/// Whether `later` is the same object as `earlier`, possibly patched or with a namespace added.
 pub fn is_repeated(earlier: &Manifest, later: &Manifest) -> bool {
     earlier.name() == later.name()
         && earlier.kind() == later.kind()

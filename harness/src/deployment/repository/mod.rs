@@ -33,19 +33,19 @@ use std::path::{Path, PathBuf};
 pub struct Options<'a> {
     /// The directory that the files of manifests are relative to.
     pub here: &'a Path,
-    /// Only its API versions are used.
+    /// Chart settings, of which only the API versions are used.
     pub settings: &'a Settings,
-    /// For objects that have none otherwise.
+    /// The namespace for objects that get none from elsewhere.
     pub namespace: Option<&'a str>,
-    /// For overlays. What a controller renders may read any file of the repository.
+    /// The load restrictor for overlays. Sources that Flux or Argo CD render may read any file of the repository.
     pub restrictor: LoadRestrictor,
     pub no_install: bool,
-    /// Whether a directory that could be deployed as it is gets searched for more.
+    /// Whether to search for more applications inside a directory that is itself deployable.
     pub is_exhaustive: bool,
 }
 
 pub struct Repository {
-    /// Each comes after its parent and its dependencies.
+    /// The applications, each after its parent and its dependencies.
     pub applications: Vec<Application>,
 }
 
@@ -56,28 +56,29 @@ pub struct Application {
     pub tool: Tool,
     /// The object of Flux or Argo CD; `None` for an overlay.
     pub declaration: Option<Manifest>,
-    /// The absolute path that it is rendered from, if that is local.
+    /// The absolute path that the application is rendered from, if its source is local.
     pub path: Option<PathBuf>,
-    /// The same for siblings, which are deployed together. It is only a name, and may be empty.
+    /// A label that all applications of one cluster (siblings) share. It is only a name, and may be empty.
     pub cluster: String,
-    /// Applications with another `cluster` that may be deployed beside it.
+    /// Applications with a different `cluster` that may also be deployed to this application's cluster.
     pub suppliers: Vec<String>,
-    /// The application that has its declaration.
+    /// The application that contains this application's declaration.
     pub parent: Option<String>,
-    /// Those of `dependsOn` and of earlier waves, with what they declare. There are no circles.
+    /// The applications in `dependsOn` and in earlier sync waves, with the applications that those declare. There are
+    /// no cycles.
     pub depends_on: Vec<String>,
-    /// The namespace that it fills, which is known even if it was not read.
+    /// The application's target namespace, which is known even if its manifests were not read.
     pub namespace: Option<String>,
     /// The applications that have this one as a base.
     pub overlays: Vec<String>,
     pub content: Result<Content, NotRead>,
     pub unknowns: Vec<Unknown>,
-    /// What was assumed. It affects no result.
+    /// Notes on assumptions made while reading the application. They affect no result.
     pub remarks: Vec<String>,
 }
 
 impl Application {
-    /// One that no object declares, without relations to others.
+    /// An application that no Flux or Argo CD object declares, and that has no relations to others.
     pub fn from_overlay(name: String, path: Option<PathBuf>, content: Result<Content, NotRead>) -> Self {
         Self {
             name,
@@ -99,9 +100,9 @@ impl Application {
 
 #[derive(Clone)]
 pub struct Content {
-    /// With declarations, hooks, and every definition of an object that has several.
+    /// All manifests, including declarations, hooks and repeated definitions of one object.
     pub manifests: Vec<Manifest>,
-    /// It has a chart if Helm installs the application.
+    /// How the manifests were rendered. Includes the chart if Helm installs the application.
     pub by: Renderer,
 }
 
@@ -109,14 +110,14 @@ pub struct Content {
 #[derive(Clone)]
 struct Node {
     application: Application,
-    /// The index of its parent, which is lower than its own.
+    /// The index of the parent node, which is lower than this node's index.
     parent: Option<usize>,
     place: Place,
-    /// The files and directories that it is rendered from, with links resolved.
+    /// The files and directories that the application is rendered from, with symlinks resolved.
     reads: BTreeSet<PathBuf>,
-    /// The Namespace that its controller creates unless it exists.
+    /// The Namespace that Flux or Argo CD creates for the application if it does not exist.
     created: Option<Manifest>,
-    /// Why some of its sources are not among its manifests.
+    /// Why some of the application's sources could not be read.
     unread_sources: Vec<NotRead>,
 }
 
@@ -124,7 +125,7 @@ struct Node {
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Place {
     role: Role,
-    /// Empty if it may be in any.
+    /// The environment's name; empty if the application may be in any environment.
     environment: String,
     destination: Option<String>,
 }
@@ -135,7 +136,7 @@ enum Role {
     Deployed,
     /// An example, or something that the repository's controller does not deploy.
     Undeclared,
-    /// A part of other overlays.
+    /// A kustomize base of other overlays.
     Base,
 }
 

@@ -3,10 +3,11 @@
 use super::{Node, Place, Role, Tool};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// What is put before and after a name.
+/// Returns the prefix and the suffix to add to a node's name.
 type Affixes = fn(&Node) -> [String; 2];
 
-/// An overlay keeps its path. Equal names of others get what tells them apart: cluster, kind, namespace, a number.
+/// Assigns unique names. An overlay is named by its path. Other applications with equal names get whatever
+/// distinguishes them: the cluster, the kind, the namespace or a number.
 pub fn assign(nodes: &mut [Node]) {
     let by_cluster: Affixes = |node| [cluster(&node.place), String::new()];
     let by_kind: Affixes =

@@ -7,7 +7,7 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_gitops::order::Order;
 use gauntlet_gitops::{Reference, declaration};
 
-/// `is_whole` is whether the nodes are from the top of the repository.
+/// Builds the repository from its nodes. `is_whole` says whether the search began at the repository's root.
 pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Repository {
     names::assign(&mut nodes);
     let kept: Vec<usize> = (0..nodes.len()).filter(|index| keep_own_objects(&mut nodes, *index)).collect();
@@ -37,7 +37,8 @@ pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Repository {
     Repository { applications: sorted.into_iter().map(application).collect() }
 }
 
-/// Takes from a root the objects that an application of its cluster deploys too. Returns false if none is left.
+/// Removes from a root node the objects that a declared application of the same cluster also deploys. Returns false if
+/// the root has no objects left.
 fn keep_own_objects(nodes: &mut [Node], index: usize) -> bool {
     let root = &nodes[index];
     if root.parent.is_some() {
@@ -76,7 +77,7 @@ fn add_dependencies(nodes: &mut [Node], is_whole: bool) -> Order {
     let stated: Vec<_> = (0..nodes.len()).map(|index| awaited(nodes, index, &mut order, is_whole)).collect();
     for (index, mut needed) in stated.into_iter().enumerate() {
         needed.extend((0..nodes.len()).filter(|other| is_in_earlier_wave(&nodes[*other], &nodes[index])));
-        // Waiting for its own parent does not make it wait for all siblings.
+        // An application that depends on its own parent does not thereby depend on the parent's other children.
         let with_parts: Vec<usize> =
             needed.iter().copied().filter(|at| lineage(nodes, index).all(|own| own != *at)).collect();
         let is_needed =
@@ -87,7 +88,8 @@ fn add_dependencies(nodes: &mut [Node], is_whole: bool) -> Order {
     order
 }
 
-/// The applications in `dependsOn`. Flux waits for ever for one that does not exist, or that waits for this one.
+/// The applications that a node names in `dependsOn`. Flux waits forever if one of them does not exist, or depends on
+/// this node in turn.
 fn awaited(nodes: &mut [Node], index: usize, order: &mut Order, is_whole: bool) -> Vec<usize> {
     let mut found = Vec::new();
     let references = nodes[index].application.declaration.as_ref().map(declaration::dependencies);
@@ -111,7 +113,7 @@ fn awaited(nodes: &mut [Node], index: usize, order: &mut Order, is_whole: bool) 
     found
 }
 
-/// The application of a declaration that is in the same cluster as that of `index`.
+/// Finds the application that `reference` names, in the same cluster as the node at `index`.
 fn find(nodes: &[Node], index: usize, reference: &Reference) -> Option<usize> {
     let home = |index: usize| &nodes[nodes[index].parent.unwrap_or(index)].place;
     let is_referenced = |at: &usize| {

@@ -20,7 +20,7 @@ use gauntlet_gitops::{Chart, Checkout, Location, Source};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
-/// Parts of Helm's errors by which a chart asks for values.
+/// Phrases in Helm's errors which mean that a chart requires values.
 const ASKS_FOR_VALUES: [&str; 2] = ["execution error at", "specifications of the schema"];
 
 #[derive(Clone, Copy)]
@@ -97,7 +97,8 @@ impl Rendering<'_> {
         }
     }
 
-    /// The manifests among these files. Argo CD also gives a directory to a plugin that no Application names.
+    /// Reads the manifests among these files. Argo CD may also pass a directory to a plugin that the Application does
+    /// not name.
     fn directory(self, directory: &Path, files: &[PathBuf]) -> Result<Content, NotRead> {
         let is_other = |file: &PathBuf| self.checkout.text(file).is_ok_and(|text| !looks_like_manifests(&text));
         let files: Vec<&PathBuf> = files.iter().filter(|file| !is_other(file)).collect();
@@ -120,7 +121,7 @@ impl Rendering<'_> {
         Ok(Content { manifests, by: Renderer::File(self.shown(directory).into()) })
     }
 
-    /// Renders a copy of the directory, whose kustomization has this content.
+    /// Renders a copy of the directory, with `content` as its kustomization.
     async fn kustomization(self, directory: &Path, content: &Value) -> Result<Content, NotRead> {
         let mirror = Mirror::new(&References::from_content(directory, content))?;
         let copy = mirror.path(directory);
@@ -139,7 +140,7 @@ impl Rendering<'_> {
         Ok(Content { manifests: objects.into_iter().map(manifest).collect(), by })
     }
 
-    /// The manifests of a remote chart have no file.
+    /// Renders a chart. The manifests of a remote chart have no source file.
     async fn chart(self, location: &Location, own: &Chart) -> Result<Content, NotRead> {
         host::ensure_helm(self.options.no_install).await.map_err(NotRead::Unavailable)?;
         if !own.post_renderers.is_empty() {
@@ -208,10 +209,10 @@ fn not_read(why: NotRendered) -> NotRead {
     }
 }
 
-/// Makes an error name the originals of the files in a mirror.
+/// Rewrites an error so that it names the original files instead of their copies in `mirror`.
 fn without_prefix(mut why: NotRead, mirror: &Path) -> NotRead {
     let (NotRead::Unavailable(error) | NotRead::OtherTool(error) | NotRead::Invalid(error)) = &mut why;
-    // A command on the mirror cannot be repeated.
+    // The user cannot repeat a command that ran on the temporary copy.
     error.hints.retain(|hint| !hint.starts_with("see it for yourself"));
     for text in error.hints.iter_mut().chain([&mut error.message]) {
         *text = text.replace(&*mirror.to_string_lossy(), "");

@@ -1,5 +1,5 @@
-//! Chooses the candidates from which a repository is followed. What an application deploys is read only as that
-//! application, with its patches, values and variables.
+//! Chooses the candidates from which to start following a repository's declarations. A directory that an application
+//! deploys is read only through that application, with its patches, values and variables.
 
 use super::candidates::{self, Candidate, Candidates, Form};
 use super::checkout::Directory;
@@ -13,10 +13,10 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_gitops::{Objects, declaration, environments};
 use std::path::{Path, PathBuf};
 
-/// Directories whose content is applied when a controller is set up, without a declaration.
+/// Directories that are applied directly when Flux or Argo CD is bootstrapped, so no declaration names them.
 const APPLIED_FIRST: [&str; 3] = ["bootstrap", "cluster", "clusters"];
 
-/// Directories whose content supplies nothing to a real deployment.
+/// Directories with examples and tests, which supply nothing to a real deployment.
 const EXAMPLES: [&str; 8] = ["docs", "example", "examples", "samples", "test", "tests", "fixtures", "e2e"];
 
 /// The applications below a directory.
@@ -50,7 +50,7 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
         rendering: Rendering { checkout: widest, options },
         follower: Follower::new(&checkout, &written, options),
     };
-    // Those that no declaration seems to deploy come first, which spares rendering most of the others.
+    // Start with the candidates that no declaration seems to deploy, so that most others need not be rendered.
     let mentions = declaration::mentions(&written, &Objects::default());
     let deployers =
         |own: &Path| mentions.iter().filter(|mention| own.starts_with(checkout.top.join(&mention.path))).count();
@@ -63,14 +63,14 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
 
 struct Search<'a> {
     input: &'a Path,
-    /// The directory below which names of directories say something about environments.
+    /// Only the directory names below this one are used to recognize environments.
     top: &'a Path,
     rendering: Rendering<'a>,
     follower: Follower<'a>,
 }
 
 impl Search<'_> {
-    /// Those of the candidates that no other one leads to.
+    /// The candidates that no other candidate deploys, as nodes.
     async fn entrances(&mut self, declaring: &[&Candidate]) -> Vec<Node> {
         let mut trees: Vec<(Candidate, Vec<Node>)> = Vec::new();
         for candidate in declaring {
@@ -84,7 +84,7 @@ impl Search<'_> {
         trees.into_iter().filter_map(|(_, tree)| tree.into_iter().next()).collect()
     }
 
-    /// The candidates that are no part of what is deployed.
+    /// The candidates that no `deployed` application includes, as nodes.
     async fn remaining(&self, candidates: &[&Candidate], deployed: &[Node]) -> Vec<Node> {
         let declared: Vec<&Node> = deployed.iter().filter(|node| node.parent.is_some()).collect();
         let directories: Vec<&PathBuf> = declared.iter().filter_map(|node| node.application.path.as_ref()).collect();
@@ -107,7 +107,7 @@ impl Search<'_> {
             } else if declared.is_empty() && is_below(&own.path, self.input, &EXAMPLES) {
                 node.place.role = Role::Undeclared;
             }
-            // The overlays of a base show whether it renders with what they add.
+            // A base may fail to render alone. What counts is whether its overlays render.
             let has_failed = node.application.content.is_err() && node.place.role != Role::Base;
             nodes.extend((has_failed || !node.manifests().is_empty()).then_some(node));
         }
@@ -143,7 +143,7 @@ fn is_below(path: &Path, top: &Path, names: &[&str]) -> bool {
     relative(path, top).split('/').any(|name| names.contains(&name))
 }
 
-/// What is left of a candidate without that which these applications read.
+/// The part of a candidate that none of these applications reads.
 fn not_read_by(candidate: &Candidate, nodes: &[Node]) -> Option<Candidate> {
     let is_read = |path: &Path| {
         let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());

@@ -1,4 +1,4 @@
-//! Repositories of plain manifests and Argo CD's objects, which take no renderer.
+//! Tests on repositories of plain manifests and Argo CD objects, which need no renderer.
 
 use super::*;
 use gauntlet_confinement::grants::allow_repository;
@@ -17,7 +17,7 @@ spec: {{source: {{repoURL: 'https://example.com/shop', path: {path}}}, destinati
     )
 }
 
-/// What is found in the directory `shop`, which has these files and a link `link` to the directory above it.
+/// Discovers the applications in a directory `shop` that has these files and a symlink `link` to its parent.
 async fn discovered(files: &[(&str, &str)]) -> Vec<Application> {
     let place = tempfile::tempdir().unwrap();
     let here = &place.path().canonicalize().unwrap().join("shop");

@@ -1,4 +1,4 @@
-//! The applications that a command line means, and their list for one that does not say.
+//! Finds the applications that the command line selects, and lists all of them if the choice is ambiguous.
 
 use super::{lineage, manifests_of, position};
 use crate::deployment::repository::Application;
@@ -9,7 +9,7 @@ use gauntlet_core::{Error, suggest};
 /// The application of that name, or else the only one whose name ends with it, as `overlays/live` does with `live`.
 ///
 /// # Errors
-/// Several end with it.
+/// Several applications have names that end with `name`.
 pub fn named(all: &[Application], name: &str) -> Result<Option<usize>, Error> {
     let ending = format!("/{name}");
     let alike: Vec<&str> =
@@ -35,7 +35,7 @@ pub fn unknown<'a>(all: impl IntoIterator<Item = &'a Application>, name: &str) -
 /// The only application of the repository at `path` that may run pods, apart from bases.
 ///
 /// # Errors
-/// There are several, or none; it lists all.
+/// There are several such applications, or none. The error lists all applications.
 pub fn obvious(all: &[Application], path: &str) -> Result<usize, Error> {
     let may_run = |application: &Application| {
         application.overlays.is_empty() && (application.content.is_err() || workloads(application) > 0)

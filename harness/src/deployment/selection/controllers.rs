@@ -1,5 +1,6 @@
-//! What is left to Flux and Argo CD themselves. A run deploys what it has read, and no controller gets to see the
-//! objects that declare it. Only a controller that the input installs syncs the rest.
+//! Decides what is left for Flux and Argo CD to deploy. Gauntlet deploys the applications that it has read, and hides
+//! their declarations from the controllers. The remaining applications are synced only if the input installs a
+//! controller.
 
 use super::{Selection, Unread, is_same};
 use gauntlet_cluster::apply::name_of;
@@ -32,7 +33,8 @@ fn stays_here(declaration: &Manifest) -> bool {
 }
 
 impl Selection {
-    /// Takes out the objects of Flux and Argo CD, but for those that an installed controller needs for what is unread.
+    /// Removes the Flux and Argo CD objects, except those that an installed controller needs in order to sync the
+    /// applications that Gauntlet could not read.
     pub fn leave_to_controllers(&mut self) {
         let all = Vec::from_iter(self.units.iter().flat_map(|unit| &unit.manifests).cloned());
         let unserved = absent::resources(&Manifests::new(&all));

@@ -1,9 +1,11 @@
-//! Which applications of a repository a run deploys, with what they need, and in which order. Pure.
+//! Decides which applications of a repository a run deploys, including their dependencies, and in which order. Does no
+//! I/O.
 //!
-//! - [`choice`]: those that the command line means
-//! - `needs`: the siblings that supply what they refer to; `surroundings`: single objects of others that affect them
-//! - `order`: which of them waits for which
-//! - [`controllers`]: what is left to Flux and Argo CD themselves
+//! - [`choice`]: the applications that the command line selects
+//! - `needs`: the sibling applications that supply objects which the selected ones refer to
+//! - `surroundings`: single objects of other applications that affect the selected ones
+//! - `order`: which application waits for which
+//! - [`controllers`]: what is left for Flux and Argo CD to deploy
 
 pub mod choice;
 pub mod controllers;
@@ -38,12 +40,12 @@ findings! {
 /// Manifests that are deployed as a whole: an application, or an input that has none.
 pub struct Unit {
     pub manifests: Vec<Manifest>,
-    /// `None` if it has nothing of its own to deploy.
+    /// How the manifests were rendered; `None` if the unit has nothing of its own to deploy.
     pub by: Option<Renderer>,
     pub rules: Rules,
-    /// The object of Flux or Argo CD that declares it.
+    /// The Flux or Argo CD object that declares the unit.
     pub declaration: Option<Manifest>,
-    /// The indices of the earlier units that are up before it begins.
+    /// The indices of the earlier units that must be ready before this unit is deployed.
     pub after: Vec<usize>,
 }
 
@@ -61,10 +63,10 @@ pub struct Selection {
 }
 
 impl Selection {
-    /// The applications with the indices `named`, those that they declare, and all that these need.
+    /// Selects the applications at the indices `named`, the applications that they declare, and all their dependencies.
     ///
     /// # Errors
-    /// They cannot be on one cluster.
+    /// The applications cannot share one cluster.
     pub fn new(all: &[Application], named: &[usize]) -> Result<Self, Error> {
         let mut selection = Self::default();
         let suppliers = needs::suppliers(all);
@@ -131,7 +133,8 @@ pub fn rules(application: &Application) -> Rules {
     }
 }
 
-/// Why applications are deployed, and their remarks. Those with the same text share a line.
+/// Notes on why each application is deployed, and the applications' remarks. Applications with the same text share a
+/// line.
 fn notes(all: &[Application], reasons: &Reasons) -> Vec<Finding> {
     let mut notes: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (at, reason) in reasons {
@@ -143,7 +146,7 @@ fn notes(all: &[Application], reasons: &Reasons) -> Vec<Finding> {
     notes.into_iter().map(|(text, applications)| ApplicationNote { applications, text }.into()).collect()
 }
 
-/// Applications by their index, each with the reason if only another one needs it.
+/// The selected applications by index. One that is deployed only as a dependency has the reason as its value.
 type Reasons = BTreeMap<usize, Option<String>>;
 
 fn closure(all: &[Application], named: &[usize], suppliers: &[Vec<Supplier>]) -> Reasons {
@@ -176,7 +179,7 @@ fn lineage(all: &[Application], at: usize) -> impl Iterator<Item = usize> {
     std::iter::successors(Some(at), |at| position(all, all[*at].parent.as_ref()?)).take(all.len())
 }
 
-/// What an application and those that declare it depend on.
+/// The dependencies of an application and of its ancestors.
 fn dependencies(all: &[Application], at: usize) -> BTreeSet<usize> {
     lineage(all, at).flat_map(|ancestor| &all[ancestor].depends_on).filter_map(|name| position(all, name)).collect()
 }
@@ -199,7 +202,7 @@ fn conflict(one: &Application, other: &Application) -> Option<String> {
     Some(format!("{} selects the pods of both {first} and {second}", name_of(&service.object)))
 }
 
-/// A Service that would send its requests to the pods of both.
+/// A Service that would select pods from both sets of manifests.
 pub fn shared_service<'a>(one: &'a [Manifest], other: &'a [Manifest]) -> Option<&'a Manifest> {
     let selects = |service: &Manifest, among: &[Manifest]| {
         let mut beside =
@@ -211,7 +214,8 @@ pub fn shared_service<'a>(one: &'a [Manifest], other: &'a [Manifest]) -> Option<
         .find(|manifest| manifest.kind() == "Service" && selects(manifest, one) && selects(manifest, other))
 }
 
-/// An object that two applications would take from each other. Helm refuses even an equal one of another release.
+/// An object that two applications would overwrite for each other. Helm refuses an object of another release even if
+/// the definitions are equal.
 fn shared_object<'a>(one: &'a Application, other: &Application) -> Option<&'a Manifest> {
     let are_releases = is_release(one) && is_release(other);
     let may_be_shared = |manifest: &Manifest| {

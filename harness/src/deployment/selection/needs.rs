@@ -1,4 +1,4 @@
-//! The siblings that supply what an application refers to and lacks.
+//! Finds the sibling applications that supply the objects which an application refers to but does not contain.
 
 use super::{manifests_of, position};
 use crate::deployment::repository::Application;
@@ -10,11 +10,11 @@ use gauntlet_core::manifests::{Manifest, Manifests, custom, is_of_kubernetes, li
 use serde_json::Value;
 use std::collections::BTreeSet;
 
-/// These stand in the place of a kind, for what a custom resource needs.
+/// Pseudo-kinds for references to what a custom resource needs, such as its CRD.
 const DEFINITION: &str = "the definition of";
 const OPERATOR: &str = "the operator of";
 
-/// What every cluster has.
+/// Objects that exist in every cluster.
 const BUILT_IN: [(&str, &str); 4] = [
     ("ConfigMap", "kube-root-ca.crt"),
     ("ServiceAccount", "default"),
@@ -26,18 +26,18 @@ const BUILT_IN: [(&str, &str); 4] = [
 pub struct Supplier {
     /// The index of the application.
     pub at: usize,
-    /// What it supplies, such as `ConfigMap settings`.
+    /// The object that the application supplies, such as `ConfigMap settings`.
     pub of: String,
-    /// Otherwise a run can do without it, and it only comes first if it is deployed anyway.
+    /// Whether the supplier must be deployed. An optional supplier only affects the order, if it is deployed anyway.
     pub is_required: bool,
-    /// Whether the API refuses objects until it is there.
+    /// Whether the supplier defines a kind, so that the API server refuses objects of that kind until it is deployed.
     pub defines_kind: bool,
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Reference {
     kind: String,
-    /// Empty for what has none.
+    /// Empty for a cluster-scoped object.
     namespace: String,
     name: String,
 }
@@ -52,7 +52,8 @@ impl Reference {
         Self::new(manifest.kind(), manifest.namespace(), manifest.name())
     }
 
-    /// Charts and operators name objects after their release or resource.
+    /// Whether the referenced name derives from `other`, as charts and operators name objects after their release or
+    /// custom resource.
     fn is_named_after(&self, other: &Manifest) -> bool {
         format!("-{}-", self.name).contains(&format!("-{}-", other.name()))
     }
@@ -87,7 +88,8 @@ pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
     suppliers
 }
 
-/// The sibling that may supply an object which is in no manifest: by an operator, or by what was not read.
+/// The sibling that probably supplies an object which is in no manifest, through an operator or through manifests that
+/// were not read.
 fn likely(all: &[Application], siblings: &[usize], wanted: &Reference) -> Option<usize> {
     let first = |is_wanted: &dyn Fn(&Application) -> bool| siblings.iter().copied().find(|at| is_wanted(&all[*at]));
     let is_unread = |application: &Application| {
@@ -105,7 +107,7 @@ fn likely(all: &[Application], siblings: &[usize], wanted: &Reference) -> Option
                     && application.declaration.iter().any(|declaration| wanted.is_named_after(declaration))
             })
         })
-        // Other Secrets are generated.
+        // Do not attribute a Secret to an arbitrary unread sibling: Gauntlet generates missing Secrets.
         .or_else(|| first(&is_unread).filter(|_| wanted.kind != "Secret"))
 }
 
@@ -170,7 +172,8 @@ fn references(own: &Manifests<'_>, whole: &Manifests<'_>, calls: &Graph) -> BTre
     found
 }
 
-/// What pods mount, their account with its bindings, and whom they call.
+/// The references of a workload's pods: the objects that they mount, their ServiceAccount with its bindings, and the
+/// Services that they call.
 fn of_pods(workload: &Workload<'_>, whole: &Manifests<'_>, calls: &Graph) -> Vec<Reference> {
     let namespace = workload.namespace;
     let account = service_account(workload.spec());

@@ -1,5 +1,5 @@
-//! Which application waits for which. The declared order always holds, also if it is wrong. Beyond it, controllers try
-//! again until the suppliers of an application are there, so those come first.
+//! Orders the applications. The declared order is always kept, even if it is wrong. Apart from that, suppliers come
+//! before the applications that need them, since Flux and Argo CD would retry until the suppliers exist.
 
 use super::needs::Supplier;
 use super::{dependencies, lineage, manifests_of};
@@ -10,7 +10,8 @@ use std::collections::BTreeSet;
 /// Pairs of an application and one for which it waits.
 type Edges = BTreeSet<(usize, usize)>;
 
-/// The `chosen` in their order, each with the positions in that order of those for which it waits.
+/// Sorts the `chosen` applications. Each comes with the positions, in the sorted list, of the applications that it
+/// waits for.
 pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>]) -> Vec<(usize, Vec<usize>)> {
     let declared = chosen.iter().flat_map(|at| dependencies(all, *at).into_iter().map(|dependency| (*at, dependency)));
     let of_waves = chosen.iter().filter_map(|at| by_waves(all, *at));
@@ -25,7 +26,7 @@ pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>
     for mut weaker in [declared.collect(), supplied(true), of_waves.collect(), supplied(false)] {
         weaker.retain(|(from, to)| chosen.contains(from) && chosen.contains(to));
         let both = &edges | &weaker;
-        // Those that need each other begin together.
+        // Skip edges that would form a cycle: applications that need each other start together.
         edges.extend(weaker.into_iter().filter(|(from, to)| !reached(&both, *to).contains(from)));
     }
     let mut order = chosen.to_vec();
@@ -34,7 +35,8 @@ pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>
     order.iter().map(|at| (*at, after(*at))).collect()
 }
 
-/// The edge between an Application and the one that declares it, if all other objects of that come earlier, or later.
+/// The edge between an Argo CD Application and its parent, if the parent's other objects are all in earlier sync waves
+/// or all in later ones.
 fn by_waves(all: &[Application], child: usize) -> Option<(usize, usize)> {
     let parent = lineage(all, child).nth(1).filter(|_| all[child].tool == Tool::ArgoCd)?;
     let own = sync::steps(&all[child].declaration.as_ref()?.object).pop_first()?;
@@ -49,7 +51,7 @@ fn by_waves(all: &[Application], child: usize) -> Option<(usize, usize)> {
     }
 }
 
-/// An application and all for which it waits, directly or not.
+/// An application and all applications that it waits for, directly or indirectly.
 fn reached(edges: &Edges, from: usize) -> BTreeSet<usize> {
     let mut reached = BTreeSet::from([from]);
     let mut open = vec![from];

@@ -1,5 +1,5 @@
-//! Objects of siblings that are not deployed, and that affect the pods of those that are. A pod that its namespace
-//! refuses, or that a policy blocks, would pass without them.
+//! Finds the objects of undeployed siblings that affect the deployed pods. Without these objects, a test could pass
+//! although the real Namespace would refuse a pod, or a policy would block it.
 
 use super::manifests_of;
 use crate::deployment::repository::Application;

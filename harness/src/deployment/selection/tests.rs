@@ -1,4 +1,4 @@
-//! What is deployed for a name, and in which order.
+//! Tests which applications are deployed for a given name, and in which order.
 
 use super::*;
 use crate::deployment::repository::Content;
