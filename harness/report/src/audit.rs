@@ -28,7 +28,7 @@ pub enum Grade {
     Passed,
     /// The healthy deployment failed.
     FalseAlarm,
-    /// The scenario was skipped on the healthy deployment. A skipped mutant is unclear.
+    /// The scenario was skipped on the healthy deployment. A scenario that is skipped on a mutant is graded `Unclear`.
     Skipped,
     /// The run was inconclusive.
     Unclear,
@@ -168,13 +168,13 @@ pub fn junit(system: &str, all: &[Audited]) -> Result<String, String> {
     serialize([suite])
 }
 
-/// What a shard of an audit leaves for `gauntlet merge`.
+/// The results that a shard of an audit saves for `gauntlet merge`.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct AuditShard {
     pub system: String,
     pub shard: Shard,
     pub inputs: Inputs,
-    /// One for each that it has planned: those that it did not get to are unclear.
+    /// One result for each planned attempt. Attempts that never ran are graded `Unclear`.
     pub results: Vec<Audited>,
 }
 
@@ -184,12 +184,12 @@ struct Page<'a> {
     system: &'a str,
     word: &'static str,
     summary: String,
-    /// Each with the word for its colour.
+    /// Each result with the word that selects its colour.
     results: Vec<(&'static str, &'a Audited)>,
     style: &'static str,
 }
 
-/// A page with every result, those that were not expected first.
+/// Renders an HTML report with every result, unexpected results first.
 ///
 /// # Errors
 /// The template failed to render.

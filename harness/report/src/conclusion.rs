@@ -1,4 +1,4 @@
-//! The verdict of a whole run in one line, with all that it rests on and all that it leaves out.
+//! The one-line verdict of a run, with the counts of results and of untested parts.
 
 use crate::coverage;
 use crate::model::RunModel;

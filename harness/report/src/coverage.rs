@@ -32,7 +32,8 @@ pub fn gaps(run: &RunModel) -> Vec<String> {
     names.into_iter().map(|(kind, names)| gap(kind, &names.join(", "))).chain(reasons).collect()
 }
 
-/// A failure outweighs the subjects that its scenario could not test, which would otherwise not be shown.
+/// The checks to list as gaps: skipped checks and, in a failed scenario, the subjects that could not be tested. The
+/// failed verdict would otherwise hide those subjects.
 fn open_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
     let has_failed = checks.iter().any(CheckResult::is_failed);
     checks
@@ -40,7 +41,7 @@ fn open_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
         .filter(move |check| check.outcome == Outcome::Skipped || (has_failed && coverage::is_untested(&check.check)))
 }
 
-/// By name, which has the namespace where two are equal.
+/// The coverage of each workload, by name. A name includes the namespace if two workloads share it.
 fn workloads(run: &RunModel) -> BTreeMap<String, Coverage> {
     let all = coverage::merged(run.outcomes.iter().flat_map(|outcome| &outcome.observations.coverage));
     let name = |one: &Coverage| match all.iter().filter(|coverage| coverage.workload == one.workload).count() {
@@ -63,7 +64,7 @@ fn program(program: Program) -> &'static str {
     }
 }
 
-/// The kind of requests that shows most.
+/// Names the most thorough kind of request that a workload received.
 fn requests(sent: &BTreeSet<Requests>) -> &'static str {
     match sent.first() {
         Some(Requests::Records | Requests::Jobs | Requests::Writes) => "writes",
@@ -114,7 +115,7 @@ fn gap(gap: Gap, workloads: &str) -> String {
 
 fn untested(result: &CheckResult) -> String {
     match result.check.promise.as_str() {
-        // Its hints were printed when it was found.
+        // The hints of an inconclusive check were already printed during the run, so the first line is enough.
         _ if result.outcome == Outcome::Inconclusive => result.finding.message.lines().take(1).collect(),
         _ if coverage::is_untested(&result.check) => result.finding.to_string(),
         "" => format!("skipped: {}", result.finding),

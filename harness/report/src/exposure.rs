@@ -1,15 +1,16 @@
-//! Which kinds of fault, and which pairs of them, each workload has met in a search, and which not.
+//! Reports which kinds of fault, and which pairs of faults, a search has injected into each workload, and which it has
+//! not.
 
 use crate::model::RunModel;
 use gauntlet_core::search::{Exposure, Searched};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The pairs that one workload has met.
+/// A table of the fault pairs that were injected into one workload.
 pub struct Grid {
     pub workload: String,
-    /// As in [`lines`].
+    /// The workload's summary line, as in [`lines`].
     pub summary: String,
-    /// The kinds of the other fault.
+    /// The column headings: the kinds of the second fault of a pair.
     pub columns: Vec<String>,
     pub rows: Vec<GridRow>,
 }
@@ -18,11 +19,11 @@ pub struct Grid {
 pub struct GridRow {
     pub kind: String,
     pub count: usize,
-    /// How often it overlapped with each of the columns; `None` where no step has both.
+    /// How often this fault overlapped with the fault of each column; `None` if no step combines the two.
     pub pairs: Vec<Option<usize>>,
 }
 
-/// By workload, over all shards; empty unless the run is a search.
+/// The faults of each workload, summed over all shards. Empty unless the run is a search.
 fn summed(run: &RunModel) -> BTreeMap<&str, Exposure> {
     let mut all: BTreeMap<&str, Exposure> = BTreeMap::new();
     for (workload, exposure) in run.searches().flat_map(|searched| &searched.exposure) {
@@ -34,7 +35,7 @@ fn summed(run: &RunModel) -> BTreeMap<&str, Exposure> {
 /// The faults, rounds and findings of all shards in one sentence; `None` unless the run is a search.
 pub fn total(run: &RunModel) -> Option<String> {
     let sum = |count: fn(&Searched) -> usize| run.searches().map(count).sum();
-    // A merge keeps one of several equal findings.
+    // Count only findings with an outcome, since merging shards drops duplicate findings.
     let findings = run.searches().flat_map(|search| &search.findings).filter(|name| run.outcome(name).is_some());
     let total = Searched {
         rounds: sum(|exposure| exposure.rounds),
@@ -52,7 +53,7 @@ pub fn of_shards(run: &RunModel) -> Option<String> {
     total(run).filter(|_| run.searches().count() > 1).map(|total| format!("all shards: {total}"))
 }
 
-/// For each workload `db met hold (2), kill (1) and 3 of 40 pairs; not pause`.
+/// One line for each workload, such as `db met hold (2), kill (1) and 3 of 40 pairs; not pause`.
 pub fn lines(run: &RunModel) -> Vec<String> {
     summed(run).into_iter().map(|(workload, exposure)| format!("{workload} {}", summary(&exposure))).collect()
 }

@@ -10,18 +10,18 @@ use std::path::Path;
 
 /// A promise that failed in a scenario.
 pub struct FailedPromise<'a> {
-    /// The promise's text from the contract, if the run recorded it. `reference` is its source.
+    /// The promise's text from the contract, if the run recorded it. `reference` says where the text comes from.
     pub says: Option<&'a str>,
     pub reference: &'a str,
     pub lead: &'a CheckResult,
     /// The other failed results of the same promise.
     pub others: Vec<&'a CheckResult>,
-    /// Those of all of these results.
+    /// The explanations of all failed results of the promise.
     pub explanations: Vec<&'a Explanation>,
 }
 
-/// One entry per failed promise of a scenario. A result with a summary sentence leads; ties go to one with a known
-/// moment.
+/// One entry per failed promise of a scenario. Its lead result is one with a summary sentence, preferably one whose
+/// time of failure is known.
 pub fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<FailedPromise<'a>> {
     let seen = &outcome.observations;
     let mut results: Vec<&CheckResult> =
@@ -51,7 +51,7 @@ impl<'a> FailedPromise<'a> {
         self.explanations.iter().find_map(|explanation| explanation.lost.as_ref())
     }
 
-    /// The distinct causes of its results.
+    /// The distinct causes of the promise's failed results.
     pub fn causes(&self) -> Vec<&'a Cause> {
         distinct(self.explanations.iter().flat_map(|explanation| &explanation.causes))
     }
@@ -84,8 +84,8 @@ impl<'a> FailedPromise<'a> {
             .collect()
     }
 
-    /// For the terminal: an item for each result, and last the explanation with the promise's id.
-    /// Nothing of `said` is explained again.
+    /// The short form for the terminal: an item for each result, then the explanation with the promise's id. Lines that
+    /// are already in `said` are omitted.
     fn briefly(&self, directory: &Path, said: &[String]) -> Vec<String> {
         let results = std::iter::once(self.lead).chain(self.others.iter().copied());
         let mut items = distinct(results.map(item));
@@ -146,7 +146,7 @@ fn item(result: &CheckResult) -> String {
     }
 }
 
-/// Whether `said` has every number of a line, and every word except short ones such as `for`.
+/// Whether a line only repeats `said`, which then contains all its numbers and words, except short words such as `for`.
 fn is_repetition(line: &str, said: &str) -> bool {
     let words = |text: &str| -> Vec<String> {
         let words = text.split_whitespace().map(|word| word.trim_matches(|letter: char| !letter.is_alphanumeric()));
@@ -157,7 +157,7 @@ fn is_repetition(line: &str, said: &str) -> bool {
 }
 
 impl ScenarioOutcome {
-    /// The [reasons](Self::reasons) for the terminal, where each thing is said once. `directory` is the run's.
+    /// The [reasons](Self::reasons) without repetitions, for the terminal. `directory` is the run's directory.
     pub fn brief_reasons(&self, run: &RunModel, directory: &Path) -> Vec<String> {
         if self.verdict != Verdict::Failed {
             return distinct(self.reasons(run).into_iter());

@@ -24,7 +24,7 @@ use std::time::Duration;
 /// The diagnostics files that every test case links, if they were collected.
 const OVERVIEWS: [&str; 2] = ["summary.txt", "events.txt"];
 
-/// The most logs that a test case links. The HTML report links all of them.
+/// The maximum number of logs that a test case links. The HTML report links all logs.
 const ATTACHED_LOGS: usize = 5;
 
 /// Writes a JUnit file when the run has finished.
@@ -91,7 +91,7 @@ pub fn render(run: &RunModel, directory: &Path) -> Result<String, String> {
         let name = format!("run: {} ({})", error.stage.title(), n + 1);
         suite.add_test_case(test_case(system, &name, &Verdict::error(text), Duration::ZERO));
     }
-    // There may be more shards than scenarios.
+    // An empty shard is not an error: there may be more shards than scenarios.
     let is_idle_shard = run.finished.is_some() && run.header.as_ref().is_some_and(|header| header.part_of.is_some());
     if suite.test_cases.is_empty() && !is_idle_shard {
         let verdict = Verdict::error("the run ended before anything was judged");

@@ -14,9 +14,9 @@ use gauntlet_lint::Problem;
 #[derive(Debug, Default)]
 pub struct Report {
     pub applications: Vec<Summary>,
-    /// Errors and warnings, also expected ones.
+    /// The errors and warnings, including expected ones.
     pub found: Vec<Located>,
-    /// Errors only if nothing supplies what the manifests lack.
+    /// Findings that could not be confirmed: they are errors only if nothing else supplies what the manifests lack.
     pub unchecked: Vec<Located>,
     pub gaps: Vec<Gap>,
     /// Further lines for the terminal.
@@ -31,14 +31,14 @@ pub struct Report {
 #[derive(Debug)]
 pub struct Summary {
     pub name: String,
-    /// `None` if it was not read.
+    /// The number of objects; `None` if the application could not be read.
     pub objects: Option<usize>,
 }
 
 /// A finding and where it is.
 #[derive(Debug, Clone)]
 pub struct Located {
-    /// The built-in check that the finding breaks.
+    /// The built-in check that the finding fails.
     pub breaks: BuiltInCheck,
     pub file: String,
     /// Counted from 1.
@@ -46,16 +46,16 @@ pub struct Located {
     /// `Kind namespace/name`
     pub object: String,
     pub problem: Problem,
-    /// What `--expect-failure` takes: an id for each name under which the object is deployed. None if it cannot be
-    /// marked as expected.
+    /// The ids that `--expect-failure` accepts, one for each name under which the object is deployed. Empty if the
+    /// finding cannot be marked as expected.
     pub ids: Vec<String>,
-    /// The names of those that have it.
+    /// The names of the applications that have this finding.
     pub applications: Vec<String>,
-    /// The reason for which it is expected.
+    /// The user's reason, if the finding is expected.
     pub expected_because: Option<String>,
 }
 
-/// Something of an application that was not checked.
+/// A part of an application that was not checked.
 #[derive(Debug)]
 pub struct Gap {
     pub kind: GapKind,

@@ -1,4 +1,5 @@
-//! The events of a run's shards as those of one run, from which all reports follow as usual. Pure.
+//! Merges the events of a run's shards into the events of one run, from which all reports are built as usual. Does no
+//! I/O.
 
 use crate::model::RunModel;
 use gauntlet_core::digest::abbreviated;
@@ -27,7 +28,7 @@ pub struct Part {
 /// The events of the whole run, which gets the id `run`.
 ///
 /// # Errors
-/// One is no shard, a shard is missing or there twice, or they differ in their inputs.
+/// A part is not a shard, a shard is missing or duplicated, or the shards had different inputs.
 pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     let models: Vec<RunModel> = parts.iter().map(|part| RunModel::from_records(&part.records)).collect();
     let mut shards = Vec::new();
@@ -65,7 +66,7 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     Ok(records)
 }
 
-/// Several shards of a search may have the same finding.
+/// Drops a search's finding if an earlier shard has already reported it.
 fn discard_known_finding(event: &mut Event, known: &mut BTreeSet<(String, &'static str)>) {
     if let Event::ScenarioFinished { scenario, verdict, observations, .. } = event
         && observations.found.as_ref().is_some_and(|found| !known.insert((found.symptom.clone(), verdict.word())))
@@ -79,7 +80,7 @@ fn header_of(run: &RunModel) -> Option<(&RunHeader, &Whole)> {
     Some((header, header.part_of.as_ref()?))
 }
 
-/// What must be the same in all shards that have it.
+/// The inputs that must be equal in all shards that recorded them.
 fn inputs(run: &RunModel, header: &RunHeader, whole: &Whole) -> Inputs {
     let short = |text: &str| abbreviated(&digest::hash_bytes(text.as_bytes())).to_owned();
     let digest = run.deployed.as_ref().map(|(digest, _)| digest);
@@ -111,7 +112,7 @@ fn inputs(run: &RunModel, header: &RunHeader, whole: &Whole) -> Inputs {
 /// The header of the run that the shards form.
 struct MergedHeader {
     header: RunHeader,
-    /// Whether that run may be empty.
+    /// Whether the merged run may have no scenarios.
     allow_empty: bool,
 }
 
@@ -137,8 +138,8 @@ fn header(shards: &[RunModel], run: RunId) -> Option<MergedHeader> {
     Some(MergedHeader { header, allow_empty: whole.allow_empty })
 }
 
-/// A shard on which the deployment does not come up reports that under a scenario that it has not planned.
-/// One such failure is enough: the others are dropped. It gets a new name if another shard has run that scenario.
+/// Keeps only one startup failure among the shards. A shard on which the deployment does not start reports that under a
+/// scenario that the shard did not plan. The kept failure is renamed if another shard ran that scenario.
 fn separate_start_failures(parts: &mut [Part], models: &[RunModel]) {
     let is_planned = |run: &RunModel, name: &String| run.header.iter().any(|header| header.scenarios.contains(name));
     let outcomes = || models.iter().flat_map(|run| run.outcomes.iter().map(move |outcome| (run, outcome)));
@@ -168,7 +169,7 @@ fn separate_start_failures(parts: &mut [Part], models: &[RunModel]) {
     }
 }
 
-/// The exit code that the whole run would have had. A shard that has not ended by itself makes it inconclusive.
+/// The exit code that the unsharded run would have had. The run is inconclusive if a shard was interrupted or killed.
 fn exit(shards: &[RunModel], allow_empty: bool) -> ExitCode {
     let verdicts = || shards.iter().flat_map(|run| &run.outcomes).map(|outcome| &outcome.verdict);
     let has_ended = |run: &RunModel, exit| run.finished.is_some_and(|finished| finished.exit == exit);
@@ -186,7 +187,8 @@ mod tests {
     use crate::model::tests::{finished, header, observations, skipped};
     use gauntlet_core::{Observations, Outcome};
 
-    /// A shard of the scenarios `a` and `b` that has planned the first of its results. `None` is a skip.
+    /// A shard of a run of the scenarios `a` and `b`. The shard has planned the scenario of its first result. An
+    /// outcome of `None` means skipped.
     fn part(shard: &str, results: &[(&str, Option<Outcome>)], exit: Option<ExitCode>) -> Part {
         let Event::RunStarted(mut header) = header(&[results[0].0]) else { unreachable!("a header") };
         let scenarios = vec!["a".to_owned(), "b".to_owned()];

@@ -32,16 +32,16 @@ pub struct RunModel {
     pub found: BTreeMap<String, String>,
     /// Each stage with its detail and duration, in order. Unfinished stages have no duration.
     pub stages: Vec<(Stage, String, Option<u64>)>,
-    /// Who calls whom, on all clusters of the run.
+    /// The graph of connections between workloads, over all clusters of the run.
     pub connections: Graph,
     /// Remarks in addition to those in the header.
     pub remarks: Vec<Finding>,
     /// Notes and diagnostics that belong to no scenario.
     pub notes: Vec<At<String>>,
     pub diagnostics: Vec<DiagnosticsFile>,
-    /// In the order in which they began.
+    /// The scenarios' timelines, in the order in which the scenarios began.
     pub timelines: Vec<ScenarioTimeline>,
-    /// In the order in which they ended.
+    /// The scenarios' outcomes, in the order in which the scenarios ended.
     pub outcomes: Vec<ScenarioOutcome>,
     pub errors: Vec<StageError>,
     pub interrupted: bool,
@@ -237,14 +237,14 @@ impl RunModel {
             caveats.push(format!("expected to fail, but passed in this run: {}", ids.join(", ")));
         }
         caveats.extend(header.remarks.iter().chain(&self.remarks).map(ToString::to_string));
-        // Once a scenario has run, the table of workloads says what ran in them.
+        // Once a scenario has run, the table of workloads shows the stubs and packaged programs instead.
         if self.has_cluster() && self.outcomes.iter().all(|outcome| outcome.observations.coverage.is_empty()) {
             caveats.extend(self.substitutes(header));
         }
         caveats
     }
 
-    /// Each image without a stub, with its digest and source or what became of it.
+    /// Each image without a stub, with its digest and source, or with what ran in its place.
     pub fn images(&self) -> impl Iterator<Item = (&str, String)> {
         // Packaged programs that a contract has asked for need no explanation.
         let listed = self
@@ -285,7 +285,8 @@ impl RunModel {
         caveats
     }
 
-    /// The distinct warnings of all scenarios, each with its promise. A call that has failed is none.
+    /// The distinct warnings of all scenarios, each with its promise. A call that is already reported as a failure is
+    /// not repeated as a warning.
     pub fn warnings(&self) -> BTreeSet<String> {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let line = |result: &CheckResult| match result.failure() {
@@ -335,7 +336,7 @@ impl RunModel {
             .find(|file| file.path == path)
     }
 
-    /// The number of outcomes with this verdict. A search that has the verdict of its findings is not one more.
+    /// The number of outcomes with this verdict. A search is not counted in addition to its findings.
     pub fn count(&self, word: &str) -> usize {
         let all = || self.outcomes.iter().filter(|outcome| outcome.verdict.word() == word);
         let has_findings =

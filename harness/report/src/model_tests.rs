@@ -150,7 +150,7 @@ pub(crate) fn unconfirmed_events() -> Vec<Event> {
     let Event::RunStarted(mut header) = header(&["a"]) else { unreachable!("a header") };
     header.promises[0].unconfirmed = true;
     header.stubs.insert("shop/web".into(), "a stub that answers on 80 and does nothing".into());
-    // For example, the server of its store.
+    // Some real program ran, such as the server of a store.
     header.has_real_programs = true;
     let mut seen = observations(Outcome::Failed);
     seen.checks = seen.checks.into_iter().map(CheckResult::unconfirmed).collect();
@@ -245,7 +245,7 @@ fn duplicate_remarks_appear_once_in_every_report() {
     let run = model(events);
     assert_eq!(run.caveats(), [SAYS]);
     for report in every_report(&run) {
-        // The HTML report begins it with a capital letter.
+        // Skip the first letter, which the HTML report capitalizes.
         assert!(report.contains(&SAYS[1..]), "{report}");
     }
 }

@@ -33,11 +33,11 @@ impl JudgedPromise<'_> {
 #[derive(Debug, Clone, PartialEq)]
 pub enum PromiseResult<'a> {
     Passed,
-    /// All judged checks passed, but `open` could not be judged.
+    /// All checks that ran passed, but the check `open` was skipped.
     PassedInPart {
         open: &'a CheckResult,
     },
-    /// All judged checks passed, but these scenarios judge it too and have no result for it.
+    /// All checks that ran passed, but these scenarios also check the promise and have no result for it.
     PassedWithout {
         scenarios: BTreeSet<&'a str>,
     },
@@ -48,7 +48,7 @@ pub enum PromiseResult<'a> {
     Failed {
         scenarios: BTreeSet<&'a str>,
     },
-    /// Probably a failure.
+    /// A check gave a warning: the promise probably fails.
     Warned {
         warning: &'a CheckResult,
     },
@@ -60,20 +60,20 @@ pub enum PromiseResult<'a> {
     NotJudged(NotJudged<'a>),
 }
 
-/// Why a promise was not judged.
+/// Why a promise was not checked.
 #[derive(Debug, Clone, PartialEq)]
 pub enum NotJudged<'a> {
-    /// No entry of the contract refers to it on this overlay.
+    /// No entry of the contract refers to the promise on this overlay.
     NoEntry,
-    /// The contract of this bundled system judges it.
+    /// The contract of another bundled system checks the promise.
     OtherSystem {
         system: &'a str,
     },
-    /// No scenario judges it, and the program that enforces it does not run.
+    /// No scenario checks the promise, and the program that enforces it does not run.
     NeedsProgram {
         program: &'a str,
     },
-    /// None of the scenarios that judge it was selected.
+    /// None of the scenarios that check the promise was selected.
     NotSelected {
         scenarios: BTreeSet<&'a str>,
     },
@@ -89,7 +89,7 @@ pub enum NotJudged<'a> {
     Inconclusive {
         scenarios: BTreeSet<&'a str>,
     },
-    /// Judging it needs the real program or more time.
+    /// Checking the promise needs the real program or more time.
     Open {
         check: &'a CheckResult,
     },
@@ -101,7 +101,7 @@ pub enum NotJudged<'a> {
     Ended {
         scenarios: BTreeSet<&'a str>,
     },
-    /// These scenarios ran, but found nothing to check for it.
+    /// These scenarios ran, but found nothing to check for the promise.
     NothingFound {
         scenarios: BTreeSet<&'a str>,
     },

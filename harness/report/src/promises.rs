@@ -1,4 +1,4 @@
-//! The result of each promise in a run: passed, failed, or not judged with a reason. Shared by all reports.
+//! The result of each promise in a run: passed, failed, or not checked, with a reason. Shared by all reports.
 
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
@@ -75,12 +75,12 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     }
 }
 
-/// The scenarios that judge a promise and apply to the deployment, but left no result that counts.
+/// The scenarios that check a promise and apply to the deployment, but left no result that counts.
 fn missing_judges<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str> {
     let has_judged = |outcome: &&ScenarioOutcome| match &outcome.verdict {
         Verdict::Skipped { reason } => matches!(reason, SkipReason::NotApplicable { .. }),
         Verdict::Passed(_) => true,
-        // It may have ended before it reached this promise.
+        // The scenario may have ended before it checked this promise.
         _ => is_proven(outcome) && outcome.observations.checks.iter().any(|result| result.check.promise == id),
     };
     let done: BTreeSet<&str> =

@@ -8,7 +8,7 @@ use gauntlet_core::property::Compared;
 use gauntlet_core::verdict::MissingCapability;
 use gauntlet_core::{Finding, Observations};
 
-/// A run of one promise, which `a` judges.
+/// A run with one promise, which the scenario `a` checks.
 fn run(scenarios: &[&str], change: impl Fn(&mut Promised), events: Vec<Event>) -> RunModel {
     let Event::RunStarted(mut header) = header(scenarios) else { unreachable!("a header") };
     header.promises[0].judged_by = BTreeSet::from(["a".to_owned()]);

@@ -15,7 +15,7 @@ pub struct Repeated {
     pub passed: u32,
     /// Number of repetitions that were not skipped.
     pub judged: u32,
-    /// Names of the metrics, as [`Repetition::metrics`] has their values.
+    /// The names of the metrics, in the order of the values in [`Repetition::metrics`].
     pub metrics: Vec<String>,
     pub repetitions: Vec<Repetition>,
     /// Whether the repetitions differ in their verdict, its reasons or their failed checks.
@@ -28,9 +28,9 @@ pub struct Repetition {
     pub name: String,
     pub verdict: &'static str,
     pub took: String,
-    /// Empty where it was not measured.
+    /// The value of each metric; empty if it was not measured.
     pub metrics: Vec<String>,
-    /// The failed checks, or why the repetition was not judged.
+    /// The failed checks, or why the repetition was skipped or inconclusive.
     pub found: Vec<String>,
 }
 
@@ -69,8 +69,8 @@ pub fn wilson(passed: u32, of: u32) -> (f64, f64) {
     ((centre - half).max(0.0), (centre + half).min(1.0))
 }
 
-/// Scenarios of which there is more than one repetition, in the order of their first. The shards of a search are no
-/// repetitions: each has other faults.
+/// The scenarios that ran more than once, in the order of their first repetition. The shards of a search do not count
+/// as repetitions, since each injects different faults.
 pub fn from_run(run: &RunModel) -> Vec<Repeated> {
     let mut by_name: Vec<(&str, Vec<&ScenarioOutcome>)> = Vec::new();
     for outcome in run.outcomes.iter().filter(|outcome| outcome.observations.searched.is_none()) {
@@ -166,7 +166,7 @@ pub(crate) mod tests {
 
     #[test]
     fn the_interval_is_wilsons() {
-        // As published tables have them, to three decimals.
+        // The expected values are from published tables, to three decimals.
         for (passed, of, low, high) in [
             (0, 10, 0.0, 0.278),
             (1, 10, 0.018, 0.404),

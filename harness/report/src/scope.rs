@@ -1,4 +1,4 @@
-//! What a run has tested, and the one thing that limits its verdict most. Reports begin with both.
+//! Describes what a run tested and the most important limitation of its verdict. Reports begin with both.
 
 use crate::coverage;
 use crate::model::RunModel;
@@ -48,8 +48,8 @@ fn skipped(run: &RunModel, is_meant: impl Fn(&SkipReason) -> bool) -> usize {
         .count()
 }
 
-/// The limit that takes most from the verdict: first what was not run, then what ran in place of the deployment's
-/// programs, then what was not judged.
+/// The most important limitation of the verdict. In order of priority: scenarios that did not run, programs that were
+/// replaced, and promises that were not checked.
 pub fn main_limit(run: &RunModel) -> Option<String> {
     not_run(run).or_else(|| substituted(run)).or_else(|| not_judged(run))
 }

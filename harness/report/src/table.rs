@@ -32,7 +32,7 @@ const OF_ONE_NOTE: usize = 1600;
 /// The narrowest column in which a workload's faults are wrapped.
 const FAULTS_WIDTH: usize = 18;
 
-/// Options that a failure can be repeated without: comparisons with the first run, and defaults.
+/// Options that the printed rerun command omits: comparisons with the first run, and defaults.
 const OPTIONAL: [&str; 3] = ["--expect-digest ", "--expect-placement ", "--cluster embedded "];
 
 /// Renders the scenarios, the workloads and the report's path, and last the verdict. `colour` highlights the verdicts.
@@ -115,7 +115,7 @@ fn reasons(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> Strin
 
 /// Where the diagnostics of a scenario that did not pass are, and the command that repeats it.
 fn next_steps(outcome: &ScenarioOutcome, directory: &Path) -> String {
-    // A search is repeated by the commands of its findings.
+    // A search needs no rerun command if it has findings, since each finding has its own.
     let has_findings = outcome.observations.searched.as_ref().is_some_and(|search| !search.findings.is_empty());
     if has_findings || !matches!(outcome.verdict, Verdict::Failed | Verdict::Inconclusive { .. }) {
         return String::new();
@@ -133,7 +133,7 @@ fn errors(run: &RunModel) -> String {
     errors.map(|error| note(&format!("could not {}: {}", error.stage.title(), error.message), 0)).collect()
 }
 
-/// The pass rates of repeated scenarios, the sum of a search's shards, and how many promises were judged.
+/// The pass rates of repeated scenarios, the sum of a search's shards, and how many promises were checked.
 fn totals(run: &RunModel) -> String {
     let rates = repeats::from_run(run).into_iter().map(|one| format!("{}: {}", one.scenario, one.rate()));
     let judged = text::promise::headline(&promises::judge_all(run));
@@ -185,7 +185,7 @@ fn spent(what: &str, ms: u64) -> String {
     format!("{what} {}", HumanDuration(Duration::from_secs(ms.div_ceil(1000))))
 }
 
-/// At most [`LINES_OF_REASON`] lines. If they quote a log, its end stays, since that has the cause.
+/// Truncates a reason to [`LINES_OF_REASON`] lines. The end of a quoted log is kept, since it usually shows the cause.
 fn first_lines(mut lines: Vec<String>) -> Vec<String> {
     let Some(more) = lines.len().checked_sub(LINES_OF_REASON).filter(|more| *more > 1) else { return lines };
     let log = lines.iter().take(LINES_OF_REASON / 2).position(|line| line.ends_with("its last log lines:"));
@@ -194,7 +194,7 @@ fn first_lines(mut lines: Vec<String>) -> Vec<String> {
     lines
 }
 
-/// Scenarios that do not apply share a line, and so do those that were skipped for the same reason.
+/// Lists the skipped scenarios, with one line for all that do not apply and one for each other reason.
 fn reasons_of_skips(run: &RunModel, skipped: &[&ScenarioOutcome]) -> String {
     let does_not_apply = |outcome: &ScenarioOutcome| {
         matches!(outcome.verdict, Verdict::Skipped { reason: SkipReason::NotApplicable { .. } })

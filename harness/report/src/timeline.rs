@@ -36,9 +36,9 @@ pub struct FaultWindow {
     pub id: FaultId,
     pub description: String,
     pub from_ms: u64,
-    /// When it was taken away.
+    /// When the fault was removed.
     pub to_ms: Option<u64>,
-    /// When that was proven, which may have to wait for the end of other faults.
+    /// When the healing was proven. The proof may have to wait until other faults have ended.
     pub healed_ms: Option<u64>,
 }
 
@@ -83,7 +83,7 @@ impl ScenarioTimeline {
             Event::DiagnosticsCollected { file, .. } => self.diagnostics.push(file.clone()),
             Event::TrialFinished { .. } => self.to_ms = Some(at),
             Event::ScenarioFinished { observations, .. } => {
-                // A trial is reported long after it has ended.
+                // Keep the end time of a search's trial, whose outcome is reported long after the trial ended.
                 self.to_ms.get_or_insert(at);
                 for window in &mut self.faults {
                     let record =

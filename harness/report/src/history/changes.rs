@@ -5,18 +5,19 @@ use gauntlet_core::digest::abbreviated;
 use gauntlet_core::resolved_image::ResolvedImage;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most objects that one change names.
+/// The maximum number of objects that one change lists.
 const NAMED: usize = 6;
 
-/// What a run was given. A value is absent if the run has not recorded it, such as the images without a cluster.
+/// The inputs of a run. A value is absent if the run did not record it: for example, a run without a cluster records no
+/// images.
 pub(super) struct Inputs<'a> {
     pub commit: Option<String>,
     objects: Option<&'a BTreeMap<String, String>>,
     /// The digest of all objects, with the values of Secrets.
     overlay: Option<&'a str>,
-    /// Each with its value, without the dashes.
+    /// The command-line options with their values, without the leading dashes.
     options: BTreeSet<&'a str>,
-    /// Whether Gauntlet has supplied what its containers run.
+    /// Whether Gauntlet supplied the containers' images, and so knows exactly what ran.
     knows_images: bool,
     /// The contract, images and versions, by name.
     others: BTreeMap<String, String>,
@@ -48,7 +49,7 @@ impl<'a> Inputs<'a> {
         }
     }
 
-    /// One entry for each input that both have, and that differs.
+    /// One entry for each input that both runs recorded, and that differs.
     pub fn changes(&self, next: &Self) -> Vec<String> {
         let commit = self.commit.as_ref().zip(next.commit.as_ref()).filter(|(old, new)| old != new);
         let mut changes = Vec::from_iter(commit.map(|(old, new)| format!("commit {old} → {new}")));
@@ -60,8 +61,8 @@ impl<'a> Inputs<'a> {
         changes
     }
 
-    /// Whether both have deployed the same. A commit alone may change what no run records,
-    /// such as the image behind a tag on a cluster that pulls it, unless the digests of all images are known.
+    /// Whether both runs deployed the same thing. Different commits count as a difference unless all image digests are
+    /// known, since a commit may change something unrecorded, such as the image behind a tag.
     pub fn is_same(&self, other: &Self) -> bool {
         let any_commit = self.knows_images && other.knows_images;
         let is_known = self.objects.is_some() || self.overlay == other.overlay;

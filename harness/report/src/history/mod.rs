@@ -23,9 +23,9 @@ pub struct History {
     pub system: String,
     pub overlay: String,
     pub provider: String,
-    /// The oldest first. All lists of a row have an entry for each.
+    /// The runs, oldest first. Each list in a [`Row`] has one entry per run.
     pub runs: Vec<Run>,
-    /// Those that fail now come first, then those that have failed.
+    /// Scenarios that fail now come first, then scenarios that failed earlier.
     pub scenarios: Vec<Row>,
 }
 
@@ -33,7 +33,7 @@ pub struct History {
 pub struct Run {
     pub id: String,
     pub date: String,
-    /// Its HTML report, relative to that of the history, if it has been kept.
+    /// The path of the run's HTML report, relative to the history's report, if the file still exists.
     pub page: Option<String>,
     pub commit: Option<String>,
     /// What differs from the run before.
@@ -43,12 +43,12 @@ pub struct Run {
 #[derive(Debug, Serialize)]
 pub struct Row {
     pub scenario: String,
-    /// `None` if the run did not have it. Of several repetitions, the worst.
+    /// The verdict in each run; `None` if the run did not include the scenario. For repetitions, the worst verdict.
     pub verdicts: Vec<Option<&'static str>>,
     pub regressions: Vec<Regression>,
-    /// It has both passed and failed with the same manifests, contract, options, images and versions.
+    /// Whether the scenario has both passed and failed with the same manifests, contract, options, images and versions.
     pub is_flaky: bool,
-    /// Its duration first.
+    /// The scenario's metrics, beginning with its duration.
     pub metrics: Vec<Trend>,
 }
 
@@ -56,9 +56,9 @@ pub struct Row {
 #[derive(Debug, Serialize)]
 pub struct Regression {
     pub first_bad: String,
-    /// `None` if it has not passed before.
+    /// The last run in which the scenario passed; `None` if it never passed before.
     pub last_good: Option<String>,
-    /// What differs between these two.
+    /// What differs between the last good run and the first bad run.
     pub changes: Vec<String>,
     pub failure: String,
     pub next_good: Option<String>,
@@ -68,20 +68,21 @@ pub struct Regression {
 pub struct Trend {
     pub name: String,
     pub unit: Unit,
-    /// `None` where it was not measured. Of several repetitions, the largest.
+    /// The value in each run; `None` if it was not measured. For repetitions, the largest value.
     pub values: Vec<Option<f64>>,
 }
 
 /// A run, and the link to its HTML report.
 pub type Recorded = (RunModel, Option<String>);
 
-/// One history for each system, overlay and provider. It shows the `last` runs; a first bad run may be an earlier one.
+/// Builds one history for each system, overlay and provider. A history shows only the `last` runs, but a regression may
+/// name an earlier one as its first bad run.
 pub fn from_runs(mut runs: Vec<Recorded>, last: usize) -> Vec<History> {
     runs.sort_by_key(|(run, _)| run.started_ms);
     let mut groups: BTreeMap<[String; 3], Vec<Recorded>> = BTreeMap::new();
     let mut ids = BTreeSet::new();
     for recorded in runs {
-        // A run may have been copied.
+        // Skip duplicate ids, since a run's directory may have been copied.
         let Some(header) = recorded.0.header.as_ref().filter(|header| ids.insert(header.run.clone())) else { continue };
         groups
             .entry([header.system.clone(), header.overlay.clone(), header.provider.clone()])
@@ -169,7 +170,7 @@ fn trends(cells: &[Vec<&ScenarioOutcome>]) -> Vec<Trend> {
         for outcome in outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Passed(_) | Verdict::Failed))
         {
             let duration = Metric::seconds("duration", outcome.took_ms as f64 / 1000.0);
-            // A failure may end a scenario early.
+            // Ignore the duration of a failed scenario, which may have ended early.
             let is_whole = outcome.took_ms > 0 && outcome.verdict != Verdict::Failed;
             for metric in std::iter::once(&duration).filter(|_| is_whole).chain(&outcome.metrics) {
                 let name = text::metric::title(metric);

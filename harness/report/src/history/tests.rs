@@ -5,7 +5,7 @@ use crate::model::tests::{finished, header, observations};
 use gauntlet_core::contents::{Commit, Contents};
 use gauntlet_core::{Event, Outcome, Record, RunId};
 
-/// Nights with the outcome of the scenario `a`, and the digest of its one object.
+/// A history of nightly runs, each given by the outcome of the scenario `a` and the digest of the only object.
 fn nights(nights: &[(Outcome, &str)]) -> History {
     from_runs(recorded(nights), 30).remove(0)
 }

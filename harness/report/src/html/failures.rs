@@ -45,10 +45,10 @@ pub struct LogEnd {
     pub text: String,
 }
 
-/// The lines of a log that are shown with a failure.
+/// How many lines of a log are shown with a failure.
 const LOG_LINES: usize = 15;
 
-/// The characters of a text at the top of the HTML report.
+/// The maximum length, in characters, of a text at the top of the HTML report.
 const FIRST_SCREEN: usize = 180;
 
 pub fn failures(run: &RunModel) -> Vec<Failure> {
@@ -121,7 +121,7 @@ fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
         cited: Some(Citation::new(run, &failed.lead.check.promise)),
         tried: timeline.map(|timeline| sentence(&timeline.summary)).filter(|says| !says.is_empty()),
         anchor: Some(anchor(&outcome.scenario)),
-        // No history shows when a write was lost.
+        // Show no time for lost writes: a history does not reveal when a write was lost.
         when: failed
             .lead
             .moment
@@ -140,7 +140,7 @@ fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
     failures
 }
 
-/// What was expected and seen. An example gets room of its own.
+/// What a check expected and what it saw, truncated. An example in the finding does not count towards the length limit.
 fn detail(result: &CheckResult) -> String {
     let example = result.finding.values.get("example").and_then(|example| example.as_str());
     shortened(&sentence(&failed_promise::seen(result)), FIRST_SCREEN + example.map_or(0, str::len))

@@ -19,7 +19,7 @@ pub struct Drawing {
 
 pub struct PeerBox {
     pub is_caller: bool,
-    /// Its middle.
+    /// The vertical centre of the box.
     pub y: usize,
     pub name: String,
     pub detail: String,

@@ -7,7 +7,7 @@ use crate::timeline::{FaultWindow, ScenarioTimeline, moments};
 /// The distances between two labels of the time axis, in seconds. A longer run gets a multiple of the last one.
 const STEPS: [u64; 12] = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600];
 
-/// More labels would overlap on a phone.
+/// The maximum number of labels on the time axis. More would overlap on a phone.
 const MOST_LABELS: u64 = 6;
 
 pub struct Overview {

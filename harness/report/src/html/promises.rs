@@ -16,13 +16,13 @@ pub struct PromiseRow {
     pub word: &'static str,
     pub mark: &'static str,
     pub why: Option<String>,
-    /// How many of its checks passed.
+    /// How many of the promise's checks passed.
     pub count: Option<String>,
     pub scenarios: Vec<Link>,
 }
 
-/// A link for all repetitions of a scenario that checked a promise. It points to the first in which the promise did not
-/// hold, or else to the first.
+/// A link for all repetitions of a scenario that checked a promise. It points to the first repetition in which the
+/// promise did not pass, or else to the first repetition.
 pub struct Link {
     name: String,
     pub anchor: String,

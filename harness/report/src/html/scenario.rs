@@ -72,7 +72,7 @@ pub struct ProofRow {
 
 pub struct MetricView {
     pub name: String,
-    /// As it was measured, for programs.
+    /// The unrounded value, for programs that read the report.
     pub exact: f64,
     pub value: String,
     pub unit: String,
@@ -110,7 +110,7 @@ pub struct MomentView {
     pub group: String,
     pub rows: Vec<OperationRow>,
     pub left_out: u64,
-    /// Whether it is about lost writes, which have no exact time.
+    /// Whether the failure is a loss of writes, which has no exact time.
     pub is_loss: bool,
     /// Whether data was lost or wrong, which the outcomes of the operations do not show.
     pub is_of_data: bool,
@@ -122,7 +122,7 @@ pub struct OperationRow {
     pub what: String,
     pub word: &'static str,
     pub reply: String,
-    /// The moment lies between the row before and this one.
+    /// Whether the failure happened between the previous row and this one.
     pub after: bool,
 }
 
@@ -144,7 +144,8 @@ pub struct SearchCoverage {
     pub parts: Vec<(String, String, String)>,
 }
 
-/// The scenarios that ran: those that failed, those without a verdict, then the others, each in order of completion.
+/// The scenarios that ran: failed ones first, then those without a verdict, then the rest. Each group is in order of
+/// completion.
 pub fn all(run: &RunModel) -> Vec<Scenario> {
     let ran = run.outcomes.iter().filter(|outcome| has_section(outcome));
     let judged = ran.map(|outcome| scenario(run, &outcome.scenario, Some(outcome)));
@@ -206,7 +207,7 @@ fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Sc
     }
 }
 
-/// Checks of the same lost writes have the same moment.
+/// The moments of failure without duplicates: several checks may report the same lost writes.
 fn distinct_moments(results: &[CheckResult]) -> Vec<(&CheckResult, &Moment)> {
     let mut all: Vec<_> = moments(results).collect();
     all.dedup_by(|(_, next), (_, first)| next.loss.is_some() && next == first);

@@ -17,7 +17,7 @@ pub struct Timeline {
     to: i64,
     phases: Vec<Span>,
     faults: Vec<Span>,
-    /// The times in which writes were acknowledged that are lost.
+    /// The periods in which the lost writes had been acknowledged.
     losses: Vec<Span>,
     pods: Vec<Pod>,
     events: Vec<Tick>,
@@ -75,7 +75,7 @@ pub struct Client {
     groups: Vec<Group>,
     /// For each second, the acknowledged writes that are lost. Empty if there are none.
     lost: Vec<Option<u32>>,
-    /// Whether a failed check is about its failed operations.
+    /// Whether a failed check is about this client's failed operations.
     is_blamed: bool,
 }
 
@@ -94,7 +94,8 @@ struct Group {
 const SECOND: u64 = 1000;
 
 impl Timeline {
-    /// `results` are those of the scenario's verdict, `last_ms` the run's last event.
+    /// Builds the chart data. `results` are the scenario's final check results, and `last_ms` is the time of the run's
+    /// last event.
     pub fn new(timeline: &ScenarioTimeline, results: &[CheckResult], last_ms: u64) -> Self {
         let end_ms = timeline.to_ms.unwrap_or(last_ms).max(timeline.from_ms + SECOND);
         let axis = Axis { zero_ms: timeline.zero_ms(), end_ms };
@@ -247,7 +248,8 @@ fn clients(series: &[Series], first_ms: u64, count: usize) -> Vec<Client> {
 }
 
 impl Client {
-    /// Adds what the failed checks say of this client, on an axis of so many seconds from `first_ms`.
+    /// Marks this client's lost writes, and whether a failed check is about the client. The axis has `count` seconds
+    /// from `first_ms`.
     fn judge(&mut self, results: &[CheckResult], series: &[Series], (first_ms, count): (u64, usize)) {
         let is_named = |name: &str| series.iter().any(|series| series.client == name);
         for result in results.iter().filter(|result| result.is_failed()) {
@@ -259,9 +261,9 @@ impl Client {
                     self.lost = (0..count).map(|at| loss.per_second.get(at.checked_sub(start)?).copied()).collect();
                 }
             } else if result.finding.is::<HistoryChecked>() {
-                // Wrong data is no fault of the requests that were refused.
+                // A check that found wrong data is not about the client's failed requests, so do not highlight them.
             } else if let Some(name) = client.or_else(|| result.check.subject.as_ref()?.name()) {
-                // One client asks all Services, so that a check of one names no client.
+                // A single client, `services`, requests all Services, so a check of one Service does not name it.
                 let is_of_service = matches!(result.check.subject, Some(Subject::Client(_))) && !is_named(name);
                 self.is_blamed |= name == self.name || (is_of_service && self.name == "services");
             }

@@ -32,10 +32,10 @@ pub struct HtmlReport {
     /// The overall verdict, which determines the colour.
     word: &'static str,
     headline: String,
-    /// How many promises were judged.
+    /// How many promises were checked.
     judged: Option<String>,
     tested: Vec<(&'static str, String)>,
-    /// What limits the verdict most.
+    /// The most important limitation of the verdict.
     limit: Option<String>,
     /// How many entries the filter has for each verdict.
     filters: Vec<(&'static str, usize)>,
@@ -47,7 +47,7 @@ pub struct HtmlReport {
     /// What was tested of each workload.
     workloads: Vec<[String; 5]>,
     gaps: Vec<String>,
-    /// What a search has done, and what each workload has met in it.
+    /// The totals of a search, and the faults that it injected into each workload.
     search: Option<String>,
     exposure: Vec<Grid>,
     /// The result of each promise, by document section.
@@ -82,7 +82,7 @@ struct RepeatView {
     name: String,
     rate: String,
     metrics: Vec<String>,
-    /// Where they differ: anchor and repetition.
+    /// Each repetition with its anchor, if the repetitions differ.
     repetitions: Vec<(String, Repetition)>,
 }
 
@@ -249,14 +249,14 @@ fn scenarios_were(count: usize, state: &str) -> String {
     format!("{} {} {state}.", plural(count, "scenario"), was(count as u64))
 }
 
-/// Whether the responsible program was absent for every check that passed. If that applies only to some promises, the
-/// section on what was tested counts them.
+/// Whether every passed check verified only settings, because the program that enforces them did not run. If that
+/// applies only to some promises, the section on what was tested counts them.
 fn is_only_configured(run: &RunModel, passing: &[&CheckResult]) -> bool {
     let Some(header) = &run.header else { return false };
     !passing.is_empty() && passing.iter().all(|result| header.absent_program(result).is_some())
 }
 
-/// Whether nothing was judged because all checked promises are unconfirmed.
+/// Whether no check counts because all checked promises are unconfirmed.
 fn is_unconfirmed(run: &RunModel) -> bool {
     let mut judged =
         run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. })).peekable();

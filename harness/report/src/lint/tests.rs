@@ -1,4 +1,4 @@
-//! The formats and the exit code agree.
+//! Tests that the output formats and the exit code of `lint` agree.
 
 use super::*;
 use gauntlet_core::Finding;

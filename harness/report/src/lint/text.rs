@@ -37,11 +37,11 @@ impl Report {
             lines.extend(self.table());
         }
         lines.push(self.totals());
-        // A name with a line break must not pass for a line of its own.
+        // Escape line breaks, so that an object's name cannot forge a line of output.
         lines.iter().map(|line| line.replace('\n', "\\n")).collect()
     }
 
-    /// In the `file:line:` format of compilers, which editors recognize.
+    /// Formats a finding in the `file:line:` format of compilers, which editors recognize.
     pub(super) fn line(&self, finding: &Located) -> String {
         let level = match &finding.expected_because {
             Some(reason) => format!("expected failure ({reason}): "),
@@ -61,7 +61,7 @@ impl Report {
     }
 
     fn table(&self) -> impl Iterator<Item = String> {
-        /// A longer name does not widen the other lines.
+        /// The maximum width of the name column, so that one long name does not widen all lines.
         const WIDEST: usize = 60;
         let width =
             self.applications.iter().map(|application| application.name.chars().count()).max().unwrap_or(0).min(WIDEST);
@@ -88,7 +88,7 @@ impl Report {
         parts.join(", ") + if self.is_rules_only { " (rules only)" } else { "" }
     }
 
-    /// The numbers of one application or of all, without those that are zero.
+    /// The non-zero counts of findings, for one application or for all.
     fn counts(&self, application: Option<&String>) -> Vec<String> {
         let is_own = |located: &&Located| application.is_none_or(|name| located.applications.contains(name));
         let (expected, open): (Vec<_>, Vec<_>) =

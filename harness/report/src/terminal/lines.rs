@@ -30,7 +30,7 @@ pub fn essential(event: &Event) -> Option<String> {
             Some(format!("[{scenario}] {}", result.finding))
         }
         Event::Checked { scenario, result } => Some(format!("[{scenario}] {}", problem(result)?)),
-        // The table names them together.
+        // The final table lists all skipped scenarios together.
         Event::ScenarioFinished { verdict: Verdict::Skipped { .. }, .. } => None,
         Event::ScenarioFinished { scenario, verdict, took_ms, observations, .. } => {
             let error = error(verdict).or(observations.errors.first().map(String::as_str));
@@ -146,7 +146,7 @@ pub fn waiting(event: &Event) -> Option<String> {
     Some(format!("{}waiting for {what} ({waited} of {limit}): {last_seen}", tag(scenario.as_ref())))
 }
 
-/// The scenario whose live line changes (`None` for that of a stage), and its new text.
+/// The scenario whose live line changes (`None` for the line of a stage), and the line's new text.
 pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
     match event {
         Event::StageStarted { stage, detail } => Some((None, format!("{}: {detail}", stage.title()))),
@@ -157,7 +157,7 @@ pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
         Event::ScenarioStarted { scenario, summary, .. } => Some((Some(scenario), summary.clone())),
         Event::PhaseStarted { scenario, phase } => Some((Some(scenario), phase.title().to_owned())),
         Event::FaultInjecting { scenario, description, .. } => Some((Some(scenario), format!("fault: {description}"))),
-        // The wait for it is over.
+        // Replace the waiting message, since the check now has its result.
         Event::Checked { scenario, result } => {
             Some((Some(scenario), format!("{}: {}", word(result), result.check.title())))
         }
@@ -168,7 +168,7 @@ pub fn live(event: &Event) -> Option<(Option<&str>, String)> {
     }
 }
 
-/// The scenario whose live line goes (`None` for that of a stage).
+/// The scenario whose live line this event removes (`None` for the line of a stage).
 pub fn ended(event: &Event) -> Option<Option<&str>> {
     match event {
         Event::ScenarioFinished { scenario, .. }

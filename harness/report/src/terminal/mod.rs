@@ -35,7 +35,7 @@ pub struct Style {
 /// Milliseconds without output after which a log prints what the run is waiting for. The interval doubles each time, to
 /// keep long runs' logs short.
 const FIRST_SILENCE_MS: u64 = 60_000;
-/// Some CI systems end a job that has printed nothing for ten minutes.
+/// The upper limit of that interval. Some CI systems kill a job that has printed nothing for ten minutes.
 const LONGEST_SILENCE_MS: u64 = 8 * 60_000;
 
 /// The longest line for a check that did not pass.
@@ -52,7 +52,7 @@ pub struct Terminal {
     last_line_ms: u64,
     /// Milliseconds without output before the next waiting line.
     silence_ms: u64,
-    /// What was printed and is not printed again: see [`Self::is_repeated`].
+    /// Messages that were already printed, and are not repeated. See [`Self::is_repeated`].
     said: BTreeSet<String>,
     /// The run's header, once received.
     header: Option<RunHeader>,
@@ -60,7 +60,8 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// `directory` is where the run's report will be. `table_on_error` leaves standard output alone.
+    /// `directory` is where the run's report will be. With `table_on_error`, the final table goes to stderr instead of
+    /// stdout.
     pub fn new(style: Style, directory: PathBuf, table_on_error: bool) -> Self {
         let progress: Arc<Mutex<Progress>> = Arc::default();
         Self {
@@ -94,8 +95,8 @@ impl Terminal {
         Some(line.lines().map(|line| shortened(line, width - 1)).collect::<Vec<String>>().join("\n"))
     }
 
-    /// Whether an earlier event has said the same. Several scenarios may have the same remark or warning, and a search
-    /// meets the same failure in each replay.
+    /// Whether an earlier event printed the same message. Several scenarios may have the same remark or warning, and a
+    /// search sees the same failure in each replay.
     fn is_repeated(&mut self, event: &Event) -> bool {
         let key = match event {
             Event::Remark { remark } => remark.to_string(),
@@ -174,7 +175,7 @@ struct Live {
     lines: MultiProgress,
     is_shown: bool,
     run: ProgressBar,
-    /// By scenario; `None` is the stage.
+    /// The live lines by scenario; the key `None` is the line of the current stage.
     others: BTreeMap<Option<String>, ProgressBar>,
 }
 
@@ -182,7 +183,7 @@ impl Live {
     fn new(is_shown: bool, progress: Arc<Mutex<Progress>>) -> Self {
         let target = if is_shown { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
         let lines = MultiProgress::with_draw_target(target);
-        // It is computed whenever it is drawn, since minutes may pass without an event.
+        // Compute the progress text on every redraw, since minutes may pass without an event.
         let write = move |_: &ProgressState, out: &mut dyn std::fmt::Write| {
             let now_ms = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |since| micros(since) / 1000);
             let text = progress.lock().text(now_ms);

@@ -13,7 +13,7 @@ pub struct Progress {
     /// The expected time of each scenario without a verdict, and when it began.
     open: BTreeMap<String, (u64, Option<u64>)>,
     done: usize,
-    /// The expected time of those that are done.
+    /// The total expected time of the finished scenarios.
     done_ms: u64,
     /// The latest status of a search, and its time.
     search: Option<(Status, u64)>,
@@ -62,11 +62,12 @@ impl Progress {
         (all > 0).then(|| format!("{} of {all} done{left}", self.done))
     }
 
-    /// The expected time of the rest, at the pace of the run so far, and at least that of its longest scenario.
-    /// The pace counts only as it becomes known: the start of the first cluster says little.
+    /// Estimates the remaining time from the pace of the run so far. The estimate is at least the time of the longest
+    /// remaining scenario. The pace gains weight as the run goes on, since the startup of the first cluster says little
+    /// about it.
     fn left_ms(&self, now_ms: u64) -> u64 {
         const ASSUMED_MS: f64 = 120_000.0;
-        // One that is overdue is taken to be nearly done.
+        // An overdue scenario is assumed to be 90 % done.
         let spent = |(expected, began): &(u64, Option<u64>)| {
             began.map_or(0, |at| now_ms.saturating_sub(at).min(expected * 9 / 10))
         };

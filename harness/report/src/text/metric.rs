@@ -48,7 +48,8 @@ pub fn quantity(value: f64, unit: Unit) -> String {
     format!("{number} {symbol}")
 }
 
-/// A value to so many significant digits, and its unit. Times below a second are in milliseconds.
+/// Rounds a value to `digits` significant digits, and returns it with its unit. Times below a second are in
+/// milliseconds.
 pub fn scaled(value: f64, unit: Unit, digits: i32) -> (String, &'static str) {
     let is_short = unit == Unit::Seconds && value != 0.0 && value.abs() < 1.0;
     let (value, symbol) = if is_short { (value * 1000.0, "ms") } else { (value, unit.symbol()) };
@@ -57,7 +58,7 @@ pub fn scaled(value: f64, unit: Unit, digits: i32) -> (String, &'static str) {
     (number((value * scale).round() / scale), symbol)
 }
 
-/// The value and its unit, with as many digits as it takes to tell it from its limit.
+/// The value and its unit, with enough digits to distinguish the value from its limit.
 pub fn beside_limit(metric: &Metric) -> (String, &'static str) {
     let shown = |value| scaled(value, metric.unit, DIGITS);
     let looks_equal = metric.limit.is_some_and(|limit| limit != metric.value && shown(limit) == shown(metric.value));

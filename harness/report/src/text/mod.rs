@@ -3,7 +3,7 @@
 //! - [`check`]: outcomes, summaries and moments of checks
 //! - [`verdict`]: reasons for a scenario's verdict; controls
 //! - [`metric`]: names of metrics
-//! - [`promise`]: results of promises, and why some were not judged
+//! - [`promise`]: results of promises, and why some were not checked
 //! - [`resolved_image`]: what ran for an image
 //! - [`action`]: what Gauntlet did apart from faults
 

@@ -56,7 +56,7 @@ pub fn word_of_check(header: Option<&RunHeader>, result: &CheckResult) -> &'stat
     }
 }
 
-/// Explains a result: why the promise has not passed in full, or where it failed. `None` if it has.
+/// Explains why the promise did not fully pass, or where it failed. `None` if it passed.
 pub fn why(result: &PromiseResult<'_>) -> Option<String> {
     match result {
         PromiseResult::Passed => None,
@@ -104,7 +104,7 @@ fn names(scenarios: &BTreeSet<&str>) -> String {
     list(&scenarios.iter().map(|name| (*name).to_owned()).collect::<Vec<String>>())
 }
 
-/// States how many promises were judged. `None` if there are no promises.
+/// States how many promises were checked. `None` if there are no promises.
 pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let of_overlay = promises.iter().filter(|promise| promise.is_of_overlay()).count();
     let judged = promises.iter().filter(|promise| promise.is_judged()).count();

@@ -19,7 +19,7 @@ pub fn reasons(verdict: &Verdict, seen: &Observations) -> Vec<String> {
     }
 }
 
-/// What a failed scenario has left open: errors or missing proofs, and the failed checks that these may explain.
+/// What remains unclear in a failed scenario: errors or missing proofs, and the failed checks that these may explain.
 pub fn left_open(seen: &Observations) -> Vec<String> {
     let unproven = seen.unproven().into_iter().map(|why| format!("not completed: {}", reason(&why, seen)));
     let in_doubt = seen.checks.iter().filter(|result| result.is_failed() && seen.is_in_doubt(result));
