@@ -1,11 +1,11 @@
-//! Whether the caller lets renderers fetch charts and bases, and what a program needs for that.
+//! Whether the user lets renderers download charts and bases, and the files and variables that downloads need.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
 
 pub use gauntlet_programs::source::upstream::VARIABLE;
 
-/// What resolves names and verifies servers, on the usual distributions. None of it is secret.
+/// The files for DNS resolution and TLS verification on common distributions. None of them is secret.
 const FILES: [&str; 10] = [
     "/etc/resolv.conf",
     "/etc/hosts",

@@ -19,9 +19,9 @@ use tempfile::TempDir;
 static GRANTS: Mutex<Vec<Arc<Grant>>> = Mutex::new(Vec::new());
 
 struct Grant {
-    /// With links resolved.
+    /// The granted path, with symlinks resolved.
     path: PathBuf,
-    /// Each `.git` below it. They are looked for once, since a repository can be large.
+    /// Each `.git` below the path. The search is done only once, since a repository can be large.
     hidden: OnceLock<BTreeSet<PathBuf>>,
 }
 
@@ -44,8 +44,8 @@ pub fn allow_working_directory() {
     owner_of_link(Path::new(".")).or_else(around).into_iter().for_each(grant);
 }
 
-/// Allows one file, pipe or directory that the caller has named, such as a values file.
-/// Through a link of a repository, it allows only what that repository has.
+/// Allows one file, pipe or directory that the caller has named, such as a values file. If the path goes through a
+/// symlink in a repository, it is allowed only if it stays inside that repository.
 pub fn allow_path(named: &Path) {
     let Ok(target) = Target::new(named) else { return };
     if owner_of_link(named).is_none_or(|owner| is_beneath(&target.path, &owner)) {
@@ -56,7 +56,7 @@ pub fn allow_path(named: &Path) {
 /// Checks a path that the caller has named for output.
 ///
 /// # Errors
-/// A link of a repository on the way to it leads out of that repository, into `.git`, or nowhere.
+/// The path goes through a symlink in a repository that leads out of that repository, into `.git`, or nowhere.
 pub fn check_output(named: &Path) -> Result<(), Error> {
     let Some(owner) = owner_of_link(named) else { return Ok(()) };
     let named = &Path::new(".").join(named);
@@ -77,10 +77,10 @@ fn is_beneath(path: &Path, top: &Path) -> bool {
     path.strip_prefix(top).is_ok_and(|below| below.iter().all(|name| !name.eq_ignore_ascii_case(GIT)))
 }
 
-/// What the kernel has found at a path. It is held, so that no later change of a link matters.
+/// The file to which the kernel resolved a path. It is kept open, so that changing a symlink later has no effect.
 pub(crate) struct Target {
     handle: OwnedFd,
-    /// With links resolved. That of a pipe is not absolute.
+    /// The file's path, with symlinks resolved. The path of a pipe is not absolute.
     pub path: PathBuf,
 }
 
@@ -97,16 +97,17 @@ impl Target {
     }
 }
 
-/// The granted paths, and the same as whole trees without a `.git`: Landlock cannot deny a part of what it allows.
+/// The granted paths, and the same paths split into trees that contain no `.git`. The split is needed because Landlock
+/// cannot deny a part of a tree that it allows.
 pub(crate) fn paths_and_trees() -> (Vec<PathBuf>, Vec<PathBuf>) {
     let all: Vec<Arc<Grant>> = GRANTS.lock().iter().filter(|grant| grant.path.is_absolute()).cloned().collect();
     let trees = all.iter().flat_map(|grant| trees(&grant.path, grant.hidden.get_or_init(|| hidden_in(&grant.path))));
-    // A rule for a link would allow its target.
+    // Leave out symlinks, since a Landlock rule for a symlink would allow its target.
     let trees = trees.filter(|path| !path.is_symlink()).collect();
     (all.iter().map(|grant| grant.path.clone()).collect(), trees)
 }
 
-/// The largest files, links and directories that together are all of a directory except its `.git` directories.
+/// The fewest files, symlinks and subdirectories that together cover a directory, except for each `.git` in it.
 pub fn trees_without_git(directory: &Path) -> Vec<PathBuf> {
     trees(directory, &hidden_in(directory))
 }
@@ -121,7 +122,8 @@ fn trees(path: &Path, hidden: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
     listed(path).flat_map(|entry| trees(&entry.path(), hidden)).collect()
 }
 
-/// The temporary directory is hidden too, if it is in the repository: it has the files of other programs.
+/// The paths below `top` that must not be read: each `.git`, and the temporary directory if it is in the repository,
+/// since it holds the files of other programs.
 fn hidden_in(top: &Path) -> BTreeSet<PathBuf> {
     let temporary = std::env::temp_dir().canonicalize().ok();
     let mut hidden = BTreeSet::new();
@@ -138,12 +140,12 @@ fn hidden_in(top: &Path) -> BTreeSet<PathBuf> {
     hidden
 }
 
-/// A file has no entries, and the renderer reports a directory that this user cannot read.
+/// The entries of a directory. Empty for a file, and for an unreadable directory, which the renderer reports later.
 fn listed(directory: &Path) -> impl Iterator<Item = fs::DirEntry> {
     fs::read_dir(directory).into_iter().flatten().flatten()
 }
 
-/// A temporary directory that is input, like a repository, until it is dropped.
+/// A temporary directory that may be read as input, like a repository, until it is dropped.
 pub struct Scratch {
     path: PathBuf,
     _directory: TempDir,
@@ -158,7 +160,7 @@ impl Scratch {
         Ok(Self { path, _directory: directory })
     }
 
-    /// With links resolved.
+    /// The directory's path, with symlinks resolved.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -184,7 +186,7 @@ mod tests {
     use super::*;
     use std::os::unix::fs::symlink;
 
-    /// The checkout `shop`, which has a second one in it and links, and `private` beside it.
+    /// Creates a checkout `shop` that contains a nested checkout and symlinks, and a directory `private` next to it.
     fn place() -> (TempDir, PathBuf) {
         let (place, root) = private_directory().unwrap();
         for file in ["shop/.git/config", "shop/web/web.yaml", "shop/tools/.git/config", "shop/tools/a", "private"] {

@@ -7,13 +7,13 @@ use gauntlet_core::Error;
 use gauntlet_programs::notice::notice;
 use std::sync::Once;
 
-/// The network of a program that may reach only an API server. Which port that has makes no difference here.
+/// The network access of a program that may reach only an API server. The port number does not matter for these checks.
 pub const ONE_PORT: Network = Network::Port(0);
 
 /// Checks that the kernel can confine every program that Gauntlet starts for its input.
 ///
 /// # Errors
-/// Invalid input: it cannot.
+/// The kernel cannot confine them. This is reported as invalid input.
 pub fn require() -> Result<(), Error> {
     let Some(lack) = lacking(ONE_PORT) else { return Ok(()) };
     Err(Error::input(format!("--require-confinement: this kernel {lack}"))

@@ -1,10 +1,10 @@
-//! Keeps the input, which may be a stranger's pull request, from the rest of the caller's machine.
+//! Isolates the input, which may be an untrusted pull request, from the rest of the caller's machine.
 //!
-//! - [`grants`]: the paths that the caller has named, which are all that this process reads as input
-//! - `repository`: which repository a named path belongs to
-//! - `reader`: how Gauntlet opens input; `program`: how it starts a program that interprets input
-//! - `limits`: the time, memory and output of such a program; [`downloads`]: its network
-//! - [`kernel`]: what happens where the kernel cannot confine
+//! - [`grants`]: the paths that the caller has named; this process reads no other paths as input
+//! - `repository`: finds the repository that a named path belongs to
+//! - `reader`: opens input files; `program`: starts a program that interprets input
+//! - `limits`: limits the time, memory and output of such a program; [`downloads`]: its network access
+//! - [`kernel`]: handles kernels that cannot confine programs
 
 pub mod downloads;
 pub mod grants;

@@ -10,7 +10,7 @@ use std::{fmt, io};
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 
-/// The size of the largest text of manifests.
+/// The maximum size of a text of manifests, in MiB.
 pub const TEXT_MIB: u64 = 64;
 
 /// What one run of a renderer may use.
@@ -21,7 +21,7 @@ pub(crate) struct Limits {
     output_mib: u64,
 }
 
-/// Several times what large public charts need.
+/// The limits for renderers, which are several times what large public charts need.
 pub(crate) const LIMITS: Limits = Limits { time: Duration::from_secs(120), memory_mib: 1536, output_mib: TEXT_MIB };
 
 /// The limit that a renderer has reached.
@@ -51,13 +51,13 @@ const OUT_OF_MEMORY: [&str; 4] = [
 ];
 
 impl Limits {
-    /// Limits a command's memory and the size of its files, and lets it end with this process.
+    /// Limits a command's memory and file sizes, and has it killed when this process exits.
     #[allow(unsafe_code)]
     pub(crate) fn impose(self, command: &mut Command) {
         let limits = [
             (Resource::Data, self.memory_mib << 20),
             (Resource::Fsize, self.memory_mib << 20),
-            // It ends what the program has started, if that outlives this process.
+            // The CPU limit eventually kills descendants of the program that outlive this process.
             (Resource::Cpu, 4 * self.time.as_secs().max(1)),
         ];
         let prepare = move || {
@@ -67,7 +67,7 @@ impl Limits {
             }
             Ok(set_parent_process_death_signal(Some(Signal::KILL))?)
         };
-        // SAFETY: between fork and exec it only makes system calls, and neither allocates nor locks.
+        // SAFETY: between fork and exec, `prepare` only makes system calls, and neither allocates nor locks.
         unsafe { command.pre_exec(prepare) };
     }
 
@@ -77,7 +77,8 @@ impl Limits {
     /// No process could be started, or its output cannot be read.
     pub(crate) async fn output(self, mut command: Command) -> io::Result<Result<Output, Exceeded>> {
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
-        // The pipes stay open until it is killed: if it ended by itself, its children could not be found.
+        // Keep the pipes open until the child is killed. If it exited on a closed pipe, its descendants could not be
+        // found.
         let mut stdout = child.stdout.take();
         let mut stderr = child.stderr.take();
         let ended = async {
@@ -105,13 +106,14 @@ impl Limits {
     }
 }
 
-/// Kustomize starts Helm and git. They stay in the terminal's process group, so that Ctrl-C reaches them.
+/// Kills a process and its descendants, such as the Helm and git that kustomize starts. They have no process group of
+/// their own, because Ctrl-C must reach them through the terminal's group.
 fn kill_with_descendants(id: u32) {
     let threads = std::fs::read_dir(format!("/proc/{id}/task")).into_iter().flatten().flatten();
     let children: String = threads.flat_map(|thread| std::fs::read_to_string(thread.path().join("children"))).collect();
     children.split_whitespace().flat_map(str::parse).for_each(kill_with_descendants);
     if let Some(process) = Pid::from_raw(id.cast_signed()) {
-        // It may have ended meanwhile.
+        // The process may have exited already.
         let _ = kill_process(process, Signal::KILL);
     }
 }

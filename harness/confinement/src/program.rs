@@ -15,18 +15,19 @@ use tokio::process::Command;
 const COMMANDS: [&str; 2] = ["/usr/bin", "/bin"];
 
 const ENVIRONMENT: [(&str, &str); 3] = [
-    // Whoever needs a cluster names a kubeconfig.
+    // Hide the user's kubeconfig. A caller that needs a cluster passes its own.
     ("KUBECONFIG", "/dev/null"),
     ("KUBERC", "off"),
-    // The stack of each thread counts as memory.
+    // Limit Go's threads, since each thread's stack counts against the memory limit.
     ("GOMAXPROCS", "4"),
 ];
 
-/// A program with what it may use. At first that is only its own [`directory`](Self::directory): it has no network, no
-/// file of the repository and no variable of the caller.
+/// A program and the resources that it may use. By default it can use only its own [`directory`](Self::directory): it
+/// gets no network, no file of the repository and no environment variable of the caller.
 ///
-/// Input can choose what a program writes, and where in its directory. So its [`home`](Self::home), where programs look
-/// for settings that name commands, is read-only, and what it has written is opened with [`read`](Self::read).
+/// Untrusted input can control what the program writes into that directory. Therefore its [`home`](Self::home), where
+/// programs look for settings that name commands, is read-only, and its output files must be opened with
+/// [`read`](Self::read).
 pub struct Confined {
     name: String,
     program: PathBuf,
@@ -59,25 +60,25 @@ impl Confined {
         Ok(Self { name: name.to_owned(), program, sandbox, variables: vec![], directory, home, _directory: temporary })
     }
 
-    /// Its working and temporary directory, which is deleted when this is dropped.
+    /// The program's working and temporary directory, which is deleted on drop.
     pub fn directory(&self) -> &Path {
         &self.directory
     }
 
-    /// Its home directory, which it cannot change.
+    /// The program's home directory, which is read-only for the program.
     pub fn home(&self) -> &Path {
         &self.home
     }
 
-    /// The content of a file that it has written.
+    /// Reads a file that the program has written.
     ///
     /// # Errors
-    /// The file is missing or too large, or is a link out of its directory.
+    /// The file is missing or too large, or is a symlink that leads out of the program's directory.
     pub fn read(&self, file: &Path) -> Result<Vec<u8>, Error> {
         reader::bytes_beneath(&self.directory, &self.directory.join(file))
     }
 
-    /// Writes a file into its directory, and returns the file's path.
+    /// Writes a file into the program's directory, and returns the file's path.
     ///
     /// # Errors
     /// The file cannot be written.
@@ -89,14 +90,14 @@ impl Confined {
         Ok(file)
     }
 
-    /// Lets it read all that is [granted](grants) now.
+    /// Lets the program read every path that is currently [granted](grants).
     pub fn with_repository(mut self) -> Self {
         let (paths, trees) = grants::paths_and_trees();
         self.sandbox.listable.extend(paths.into_iter().filter(|path| path.is_dir()));
         self.reading(trees)
     }
 
-    /// Lets it use the network, with the caller's proxies, if downloads [are allowed](downloads::are_allowed).
+    /// Lets the program use the network, with the caller's proxies, if downloads [are allowed](downloads::are_allowed).
     pub fn with_downloads(mut self) -> Self {
         if !downloads::are_allowed() {
             return self;
@@ -106,7 +107,7 @@ impl Confined {
         self.reading(downloads::files())
     }
 
-    /// Lets it connect to one TCP port.
+    /// Lets the program connect to one TCP port.
     pub fn with_port(mut self, port: u16) -> Self {
         if self.sandbox.network != Network::Any {
             self.sandbox.network = Network::Port(port);
@@ -119,7 +120,8 @@ impl Confined {
         self
     }
 
-    /// Lets it read further paths. No repository may have chosen them; the same holds for the next two methods.
+    /// Lets the program read additional paths. The arguments of this method and of the next two must never come from a
+    /// repository.
     pub fn reading(mut self, paths: impl IntoIterator<Item = PathBuf>) -> Self {
         self.sandbox.readable.extend(paths);
         self
@@ -135,7 +137,7 @@ impl Confined {
         self
     }
 
-    /// The command, with limited memory. It is killed when it is dropped, and when this process dies.
+    /// Builds the command, with limited memory. Its process is killed on drop, and when this process dies.
     ///
     /// # Errors
     /// The kernel refuses a rule.
@@ -151,10 +153,10 @@ impl Confined {
         Ok(command)
     }
 
-    /// Runs it to its end, or kills it at the first limit of time, memory or output.
+    /// Runs the program to completion, or kills it when it exceeds the limit of time, memory or output.
     ///
     /// # Errors
-    /// It could not be started, or its output cannot be read.
+    /// The program could not be started, or its output cannot be read.
     pub async fn output(
         &self,
         arguments: impl IntoIterator<Item: AsRef<OsStr>>,

@@ -1,4 +1,5 @@
-//! Opens input. The kernel resolves a path with all of its links, and only what it arrives at is judged.
+//! Opens input files. The kernel first resolves a path with all its symlinks, and access is then checked for the
+//! resulting file.
 
 use crate::grants::{Target, is_readable};
 use crate::limits::TEXT_MIB;
@@ -27,7 +28,7 @@ fn granted(path: &Path) -> Result<Target, Error> {
 /// The absolute path, with links resolved.
 ///
 /// # Errors
-/// It does not exist, or is [`outside`].
+/// The path does not exist, or is [`outside`].
 pub fn resolve(path: &Path) -> Result<PathBuf, Error> {
     granted(path).map(|target| target.path)
 }
@@ -60,7 +61,7 @@ pub fn bytes_of(path: &Path) -> Result<Vec<u8>, Error> {
     content(path, &granted(path)?)
 }
 
-/// As [`bytes_of`], for a file below `top`, whatever is granted.
+/// As [`bytes_of`], but the file must be below `top`, regardless of the granted paths.
 pub(crate) fn bytes_beneath(top: &Path, path: &Path) -> Result<Vec<u8>, Error> {
     let target = Target::new(path).map_err(|error| unreadable(path.display(), error))?;
     if target.path.starts_with(top) { content(path, &target) } else { Err(outside(path.display())) }
@@ -109,9 +110,10 @@ fn decoded(bytes: Vec<u8>) -> Option<String> {
     String::from_utf16(&units?).ok()
 }
 
-/// The path in a renderer's error that the kernel has denied it. This only explains the error, and protects nothing.
+/// Finds the path to which the kernel denied access in a renderer's error message. This only improves the message, and
+/// is not a security check.
 pub fn denied_in(message: &str) -> Option<&Path> {
-    // Kustomize reports a base that it may not read as one without a kustomization.
+    // Kustomize reports an unreadable base as a directory without a kustomization.
     let is_denial = ["permission denied", "unable to find one of"].iter().any(|part| message.contains(part));
     let words = message.split([' ', '\n', '\'', '"', ':']).filter(|word| is_denial && word.starts_with('/'));
     words.map(Path::new).rfind(|path| Target::new(path).is_ok_and(|target| !is_readable(&target.path)))

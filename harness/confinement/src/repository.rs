@@ -5,13 +5,15 @@ use std::path::{Path, PathBuf};
 /// The name of git's directory. A checkout in CI keeps its token there.
 pub(crate) const GIT: &str = ".git";
 
-/// The top of the repository that has a path, with links resolved. `None` if the path does not exist.
+/// The root of the repository that contains a path, with symlinks resolved. `None` if the path does not exist.
 ///
-/// It is the git checkout that has the path. Without one it is the working directory if that has the path, and else
-/// the path's own directory. The home directory and the temporary directory count only if they are named themselves.
+/// The root is the git checkout that contains the path. Without a checkout, it is the working directory if that
+/// contains the path, and otherwise the path's own directory. The home directory and the temporary directory count only
+/// if they are named themselves.
 ///
-/// A link inside of a repository is the repository's, even if the caller names it: a pull request can replace
-/// `deploy` by a link to anywhere. So the repository of such a link counts, and not that of its target.
+/// A symlink inside a repository is untrusted even if the caller names it, since a pull request can replace `deploy`
+/// with a symlink to anywhere. So the result is the repository that contains the symlink, not the repository of its
+/// target.
 pub fn repository_of(named: &Path) -> Option<PathBuf> {
     if let Some(owner) = owner_of_link(named) {
         return Some(owner);
@@ -21,7 +23,7 @@ pub fn repository_of(named: &Path) -> Option<PathBuf> {
     top_above(&path).or_else(beside).or(Some(path))
 }
 
-/// The repository that has the first link of a repository on the way to a path.
+/// Walks along a path to the first symlink that is inside a repository, and returns that repository.
 pub(crate) fn owner_of_link(named: &Path) -> Option<PathBuf> {
     let mut reached = PathBuf::new();
     for component in logical_directory()?.join(named).components() {
@@ -36,7 +38,7 @@ pub(crate) fn owner_of_link(named: &Path) -> Option<PathBuf> {
     None
 }
 
-/// The working directory by the path on which the shell has entered it, which may lead through links.
+/// The working directory as the shell sees it, which may contain symlinks.
 fn logical_directory() -> Option<PathBuf> {
     let real = std::env::current_dir().ok()?;
     let is_same =
@@ -44,7 +46,7 @@ fn logical_directory() -> Option<PathBuf> {
     std::env::var_os("PWD").map(PathBuf::from).filter(is_same).or(Some(real))
 }
 
-/// The checkout or the working directory that has a path, whose links are resolved.
+/// The checkout or the working directory that contains `path`. The symlinks in `path` must be resolved.
 pub(crate) fn top_above(path: &Path) -> Option<PathBuf> {
     let checkout = checkout_of(path).map(with_superprojects).filter(|top| !general_directories().contains(top));
     let here = || std::env::current_dir().ok().filter(|here| path.starts_with(here) && !is_general(here));
@@ -56,13 +58,14 @@ pub fn checkout_of(path: &Path) -> Option<PathBuf> {
     path.canonicalize().ok()?.ancestors().find(|directory| directory.join(GIT).exists()).map(Path::to_owned)
 }
 
-/// A submodule is a part of the checkout above it, whose commit has chosen it.
+/// The outermost checkout that has this one as a submodule. A submodule counts as part of its superproject, whose
+/// commit selects it.
 fn with_superprojects(checkout: PathBuf) -> PathBuf {
     let is_submodule = std::fs::read_to_string(checkout.join(GIT)).is_ok_and(|text| text.contains("/modules/"));
     checkout.parent().filter(|_| is_submodule).and_then(checkout_of).map_or(checkout, with_superprojects)
 }
 
-/// Whether a directory is, or has, one with files of all kinds.
+/// Whether a directory is or contains a general-purpose one: the home directory, the temporary directory or `/`.
 fn is_general(directory: &Path) -> bool {
     general_directories().iter().any(|general| general.starts_with(directory))
 }
