@@ -13,22 +13,23 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-/// Names a directory with programs: in it, or in directories named as those of the cache, such as `kubernetes-1.34.3`.
+/// The variable that names a directory with programs. They can be directly in it, or in subdirectories named as in the
+/// cache, such as `kubernetes-1.34.3`.
 const DIRECTORY_VARIABLE: &str = "GAUNTLET_PROGRAMS";
 
-/// Names the cache, in place of root's or the user's.
+/// The variable that overrides the cache directory of root or of the user.
 const CACHE_VARIABLE: &str = "GAUNTLET_CACHE_DIR";
 
 /// Root's cache, which all users read.
 const SYSTEM_CACHE: &str = "/var/cache/gauntlet";
 
-/// The interval between notices while a source works.
+/// The interval between progress messages during a download.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The paths of a release's programs, by name.
 pub type Found = BTreeMap<&'static str, PathBuf>;
 
-/// The places where programs are looked for. The default are those that the environment names.
+/// The places in which to look for programs. By default, they come from the environment.
 pub struct Finder {
     named: Option<PathBuf>,
     cache: PathBuf,
@@ -55,7 +56,7 @@ impl Default for Finder {
 /// A directory that may have a release.
 struct SearchDirectory {
     directory: PathBuf,
-    /// Whether the version of the programs in it was checked before.
+    /// Whether the version of the directory's programs has already been verified.
     is_checked: bool,
 }
 
@@ -65,11 +66,11 @@ impl Finder {
         Self { search_path: vec![], ..self }
     }
 
-    /// The release, which is fetched first if that is needed and `no_install` does not forbid it.
+    /// Finds the release, and fetches it first if it is missing and `no_install` is false.
     ///
     /// # Errors
-    /// It cannot be had. The error says why each source failed, what to download, and where to put it.
-    /// It is invalid input, unless a source was only slow or busy.
+    /// The release is unavailable. The error says why each source failed, what to download, and where to put it. It
+    /// counts as invalid input, unless a source was only slow or busy.
     pub async fn ensure(&self, release: &Release, no_install: bool) -> Result<Found, Error> {
         if let Some(found) = self.locate(release).await {
             return Ok(found);
@@ -139,14 +140,15 @@ impl Finder {
         lock::exclusive(&self.cache.join(format!("{}.lock", release.directory()))).await
     }
 
-    /// Fills the release's directory in the cache, which exists only once it is complete. The caller holds its lock.
+    /// Fetches the release into its cache directory, which appears only once it is complete. The caller must hold the
+    /// release's lock.
     async fn fetch(&self, release: &Release, source: &dyn Source) -> Result<(), NotFetched> {
         let what = format!("{} {} from {}", release.name, release.version, source.name());
         notice(format!("fetching {what}; --no-install turns this off"));
         let directory = self.cache.join(release.directory());
         let partial = self.cache.join(release.directory() + ".partial");
         let doing = || format!("cannot write {}", directory.display());
-        // A process that was killed may have left either.
+        // A killed process may have left either directory behind.
         for old in [&directory, &partial].into_iter().filter(|old| old.exists()) {
             fs::remove_dir_all(old).with_context(doing)?;
         }
@@ -166,7 +168,7 @@ impl Finder {
             Ok(fs::rename(&partial, &directory).with_context(doing)?)
         };
         let fetched = fetched.await;
-        // The next attempt removes what stays.
+        // If this removal fails, the next attempt removes the leftovers.
         let _ = fs::remove_dir_all(&partial);
         fetched
     }
@@ -186,7 +188,8 @@ impl Finder {
     }
 }
 
-/// Whether the programs in a directory run and have the right version. They come together, so the first stands for all.
+/// Whether the programs in a directory run and have the right version. They are released together, so only the first is
+/// tested.
 async fn is_release(release: &Release, directory: &Path) -> bool {
     let Some(program) = release.programs.first() else { return false };
     version::reported(&directory.join(program)).await.is_some_and(|reported| release.is_met_by(&reported))
@@ -207,8 +210,8 @@ async fn with_progress<T>(what: &str, directory: &Path, work: impl Future<Output
     }
 }
 
-/// The path of a program, whatever its version. One of the [tools](releases::tools) may be in the named
-/// directory or the cache.
+/// The path of a program in any version. For one of the [tools](releases::tools), the user's program directory and the
+/// cache are searched too.
 pub fn find(name: &str) -> Option<PathBuf> {
     let tools = releases::tools();
     let Some(release) = tools.iter().find(|release| release.programs.contains(&name)) else { return installed(name) };

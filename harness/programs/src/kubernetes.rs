@@ -8,7 +8,8 @@ const PINNED: [(u32, u32); 6] = [(29, 4), (30, 3), (31, 4), (32, 3), (33, 4), (3
 
 /// A release of Kubernetes 1. The default is the newest one that Gauntlet is tested with.
 ///
-/// It is read from `1.32.3`, or from `1.32`, which means the pinned patch, and patch 0 for newer versions.
+/// It is parsed from `1.32.3` or `1.32`. The short form means the pinned patch, or patch 0 if the version is newer than
+/// all pinned ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Kubernetes {
     minor: u32,

@@ -9,7 +9,8 @@ use std::time::{Duration, Instant};
 /// How long to wait for another installation.
 const TIMEOUT: Duration = Duration::from_secs(1800);
 
-/// The interval between attempts to take the lock, whose release cannot be watched.
+/// The interval between attempts to take the lock. Polling is needed because there is no notification when the lock is
+/// released.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Takes the lock at `path`. It is held until the file is dropped or this process ends.

@@ -27,7 +27,7 @@ const NAMES: [(&str, [&str; 4]); 16] = [
     ("redis-server", ["redis"; 4]),
     ("redis-tools", ["redis"; 4]),
     ("uidmap", ["shadow-utils", "shadow", "shadow", "shadow-subids"]),
-    // Recipes use the names and directories that only Debian gives to these programs.
+    // Gauntlet runs these programs by names and paths that only Debian's packages have.
     ("postgresql", [""; 4]),
     ("prometheus-alertmanager", [""; 4]),
     ("prometheus-redis-exporter", [""; 4]),
@@ -38,13 +38,14 @@ impl Manager {
         Self::detect(|program| installed(program).is_some())
     }
 
-    /// The manager of a machine that has these programs. openSUSE may have an `apt-get` that only calls zypper.
+    /// Detects the package manager from the programs that a machine `has`. openSUSE may have an `apt-get` that only
+    /// calls zypper.
     pub fn detect(has: impl Fn(&str) -> bool) -> Option<Self> {
         let all = [Self::Apt, Self::Zypper, Self::Dnf, Self::Pacman, Self::Apk];
         all.into_iter().find(|manager| has(manager.words().0) && (*manager != Self::Apt || has("dpkg")))
     }
 
-    /// Its program, and the arguments that install.
+    /// The manager's program, and its arguments for installing packages.
     fn words(self) -> (&'static str, &'static str) {
         match self {
             Self::Apt => ("apt-get", "install --no-install-recommends"),
@@ -55,7 +56,7 @@ impl Manager {
         }
     }
 
-    /// Its name for a package of Debian; `None` if none of its packages will do.
+    /// This manager's name for a Debian package; `None` if it has no suitable package.
     pub fn package(self, debian: &str) -> Option<&str> {
         let other = NAMES.iter().find(|(name, _)| *name == debian).and_then(|(_, names)| names.get(self as usize));
         Some(other.copied().unwrap_or(debian)).filter(|name| !name.is_empty())

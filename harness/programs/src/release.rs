@@ -1,4 +1,4 @@
-//! A release, and what a place that has it must be able to do.
+//! A release of programs, and the trait for the sources from which it can be fetched.
 
 use crate::version;
 use async_trait::async_trait;
@@ -10,13 +10,14 @@ pub struct Release {
     pub name: &'static str,
     pub version: String,
     pub programs: &'static [&'static str],
-    /// The oldest version, as major and minor, that does as well if the machine has it. `None` if only this one does.
+    /// The oldest major and minor version that is accepted if it is already installed. `None` if only this exact
+    /// version is accepted.
     pub oldest: Option<(u32, u32)>,
     pub sources: Vec<Box<dyn Source>>,
 }
 
 impl Release {
-    /// Whether a program that reports this about its version will do.
+    /// Whether a program that prints `reported` as its version is acceptable.
     pub fn is_met_by(&self, reported: &str) -> bool {
         match self.oldest {
             Some(oldest) => version::numbers(reported).unwrap_or_default() >= oldest,
@@ -24,17 +25,17 @@ impl Release {
         }
     }
 
-    /// The name of its directory in the cache.
+    /// The name of the release's directory in the cache.
     pub fn directory(&self) -> String {
         format!("{}-{}", self.name, self.version)
     }
 }
 
-/// Why a source has not delivered.
+/// Why fetching from a source failed.
 #[derive(Debug)]
 pub struct NotFetched {
     pub message: String,
-    /// The source is slow or busy, and may well deliver in another run.
+    /// Whether the source was only slow or busy, so that a later attempt may succeed.
     pub is_transient: bool,
 }
 
@@ -47,10 +48,10 @@ impl From<Error> for NotFetched {
 /// One place that has a release.
 #[async_trait]
 pub trait Source: Send + Sync {
-    /// As it follows "from" in a sentence.
+    /// The source's name, worded to follow "from" in a sentence.
     fn name(&self) -> String;
 
-    /// Why it cannot be tried on this machine.
+    /// Why the source cannot be used on this machine; `None` if it can.
     fn unavailable(&self) -> Option<String>;
 
     /// Puts the release's programs into an empty `directory`, or installs them on the machine.

@@ -7,7 +7,7 @@ use crate::source::conda::Conda;
 use crate::source::pypi::Pypi;
 use crate::source::upstream::{Download, Upstream};
 
-/// The releases of one program each, which [`crate::find`] knows by its name.
+/// The releases that consist of a single program, which [`crate::find`] looks up by name.
 pub fn tools() -> [Release; 9] {
     [kubectl(), helm(), nats_server(), envoy(), traefik(), minio(), minio_client(), rclone(), valkey()]
 }
@@ -40,7 +40,8 @@ pub fn etcd() -> Release {
     Release { name: "etcd", version: "3".to_owned(), programs: &["etcd"], oldest: Some((3, 4)), sources }
 }
 
-/// Renders kustomizations, and runs the commands of documents. Debian 12 has one whose kustomize is too old.
+/// Renders kustomizations, and runs the commands of documents. The kubectl of Debian 12 has a kustomize that is too
+/// old.
 pub fn kubectl() -> Release {
     let version = Kubernetes::default();
     let programs = &["kubectl"];
@@ -49,7 +50,7 @@ pub fn kubectl() -> Release {
     Release { name: "kubectl", version: version.to_string(), programs, oldest: Some((1, 27)), sources }
 }
 
-/// Renders and installs charts. Helm 3 does not show hooks to a post-renderer.
+/// Renders and installs charts. Helm 3 is not enough, since it does not pass hooks to a post-renderer.
 pub fn helm() -> Release {
     let version = "4.2.0";
     let url = format!("https://get.helm.sh/helm-v{version}-linux-{ARCH}.tar.gz");

@@ -16,11 +16,11 @@ pub async fn reported(program: &Path) -> Option<String> {
         _ => &["--version"],
     };
     let mut command = tokio::process::Command::new(program);
-    // etcd 3.4 refuses to run on Arm without it.
+    // etcd 3.4 refuses to run on Arm without this variable.
     command.args(arguments).env("ETCD_UNSUPPORTED_ARCH", "arm64").kill_on_drop(true);
     let output = tokio::time::timeout(TIMEOUT, command.output()).await.ok()?.ok()?;
     let text = String::from_utf8_lossy(&output.stdout);
-    // It has the name of MinIO's client.
+    // Midnight Commander is also called `mc`, like MinIO's client.
     if text.contains("Midnight Commander") {
         return None;
     }

@@ -75,7 +75,7 @@ async fn apt_get(arguments: &[&str]) -> Result<(), Error> {
     when_unlocked("apt-get", arguments, LOCK_TIMEOUT).await
 }
 
-/// Runs a program of apt, and again while it fails for a lock that another program holds.
+/// Runs an apt command, and retries it while another program holds one of apt's locks.
 async fn when_unlocked(program: &str, arguments: &[&str], within: Duration) -> Result<(), Error> {
     let command = format!("{program} {}", arguments.join(" "));
     let until = Instant::now() + within;

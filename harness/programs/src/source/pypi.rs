@@ -48,7 +48,7 @@ impl Source for Pypi {
 
 fn pip() -> Command {
     let mut command = Command::new("python3");
-    // Python looks for modules in its working directory, which is the repository under test.
+    // Leave the working directory, which is the repository under test: Python would load modules from it.
     command.current_dir("/").args(["-m", "pip"]).env("PIP_ROOT_USER_ACTION", "ignore");
     command
 }

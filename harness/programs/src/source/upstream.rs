@@ -26,7 +26,7 @@ pub struct Upstream {
 
 pub struct Download {
     pub url: String,
-    /// The URL of its SHA-256: alone, or in a list as `sha256sum` prints it.
+    /// The URL of the file's SHA-256, either alone or in a list as `sha256sum` prints it.
     pub checksums: String,
 }
 
@@ -95,7 +95,7 @@ impl Source for Upstream {
     }
 }
 
-/// For `map_err`. The URL of a mirror is left out, since it may have a password.
+/// Converts a download failure, for `map_err`. The mirror's URL is left out, since it may contain a password.
 fn failed(url: &str) -> impl Fn(Failure) -> NotFetched {
     move |why| NotFetched { message: format!("cannot download {url}: {why}"), is_transient: why.is_transient() }
 }
@@ -128,8 +128,8 @@ pub(crate) mod tests {
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
-    /// Upstream's release of `file` on a mirror on loopback, which publishes the checksum of `signed`.
-    /// Counts downloads.
+    /// A loopback mirror that serves `content` as the upstream release `file`, and publishes the checksum of `signed`.
+    /// Also returns a counter of downloads.
     pub async fn serving(file: &str, content: Vec<u8>, signed: &[u8]) -> (Box<Upstream>, Arc<AtomicUsize>) {
         serving_after(None, file, content, signed).await
     }
