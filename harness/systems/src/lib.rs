@@ -92,7 +92,8 @@ pub fn load(system: &str, sections: &[Section]) -> Result<Found, Error> {
     Ok(Found { contract, directory })
 }
 
-/// As [`load`], but passes over all other sections. It is for the tests of crates that know only some.
+/// As [`load`], but ignores the contract's sections that are not in `sections`. For the tests of crates that know only
+/// some sections.
 pub fn load_only(system: &str, sections: &[Section]) -> Result<Found, Error> {
     static PARSED: LazyLock<serde_json::Value> = LazyLock::new(|| SCHEMA.parse().expect("the schema is JSON"));
     let unread = Section { key: "", read: |_, _| Ok(()), validate: |_| {}, schema: |_| None, recognise: |_| vec![] };

@@ -20,17 +20,17 @@ const OVERLAY: &str = "gauntlet.test/overlay";
 /// An overlay that is broken in one way on purpose.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Mutant {
-    /// The scenario that must fail on it.
+    /// The scenario that must fail on this mutant.
     pub scenario: String,
     /// Unique among the mutants of that scenario.
     pub name: String,
     /// The kustomization to deploy in place of the overlay's own.
     pub directory: PathBuf,
-    /// The promise that it breaks. Without one, any check of the scenario may notice it.
+    /// The promise that the mutant violates. If `None`, any check of the scenario may detect the mutant.
     pub promise: Option<String>,
-    /// The id of the check that has to notice it. Without one, any check of the promise may.
+    /// The id of the check that must detect the mutant. If `None`, any check of the promise may.
     pub check: Option<String>,
-    /// The overlay that it is a variant of. Without one, the default overlay.
+    /// The overlay that the mutant is based on. `None` means the default overlay.
     pub overlay: Option<String>,
 }
 
