@@ -103,7 +103,7 @@ impl Quantity {
         self.nanos as f64 / NANOS_PER_UNIT as f64
     }
 
-    /// The format of the left side is kept, unless that is zero.
+    /// Adds two quantities. The sum keeps the format of `self`, unless `self` is zero.
     pub fn plus(self, other: Self) -> Self {
         let format = if self.nanos == 0 { other.format } else { self.format };
         Self { nanos: self.nanos + other.nanos, format }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-/// Its value has domains as [`subdomain`] reads them, separated by commas or white space.
+/// The annotation's key. Its value lists domains in the syntax of [`subdomain`], separated by commas or white space.
 pub const ANNOTATION: &str = "gauntlet.test/replaces";
 
 /// The domains that a Service replaces, in lower case and without a final dot.
@@ -13,15 +13,16 @@ pub fn hosts(service: &Value) -> Vec<String> {
     words.map(|word| word.trim_end_matches('.').to_lowercase()).collect()
 }
 
-/// How closely a Service's domains fit a name; `None` if none covers it. The Service with the highest value answers.
+/// How closely a Service's domains match a name; `None` if none matches. DNS resolves the name to the Service with the
+/// highest value.
 pub fn closeness(service: &Value, name: &str) -> Option<usize> {
     let name = name.trim_end_matches('.').to_lowercase();
     let covering = hosts(service).into_iter().filter(|domain| subdomain(&name, domain).is_some());
     covering.map(|domain| domain.replace('*', "").len()).max()
 }
 
-/// What `name` has before `domain`: nothing for the domain itself, and `None` for a name outside of it.
-/// A `*` in the domain stands for the rest of its label.
+/// The part of `name` before `domain`: empty for the domain itself, and `None` for a name outside of the domain. A `*`
+/// in the domain matches the rest of its label.
 pub fn subdomain<'a>(name: &'a str, domain: &str) -> Option<&'a str> {
     domain.rsplit('.').try_fold(name, |name, wanted| {
         let (rest, label) = name.rsplit_once('.').unwrap_or(("", name));

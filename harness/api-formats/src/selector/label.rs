@@ -64,7 +64,8 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 fn equalities(map: &Value) -> Vec<Requirement> {
     let requirement = |(key, value): (&String, &Value)| match value.as_str() {
         Some(text) => Requirement::In(key.clone(), vec![text.to_owned()]),
-        // The API refuses such a value. It is no label of the manifest's pods either, and one mistake is enough.
+        // The API server refuses a value that is not a string, and the pods of the same manifest lack that label too.
+        // Matching those pods avoids a second finding for the same error.
         None => Requirement::DoesNotExist(key.clone()),
     };
     map.as_object().into_iter().flatten().map(requirement).collect()
