@@ -10,7 +10,8 @@ pub(crate) const SLOTS_PER_PROCESSOR: usize = 2;
 
 static SLOTS: LazyLock<Slots> = LazyLock::new(|| Slots::new(total()));
 
-/// How many slots this machine has. One more than its clusters need lets a test compute while the others wait.
+/// How many slots this machine has. There is one extra slot, so that a test can compute while the others wait for their
+/// clusters.
 pub fn total() -> usize {
     SLOTS_PER_PROCESSOR * std::thread::available_parallelism().map_or(1, usize::from) + 1
 }

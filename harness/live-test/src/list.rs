@@ -50,8 +50,9 @@ impl Test {
         Self { name: path.join("::"), body: Box::new(|| body().into_result()), is_slow: false, slots: 1 }
     }
 
-    /// Runs only with `--ignored` or `--include-ignored`, and takes at least the slots of a processor: beside more
-    /// clusters, a store might not recover within the time that its contract allows.
+    /// Marks the test as slow, so that it runs only with `--ignored` or `--include-ignored`. It takes at least one
+    /// processor's slots: with more clusters running, a store might not recover within the time that its contract
+    /// allows.
     pub fn slow(self) -> Self {
         Self { is_slow: true, slots: self.slots.max(clusters::SLOTS_PER_PROCESSOR), ..self }
     }
@@ -61,7 +62,7 @@ impl Test {
         Self { slots: clusters::SLOTS_PER_PROCESSOR, ..self }
     }
 
-    /// Runs while no other test of its program does.
+    /// Makes the test run while no other test of the same program is running.
     pub fn alone(self) -> Self {
         Self { slots: clusters::total(), ..self }
     }
