@@ -9,7 +9,7 @@ use tempfile::TempDir;
 
 use super::{Process, free_port, stdout_of, strings, wait_until};
 
-/// A program that is the agent when it is called as `PROGRAM agent …`.
+/// The path of a program that acts as the agent when it is called as `PROGRAM agent …`.
 #[derive(Clone, Copy)]
 pub struct Agent(pub &'static str);
 
@@ -25,7 +25,7 @@ impl Agent {
         serde_json::from_str(&stdout_of(self.command(args).envs(env.iter().cloned()))).unwrap()
     }
 
-    /// Starts a client of a kind, and its workers once the system answers.
+    /// Starts a client of the given kind, and starts its workers once the system answers.
     pub fn client(self, kind: &str, env: &[(String, String)], extra: Value) -> Client {
         let directory = tempfile::tempdir().unwrap();
         let port = free_port();
@@ -90,7 +90,7 @@ impl Client {
         began.elapsed()
     }
 
-    /// Stops, reads the final state back, and gives the whole history.
+    /// Stops the client, reads the final state back, and returns the whole history.
     pub fn verified_history(&self) -> History {
         self.send_command("verify").unwrap_or_else(|error| panic!("the final state was not read: {error}"));
         History::parse(&self.send_command("history").unwrap()).unwrap()

@@ -177,7 +177,8 @@ impl Pki {
         let pem = ca.self_signed(&ca_key).unwrap().pem();
         let issuer = Issuer::new(ca, ca_key);
         std::fs::write(directory.path().join("ca.crt"), pem).unwrap();
-        // The address is there for redis-cli, which does not verify names, and for routes between NATS servers.
+        // The server's certificate includes the IP address for redis-cli, which does not verify names, and for routes
+        // between NATS servers.
         for (name, names) in [("server", vec!["localhost".into(), "127.0.0.1".into()]), ("client", vec![])] {
             let key = KeyPair::generate().unwrap();
             let mut certificate = CertificateParams::new(names).unwrap();

@@ -12,7 +12,7 @@ pub const PASSWORD: &str = "correct-horse";
 /// `cluster-node-timeout`, short so that failovers are quick.
 const NODE_TIMEOUT_MS: &str = "1000";
 
-/// The same while the cluster forms. A node gives up a handshake after that time and does not repeat it, and
+/// `cluster-node-timeout` while the cluster forms. A node abandons a handshake after this time and never retries, and
 /// `redis-cli --cluster create` then waits forever.
 const FORMING_TIMEOUT_MS: &str = "15000";
 
