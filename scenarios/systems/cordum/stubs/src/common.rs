@@ -35,7 +35,7 @@ const REDIS_ANSWER: Duration = Duration::from_secs(3);
 const NATS_ANSWER: Duration = Duration::from_secs(3);
 
 pub struct Common {
-    /// This instance among its replicas.
+    /// The name that distinguishes this instance from the other replicas.
     pub instance: String,
     /// Cancelled on SIGTERM.
     pub shutdown: CancellationToken,

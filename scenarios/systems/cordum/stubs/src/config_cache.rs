@@ -15,7 +15,7 @@ pub async fn keep_loaded(mut link: Link, period: Duration, shutdown: Cancellatio
     loop {
         let mut load = redis::cmd("SET");
         load.arg(KEY).arg(format!("loaded at {}", now_ms())).arg("NX");
-        // The health report has the errors of Redis.
+        // Redis errors are ignored here, since the health report shows them.
         if let Ok(Some(_)) = load.query_async::<Option<String>>(&mut link).await {
             tracing::info!("the configuration is loaded");
         }

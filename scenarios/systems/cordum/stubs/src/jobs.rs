@@ -70,9 +70,9 @@ pub struct JobView {
 pub struct Ended {
     /// The job's current state; the earlier terminal state, if there was one.
     pub state: String,
-    /// Whether this attempt ended it.
+    /// Whether this attempt ended the job.
     pub by_us: bool,
-    /// Whether a replica has it, where replicas are expected.
+    /// Whether a replica has confirmed the state, if replicas are expected.
     pub confirmed: bool,
 }
 

@@ -122,7 +122,7 @@ impl SafetyClient {
             .with_context(|| format!("SAFETY_KERNEL_ADDR is {address:?}, not host:port"))?
             .connect_timeout(Duration::from_secs(2))
             .timeout(Duration::from_secs(3))
-            // A safety kernel whose node has lost its power closes no connection.
+            // Use keep-alives, since a safety kernel whose node loses power does not close its connections.
             .http2_keep_alive_interval(Duration::from_secs(2))
             .keep_alive_timeout(Duration::from_secs(3));
         Ok(Self { channel: endpoint.connect_lazy() })

@@ -88,7 +88,7 @@ async fn work(common: &Common, js: jetstream::Context, worker: Arc<Worker>, ack_
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
-    // All slots free: nothing is under way any more. The semaphore is never closed.
+    // Wait until all slots are free, which means that no job is running. The semaphore is never closed.
     let _ = tokio::time::timeout(Duration::from_secs(5), slots.acquire_many(AT_ONCE as u32)).await;
 }
 

@@ -71,7 +71,7 @@ impl Worker {
                 tokio::time::sleep(RETRY_DELAY).await;
             }
         };
-        // After that the lock has expired anyway.
+        // Waiting longer is pointless, since the lock has expired by then.
         let _ = tokio::time::timeout(Duration::from_millis(self.lock_ms), noted).await;
     }
 
