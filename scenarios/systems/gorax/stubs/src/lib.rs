@@ -35,7 +35,8 @@ const QUEUE_DEPTH: &str = "workflow_queue_depth";
 /// Where the ConfigMap is mounted.
 const SETTINGS: &str = "/etc/gorax";
 
-/// Short enough for the only worker of development to keep up with the clients of `worker.loss`.
+/// How long a workflow takes. It is short enough for the single worker of the development overlay to keep up with the
+/// clients of `worker.loss`.
 const WORKFLOW_MS: u64 = 80;
 
 /// Runs the API until TERM. The exit code is 1 if a setting is missing or invalid.
