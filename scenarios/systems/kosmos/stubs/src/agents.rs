@@ -23,7 +23,7 @@ use std::process::ExitCode;
 pub const ZEUS: &str = "kosmos-zeus";
 pub const AGENT: &str = "kosmos-agent";
 
-/// The document names neither the user nor the database.
+/// The database URL. The user and the database name were chosen here, since the document names neither.
 const DATABASE: &str = "postgresql://postgres:{POSTGRES_PASSWORD}@{POSTGRES_HOST}/postgres";
 
 const TABLES: Tables = Tables { jobs: "agent_tasks", runs: "agent_runs" };
