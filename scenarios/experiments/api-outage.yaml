@@ -8,7 +8,7 @@ steps:
   - faults:
       - api-outage-after-kill: $replicated
     meanwhile:
-      # Lenient liveness probes fail after 60 s, and leaders give up their lease after 15 s.
+      # Outlasts lenient liveness probes, which fail after 60 s, and leader leases, which expire after 15 s.
       - wait: 2m
     checks:
       - controllers-catch-up

@@ -7,7 +7,7 @@ clients: {pause: 200ms}
 steps:
   - faults:
       - renew-certificate: $all
-    # One for each entry of `renewals` in the contract.
+    # Allows one attempt for each entry of `renewals` in the contract.
     attempts: 20
     checks:
       - new-certificate-served

@@ -3,7 +3,7 @@ description: >-
   The calls of each workload to each other one are delayed. Requests end, and afterwards are as fast and as
   successful as before.
 promise: http.bounds-requests
-# The timeout is longer than those that programs commonly have, of up to 30 s.
+# The clients' timeout of 35 s is longer than the timeouts that programs commonly use, which are up to 30 s.
 clients: {pause: 200ms, timeout: 35s}
 steps:
   - faults:
@@ -18,7 +18,7 @@ steps:
       - wait: 10s
     checks:
       - speed-returns
-  # Only a timeout of the caller ends such a request before its client gives up.
+  # With a delay of 60 s, a request ends before the client gives up only if the calling program has its own timeout.
   - faults:
       - calls: {from: $all, to: $each, are: {delayed: 60s}}
     checks:

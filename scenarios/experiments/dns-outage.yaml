@@ -8,7 +8,7 @@ steps:
       - dns-outage
       - kill: {replica: $all}
     meanwhile:
-      # Longer than resolvers and clients commonly cache a name.
+      # The outage lasts longer than resolvers and clients commonly cache a name.
       - wait: 30s
     checks:
       - new-pods-start

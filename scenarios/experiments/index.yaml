@@ -1,8 +1,8 @@
-# The names under which the experiments of this directory run, in the order in which they follow each other on one
+# The scenario names of the experiments in this directory, in the order in which they run on one
 # deployment. `Listed` in harness/experiments/src/built_in/index.rs explains the keys.
 
 beforeBackups:
-  # These judge where pods and primaries are, and so come before the faults that move those.
+  # These scenarios check where pods and primaries are placed, so they run before the faults that move them.
   - name: node.loss
     summary: >-
       a node is stopped and comes back: Services with several replicas answer, pods are ready again
@@ -30,7 +30,7 @@ beforeBackups:
     expected: 80s
     deadline: 30m
 
-  # These find many of the defects in the track record.
+  # These scenarios have found many of the defects in the track record.
   - name: release.reapply
     summary: >-
       the same release is applied again and restarted: clients keep their access and their data
@@ -121,7 +121,7 @@ beforeBackups:
     stores:
       protocols: [postgres]
       words: PostgreSQL that is meant to survive the loss of a member
-    # `postgres.failover` alone covers most of what the two find.
+    # Opt-in, since `postgres.failover` already finds most of what this scenario would.
     takesLong: true
 
   - name: mysql.restart
@@ -133,12 +133,12 @@ beforeBackups:
       words: MySQL or MariaDB that clients use
     needsContract: true
 
-  # These leave a node empty.
+  # These scenarios leave a node without pods.
   - name: node.freeze
     summary: >-
       a node is frozen until its pods are evicted, then resumes: they are replaced, and none is left over
     files: [node-freeze]
-    # `node.loss` alone covers most of what the three find.
+    # Opt-in, since `node.loss` already finds most of what these node scenarios would.
     takesLong: true
     expected: 75s
     deadline: 25m
@@ -172,7 +172,7 @@ afterBackups:
       workers are killed under load: every accepted job finishes once, and is rerun only after a kill
     files: [worker-loss]
     needsContract: true
-    # A real kubelet delays nine restarts by 20 minutes in all.
+    # A real kubelet's back-off delays nine restarts by 20 minutes in total.
     deadline: 40m
 
   - name: release.rollback
@@ -243,7 +243,7 @@ afterBackups:
     expected: 5m
     deadline: 40m
 
-  # These need a cluster of their own.
+  # Each of these scenarios needs its own cluster.
   - name: disk.full
     summary: >-
       a store's volume is full, then has room: writes fail with an error, nothing is lost, and it serves again
@@ -269,7 +269,7 @@ afterBackups:
     judges: [kubernetes.upgrades]
     deadline: 25m
 
-  # These leave no deployment for another scenario.
+  # These scenarios do not leave a deployment that another scenario could use.
   - name: release.helm
     summary: >-
       Helm tests, upgrades, rolls back and uninstalls the chart: each command and its hooks succeed

@@ -6,7 +6,7 @@ promise: kubernetes.replaces-pods
 checks:
   - pvc-used
 steps:
-  # The pauses let a new pod get work. They differ, so that crashes do not follow the pace of the load.
+  # The pauses give a new pod time to receive work. They vary, so that crashes do not synchronize with the load.
   - faults:
       - kill: $each-application
       - {kill: $each-application, after: {ready: $each-application}, plus: 1630ms}

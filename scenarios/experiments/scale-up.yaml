@@ -8,7 +8,7 @@ steps:
       - cpu-load: $all
     checks:
       - scales-out
-  # This comes last, since pods that it adds would count against the rate of the scale-up.
+  # This step comes last, since any pods that it adds would count against the rate limit of the scale-up.
   - faults:
       - load-below-target: $all
     checks:

@@ -3,7 +3,7 @@ description: >-
   A network partition separates the leader from its peers, and then each server in turn from its clients.
   The minority acknowledges nothing, and the majority goes on.
 forEach: {store: {has: [voters, streams]}}
-# The client of each server reads the whole stream back at the end, so they write less.
+# The clients pause between writes to keep the stream short: each server's client reads all of it back at the end.
 clients: {pause: 100ms}
 before:
   - members-agree
