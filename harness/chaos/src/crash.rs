@@ -57,7 +57,7 @@ impl CrashContainer {
         fault_context.cluster.containers()?.is_paused(&self.namespace, &self.pod, &self.container).await
     }
 
-    /// Whether the victim's running replacement is paused. `None` if there is no replacement.
+    /// Whether the container that was started in place of the killed one is paused. `None` if there is no replacement.
     async fn is_successor_paused(&self, fault_context: &FaultContext) -> Result<Option<bool>, Finding> {
         let (_, victim) = self.victim()?;
         let now = self.status(&fault_context.view.snapshot());
@@ -143,13 +143,13 @@ pub fn status_of<'a>(pod: &'a Pod, container: &str) -> Option<&'a ContainerStatu
     statuses(pod).find(|status| status.name == container)
 }
 
-/// How long a container may take to run, with the back-off that earlier faults may have caused.
+/// How long a container may take to start, including the restart back-off that earlier faults may have caused.
 pub(crate) fn starts_within(status: Option<&ContainerStatus>) -> Duration {
     SHOWS_WITHIN + back_off(status.map_or(0, |status| status.restart_count))
 }
 
-/// Waits until the container runs, which it may not yet after another fault. Returns its pod and its status;
-/// `None` if it does not start.
+/// Waits until the container runs, since an earlier fault may have killed it. Returns its pod and its status, or `None`
+/// if it does not start.
 pub(crate) async fn started(
     fault_context: &FaultContext,
     namespace: &str,

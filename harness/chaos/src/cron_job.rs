@@ -34,7 +34,7 @@ impl StartCronJob {
 
     /// `run` is the id with which the Job is labelled.
     pub fn new(namespace: String, cron_job: String, run: String) -> Self {
-        // The name of a CronJob leaves room for 11 more characters.
+        // A CronJob's name has at most 52 characters, which leaves room for a suffix of 11.
         let job = format!("{cron_job}-{:08x}", rand::random::<u32>());
         Self { started: CronJobStarted { namespace, cron_job, job }, run }
     }

@@ -151,7 +151,7 @@ impl FailingMigration {
     pub fn all(objects: &[Value], run: &str, release: &str) -> Vec<Self> {
         let mut all = Vec::new();
         for object in objects {
-            // They may share a database.
+            // Each workload gets its own release name, because workloads may share a database.
             let release = format!("{release}-{}", all.len() + 1);
             all.extend(Self::from_object(object, run, release));
         }
@@ -220,7 +220,7 @@ impl Fault for FailingMigration {
     }
 }
 
-/// How often the migration has failed, once it has failed halfway and was retried or given up.
+/// The number of failed attempts. Returns `Err` until the migration has failed halfway and was retried or given up.
 fn failed_attempts(migration: &DatabaseMigration, snapshot: &Snapshot) -> Result<u32, String> {
     let statuses = snapshot.pods.iter().filter_map(|pod| {
         let name = &migration.container(pod)?.name;

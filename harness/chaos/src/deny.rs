@@ -151,7 +151,7 @@ impl DenyIngress {
         Self { run: run.to_owned(), policy: policy.to_owned(), labels, canary, effect: Arc::default() }
     }
 
-    /// A handle that shows how the policy took effect, once the fault is injected.
+    /// A handle from which the caller can read how the policy took effect, once the fault is injected.
     pub fn effect(&self) -> Arc<DenyEffect> {
         Arc::clone(&self.effect)
     }

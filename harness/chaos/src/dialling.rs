@@ -15,7 +15,8 @@ findings! {
     NotRefused { path: String } = "not-refused" => format!("connections from {path} are not refused");
 }
 
-/// Longer than the first retransmission of a lost packet, so a reachable target responds within this time.
+/// How long a connection must stay unanswered to count as timed out. This is longer than the first retransmission of a
+/// lost packet, so a reachable target responds within this time.
 pub const SILENT_FOR: Duration = Duration::from_millis(1500);
 
 /// Timeout for a connection that should succeed, allowing for a busy machine.
@@ -86,7 +87,7 @@ pub async fn reconnected(fault_context: &FaultContext, paths: Vec<Path>, within:
 /// Finds the paths between the current pods, or says why there are none.
 type FindPaths<'a> = dyn Fn(&Snapshot) -> Result<Vec<Path>, String> + Sync + 'a;
 
-/// Like [`reconnected`], for paths whose pods may be replaced meanwhile. Returns the last ones.
+/// Like [`reconnected`], for paths whose pods may be replaced meanwhile. Returns the paths that were found last.
 ///
 /// # Errors
 /// As [`reconnected`].

@@ -34,33 +34,36 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         self.heal(cluster).await
     }
 
-    /// Whether the API server may be stopped or have no quorum, so that the cluster's API cannot be used to
-    /// find and heal it.
+    /// Whether the API server may be stopped or have no quorum, so that the fault must be found and healed without the
+    /// cluster's API.
     fn stops_control_plane(&self) -> bool {
         false
     }
 
-    /// What it does to a pod that runs when it is injected. Pods that are shut down gracefully are observed instead.
+    /// What the fault does to a pod that runs when the fault is injected. Pods that are shut down gracefully are
+    /// observed instead.
     fn impact(&self, _pod: &Pod) -> Option<Impact> {
         None
     }
 
-    /// Whether it takes at least the memory limit of a container of the pod, so that an OOM kill is its purpose.
+    /// Whether the fault allocates at least the memory limit of one of the pod's containers, so that an OOM kill is
+    /// intended.
     fn exceeds_memory_limit(&self, _pod: &Pod) -> bool {
         false
     }
 
-    /// Whether it takes more than one node or zone at once.
+    /// Whether the fault takes down more than one node or zone at once.
     fn spans_failure_domains(&self, _snapshot: &Snapshot) -> bool {
         false
     }
 
-    /// Whether a graceful shutdown of this pod of the workload is its doing, also if another fault has begun since.
+    /// Whether this fault may be the cause of a graceful shutdown of the workload's pod, even if another fault has
+    /// begun since.
     fn may_stop(&self, _workload: &str, _pod: &Pod) -> bool {
         false
     }
 
-    /// Whether the pod's logs may be lost with the disturbance, without a termination during which they could be saved.
+    /// Whether the fault may destroy the pod's logs abruptly, leaving no termination period in which to save them.
     fn may_lose_logs(&self, _pod: &Pod) -> bool {
         false
     }
@@ -79,7 +82,7 @@ pub trait Listed {
     /// The [`Disturbance::name`] of its type.
     fn kind(&self) -> &'static str;
 
-    /// Its kind and its fields, as the journal records them.
+    /// The disturbance's kind and fields, as the journal records them.
     ///
     /// # Errors
     /// A field cannot be written as JSON.

@@ -22,7 +22,8 @@ pub struct FaultContext {
 }
 
 impl FaultContext {
-    /// Waits until `condition` holds on the cluster, which proves `shown`. After a timeout the proof is missing.
+    /// Waits until `condition` holds on the cluster, and returns `shown` as the proof. After a timeout, the proof is
+    /// reported as missing.
     pub async fn prove(
         &self,
         what: &str,
@@ -75,7 +76,8 @@ pub async fn inject<F: Fault>(fault_context: &FaultContext, fault: F) -> Result<
     Ok(injected)
 }
 
-/// As [`inject`], for a caller that goes on beside [`Injected::prove_effect`].
+/// Like [`inject`], but does not wait for the proof. The caller can do other work while [`Injected::prove_effect`]
+/// runs.
 ///
 /// # Errors
 /// As [`inject`].
@@ -112,7 +114,7 @@ pub struct Injected<F: Fault> {
 }
 
 impl<F: Fault> Injected<F> {
-    /// The proof that it took effect.
+    /// The proof that the fault took effect.
     pub fn effect(&self) -> &Proof {
         &self.effect
     }
@@ -126,12 +128,12 @@ impl<F: Fault> Injected<F> {
         Ok(self.prove_healing().await)
     }
 
-    /// Waits for the proof of its effect.
+    /// Waits for the proof that the fault took effect.
     pub async fn prove_effect(&mut self) {
         self.effect = self.fault.took_effect(&self.fault_context).await;
     }
 
-    /// Heals the fault, while another one may still hide that.
+    /// Heals the fault without waiting for a proof, which another active fault could make impossible to observe.
     ///
     /// # Errors
     /// The fault could not be healed.
@@ -140,13 +142,13 @@ impl<F: Fault> Injected<F> {
         self.fault_context.journal.healed(self.id)
     }
 
-    /// Waits for the proof that it is healed.
+    /// Waits for the proof that the fault is healed.
     pub async fn prove_healing(&self) -> Proof {
         self.fault.is_healed(&self.fault_context).await
     }
 }
 
-/// For experiments with faults of several types.
+/// Lets an experiment keep faults of different types in one list.
 #[async_trait]
 impl Fault for Box<dyn Fault> {
     fn disturbance(&self) -> Arc<dyn Disturbance> {

@@ -22,7 +22,8 @@ pub struct Followed {
     namespace: String,
     pod: String,
     container: String,
-    /// Shared by the clones. Another process that heals the fault has no injections to end.
+    /// Whether the injections have ended. Clones share this flag. Another process that heals the fault has no
+    /// injections to end.
     #[serde(skip)]
     is_over: Arc<Mutex<bool>>,
 }
@@ -40,7 +41,7 @@ impl Followed {
         pod.namespace().as_ref() == Some(&self.namespace) && pod.name_any() == self.pod
     }
 
-    /// Waits until it runs, and returns its pod.
+    /// Waits until the container runs, and returns its pod.
     pub(crate) async fn started(&self, fault_context: &FaultContext) -> Option<PodId> {
         started(fault_context, &self.namespace, &self.pod, &self.container).await.map(|(pod, _)| pod)
     }
@@ -67,7 +68,7 @@ impl Followed {
         task
     }
 
-    /// Returns once no injection is under way, and none will follow.
+    /// Stops the repeated injections, and waits for the one in progress to finish.
     pub(crate) async fn end(&self) {
         *self.is_over.lock().await = true;
     }

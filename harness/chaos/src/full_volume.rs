@@ -1,4 +1,4 @@
-//! Leaves no room on some PersistentVolumes until healed.
+//! Fills some PersistentVolumes completely until healed.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -21,13 +21,13 @@ findings! {
     };
 }
 
-/// A volume with less room counts as full: its programs may have deleted a small file since it was filled.
+/// A volume with fewer free bytes counts as full: a program may have deleted a small file since it was filled.
 const FULL_BELOW: u64 = 1 << 20;
 
-/// Volumes are full. This is the fault and its disturbance.
+/// Fills volumes. This type is both the fault and its [`Disturbance`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct VolumesFull {
-    /// The names of the volumes, by those of their PVCs.
+    /// The name of each volume, keyed by the name of its PVC.
     pub volumes: BTreeMap<String, String>,
 }
 

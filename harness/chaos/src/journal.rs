@@ -40,7 +40,7 @@ impl Journal {
         let next = entries(&lines).flatten().map(|entry| entry.id()).max().map_or(1, |id| id + 1);
         // Mode 0600: the journal holds whole Jobs, including any plain-text passwords in their manifests.
         let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path).with_context(doing)?;
-        // An entry that is appended to a truncated line could not be read.
+        // Cut off a truncated last line, which would make the next appended entry unreadable.
         file.set_len(lines.len() as u64).with_context(doing)?;
         Ok(Self { path: path.to_owned(), state: Mutex::new(State { file, next }) })
     }

@@ -60,8 +60,8 @@ impl Scaled {
         cluster.pod_load()?.unload(&self.load_id()).await
     }
 
-    /// Scales back down and replaces the load of an active [`LoadPods`], whose healing removes this one too. `cpu` and
-    /// `memory` are percentages of the requests.
+    /// Scales back down, and replaces the load of an active [`LoadPods`]. Healing that fault also removes the new load.
+    /// `cpu` and `memory` are percentages of the requests.
     ///
     /// # Errors
     /// The cluster does not respond.
@@ -102,7 +102,7 @@ pub struct LoadPods {
     autoscaler: String,
     /// Percent of the pods' CPU request.
     percent: u32,
-    /// Percent of their memory request.
+    /// Percent of the pods' memory request.
     memory_percent: Option<u32>,
 }
 

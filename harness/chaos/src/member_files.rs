@@ -1,7 +1,7 @@
 //! Flips bits in the files of one member of a StatefulSet, while it runs or is kept down.
 //!
-//! A server that refuses to start with damaged files is right, so healing puts the bits back if the member does not get
-//! ready. A member that is ready keeps the damage: clients must not be able to tell.
+//! A server may rightly refuse to start with damaged files, so healing restores the bits if the member does not become
+//! ready. A member that does become ready keeps the damage, and must hide it from clients.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -42,14 +42,14 @@ findings! {
 /// The time that the member gets to start with its damaged files.
 const READY_WITHIN: Duration = Duration::from_secs(45);
 
-/// A container without a readiness probe is ready for a moment even if it exits.
+/// How long the member must stay ready. A container without a readiness probe is briefly ready even if it then exits.
 const STAYS_READY_FOR: Duration = Duration::from_secs(5);
 
-/// The exit codes of a container that was stopped or killed, and has not given up by itself.
+/// The exit codes of a container that was stopped or killed, as opposed to one that failed by itself.
 const ENDED_FROM_OUTSIDE: [i32; 3] = [0, 137, 143];
 
-/// Files of a member are damaged. This is the fault and its disturbance. Like a lost volume, it cannot be taken back
-/// by another process.
+/// Damages the files of a member. This type is both the fault and its [`Disturbance`]. As with a deleted volume,
+/// another process cannot undo the damage.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct MemberFilesDamaged {
     namespace: String,
@@ -57,7 +57,7 @@ pub struct MemberFilesDamaged {
     pvcs: Vec<Pvc>,
     named: String,
     seed: Seed,
-    /// Those of each PVC.
+    /// The flipped bits, with one list for each PVC.
     #[serde(skip)]
     flips: Vec<Vec<BitFlip>>,
     /// The number of repaired files, or `None` if the member has kept its damage.
@@ -65,7 +65,7 @@ pub struct MemberFilesDamaged {
     healing: Arc<OnceLock<Option<usize>>>,
 }
 
-/// The PVCs that a StatefulSet has created for the pod, to be mounted beside it with access to its files.
+/// The PVCs that a StatefulSet has created for the pod. A helper pod mounts them to access the pod's files.
 pub fn pvcs_of(pod: &Pod, cluster: &dyn Cluster, run: &str) -> Vec<Pvc> {
     let pvc = |pvc| Pvc {
         namespace: pod.namespace().unwrap_or_default(),
@@ -82,8 +82,8 @@ fn node_of(pod: &Pod) -> Option<String> {
     pod.spec.as_ref()?.node_name.clone()
 }
 
-/// The `securityContext` of the user that the pod names, or else of root: its image may choose any.
-/// An `fsGroup` would change the modes of the files.
+/// A `securityContext` with the pod's user. If the pod names none, root is used, since its image may run as any user.
+/// `fsGroup` is left out because it would change the modes of the files.
 fn owner(pod: &Pod) -> Value {
     let spec = json!(pod.spec);
     let contexts = [&spec["containers"][0]["securityContext"], &spec["securityContext"]];
@@ -111,7 +111,8 @@ async fn run_on(pvc: &Pvc, cluster: &dyn Cluster, command: &[&str]) -> Result<Ve
 impl MemberFilesDamaged {
     pub const NEEDS: Capability = Capability::RestoreData;
 
-    /// `pvcs` are the [`pvcs_of`] the pod, and `named` is a pattern for the end of a path on them.
+    /// `pvcs` comes from [`pvcs_of`]. `named` is a pattern for the end of the paths of the files to damage, such as
+    /// `*.wal`.
     pub fn new(pod: &Pod, pvcs: Vec<Pvc>, named: &str, seed: Seed) -> Self {
         Self {
             namespace: pod.namespace().unwrap_or_default(),
@@ -128,7 +129,7 @@ impl MemberFilesDamaged {
         self.flips.iter().all(Vec::is_empty)
     }
 
-    /// Whether the member gets ready, and stays so.
+    /// Whether the member becomes ready and stays ready.
     async fn accepts_files(&self, cluster: &dyn Cluster) -> bool {
         let last_unready = Mutex::new(Instant::now());
         let look = async || {
@@ -173,7 +174,7 @@ impl Fault for MemberFilesDamaged {
         Ok(())
     }
 
-    /// The agent reports only the bits that it has read back.
+    /// The agent's report is the proof: it lists only the flipped bits that the agent has read back.
     async fn took_effect(&self, _: &FaultContext) -> Proof {
         let pod = self.pod.clone();
         let files: Vec<String> = self.flips.iter().flatten().map(|flip| flip.file.clone()).collect();

@@ -67,7 +67,7 @@ pub async fn heal_all(journal: &Journal, cluster: &dyn Cluster) -> Vec<Error> {
     }
 }
 
-/// Heals those of the listed faults that are in this cluster, continuing past errors.
+/// Heals the `listed` faults that belong to this cluster, continuing past errors.
 pub async fn heal_listed(journal: &Journal, listed: &[Open], cluster: &dyn Cluster) -> Vec<Error> {
     let mut errors = Vec::new();
     for open in listed.iter().filter(|open| open.cluster == cluster.id()) {
@@ -80,7 +80,8 @@ pub async fn heal_listed(journal: &Journal, listed: &[Open], cluster: &dyn Clust
     errors
 }
 
-/// Quotes neither the line nor the parser's message, since they may contain passwords.
+/// The error for a damaged line. The error quotes neither the line nor the parser's message, since they may contain
+/// passwords.
 fn damaged_line(path: &Path, number: usize) -> Error {
     let path = path.display();
     Error::harness(format!("line {number} of the fault journal {path} is damaged, or from another version of Gauntlet"))

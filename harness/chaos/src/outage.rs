@@ -50,7 +50,7 @@ const BACK_WITHIN: Duration = Duration::from_secs(120);
 
 /// An outage of one or more nodes at once.
 pub struct NodeOutage {
-    /// At least one.
+    /// The names of the nodes; never empty.
     nodes: Vec<String>,
     outage: Outage,
     before: Option<Before>,
@@ -60,13 +60,13 @@ pub struct NodeOutage {
 struct Before {
     /// One per node, in the same order.
     heartbeats: Vec<Heartbeat>,
-    /// Connections to their pods that were answered.
+    /// The connections to the nodes' pods that got a response.
     paths: Vec<Path>,
     /// The destination address of each path, in the same order.
     addresses: Vec<Option<IpAddr>>,
-    /// Containers that ran in their pods: by pod, the uid of the pod and the containers' ids.
+    /// The containers that ran on the nodes: for each pod, its uid and the ids of its containers.
     containers: Containers,
-    /// The nodes are cordoned and have no pods that could be seen to go silent: their leases are the only proof.
+    /// Whether the nodes are cordoned and have no pods to probe. Their leases are then the only proof of the outage.
     is_drained: bool,
 }
 
@@ -313,9 +313,9 @@ pub enum Outage {
 /// The state of containers on nodes that were out of service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct NodeContainers {
-    /// How many ran before in the pods that are still there.
+    /// How many containers ran before the outage in the pods that still exist.
     pub before: usize,
-    /// How many of these were not restarted.
+    /// How many of those containers were not restarted.
     pub kept: usize,
     /// How many pods have left the nodes.
     pub pods_gone: usize,

@@ -64,7 +64,8 @@ impl Path {
         Connections { paths: 1, from, to, port: self.port }
     }
 
-    /// This path is answered despite a fault; `within` that time, where the fault is a delay.
+    /// The finding that this path still responds despite the fault. For a delay fault, `within` is the time in which it
+    /// responded.
     pub(crate) fn still_answered(&self, within: Option<Duration>) -> Finding {
         Finding::from(StillAnswered { connections: self.connections(), within_us: within.map(micros) })
     }

@@ -34,15 +34,15 @@ const PACE: Pace = Pace::Every(Duration::from_millis(100));
 pub struct PauseProcess {
     target: ProcessPaused,
     pod: Option<PodId>,
-    /// Taken with the injection, before a probe or another fault can end the process.
+    /// The proof, recorded during the injection, before a probe or another fault can end the process.
     effect: Proof,
 }
 
 impl PauseProcess {
     pub const NEEDS: Capability = Capability::CrashContainer;
 
-    /// `process` is the name of a program or script, of which the oldest process is paused. By default it is the
-    /// container's first process that is no shell or init program.
+    /// `process` names a program or script, and the oldest process with that name is paused. The default is the
+    /// container's first process that is not a shell or an init program.
     pub fn new(namespace: String, pod: String, container: String, process: Option<String>) -> Self {
         let target = ProcessPaused { namespace, pod, container, process };
         Self { target, pod: None, effect: Proof::Missing(NotRecorded.into()) }

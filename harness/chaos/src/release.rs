@@ -266,14 +266,14 @@ impl Fault for FailingRelease {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Defect {
-    /// Its image cannot be pulled.
+    /// The image cannot be pulled.
     Image,
-    /// Its program does not exist.
+    /// The container's command does not exist.
     #[default]
     Program,
-    /// It takes a setting from a ConfigMap that does not exist.
+    /// The container reads a variable from a ConfigMap that does not exist.
     Settings,
-    /// It starts; the defect shows only after its pods have taken over.
+    /// The pods start, and the defect shows only after they have replaced the old ones.
     Unnoticed,
 }
 

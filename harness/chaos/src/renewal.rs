@@ -19,7 +19,7 @@ findings! {
     CertificateStays = "certificate-stays" => "the new certificate stays, so there is nothing to heal";
 }
 
-/// Writes new files into a Secret. They are in no journal.
+/// Writes new files into a Secret. The files are never written to the fault journal.
 pub struct RenewCertificate {
     pub namespace: String,
     pub secret: String,

@@ -43,13 +43,13 @@ findings! {
 /// How long the cluster may take to act on a request.
 pub(crate) const SHOWS_WITHIN: Duration = Duration::from_secs(30);
 
-/// How long a deletion usually takes at most to reach the view.
+/// The usual upper bound on the time until a deletion appears in the watch cache.
 const SEEN_WITHIN: Duration = Duration::from_secs(2);
 
 /// How long a node may take to kill a pod's containers.
 const KILLS_WITHIN: Duration = Duration::from_secs(20);
 
-/// How long killed containers stay down if the deletion of their pod does not follow, as when this program dies.
+/// How long killed containers stay down if their pod is never deleted, for example because Gauntlet dies first.
 const DOWN_FOR: Duration = Duration::from_secs(60);
 
 /// Restarts workloads as `kubectl rollout restart` does, all at once.
@@ -199,7 +199,7 @@ pub(crate) async fn live_pod(cluster: &dyn Cluster, namespace: &str, name: &str)
 }
 
 /// Kills all containers of some pods at once (SIGKILL), and then deletes the pods without a grace period. Without
-/// access to nodes only the deletion is left, with which the kubelet may still send the stop signal.
+/// access to nodes, the pods are only deleted, so the kubelet may still send the stop signal.
 pub struct KillPods {
     pods: Vec<PodId>,
     /// The pods that still existed, each with the number of killed containers if its node was reached.
@@ -221,7 +221,7 @@ impl KillPods {
         fault_context.view.wait_for("the deleted pods to be gone", SHOWS_WITHIN, progress, gone).await
     }
 
-    /// How the pods have ended, given that they are gone.
+    /// The proof of how the pods ended. Call this only once they are gone.
     fn proof(&self) -> Proof {
         if self.hit.is_empty() && !self.pods.is_empty() {
             return Proof::Missing(GoneBefore.into());
@@ -250,7 +250,8 @@ impl Fault for KillPods {
         for hit in ended.await {
             self.hit.extend(hit?);
         }
-        // The next fault must not take these pods for running ones. Whether they go is left to the proof.
+        // Wait briefly for the watch cache, so that the next fault does not mistake these pods for running ones. The
+        // proof checks later that they are really gone.
         let _ = tokio::time::timeout(SEEN_WITHIN, self.gone(fault_context)).await;
         Ok(())
     }
@@ -270,7 +271,7 @@ impl Fault for KillPods {
 /// Deletes pods as `kubectl delete` does, all at once: they get their hooks, their stop signal and their grace period.
 pub struct StopPods {
     pods: Vec<PodId>,
-    /// How many of them still existed.
+    /// How many of the pods still existed.
     hit: usize,
 }
 
@@ -380,7 +381,7 @@ pub struct PodsStopped {
     pub pods: Vec<String>,
 }
 
-/// It declares no impact: graceful shutdowns are observed.
+/// This disturbance declares no impact, because graceful shutdowns are observed directly.
 #[async_trait]
 impl Disturbance for PodsStopped {
     fn name() -> &'static str {

@@ -1,6 +1,7 @@
 //! Shifts the wall clock of a container's processes until healed, also of those that start meanwhile.
 //!
-//! The proofs are times that the application has read by itself. One that never asks the vDSO has no proof.
+//! The fault is proven by clock values that the application itself has read. There is no proof for an application that
+//! never reads the clock through the vDSO.
 
 use crate::crash::status_of;
 use crate::disturbance::Disturbance;
@@ -31,7 +32,7 @@ findings! {
         => format!("no process of {container} has a patched vDSO");
 }
 
-/// An offset that no program minds.
+/// An offset too small to affect any program, used for a trial run.
 const TRIAL_OFFSET_MS: i64 = 1;
 
 /// How old a reading may be when the node finds it.
@@ -60,8 +61,8 @@ impl SkewClock {
         Self { target, effect: Proof::Missing(NotRecorded.into()), injections: JoinSet::new() }
     }
 
-    /// A program that exits at the first shifted time takes its reading with it. So a trial first shows that it reads
-    /// the patched clock.
+    /// Shifts the clock. A program that exits on seeing the shifted time leaves no reading to prove the fault, so a
+    /// trial with a harmless offset first shows that the program reads the patched clock.
     async fn shift(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let FaultContext { cluster, progress, view, .. } = fault_context;
         let place = self.target.container.place();
@@ -73,7 +74,7 @@ impl SkewClock {
         poll_with(Pace::Every(PAUSE), progress.as_ref(), &what, SHOWS_WITHIN, || read(TRIAL_OFFSET_MS)).await?;
         let status = || status_of(view.snapshot().pod(place.namespace, place.pod)?, place.container).cloned();
         let reader = status().and_then(|status| status.container_id);
-        // This answer still has a reading of the trial.
+        // The response to this request still contains a clock reading from the trial.
         self.target.skew(cluster.as_ref(), self.target.offset_ms).await?;
         let look = async || match status() {
             Some(now) if !is_running(&now) || now.container_id != reader => {
@@ -85,7 +86,7 @@ impl SkewClock {
     }
 }
 
-/// The proof that a process has read the time with this offset, or what is seen in its place.
+/// The proof that a process has read the time with this offset. The error describes what was observed instead.
 fn reading(state: ProcessState, offset_ms: i64) -> Result<Finding, String> {
     match state {
         ProcessState::ReadClock { process, read_ms, true_ms } => {
@@ -115,7 +116,7 @@ impl Fault for SkewClock {
         self.injections = self.target.container.repeat(fault_context, pod, move |cluster| {
             let target = target.clone();
             async move {
-                // Another fault may have taken the node for a while.
+                // Ignore errors: another fault may have taken the node down for a while.
                 let _ = target.skew(cluster.as_ref(), target.offset_ms).await;
                 true
             }
@@ -127,7 +128,7 @@ impl Fault for SkewClock {
         self.effect.clone()
     }
 
-    /// The patch stays, without an offset, until it has shown that the true time is read.
+    /// The clock stays patched, with an offset of zero, until a reading shows that processes see the true time again.
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         let FaultContext { cluster, progress, .. } = fault_context;
         let container = self.target.container.place().to_string();

@@ -1,6 +1,7 @@
 //! Uses CPU time or memory in the cgroup of a container until healed, so that the container's limits apply.
 //!
-//! The stress begins again in a restarted container, except after an OOM kill, which frees the memory as after a leak.
+//! The stress resumes in a restarted container, except after an OOM kill. That kill frees the memory, as it would after
+//! a real leak.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -32,10 +33,10 @@ findings! {
         => format!("no stressor runs in the cgroup of {container}");
 }
 
-/// More CPU time than a stressor needs to start.
+/// The CPU time that proves the stress: more than a stressor needs just to start.
 const PROVEN_CPU_MS: u64 = 100;
 
-/// The kernel's counters of memory lag a little.
+/// The share of the requested memory that proves the stress. The kernel's memory counters lag a little.
 const PROVEN_MEMORY_PERCENT: u64 = 95;
 
 /// Stresses one container until healed.
@@ -54,7 +55,7 @@ impl StressContainer {
     }
 }
 
-/// The proof of the effect, or what is seen in its place.
+/// The proof that the stress took effect. The error describes what was observed instead.
 fn effect(stress: Stress, state: StressState, container: String) -> Result<Finding, String> {
     match (stress, state) {
         (_, StressState::Absent) => Err("the container does not run".to_owned()),
@@ -129,7 +130,7 @@ impl ContainerStressed {
             .await
     }
 
-    /// In bytes.
+    /// The container's memory limit in bytes.
     fn memory_limit(&self, pod: &Pod) -> Option<f64> {
         let name = self.container.place().container;
         let container = containers_and_sidecars(pod.spec.as_ref()?).find(|container| container.name == name)?;
@@ -158,7 +159,7 @@ impl Disturbance for ContainerStressed {
     }
 
     async fn heal_abandoned(&self, cluster: &dyn Cluster) -> Result<(), Error> {
-        // Nobody has renewed the stress, so the first answer may be that it has ended prematurely.
+        // Nothing has renewed the abandoned stress, so the first attempt to heal it may report that it ended early.
         let _ = self.heal(cluster).await;
         self.heal(cluster).await
     }

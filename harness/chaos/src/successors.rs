@@ -1,4 +1,4 @@
-//! The pods that take the place of others while a traffic fault lasts: as its parties, and in the paths that prove it.
+//! Tracks pods that are replaced during a traffic fault, so that the fault and its proof also cover the replacements.
 
 use crate::paths::{Path, Target, runs};
 use crate::replace::PodId;
@@ -8,7 +8,7 @@ use gauntlet_cluster::view::Snapshot;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
-/// The party of the workload's pods that do not run yet. A pod that the other side names stays there.
+/// The party that stands for the workload's future pods. A pod that `other_side` names stays on that side.
 pub fn new_pods(workload: &WorkloadRef, other_side: &[Party], snapshot: &Snapshot) -> Party {
     let running = workload.pods(snapshot).filter(|pod| runs(pod)).filter_map(|pod| pod.uid());
     let named = other_side.iter().filter_map(|party| match party {
@@ -22,7 +22,7 @@ pub fn new_pods(workload: &WorkloadRef, other_side: &[Party], snapshot: &Snapsho
     }
 }
 
-/// The paths from `before` between the pods of `now`. Those are left out that have no running pod at one end.
+/// Maps paths between the pods of `before` to the pods of `now`. Paths without a running pod at both ends are dropped.
 pub fn current_paths(paths: &[Path], before: &Snapshot, now: &Snapshot) -> Vec<Path> {
     let current = |path: &Path| {
         let pod = successor(before.pod(&path.namespace, &path.pod)?, before, now)?;
@@ -46,7 +46,7 @@ pub fn is_any_deleted(paths: &[Path], before: &Snapshot, now: &Snapshot) -> bool
     })
 }
 
-/// The name of the running pod that stands for `old`: its own, or else that of a new pod of its workload.
+/// The name of `old` if that pod still runs, or else the name of a new running pod of its workload.
 fn successor(old: &Pod, before: &Snapshot, now: &Snapshot) -> Option<String> {
     let old = identity(old);
     let staying = now.pods.iter().filter(|pod| runs(pod) && pod.metadata.deletion_timestamp.is_none());
@@ -64,7 +64,7 @@ mod tests {
     use serde_json::json;
     use std::sync::Arc;
 
-    /// Running pods, each of the workload that its first letter names.
+    /// A snapshot of running pods. The first letter of a pod's name is the name of its workload.
     fn snapshot(names: &[&str]) -> Snapshot {
         let pod = |name: &&str| {
             let owner = json!({"kind": "DaemonSet", "name": name.get(..1)});

@@ -1,5 +1,6 @@
-//! The time in which the steps of a test change the deployment. It counts as a fault, so that the judge knows why
-//! pods stop. The test makes the changes and reverts them; the journal has none of them, since they may have secrets.
+//! The period in which the steps of a user's test change the deployment. The period is recorded as a fault, so that the
+//! judge knows why pods stop. The test itself makes and reverts the changes. They are not journalled, since they may
+//! contain secrets.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -14,7 +15,8 @@ findings! {
     PatchesReverted = "patches-reverted" => "what `apply`, `patch`, `scale` and `delete` had changed is reverted";
 }
 
-/// Its proofs are asked for only after the last step, and after the API has accepted each reversal.
+/// The changes of a test, as a fault. The proofs are requested only after the last step, and after the API has accepted
+/// the reversal of each change.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct TestChanges {}
 
@@ -47,7 +49,7 @@ impl Disturbance for TestChanges {
         "the changes of the test".to_owned()
     }
 
-    /// The deployment is removed after such a test, also one that was cut short.
+    /// There is nothing to heal: the deployment is removed after such a test, even if the test was interrupted.
     async fn heal(&self, _: &dyn Cluster) -> Result<(), Error> {
         Ok(())
     }

@@ -50,11 +50,11 @@ const TRIES: usize = 40;
 pub struct DisturbTraffic {
     id: String,
     fault: TrafficFault,
-    /// The parties whose connections prove it, if not its own.
+    /// The parties whose connections prove the fault, if they differ from the fault's own parties.
     probe_parties: Option<(Vec<Party>, Party)>,
-    /// The connections that were answered before.
+    /// The connections that got a response before the fault.
     paths: Vec<Path>,
-    /// The cluster at that time.
+    /// The state of the cluster before the fault.
     before: Snapshot,
     /// The workloads whose new pods join the sources, and the destinations.
     followed: (Vec<WorkloadRef>, Vec<WorkloadRef>),
@@ -66,7 +66,7 @@ pub struct NetworkPartition;
 impl NetworkPartition {
     pub const NEEDS: Capability = Capability::ShapeNetwork;
 
-    /// All traffic, both ways.
+    /// Partitions all traffic between the parties, in both directions.
     pub fn between(from: Vec<Party>, to: Vec<Party>) -> DisturbTraffic {
         DisturbTraffic::new(TrafficFault { from, to, both_ways: true, ports: vec![], effect: Effect::Partition })
     }
@@ -86,13 +86,15 @@ impl DisturbTraffic {
         }
     }
 
-    /// Proves the fault by connections between these parties, where its own are blocks of addresses.
+    /// Proves the fault with connections between these parties. Use this when the fault's own parties are address
+    /// blocks.
     #[must_use]
     pub fn proven_between(self, from: Vec<Party>, to: Party) -> Self {
         Self { probe_parties: Some((from, to)), ..self }
     }
 
-    /// Puts every pod that these workloads start while the fault lasts on that side, unless the other side names it.
+    /// Adds the pods that these workloads start during the fault to the `from` or `to` side, unless the other side
+    /// already names them.
     #[must_use]
     pub fn following(self, from: Vec<WorkloadRef>, to: Vec<WorkloadRef>) -> Self {
         Self { followed: (from, to), ..self }
@@ -106,7 +108,8 @@ impl DisturbTraffic {
         fault
     }
 
-    /// The fault between the parties that prove it. Rejections are proven from the side of the clients.
+    /// A copy of the fault, with the parties that are probed to prove it. Refusals and resets are probed only from the
+    /// client side.
     fn probed(&self) -> TrafficFault {
         let both_ways = self.fault.both_ways && !matches!(self.fault.effect, Effect::Refuse | Effect::Reset);
         match self.probe_parties.clone() {
@@ -227,7 +230,8 @@ impl Fault for DisturbTraffic {
         fault_context.view.complete().await;
         let fault = self.with_new_pods(&fault_context.view.snapshot());
         let probed = self.probed();
-        // Another fault may have just replaced a party. If none returns, the proof says that nothing was answered.
+        // Another fault may have just replaced a party. If no replacement starts, the proof reports that no connection
+        // got a response.
         let some = |now: &Snapshot| at_least_one(paths(now, &probed));
         let _ = fault_context.view.wait_for(BOTH_SIDES, FLOWS_WITHIN, fault_context.progress.as_ref(), some).await;
         self.before = fault_context.view.snapshot();
@@ -257,7 +261,7 @@ impl Disturbance for TrafficDisturbed {
         "traffic"
     }
 
-    /// The sources are its targets.
+    /// Only the sources of the traffic count as targets of the fault.
     fn impact(&self, pod: &Pod) -> Option<Impact> {
         let includes = |party: &Party| match party {
             Party::Pod { .. } | Party::Workload { .. } => party.names(&identity(pod)),

@@ -42,7 +42,7 @@ impl Upgrade {
         Self { roll_out, has_failed: false, must_change: true, workloads, changed: vec![] }
     }
 
-    /// It has taken effect once it is applied, also if that changes no workload.
+    /// Counts the upgrade as effective once it is applied, even if it changes no workload.
     #[must_use]
     pub fn even_if_unchanged(self) -> Self {
         Self { must_change: false, ..self }

@@ -1,4 +1,5 @@
-//! The disturbance of a store whose data is deleted. The scenario injects it, since that takes a client of the store.
+//! The disturbance of a store whose data is deleted. The scenario injects this fault itself, since deleting the data
+//! needs a client of the store.
 
 /// All data in a store is deleted through the store itself. There is nothing to heal: only a restore brings the
 /// data back.
