@@ -14,7 +14,7 @@ use gauntlet_proposal::services_of_stores;
 pub enum Server {
     /// The deployment's own program, which can serve until no client is routed to it.
     Program,
-    /// Its clients retry, and it exits immediately on SIGTERM.
+    /// A store. Its clients retry, and it exits immediately on SIGTERM.
     Store,
     /// A stub, or a controller in front of the Service: single failures say nothing about the program.
     Other,
@@ -48,7 +48,7 @@ impl Server {
         }
     }
 
-    /// What may fail during a planned disruption of several replicas.
+    /// The share of requests that may fail during a planned disruption of a workload with several replicas.
     fn allowance(self) -> Percent {
         Percent(match self {
             Self::Program => 0.0,

@@ -1,4 +1,4 @@
-//! The control, and the checks of histories that scenarios add to those of the judge.
+//! Evaluates the control, and provides the history checks that scenarios can add to the judge's own checks.
 
 use super::client::{Client, SERVICES};
 use super::fleet::Histories;
@@ -194,7 +194,8 @@ fn load_client(client: Client<'_>) -> LoadClient {
     LoadClient { name: client.name().to_owned(), model: client.model(), has_replicas }
 }
 
-/// Whether a responding Service failed at first: without a readiness probe, its pods are ready before they listen.
+/// Whether a Service that now responds failed its first requests. Pods without a readiness probe are ready before they
+/// listen.
 pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
     let Some(history) = histories.get(SERVICES) else { return false };
     let first = |endpoint: &Endpoint| history.attempts.iter().find(|attempt| is_request_to(endpoint)(attempt));
@@ -217,7 +218,8 @@ pub fn services_answer(ctx: &InspectionContext, histories: &Histories) -> Vec<En
         let check = ctx.check(SERVICE_ANSWERS, promise).when(Situation::NoFault).about(Subject::client(name));
         ctx.record(check.inconclusive(NoSuchService));
     }
-    // Otherwise their promise would hold because its other endpoints answer.
+    // Record endpoints without an address as skipped. Otherwise their promise would pass just because its other
+    // endpoints respond.
     for endpoint in ctx.endpoints_without_address.iter() {
         let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
         let why = Finding::from(NoAddress { host: endpoint.host().to_owned() });
@@ -253,17 +255,18 @@ pub(super) fn promise_to_answer<'a>(ctx: &'a InspectionContext, endpoint: &'a En
     promise.or(endpoint.promise.as_deref()).unwrap_or(built_in_check::ANSWERS.id)
 }
 
-/// On a `closed_port`, only a policy of the run admits its clients, so that their answers do not show
-/// that others get any.
+/// Checks that the endpoint responds. `closed_port` is a port that only Gauntlet's own NetworkPolicy opens, so a
+/// response there does not show that other clients get one.
 fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
     let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {
-        // Proxies answer for hosts that they do not serve, too.
+        // A proxy also responds for hosts that it does not serve.
         ctx.record(check.failed(RequestFailed { url: endpoint.url.clone(), message: why.clone() }));
         return false;
     }
-    // A port may be closed on purpose, or opened by a policy that is deployed elsewhere, unless it is promised.
+    // An unreachable port fails only if the contract lists the endpoint. Other ports may be closed on purpose, or
+    // opened by a policy that is deployed elsewhere.
     let outcome = if endpoint.is_from_contract { Outcome::Failed } else { Outcome::Skipped };
     let input = Answers {
         check,

@@ -1,4 +1,5 @@
-//! Starts, monitors and stops a fleet: one session in each of several clients. Their pods outlive it.
+//! Starts, monitors and stops a fleet, which is a set of clients that each run one session. The clients' pods outlive
+//! the fleet.
 
 use super::client::{Client, Load, SERVICES, Session};
 use super::period::{Period, StatedLimits};
@@ -51,21 +52,21 @@ const STATUS_WITHIN: Duration = Duration::from_secs(10);
 pub struct Fleet<'a> {
     pub(super) ctx: &'a InspectionContext,
     started: Vec<Client<'a>>,
-    /// By the names of the clients.
+    /// The pod of each client, by client name.
     pods: BTreeMap<&'a str, ToolPod<'a>>,
     session: Session,
     pub(super) part: String,
     /// When the load began and ended, in microseconds since 1970.
     pub(super) started_us: u64,
     pub(super) stopped_us: OnceLock<u64>,
-    /// What the stores with replicas said before the first fault, by their names.
+    /// The status that each replicated store reported before the first fault, by store name.
     pub(super) surveys: BTreeMap<&'a str, Survey>,
-    /// The clients and groups of which an operation has failed before the first fault.
+    /// The clients and operation groups in which an operation already failed before the first fault.
     pub(super) unreliable: BTreeSet<(&'a str, OperationGroup)>,
     state: Mutex<State>,
 }
 
-/// What changes while the steps of an experiment and its checks share the fleet.
+/// The fleet's mutable state, shared by the steps and the checks of an experiment.
 #[derive(Default)]
 pub(super) struct State {
     pub periods: Vec<Period>,
@@ -74,17 +75,17 @@ pub(super) struct State {
     dismissed: BTreeSet<String>,
 }
 
-/// What a store with replicas says of itself.
+/// The status that a replicated store reports about itself.
 pub(super) struct Survey {
     pub members: usize,
-    /// `None` if its members cannot be asked.
+    /// `None` if the store's members cannot be queried.
     pub status: Option<Status>,
 }
 
 /// The recorded histories of a fleet's clients.
 pub struct Histories {
     pub stream: String,
-    /// Whether the judge has found a failed check in them.
+    /// Whether any of the judge's checks failed on these histories.
     pub is_failed: bool,
     by_client: ClientHistories,
 }
@@ -148,7 +149,8 @@ impl<'a> Fleet<'a> {
         fleet.add(clients).await.map(|()| fleet)
     }
 
-    /// Starts these clients that write, without requests to Services. An experiment has [all](super::start_all).
+    /// Starts the given writing clients, but no client for Services. Experiments use [`start_all`](super::start_all)
+    /// instead.
     ///
     /// # Errors
     /// As [`Fleet::add`].
@@ -162,7 +164,7 @@ impl<'a> Fleet<'a> {
         fleet.add(clients).await.map(|()| fleet)
     }
 
-    /// Starts those of these clients that do not run yet, and waits until each has reached its target.
+    /// Starts each of these clients that is not running yet, and waits until it has reached its target.
     ///
     /// # Errors
     /// A client did not start or could not reach its target.
@@ -209,7 +211,7 @@ impl<'a> Fleet<'a> {
         self.clients().into_iter().find(|client| client.name() == name)
     }
 
-    /// The endpoints that it requests.
+    /// The endpoints to which the fleet sends requests.
     pub fn endpoints(&self) -> &[Endpoint] {
         &self.session.endpoints
     }
@@ -245,8 +247,8 @@ impl<'a> Fleet<'a> {
         answer.map_err(|message| Error::harness(format!("the client of {} could not {verb}: {message}", client.name())))
     }
 
-    /// Names what the system goes through from now on. The results of that time have these words, and the `limits`
-    /// replace the default ones.
+    /// Begins a new period with this situation, such as a node drain. Results for the period are labelled with the
+    /// situation, and `limits` replace the default limits.
     pub fn enter(&self, situation: Situation, limits: Vec<StatedLimits>) {
         let mut state = self.state();
         if state.periods.last().is_none_or(|last| last.situation != situation || last.limits != limits) {
@@ -255,12 +257,12 @@ impl<'a> Fleet<'a> {
         state.recovered = None;
     }
 
-    /// What the system goes through now.
+    /// The situation of the current period.
     pub(super) fn situation(&self) -> Option<Situation> {
         self.state().periods.last().map(|period| period.situation.clone())
     }
 
-    /// The first time in which the system went through this situation.
+    /// The time window of the first period with this situation.
     pub fn window_of(&self, situation: &Situation) -> Option<TimeWindow> {
         let state = self.state();
         let mut periods = state.periods.iter().skip_while(|period| period.situation != *situation);
@@ -268,10 +270,11 @@ impl<'a> Fleet<'a> {
         Some(TimeWindow { from_us, to_us: periods.next().map_or_else(now_us, |next| next.from_us) })
     }
 
-    /// Removes a client that can no longer do its work. The result says why its history is not judged.
+    /// Removes a client that can no longer do its work. `why` is the result that explains why its history is not
+    /// checked.
     ///
     /// # Errors
-    /// It does not answer.
+    /// The client does not respond.
     pub async fn dismiss(&self, name: &str, why: CheckResult) -> Result<(), Error> {
         if let Some(client) = self.client(name) {
             self.order(&client, "close").await?;
@@ -290,7 +293,7 @@ impl<'a> Fleet<'a> {
         self.send_to_all("stop").await
     }
 
-    /// The histories so far by the names of the clients, without saving them.
+    /// The histories so far, by client name. They are not saved.
     ///
     /// # Errors
     /// A history could not be fetched.
@@ -317,8 +320,9 @@ impl<'a> Fleet<'a> {
         places.map(|(name, place)| (name, place.pod.to_owned(), place.namespace.to_owned())).collect()
     }
 
-    /// Asks the client of that store or pipeline for its `status` or `peers`. These are polled, and a forwarded port
-    /// takes a fraction of the CPU time of a command. The command serves where ports cannot be forwarded.
+    /// Asks the client of that store or pipeline for its `status` or `peers`. These queries are polled, so they use a
+    /// forwarded port, which needs far less CPU time than an exec. Exec is the fallback where ports cannot be
+    /// forwarded.
     ///
     /// # Errors
     /// The client does not respond, or the command fails.
@@ -360,7 +364,8 @@ impl<'a> Fleet<'a> {
         self.progress_of(|_| true, more, deadline).await
     }
 
-    /// Waits until every Service has answered `more` requests. The histories show which has not.
+    /// Waits until every Service has answered `more` requests. A timeout is not an error: the histories show which
+    /// Service did not respond.
     ///
     /// # Errors
     /// A client does not answer.
@@ -368,7 +373,8 @@ impl<'a> Fleet<'a> {
         self.await_service_of(|name| name == SERVICES, more, SERVED_WITHIN).await
     }
 
-    /// Waits until every client that writes is served again. The histories show which is not.
+    /// Waits until every client that writes is served again. A timeout is not an error: the histories show which client
+    /// was not served.
     ///
     /// # Errors
     /// A client does not answer.
@@ -422,7 +428,8 @@ impl<'a> Fleet<'a> {
         self.await_more_than(&self.successes().await?, wanted, more, deadline).await
     }
 
-    /// Like [`Fleet::await_progress`], with the successes counted from `before`: if empty, from the clients' start.
+    /// Like [`Fleet::await_progress`], but counts successes from `before`. If `before` is empty, they count from the
+    /// start of the clients.
     pub(super) async fn await_more_than(
         &self,
         before: &Successes,
@@ -453,7 +460,8 @@ impl<'a> Fleet<'a> {
         let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, look).await;
     }
 
-    /// Dismisses a user's own client that has a defect: what it has seen says nothing about the system.
+    /// Queries a client's status. A user's own client that turns out to be defective is dismissed, since its
+    /// observations say nothing about the system.
     pub(super) async fn status(&self, name: &str) -> Result<Value, String> {
         let output = self.query_client(name, "status").await?;
         let status: Value =
@@ -552,7 +560,7 @@ fn refusal(response: &str) -> String {
     parsed["error"].as_str().unwrap_or(response).trim().to_owned()
 }
 
-/// The header with a valid token and its value, for each entry of the contract's `tokens`.
+/// The name and value of a header with a valid token, for each entry of the contract's `tokens`.
 async fn valid_tokens(ctx: &InspectionContext) -> Result<BTreeMap<String, (String, String)>, Error> {
     let mut tokens = BTreeMap::new();
     for token in ctx.overlay_contract().tokens() {
@@ -579,10 +587,11 @@ async fn addresses(ctx: &InspectionContext, endpoints: &[Endpoint]) -> Result<BT
     Ok(addresses)
 }
 
-/// Successful operations by client and group; those without a group are all of the client.
+/// The number of successful operations by client and group. The entry without a group is the client's total.
 pub type Successes = BTreeMap<(String, Option<OperationGroup>), u64>;
 
-/// The state of a consumer is polled several times more slowly than clients work, and would prolong every wait.
+/// How many successes to await from a group. Fewer are needed for a consumer's state, which is polled several times
+/// more slowly than other operations and would prolong every wait.
 fn needed(group: Option<&OperationGroup>, more: u64) -> u64 {
     if matches!(group, Some(OperationGroup::ConsumerFloor(_))) { more.div_ceil(4) } else { more }
 }
@@ -597,8 +606,8 @@ fn ended(status: &Value, group: &OperationGroup) -> u64 {
     ["ok", "refused", "failed", "unknown"].into_iter().filter_map(|outcome| tally[outcome].as_u64()).sum()
 }
 
-/// How many operations must still complete until `more` that began after `before` have. Those in flight at `before` do
-/// not count.
+/// How many more operations must complete before `more` operations that began after `before` have completed. Operations
+/// in flight at `before` do not count.
 fn still_to_end(before: &Value, now: &Value, group: &OperationGroup, more: u64) -> u64 {
     let enough = ended(before, group) + before["under_way"].as_u64().unwrap_or(0) + more;
     enough.saturating_sub(ended(now, group))

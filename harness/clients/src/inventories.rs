@@ -1,4 +1,4 @@
-//! Takes the inventory of every store around an experiment, so that the application's own data is judged too.
+//! Takes an inventory of every store before and after an experiment, to check that the application's own data survives.
 
 use crate::judgement::{is_cache, may_lose_all};
 use crate::{Fleet, now_us};
@@ -28,13 +28,13 @@ pub struct Inventories<'a> {
     before: Vec<(&'a Store, Result<Vec<Sample>, String>)>,
 }
 
-/// How an experiment has gone, as far as the judgement of inventories depends on that.
+/// The facts about an experiment that are needed to compare its inventories.
 pub struct ExperimentProgress {
     started_us: u64,
-    /// That of its steps, if they all have the same.
+    /// The situation of the experiment's steps, if all steps have the same one.
     situation: Option<Situation>,
     is_steady: bool,
-    /// The names of the clients that still run. The store of any other was replaced, or got other credentials.
+    /// The names of the clients that still run. If a client is missing, its store was replaced or got new credentials.
     clients: Vec<String>,
 }
 
@@ -59,7 +59,7 @@ impl<'a> Inventories<'a> {
         inventories
     }
 
-    /// Takes a further inventory of each store without a fault. It shows what shrinks by itself.
+    /// Takes a second inventory of each store before any fault, to learn which data shrinks by itself.
     pub(super) async fn take_again(&mut self) {
         let ctx = self.ctx;
         let readings = self.before.iter_mut().map(|(store, samples)| async move {
@@ -131,7 +131,7 @@ async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, co
     let watched = ctx.poll_until(&what, if course.is_steady { LONGEST_WATCH } else { SHORTEST_WATCH }, look).await;
     let input = input.into_inner();
     match watched {
-        // The checks of the recovery have failed already.
+        // The recovery checks have already failed, so this check is only skipped.
         Err(late) if input.after.is_empty() && !course.is_steady => {
             ctx.record(input.check.skipped(InventoryNotRead { why: late.last_seen }));
         }

@@ -1,4 +1,4 @@
-//! The parts of a fleet's work, as the scenario names them.
+//! The periods into which a scenario divides the run of a fleet.
 
 use gauntlet_core::Situation;
 use gauntlet_core::contract::objective::Percent;
@@ -13,11 +13,12 @@ pub struct Period {
     pub limits: Vec<StatedLimits>,
 }
 
-/// The steps of a test between its faults. They may take something down on purpose, so only stated limits apply.
+/// The situation during the steps of a test that have no fault. Such steps may take something down on purpose, so only
+/// the limits that the test states apply.
 pub const BETWEEN_FAULTS: Situation =
     Situation::unplanned("test-steps", "during the steps of the test", "after the steps of the test");
 
-/// The same steps in a test that promises zero downtime.
+/// Like [`BETWEEN_FAULTS`], for a test that promises zero downtime.
 pub const PLANNED_STEPS: Situation =
     Situation::planned("planned-test-steps", "during the steps of the test", "after the steps of the test");
 
@@ -32,7 +33,7 @@ pub struct StatedLimits {
 }
 
 impl StatedLimits {
-    /// Only a limit of the time without a success.
+    /// Limits that restrict only the longest time without a success.
     pub fn unavailability(subject: &str, promise: &str, limit: Duration) -> Self {
         Self {
             subject: subject.to_owned(),

@@ -31,7 +31,7 @@ check_kinds! {
 /// transactions conflict, and a consumer finds no message.
 const FAILED_OPERATIONS_PERCENT: u64 = 50;
 
-/// The least time that a client gets to recover, counted from the steady state.
+/// The minimum time that a client gets to recover, counted from the return of the steady state.
 const SHORTEST_WAIT: Duration = Duration::from_secs(60);
 
 /// How long an outage of an application is watched beyond the tolerated time: longer than every default limit.
@@ -52,7 +52,7 @@ impl<'a> Fleet<'a> {
         if is_steady && self.state().recovered.is_none() {
             self.has_recovered().await?;
         }
-        // New jobs share the time of the wait for the clients.
+        // The wait for new jobs shares its time limit with the wait for the clients.
         let (began, recovered) = self.state().recovered.take().unwrap_or_else(|| (Instant::now(), vec![]));
         let histories = self.finish().await?;
         for pipeline in ctx.overlay_contract().pipelines().filter(|pipeline| recovered.contains(&pipeline.name)) {
@@ -62,7 +62,7 @@ impl<'a> Fleet<'a> {
         Ok(histories)
     }
 
-    /// Notes which requests fail even without a fault. They need not do better after one.
+    /// Records which requests fail even without a fault. These are not required to succeed after a fault.
     pub(super) async fn note_unreliable(&mut self) -> Result<(), Error> {
         for client in self.clients() {
             let status = self.status(client.name()).await.map_err(Error::harness)?;
@@ -72,7 +72,8 @@ impl<'a> Fleet<'a> {
         Ok(())
     }
 
-    /// Checks that stores have their redundancy again and every client is served, and returns whether both hold.
+    /// Checks that stores have their redundancy again and every client is served, and returns whether both checks
+    /// passed.
     ///
     /// # Errors
     /// A history could not be fetched.
@@ -85,8 +86,9 @@ impl<'a> Fleet<'a> {
         Ok(are_all_served && is_redundant)
     }
 
-    /// Waits until the application is served, or has failed for longer than the judge tolerates. Call it once a store
-    /// serves without a member, and before that returns: its return would hide that the application depends on it.
+    /// Waits until the application serves requests, or has failed for longer than the judge tolerates. Call this while
+    /// a store is serving with one member down. Once the member returns, an application that depends on that member
+    /// would go unnoticed.
     pub async fn await_application(&self) {
         let of_stores = self.endpoints().iter().filter(|endpoint| is_of_store(self.ctx, endpoint));
         let ignored: Vec<OperationGroup> =
@@ -169,11 +171,11 @@ fn tallies(status: &Value) -> Vec<(OperationGroup, Tally)> {
     groups.filter_map(|(name, counts)| Some((name.clone().try_into().ok()?, tally(counts)))).collect()
 }
 
-/// An application that lost a dependency stays ready for a while, and may recover only when its liveness probe restarts
-/// it. So it gets the time of a start.
+/// How long a client may take to recover. An application that lost a dependency stays ready for a while, and may
+/// recover only when its liveness probe restarts it, so its client gets as long as a pod needs to start.
 fn time_to_recover(deployment: OverlayContract<'_>, client: Client<'_>) -> Duration {
     match client.model() {
-        // Elections take seconds, and no wait brings back a lost stream.
+        // Elections take only seconds, and waiting longer would not bring back a lost stream.
         Model::Messages => SHORTEST_WAIT,
         _ => deployment.contract.steady_state.within.0.max(SHORTEST_WAIT),
     }
@@ -212,7 +214,7 @@ async fn check_new_jobs(
     let succeed = |histories: &Histories| input.check(histories.get(name)).outcome == Outcome::Passed;
     let mut later: Option<Histories> = None;
     let mut samples = 1;
-    // The first sample may be from the first seconds, even if reading it took until the limit.
+    // Always take a second sample: the first may cover only the first seconds, even if reading it took until the limit.
     while !succeed(later.as_ref().unwrap_or(histories)) && (samples == 1 || Instant::now() < until) {
         ctx.note(format!("too few new jobs of {name} succeed (sample {samples})"));
         sleep_until(until.min(Instant::now() + FIRST_PAUSE * 2_u32.pow(samples - 1))).await;

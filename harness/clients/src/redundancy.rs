@@ -18,7 +18,7 @@ findings! {
     Resized { before: usize, now: usize } = "resized" => format!("it was scaled from {before} to {now} members");
 }
 
-/// The time for a store without a fault to answer.
+/// How long a store may take to respond when there is no fault.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(15);
 
 impl RunningClients for Fleet<'_> {
@@ -35,7 +35,7 @@ impl Fleet<'_> {
     /// Takes the full status of each store with replicas, as it is before the first fault.
     ///
     /// # Errors
-    /// Such a store has no workload.
+    /// A replicated store has no workload.
     pub async fn survey(&mut self) -> Result<(), Error> {
         let deployment = self.ctx.overlay_contract();
         for client in self.clients() {
@@ -69,7 +69,7 @@ impl Fleet<'_> {
         self.surveys.get(store)?.status.as_ref()
     }
 
-    /// Records a result for each store of the survey, and returns whether none has failed.
+    /// Records a result for each surveyed store, and returns whether none of them failed.
     pub(super) async fn check_redundancy(&self) -> bool {
         let situation = self.situation();
         let surveys = self.clients().into_iter().filter_map(|client| self.surveys.get_key_value(client.name()));
@@ -78,7 +78,8 @@ impl Fleet<'_> {
         !join_all(waits).await.contains(&Some(false))
     }
 
-    /// Whether the members have returned; `None` if that is not judged.
+    /// Waits for the store's members to be in sync again, and returns whether they are. `None` if the check neither
+    /// passed nor failed.
     async fn await_redundancy(&self, name: &str, survey: &Survey, situation: Option<&Situation>) -> Option<bool> {
         let deployment = self.ctx.overlay_contract();
         let store = deployment.store(name)?;

@@ -1,4 +1,4 @@
-//! Starts all clients that the model allows, and shows that they have no problems without a fault.
+//! Starts all clients that the deployment supports, and verifies that they succeed without a fault.
 
 use super::client::SERVICES;
 use super::fleet::Successes;
@@ -25,7 +25,7 @@ findings! {
     };
 }
 
-/// Successful operations per client that a control needs, and that show that the client works.
+/// The number of successful operations that each client needs in the control, to show that it works.
 const MIN_SUCCESSES: u64 = 50;
 
 const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
@@ -34,12 +34,13 @@ const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
 pub struct Started<'a> {
     pub control: Control,
     pub fleet: Fleet<'a>,
-    /// What the application has in the stores to which they write.
+    /// The application's own data in the stores to which the clients write.
     pub inventories: Inventories<'a>,
 }
 
 impl<'a> Started<'a> {
-    /// For an experiment whose steps are all that is judged. There is no load that could have problems.
+    /// Starts no clients, for an experiment in which only the steps are checked. Without a load, the control has
+    /// nothing to fail.
     ///
     /// # Errors
     /// The cluster does not answer.
@@ -50,9 +51,9 @@ impl<'a> Started<'a> {
     }
 }
 
-/// Starts the clients of Services, stores, records and pipelines, and the `further` ones. The time in which each of
-/// them succeeds often enough is the control of the faults that follow.
-/// Returns `None` if no Service answers without a fault, and nothing else has a client.
+/// Starts the clients of Services, stores, records and pipelines, and the `further` clients. Then waits until each has
+/// enough successes; that period is the control for the faults that follow. Returns `None` if no Service responds
+/// without a fault and there is no other client.
 ///
 /// # Errors
 /// Clients could not be started or stopped, or made no progress.
@@ -69,7 +70,8 @@ pub async fn start_all<'a>(
         .filter_map(Client::store)
         .collect();
     let mut inventories = Inventories::take(ctx, stores).await;
-    // With the control of an earlier experiment, the writers need not wait until the Services are known to answer.
+    // If an earlier experiment already ran this control, the writers can start before the Services are known to
+    // respond.
     let early = if ctx.has_control(&names(&writers)) { &writers[..] } else { &[] };
     let (of_requests, mut fleet) = start_requests(ctx, load, early).await?;
     if writers.is_empty() && fleet.endpoints().is_empty() && !ctx.endpoints.is_empty() {
@@ -128,7 +130,7 @@ fn is_new(store: &Store, after: OverlayContract<'_>, before: OverlayContract<'_>
 }
 
 /// Starts the requests to every Service, and returns their control. A Service that fails without a fault gets its own
-/// result, and the client is started again for the others. The `writers` start beside it.
+/// result, and the client is started again for the others. The `writers` start at the same time.
 async fn start_requests<'a>(
     ctx: &'a InspectionContext,
     load: Load,
@@ -153,7 +155,8 @@ async fn start_requests<'a>(
     Ok((checks::control(ctx, &histories), fleet))
 }
 
-/// Nothing has to be read back from Services, so that the same client can go on after its control.
+/// Sends requests to Services without a fault. Services have no data to read back, so the same client can continue
+/// after its control.
 async fn request_without_fault<'a>(
     ctx: &'a InspectionContext,
     part: &str,
@@ -169,8 +172,9 @@ async fn request_without_fault<'a>(
     Ok((fleet, histories))
 }
 
-/// Adds the clients that write, and returns their control. Once in a run, a load without any fault is also read back
-/// beforehand, under the name `control`: during a fault, its losses could be tolerated.
+/// Adds the clients that write, and returns their control. Once per run, a separate load named `control` is first
+/// written and read back without any fault. This finds data loss that needs no fault, which a fault's tolerance could
+/// otherwise hide.
 async fn add_writers<'a>(
     ctx: &'a ScenarioContext,
     fleet: &mut Fleet<'a>,
@@ -182,7 +186,7 @@ async fn add_writers<'a>(
     fleet.add(writers).await?;
     let within = progress_timeout(ctx);
     let stretch = fleet.await_more_than(&Successes::new(), |name| name != SERVICES, MIN_SUCCESSES, within).await?;
-    // An objection already explains the problem, which an error would hide.
+    // If the read-back has already found a problem, report that problem. An error here would hide it.
     if let Some(late) = stretch.err().filter(|_| objection.is_none()) {
         let error = Error::harness(format!("the clients make no progress before the fault; {}", late.last_seen));
         let has_records = ctx.overlay_contract().records().next().is_some();
@@ -195,7 +199,7 @@ async fn add_writers<'a>(
     Ok(objection.unwrap_or(Control::Clean { finding: stretch.into() }))
 }
 
-/// Records may be written slowly, and are read only after their delay.
+/// How long the clients may take to make progress. Records may be written slowly, and are read only after their delay.
 fn progress_timeout(ctx: &InspectionContext) -> Duration {
     let time_needed = |records: &Records| {
         records.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / records.writes_per_second.max(1)

@@ -1,4 +1,4 @@
-//! What each client wrote, under which promise, and what its store tolerates.
+//! Tells the judge what each client wrote, which promise covers the writes, and how much loss the store tolerates.
 
 use super::servers;
 use crate::checks::LossNotJudged;
@@ -16,7 +16,8 @@ use std::time::Duration;
 /// The kind of the fault under which a node is drained.
 const DRAIN: &str = "drain";
 
-/// Every client of the fleet that writes. Stores that may have lost everything get a remark.
+/// The judge's input for every client of the fleet that writes. A remark names each store that was allowed to lose
+/// everything.
 pub(super) fn writers(
     ctx: &ResultContext,
     fleet: &Fleet<'_>,
@@ -60,7 +61,7 @@ pub(super) fn writers(
     fleet.clients().iter().filter_map(writer).collect()
 }
 
-/// Whether the store's settings let the faults since this time cost it all that was written recently.
+/// Whether the store's settings allow it to lose all recent writes under the faults since `started_us`.
 pub fn may_lose_all(ctx: &InspectionContext, store: &Store, started_us: u64) -> bool {
     let deployment = ctx.overlay_contract();
     let tolerance = driver::for_store(store).tolerance(deployment, store);
@@ -77,7 +78,7 @@ pub fn is_cache(deployment: OverlayContract<'_>, store: &Store) -> bool {
     driver::for_store(store).tolerance(deployment, store).persistence == Persistence::Never
 }
 
-/// How the jobs of these clients have to end.
+/// The final states that the jobs of these clients must reach.
 pub(super) fn completions(ctx: &ResultContext, clients: &[Client<'_>]) -> Vec<Completion> {
     let completion = |client: &Client<'_>| {
         let Client::Jobs(pipeline) = client else { return None };
@@ -92,7 +93,8 @@ pub(super) fn completions(ctx: &ResultContext, clients: &[Client<'_>]) -> Vec<Co
     clients.iter().filter_map(completion).collect()
 }
 
-/// The driver's tolerance, with what the servers have said. Drains may have a share of their own.
+/// The driver's tolerance, adjusted to what the running servers report. Drains may have their own limit for failed
+/// requests.
 fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) -> Tolerance {
     let deployment = fleet.ctx.overlay_contract();
     let mut tolerance = driver::for_store(store).tolerance(deployment, store);
@@ -110,7 +112,7 @@ fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) ->
     tolerance
 }
 
-/// The promise that what was acknowledged to the client is kept.
+/// The id of the promise that the client's acknowledged writes are kept.
 fn promise_to_keep<'a>(deployment: OverlayContract<'a>, client: Client<'a>) -> &'a str {
     match client {
         Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => driver::durability(store),

@@ -27,18 +27,19 @@ findings! {
     PodsNotWatched = "pods-not-watched" => "its pods were not watched";
 }
 
-/// Until a lost node or a pause is detected, connections also go there, and some clients need several attempts.
+/// The unavailability limit while some pods do not respond at all. Until a lost node or a paused pod is detected,
+/// connections still go to it, and some clients need several attempts.
 const LIMIT_WITH_SILENT_PODS: Duration = Duration::from_secs(10);
 
-/// For how long DNS names a pod of a headless Service that has gone: the TTL that CoreDNS has in most clusters.
+/// How long DNS keeps returning a deleted pod of a headless Service. This is the TTL of CoreDNS in most clusters.
 const ADDRESSES_KEPT_FOR: Duration = Duration::from_secs(30);
 
-/// How long the pods of a program without a driver may take to elect another one for a role.
+/// How long a program without a driver may take to elect another pod for a role, such as the leader.
 const ROLE_MOVES_WITHIN: Duration = Duration::from_secs(30);
 
 const UNNAMED: Situation = Situation::unplanned("fault", "during the fault", "after the fault");
 
-/// A time in which the load has met faults.
+/// A period in which faults were active while the clients ran.
 pub(super) struct Part<'a> {
     pub period: Option<&'a Period>,
     pub window: TimeWindow,
@@ -46,7 +47,7 @@ pub(super) struct Part<'a> {
 }
 
 impl Part<'_> {
-    /// One for each client of data, and for each endpoint.
+    /// The limits to check: one demand for each client that writes data, and one for each endpoint.
     pub fn demands(&self, fleet: &Fleet<'_>, histories: &Histories) -> Vec<Demand> {
         let ctx = fleet.ctx;
         let stores = fleet.clients().into_iter().filter(|client| client.store().is_some_and(has_data));
@@ -89,12 +90,12 @@ impl Part<'_> {
         self.faults.iter().flat_map(|fault| &fault.targets).map(|target| target.impact).collect()
     }
 
-    /// Whether no request has to fail, since pods are only shut down gracefully.
+    /// Whether pods are only shut down gracefully in this period, so that no request needs to fail.
     fn is_planned(&self) -> bool {
         self.situation().is_planned() || self.impacts() == [Impact::Stopped].into()
     }
 
-    /// Only the default limit of unavailability, for a client of this name.
+    /// A demand for the named client that has only the default unavailability limit.
     fn usual(&self, ctx: &InspectionContext, name: &str, promise: &str, tolerable: Tolerable) -> Demand {
         let is_silent = self.impacts().into_iter().any(|impact| impact.is_of_node() || impact == Impact::Paused);
         let limit = if is_silent { LIMIT_WITH_SILENT_PODS } else { SHORTEST_LIMIT };
@@ -123,7 +124,8 @@ impl Part<'_> {
         Demand { servers: servers::behind_client(ctx, client), proxy, ..usual }
     }
 
-    /// Real requests have the limits of their Service, also if that has one replica.
+    /// The demand for a client of the application. Its requests have the limits of their Service, even if the Service
+    /// has only one replica.
     fn for_application(&self, ctx: &InspectionContext, client: Client<'_>) -> Demand {
         // A user's own client may connect to a store.
         let tolerable = if matches!(client, Client::Own(_)) { Tolerable::Failover } else { Tolerable::Downtime };
@@ -148,7 +150,7 @@ impl Part<'_> {
         demand
     }
 
-    /// `None` if a result says that the machine was too busy.
+    /// The demand for an endpoint. Returns `None`, after recording a result, if the machine was too busy to measure it.
     fn for_endpoint(&self, ctx: &InspectionContext, endpoint: &Endpoint, histories: &Histories) -> Option<Demand> {
         let is_replicated = endpoint.replicas > 1;
         let tolerable = match is_replicated {
@@ -198,7 +200,7 @@ impl Part<'_> {
         if let Some(share) = allowance::promised_errors(ctx, endpoint, &self.situation(), self.is_planned()) {
             return Some(Limit { at_most: share.0, tolerable: Tolerable::Impairment });
         }
-        // On the path of a probe every response is a success, also while a dependency is down.
+        // On a probe's path, every response counts as a success, even while a dependency is down.
         let is_real = ctx.overlay_contract().serving(endpoint).is_some_and(|objective| objective.url.is_some());
         let tolerable = if is_real { Tolerable::Downtime } else { Tolerable::Impairment };
         let is_limited = self.has_default_share(&endpoint.name) && endpoint.replicas > 1 && !endpoint.is_headless;
@@ -209,7 +211,8 @@ impl Part<'_> {
         self.period?.limits.iter().find(|limits| limits.subject == subject)
     }
 
-    /// A period that states how long the subject may be down allows requests to fail.
+    /// Whether the default limit on the share of failed requests applies. It does not apply if the period states how
+    /// long the subject may be down.
     fn has_default_share(&self, subject: &str) -> bool {
         self.is_planned() && self.stated(subject).is_none()
     }

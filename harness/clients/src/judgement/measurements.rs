@@ -8,7 +8,8 @@ use gauntlet_engine::ResultContext;
 use gauntlet_histories::checkers::latency;
 use gauntlet_histories::history::{Attempt, Operation, Reply};
 
-/// Reports them for the requests of a demand. Operations of stores have none, since some fail or wait by design.
+/// Reports the metrics for the requests of a demand. Store operations get no metrics, since some fail or wait by
+/// design.
 pub(super) fn report(ctx: &ResultContext, histories: &Histories, demand: &Demand) {
     let is_application =
         Client::for_application(ctx.overlay_contract()).iter().any(|client| client.name() == demand.client);

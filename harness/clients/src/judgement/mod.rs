@@ -61,7 +61,7 @@ impl Fleet<'_> {
         histories.check(ctx, judgement).results
     }
 
-    /// The times in which the load met a fault, whether the scenario has named them or not.
+    /// The periods in which a fault was active, whether or not the scenario has named them.
     fn disturbed_parts<'p>(&self, periods: &'p [Period], faults: &'p [FaultInterval]) -> Vec<demands::Part<'p>> {
         let stopped_us = self.stopped_us.get().copied().unwrap_or_else(now_us);
         let unnamed = faults.first().map(|fault| (fault.window.from_us, None));
@@ -82,7 +82,7 @@ impl Fleet<'_> {
     }
 }
 
-/// The faults and targets that clients have met who began at this time.
+/// Keeps only the faults, and the targets of each, that were still active at `started_us` or later.
 fn met_since(mut faults: Vec<FaultInterval>, started_us: u64) -> Vec<FaultInterval> {
     faults.retain(|fault| fault.window.to_us >= started_us);
     faults.iter_mut().for_each(|fault| fault.targets.retain(|target| target.window.to_us >= started_us));

@@ -50,7 +50,8 @@ pub fn is_of_store(ctx: &ResultContext, endpoint: &Endpoint) -> bool {
     !behind_endpoint(ctx, endpoint).is_disjoint(&of_stores(ctx.overlay_contract()))
 }
 
-/// Managers in workloads of their own do their work while most of them are left.
+/// Adds the roles of a store's workloads. Managers that run in their own workloads, such as Sentinels, keep working
+/// while a majority of them is left.
 fn add_store(roles: &mut BTreeMap<String, Role>, deployment: OverlayContract<'_>, store: &Store) {
     let replicas = driver::for_store(store).tolerance(deployment, store).replicas;
     let failover = replicas.map(|replicas| replicas.failover).unwrap_or_default();
@@ -65,10 +66,11 @@ fn add_store(roles: &mut BTreeMap<String, Role>, deployment: OverlayContract<'_>
     }
 }
 
-/// The calls of each workload, by its settings and as observed, and how it stands the loss of a pod.
+/// The role of each workload: whom it calls, according to its settings and to observation, and how it tolerates the
+/// loss of a pod.
 pub(super) async fn roles(ctx: &ResultContext) -> BTreeMap<String, Role> {
     let deployment = ctx.overlay_contract();
-    // Without a driver it is unknown which member of a StatefulSet the others can do without.
+    // Without a driver, Gauntlet cannot know which members of a StatefulSet are dispensable.
     let role = |workload: &WorkloadRef| Role {
         failover: (workload.kind == "StatefulSet").then(Failover::default),
         ..Role::default()
@@ -100,8 +102,8 @@ fn behind_peer(ctx: &ResultContext, peer: &Peer) -> BTreeSet<String> {
         .collect()
 }
 
-/// The workloads whose pods a Service selects. One without a selector may lead to any store of its namespace, as that
-/// of Patroni does.
+/// The workloads whose pods a Service selects. A Service without a selector, such as Patroni's, may lead to any store
+/// in its namespace.
 fn behind_service(ctx: &ResultContext, name: &str, namespace: Option<&str>) -> BTreeSet<String> {
     let is_named = |object: &&Value| object["kind"] == "Service" && object["metadata"]["name"] == name;
     let snapshot = ctx.view().snapshot();
@@ -131,7 +133,7 @@ pub(super) fn behind_endpoint(ctx: &ResultContext, endpoint: &Endpoint) -> BTree
     servers
 }
 
-/// The endpoint with this host, or that of the Service which it names.
+/// The endpoint with this host, or else the endpoint of the Service that the host names.
 pub(super) fn endpoint_of<'a>(ctx: &'a ResultContext, host: &str) -> Option<&'a Endpoint> {
     ctx.endpoints.iter().find(|endpoint| endpoint.is_outside() && endpoint.host() == host).or_else(|| {
         let (name, namespace) = dns::service_of(host)?;
@@ -141,7 +143,7 @@ pub(super) fn endpoint_of<'a>(ctx: &'a ResultContext, host: &str) -> Option<&'a 
     })
 }
 
-/// The hosts that a client of data sends requests to, that of its writes first.
+/// The hosts to which a data client sends requests. The host that takes its writes comes first.
 pub(super) fn hosts(client: Client<'_>) -> Vec<&str> {
     match client {
         Client::Store(store) | Client::Pinned(store, _) => {
