@@ -10,7 +10,7 @@ findings! {
 /// Checks that the deployment has long-running pods.
 ///
 /// # Errors
-/// There are none.
+/// The deployment has no long-running pods.
 pub(crate) fn has_long_running_pods(deployment: OverlayContract<'_>) -> Result<(), Finding> {
     let mut workloads = deployment.workloads();
     workloads.any(|workload| workload.kind.is_serving()).then_some(()).ok_or(Finding::from(NoServingWorkload))

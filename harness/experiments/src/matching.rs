@@ -82,7 +82,8 @@ pub fn mistake(expected: &Value) -> Option<String> {
             }
             Ok(_) => keys.values().find_map(mistake),
         },
-        // Chainsaw evaluates such keys. Here they would never match, and an `error` step could not fail.
+        // Chainsaw evaluates keys that begin with `(` or `~`. Here they would never match, so an `error` step could
+        // never fail.
         Value::Object(keys) => match keys.keys().find(|key| key.starts_with(['(', '~'])) {
             Some(key) => Some(format!("`{key}` is an expression of Chainsaw; use an operator such as `$atLeast`")),
             None => keys.values().find_map(mistake),
@@ -156,7 +157,7 @@ pub fn diff(differences: &[Difference], show: impl Fn(&str, &Value) -> String) -
     lines.join("\n")
 }
 
-/// With how many equal lines two texts in JSON begin.
+/// The number of leading lines that two JSON-encoded strings have in common.
 fn same_lines(one: &str, other: &str) -> usize {
     let [one, other] = [one, other].map(|json| serde_json::from_str::<String>(json).unwrap_or_default());
     one.lines().zip(other.lines()).take_while(|(line, other)| line == other).count()

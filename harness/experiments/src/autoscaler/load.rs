@@ -52,10 +52,10 @@ const READY_WITHIN: Duration = Duration::from_secs(60);
 /// Simulated usage as a multiple of the autoscaler's target; high enough to force a scale-up.
 const TIMES: u32 = 20;
 
-/// The autoscalers that the load can test. Each other one gets a result.
+/// The autoscalers that the load can test. Every other autoscaler gets a result that says why not.
 ///
 /// # Errors
-/// None scales on CPU usage.
+/// No autoscaler scales on CPU usage.
 pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
     let snapshot = ctx.view().snapshot();
     let targets = targets(ctx.deployed_objects(), &snapshot);
@@ -86,7 +86,8 @@ pub fn fault(target: &Target) -> LoadPods {
     LoadPods::new(target.scaled.clone(), &target.autoscaler, target.target_utilization * TIMES)
 }
 
-/// Reports promised autoscalers that are not among the `targets`, since they may share a promise with one that is.
+/// Reports promised autoscalers that are not among the `targets`. Otherwise a tested autoscaler with the same promise
+/// could make that promise pass.
 fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
     for scaler in ctx.overlay_contract().autoscalers() {
         let name = scaler.workload.name.as_str();
@@ -175,10 +176,10 @@ impl ScaleUp {
 #[derive(Serialize, Deserialize)]
 pub struct Maximum {
     check: Check,
-    /// `None` if all are ready.
+    /// Describes the missing pods; `None` if all pods are ready.
     shortfall: Option<String>,
     lacks_only_room: bool,
-    /// The refusal by a quota, if nothing else is in the way.
+    /// The refusal by a ResourceQuota, if that is the only obstacle.
     quota: Option<Finding>,
     is_simulated: bool,
 }
@@ -190,7 +191,7 @@ impl Maximum {
         match &self.quota {
             // A simulated node's capacity is only declared, and a real cluster may add nodes.
             _ if self.lacks_only_room && self.is_simulated => self.check.inconclusive(late),
-            // Other nodes have the size of the machine that runs the test, which no rerun changes.
+            // Real nodes have the size of the machine that runs the test, so a rerun would not help.
             _ if self.lacks_only_room => self.check.skipped(late),
             Some(quota) => self.check.failed(quota.clone()),
             None => self.check.failed(late),
@@ -198,7 +199,7 @@ impl Maximum {
     }
 }
 
-/// Since when each pod that is not ready has been so, by pod name.
+/// The time since which each unready pod has been unready, by pod name.
 #[derive(Default)]
 struct UnreadyPods(BTreeMap<String, Instant>);
 
@@ -209,7 +210,8 @@ impl UnreadyPods {
         self.0 = running.filter(|pod| !ready::is_ready(pod)).map(since).collect();
     }
 
-    /// How many pods stay unready. One that a quota admitted late in the wait has not had the time.
+    /// How many pods have been unready for too long. A pod that a quota admitted late in the wait has not had time to
+    /// start, and does not count.
     fn overdue(&self, now: Instant) -> usize {
         self.0.values().filter(|since| now - **since > READY_WITHIN / 2).count()
     }

@@ -43,7 +43,7 @@ pub fn check(ctx: &ScenarioContext, target: &Target, history: &ReplicaHistory, l
     });
 }
 
-/// The desired replicas over time. Times count from the begin of that history.
+/// The desired replicas over time. All times count from the start of the replica history.
 #[derive(Serialize, Deserialize)]
 pub struct Pace {
     check: Check,
@@ -61,7 +61,8 @@ impl Pace {
     pub fn check(&self) -> Option<CheckResult> {
         let Self { check, steps, maximum, now, .. } = self;
         Some(match ScaleUp::from_rules(&self.rules).judge(steps, *maximum, self.loaded, *now) {
-            // The next step may still come in time. The check of the maximum reports that it was not awaited.
+            // The next step may still come in time, so there is no result. The check of the maximum reports that the
+            // wait ended first.
             None if steps.last().is_none_or(|(_, pods)| pods < maximum) => return None,
             None => check.passed(AsExpected),
             Some(RateDeviation::TooFast { pods, allowed }) => check.failed(AddedTooFast { pods, allowed }),

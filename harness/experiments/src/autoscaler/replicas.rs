@@ -24,7 +24,7 @@ impl ReplicaHistory {
         self.began.elapsed()
     }
 
-    /// Notes every change, for as long as it is polled.
+    /// Records every change of the desired replicas, until the future is dropped.
     pub async fn follow(&self, view: &View) -> Infallible {
         let mut changes = view.changes();
         loop {

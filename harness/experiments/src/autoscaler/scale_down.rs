@@ -1,5 +1,5 @@
-//! CPU load until an autoscaler has scaled up, which then stops. The autoscaler must scale down to its minimum, after
-//! its stabilization window and as fast as its policies allow, which takes minutes.
+//! Applies CPU load until an autoscaler has scaled up, and then removes the load. The autoscaler must scale down to its
+//! minimum, after its stabilization window and as fast as its policies allow, which takes minutes.
 
 use super::replicas::ReplicaHistory;
 use super::target::{NoCpuAutoscaler, Target, merged, record_absent, targets, timed_out};
@@ -54,10 +54,10 @@ const ADDED_WITHIN: Duration = Duration::from_secs(90);
 /// The longest wait for a scale-down.
 const LONGEST: Duration = Duration::from_secs(1500);
 
-/// The autoscalers that the load can test. Each other one gets a result.
+/// The autoscalers that the load can test. Every other autoscaler gets a result that says why not.
 ///
 /// # Errors
-/// None scales on CPU usage.
+/// No autoscaler scales on CPU usage.
 pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
     let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
     record_absent(ctx, SCALES_IN, &built_in_check::SCALES_DOWN);
@@ -71,7 +71,7 @@ pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
     Ok(testable)
 }
 
-/// Healing it leaves the replica count that the autoscaler should end at.
+/// The load for this autoscaler. Healing the fault sets the replica count at which the autoscaler should end.
 pub fn fault(target: &Target) -> LoadPods {
     let Target { scaled, autoscaler, target_utilization, minimum, scale_down, .. } = target;
     let minimum = i32::try_from(*minimum).unwrap_or(scaled.replicas);

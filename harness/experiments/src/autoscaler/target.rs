@@ -90,7 +90,7 @@ pub fn targets(objects: &[Value], snapshot: &Snapshot) -> Vec<Target> {
 /// The autoscalers of these workloads, once they have metrics.
 ///
 /// # Errors
-/// A workload has none, or it gets no metrics.
+/// A workload has no autoscaler, or its autoscaler gets no metrics.
 pub async fn measured(ctx: &ScenarioContext, workloads: &[WorkloadRef]) -> Result<Vec<Target>, Error> {
     let targets = targets(ctx.deployed_objects(), &ctx.view().snapshot());
     let mut found = Vec::new();
@@ -155,7 +155,7 @@ impl Target {
     /// Waits until the autoscaler has pod metrics.
     ///
     /// # Errors
-    /// It timed out; the finding has the message of the autoscaler's condition.
+    /// The wait timed out. The finding has the message of the autoscaler's condition.
     pub async fn is_measured(&self, ctx: &ScenarioContext) -> Result<(), Finding> {
         let look = async || {
             let conditions = self.conditions(ctx).await?;
@@ -173,7 +173,8 @@ impl Target {
         measured.map_err(|late| Finding::from(NotMeasured { message: late.last_seen }))
     }
 
-    /// Whether the autoscaler has as many pods as its metrics ask for: neither its window nor its policies keep any.
+    /// Whether the autoscaler is down to the pods that its metrics ask for, so that neither its stabilization window
+    /// nor its policies are keeping extra pods.
     pub async fn wants_no_fewer(&self, ctx: &ScenarioContext) -> bool {
         let conditions = self.conditions(ctx).await.unwrap_or_default();
         let is_content = |condition: &HorizontalPodAutoscalerCondition| match condition.type_.as_str() {
@@ -200,7 +201,7 @@ impl Target {
     }
 }
 
-/// Breaks the promises about autoscalers that the deployment does not have.
+/// Records a failed check for each promised autoscaler that the deployment lacks.
 pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &BuiltInCheck) {
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let scalers = manifests.iter().filter(|manifest| manifest.kind() == "HorizontalPodAutoscaler");
@@ -218,7 +219,7 @@ pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &BuiltInC
     }
 }
 
-/// Whether a deployment has something for scenarios of autoscalers.
+/// Whether the deployment has or promises an autoscaler. The error says why the scenario is skipped.
 pub fn has_autoscaler(deployment: OverlayContract<'_>, expected: &BuiltInCheck) -> Result<(), Finding> {
     let has_one = deployment.contract.has_autoscalers
         || deployment.autoscalers().next().is_some()

@@ -21,7 +21,8 @@ check_kinds! {
 /// Autoscalers evaluate metrics every 15 s; a busy machine takes longer.
 const DECIDES_WITHIN: Duration = Duration::from_secs(60);
 
-/// Pods without metrics dampen a scale-up, so a decision against one counts only if it lasts for two more evaluations.
+/// Pods without metrics dampen a scale-up, so a decision not to scale up counts only if it lasts for two more
+/// evaluations.
 const CONFIRMED_AFTER: Duration = Duration::from_secs(35);
 
 /// Simulated usage in percent of the requests, and whether pods must be added at it.
@@ -32,7 +33,8 @@ struct Step {
     adds: bool,
 }
 
-/// Both resources below their promised targets, then each above its own. A resource without a promise is idle.
+/// The usage levels to try: first both resources below their promised targets, then each in turn above its target. A
+/// resource without a promise stays idle.
 fn steps(cpu: Option<u32>, memory: Option<u32>) -> Vec<Step> {
     let below = |target: Option<u32>| target.map_or(0, |target| target * 9 / 10);
     // Beyond the autoscaler's tolerance of 10 %, also after it has rounded down.
@@ -43,7 +45,7 @@ fn steps(cpu: Option<u32>, memory: Option<u32>) -> Vec<Step> {
     [cpu.or(memory).map(|_| low), by_cpu, by_memory].into_iter().flatten().collect()
 }
 
-/// None unless the contract has a target for the autoscaler.
+/// The steps for the autoscaler's promised targets. Empty if the contract has no target for it.
 fn promised_steps(ctx: &ScenarioContext, target: &Target) -> Vec<Step> {
     let promised = ctx.overlay_contract().autoscalers().find(|scaler| scaler.workload.name.value == target.scaled.name);
     promised.map(|scaler| steps(scaler.cpu_percent, scaler.memory_percent)).unwrap_or_default()
@@ -61,7 +63,7 @@ pub async fn testable(ctx: &ScenarioContext) -> Vec<Target> {
     testable
 }
 
-/// The usage below the promised targets.
+/// The fault that simulates a usage below the promised targets.
 pub fn fault(ctx: &ScenarioContext, target: &Target) -> Option<LoadPods> {
     let low = *promised_steps(ctx, target).first()?;
     Some(LoadPods::new(target.scaled.clone(), &target.autoscaler, low.cpu).with_memory(low.memory))
@@ -116,9 +118,9 @@ async fn look(ctx: &ScenarioContext, target: &Target, step: Step) -> Result<bool
 /// Why an autoscaler's status is no final decision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Undecided {
-    /// It has added no pod so far.
+    /// The autoscaler has not added a pod so far.
     NoneAdded,
-    /// `spec.behavior.scaleUp` delays the pods that it wants.
+    /// `spec.behavior.scaleUp` delays the pods that the autoscaler wants.
     Delayed,
     /// The last observed state.
     Unclear(String),
@@ -247,8 +249,8 @@ mod tests {
     #[test]
     fn a_decision_counts_only_at_the_simulated_usage() {
         let valid = "ValidMetricFound";
-        // The memory usage that it sees, its conditions, its current and desired replicas,
-        // and the ready and desired pods.
+        // Columns: the memory usage that the autoscaler sees, its conditions, its current and desired replicas, the
+        // workload's ready and desired pods, and the expected decision.
         for (memory, reasons, (current, desired), pods, expected) in [
             (Some(93), vec![valid], (3, 4), (3, 4), Some(true)),
             (Some(94), vec![valid], (3, 3), (3, 3), Some(false)),
@@ -256,7 +258,7 @@ mod tests {
             (None, vec![valid], (3, 3), (3, 3), None),
             (Some(94), vec!["FailedGetResourceMetric"], (3, 3), (3, 3), None),
             (Some(94), vec![valid, "ScaleUpStabilized"], (3, 3), (3, 3), None),
-            // The pod is not added yet; it was added earlier; one is not ready.
+            // Three undecided cases: the pod is not added yet, the pod was added earlier, and one pod is not ready.
             (Some(94), vec![valid], (3, 4), (3, 3), None),
             (Some(94), vec![valid], (4, 4), (4, 4), None),
             (Some(94), vec![valid], (3, 3), (2, 3), None),

@@ -70,14 +70,14 @@ pub struct Index {
 pub struct Listed {
     pub name: String,
     pub summary: String,
-    /// The files that it runs, without `.yaml`.
+    /// The files that the scenario runs, without `.yaml`.
     pub files: Vec<String>,
-    /// The stores for which it runs them. Without this key, it runs them for the whole deployment.
+    /// The stores for which the scenario runs its files. Without this key, the files run once for the whole deployment.
     pub stores: Option<Stores>,
-    /// A promise that lists one of these built-in checks is held only once the scenario has run.
+    /// A promise that lists one of these built-in checks can pass only after the scenario has run.
     #[serde(default)]
     pub judges: Vec<String>,
-    /// The capabilities without which it is skipped, beside that of its first fault.
+    /// The capabilities without which the scenario is skipped, in addition to the one that its first fault needs.
     #[serde(default)]
     pub also_needs: Vec<Capability>,
     #[serde(default)]
@@ -94,6 +94,6 @@ pub struct Listed {
 #[serde(deny_unknown_fields)]
 pub struct Stores {
     pub protocols: Vec<String>,
-    /// They complete "this overlay has no".
+    /// The words that complete the message "this overlay has no …".
     pub words: String,
 }

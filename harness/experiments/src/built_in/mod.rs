@@ -32,14 +32,14 @@ pub fn all() -> &'static [BuiltIn] {
     &ALL
 }
 
-/// Those that come before the backups on one deployment, and those that come after them.
+/// The scenarios that run before the backup scenarios on a shared deployment, and the scenarios that run after them.
 pub fn around_backups() -> (&'static [BuiltIn], &'static [BuiltIn]) {
     all().split_at(INDEX.before_backups.len())
 }
 
 pub struct BuiltIn {
     listed: &'static Listed,
-    /// Its files as one, which `--schedule` can run.
+    /// The scenario's files joined into one, which `--schedule` can run.
     pub text: String,
     entries: Vec<Schedule>,
     needs: &'static [Capability],
@@ -47,7 +47,7 @@ pub struct BuiltIn {
 
 impl BuiltIn {
     /// # Panics
-    /// A file has a mistake, which a test rules out.
+    /// A file is invalid, which a test rules out.
     fn new(listed: &'static Listed) -> Self {
         let text = listed.files.iter().map(|file| index::text(file)).collect::<Vec<_>>().join("---\n");
         let entries = crate::schedule::parse(&listed.name, &text).expect("built-in experiments are valid");
@@ -64,8 +64,8 @@ impl BuiltIn {
         self.steps().any(|step| step.placeholder().as_ref() == Some(&placeholder))
     }
 
-    /// The faults after which pods are expected on other nodes of a shared cluster. After the loss of all stores or of
-    /// a zone, they return to their own.
+    /// The faults after which pods may end up on other nodes of a shared cluster. After the loss of all stores or of a
+    /// zone, pods return to their original nodes, so those faults are left out.
     fn moving_faults(&self) -> impl Iterator<Item = &Fault> {
         let is_total = self.has(Placeholder::DurableStores) || self.has(Placeholder::BusiestZone);
         self.entries.iter().flat_map(Schedule::faults).filter(move |_| !is_total)
@@ -79,7 +79,8 @@ impl BuiltIn {
         self.listed.stores.iter().flat_map(|stores| &stores.protocols).map(String::as_str)
     }
 
-    /// A scenario that needs a contract is only for the stores that are listed there.
+    /// Whether the scenario applies to this store. A scenario that needs a contract applies only to the stores that the
+    /// contract lists.
     fn is_for(&self, store: &Store) -> bool {
         let is_left_out = self.listed.needs_contract && store.is_inferred();
         self.protocols().any(|protocol| protocol == driver::for_store(store).protocol()) && !is_left_out
@@ -95,7 +96,7 @@ impl Scenario for BuiltIn {
             name: &listed.name,
             summary: &listed.summary,
             needs: self.needs,
-            // As the last on its cluster, one that uninstalls can share that.
+            // A scenario that uninstalls the deployment runs last on its cluster, so it can use the shared one.
             cluster: set_up.filter(|_| !uninstalls).map_or(ClusterNeed::Shared, SetUp::cluster),
             spends_deployment: uninstalls,
             deadline: listed.deadline.unwrap_or(Info::USUAL.deadline),

@@ -1,5 +1,5 @@
-//! Whether a deployment has anything for a built-in experiment, and which promises that judges beside those
-//! that the index names.
+//! Decides whether a built-in experiment applies to a deployment, and which promises it tests in addition to those in
+//! the index.
 
 use crate::autoscaler;
 use crate::calls;

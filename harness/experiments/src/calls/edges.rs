@@ -13,8 +13,8 @@ pub struct Dependency {
     pub ports: BTreeSet<u16>,
 }
 
-/// The dependencies between these long-running workloads, in the order of the edges.
-/// Calls that already fail are left out, and those among the pods of one workload.
+/// The dependencies between these long-running workloads, in the order of the edges. Calls that already fail, and calls
+/// among the pods of one workload, are left out.
 pub fn dependencies<'a>(edges: impl Iterator<Item = &'a Edge>, workloads: &[WorkloadRef]) -> Vec<Dependency> {
     let find = |peer: &Peer| {
         let is_peer = |workload: &&WorkloadRef| {
@@ -37,8 +37,9 @@ pub fn dependencies<'a>(edges: impl Iterator<Item = &'a Edge>, workloads: &[Work
     all
 }
 
-/// Puts dependencies that do not affect each other into groups. Two do if they have the same caller,
-/// or one caller depends on the other, however indirectly: its behaviour could then have either cause.
+/// Groups the dependencies so that those in one group do not affect each other. Two dependencies affect each other if
+/// they have the same caller, or if one caller depends on the other, even indirectly. A failure of that caller could
+/// then have either cause.
 pub fn independent(all: &[Dependency]) -> Vec<Vec<Dependency>> {
     let affect =
         |a: &Dependency, b: &Dependency| reaches(all, &a.caller, &b.caller) || reaches(all, &b.caller, &a.caller);

@@ -29,10 +29,10 @@ findings! {
 /// Checks that the deployment has workloads that could depend on each other.
 ///
 /// # Errors
-/// It has fewer than two.
+/// The deployment has fewer than two workloads.
 pub fn may_have_dependencies(deployment: OverlayContract<'_>, built_in_check: &str) -> Result<(), Finding> {
     let has_two = deployment.workloads().filter(|workload| workload.kind.is_serving()).count() > 1;
-    // What is promised is tried in any case: an operator may create further workloads.
+    // A promised check is always attempted, because an operator may create further workloads.
     if has_two || is_promised(deployment, built_in_check) || deployment.contract.origin.has_operators {
         Ok(())
     } else {
@@ -45,7 +45,7 @@ pub fn of_records(deployment: OverlayContract<'_>) -> Vec<&str> {
     deployment.records().map(|records| deployment.contract.promise_of(records.promise())).collect()
 }
 
-/// Whether the contract has records, or a promise that has or lists this id.
+/// Whether the contract has records, or has a promise that has or lists this id.
 pub fn is_promised(deployment: OverlayContract<'_>, id: &str) -> bool {
     !deployment.promises_with_id(id).is_empty() || !of_records(deployment).is_empty()
 }
@@ -67,7 +67,8 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     graph.add(ctx.recent_calls().await?.edges().to_vec());
     let all = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&all);
-    // How a stub takes a fault says nothing about its program, so its calls count only on request.
+    // A stub's reaction to a fault says nothing about the real program, so its calls are tested only if the contract
+    // asks for that.
     let is_promised = |built_in_check: BuiltInCheck| is_promised(ctx.overlay_contract(), built_in_check.id);
     let is_requested =
         ctx.is_selected || [SURVIVES_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);
@@ -95,7 +96,7 @@ pub async fn groups(ctx: &ScenarioContext) -> Result<Vec<Vec<Dependency>>, Error
     Ok(edges::independent(&found))
 }
 
-/// The dependency's ports, or else all of its callee.
+/// The dependency's ports. If it names none, all ports of its callee.
 fn ports(ctx: &ScenarioContext, dependency: &Dependency) -> BTreeSet<u16> {
     if !dependency.ports.is_empty() {
         return dependency.ports.clone();
@@ -121,7 +122,7 @@ pub fn parties(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<Party> {
 pub fn disturbed(ctx: &ScenarioContext, dependency: &Dependency, effect: Effect) -> DisturbTraffic {
     let from = parties(ctx, &dependency.caller);
     let to = parties(ctx, &dependency.callee);
-    // Both ends of a connection are to be reset.
+    // A refusal or reset applies in both directions, so that both ends of a connection are reset.
     let both_ways = matches!(effect, Effect::Refuse | Effect::Reset);
     DisturbTraffic::new(TrafficFault { from, to, both_ways, ports: Vec::from_iter(ports(ctx, dependency)), effect })
         .following(vec![dependency.caller.clone()], vec![dependency.callee.clone()])

@@ -12,22 +12,22 @@ use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A file of a Secret that has certificates.
+/// A key of a Secret whose value contains certificates.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct File {
     pub namespace: String,
     pub secret: String,
     pub key: String,
     pub pem: String,
-    /// Not empty.
+    /// The certificates in the file; never empty.
     pub chain: Chain,
-    /// A name for which its first certificate is served.
+    /// A host name for which the first certificate is valid.
     pub host: String,
     pub is_immutable: bool,
 }
 
 impl File {
-    /// Whether it is the same key of the same Secret, perhaps with other content.
+    /// Whether both files are the same key of the same Secret, even if their content differs.
     pub fn is_at(&self, other: &Self) -> bool {
         (&self.namespace, &self.secret, &self.key) == (&other.namespace, &other.secret, &other.key)
     }
@@ -40,7 +40,7 @@ impl File {
 pub async fn renewed(ctx: &ScenarioContext, name: &str) -> Result<Vec<RenewCertificate>, Error> {
     let mut files = files(ctx).await?;
     files.retain(|file| file.secret == name);
-    // The certificate of an authority is not what a server presents.
+    // Sort CA certificates last, since servers do not present them as their own.
     files.sort_by_key(|file| (file.namespace.clone(), file.key != "tls.crt", file.key.starts_with("ca")));
     let mut faults = Vec::new();
     for of_namespace in files.chunk_by(|one, other| one.namespace == other.namespace) {
@@ -62,8 +62,8 @@ pub async fn renewed(ctx: &ScenarioContext, name: &str) -> Result<Vec<RenewCerti
     Ok(faults)
 }
 
-/// Where the run has not issued the certificate, clients would trust no new one. The file then gets a further
-/// certificate at its end, which shows whether a server reads it again.
+/// The files of the renewed certificate. If Gauntlet did not issue the certificate, clients would not trust a new one.
+/// In that case an extra certificate is appended to the file, which still shows whether a server reloads it.
 fn new_files(ctx: &ScenarioContext, file: &File) -> Result<BTreeMap<String, String>, Error> {
     if let Some(files) = ctx.access().signers.renewed(&file.pem)? {
         return Ok(files);
@@ -72,7 +72,7 @@ fn new_files(ctx: &ScenarioContext, file: &File) -> Result<BTreeMap<String, Stri
     Ok([(file.key.clone(), format!("{}\n{further}", file.pem.trim_end()))].into())
 }
 
-/// Those in the namespaces of the workloads.
+/// The certificate files of the Secrets in the workloads' namespaces.
 ///
 /// # Errors
 /// The Secrets cannot be listed.

@@ -21,12 +21,12 @@ pub struct Server {
     pub port: u16,
     opening: TlsPreamble,
     pub file: File,
-    /// What it presented when it was found.
+    /// The chain that the port presented when it was found.
     pub chain: Chain,
 }
 
 impl Server {
-    /// The ready pods that do not present a chain that `is_new`. Without ready pods, that is the workload itself.
+    /// The names of the ready pods whose chain does not satisfy `is_new`. If no pod is ready, the name of the workload.
     pub async fn behind(&self, ctx: &ScenarioContext, is_new: impl Fn(&Chain) -> bool) -> Vec<String> {
         let pods = ready_pods(ctx, &self.workload);
         let mut behind = Vec::from_iter(pods.is_empty().then(|| self.workload.name.clone()));
@@ -71,7 +71,7 @@ async fn server(
         presented::discover(ctx.access(), port, host).await.with_context(|| format!("cannot connect to {port}"))?;
     let Some((opening, chain)) = found else { return Ok(None) };
     let fitting = files.iter().filter(|file| file.host == host && file.chain.first() == chain.first());
-    // A certificate may also be its own authority, or be copied to the namespaces of its clients.
+    // Several files may match: a certificate may be its own CA, or be copied to its clients' namespaces.
     let file = fitting
         .min_by_key(|file| (file.namespace != workload.namespace, file.key != "tls.crt", file.key.starts_with("ca")));
     Ok(file.map(|file| Server { workload: workload.clone(), port: number, opening, file: file.clone(), chain }))

@@ -11,13 +11,13 @@ use std::path::{Path, PathBuf};
 /// The directory of tests, beside the manifests or the contract.
 pub const DIRECTORY: &str = "gauntlet-tests";
 
-/// The name of a scenario is part of the names of pods.
+/// The maximum length of a test's name, which becomes part of pod names.
 const LONGEST_NAME: usize = 40;
 
 /// The files in the [`DIRECTORY`] of each of these directories.
 ///
 /// # Errors
-/// One cannot be read, or has a mistake that shows without the deployment.
+/// A file cannot be read, or is invalid regardless of the deployment.
 pub fn find(beside: &[PathBuf]) -> Result<Vec<&'static Test>, Error> {
     let mut tests = Vec::new();
     let is_yaml = |path: &PathBuf| path.extension().is_some_and(|extension| extension == "yaml" || extension == "yml");
@@ -31,7 +31,7 @@ pub fn find(beside: &[PathBuf]) -> Result<Vec<&'static Test>, Error> {
     Ok(tests)
 }
 
-/// The test in this file, which gives it its name.
+/// Reads the test in this file. The test is named after the file.
 ///
 /// # Errors
 /// As [`find`].
@@ -55,7 +55,7 @@ fn unusable(problem: &Problem) -> Error {
     Error::input(format!("the test cannot be used:\n{problem}"))
 }
 
-/// The experiment with the objects of each `file` as a `resource`. A step that has both is refused later.
+/// Loads each step's `file` of objects into its `resource`. A step that sets both is rejected later.
 fn with_objects(mut entry: Schedule) -> Result<Schedule, Error> {
     let directory = Path::new(&entry.file).parent().unwrap_or(Path::new(""));
     for action in entry.steps.iter_mut().flat_map(|step| &mut step.meanwhile) {
@@ -71,7 +71,7 @@ fn with_objects(mut entry: Schedule) -> Result<Schedule, Error> {
     Ok(entry)
 }
 
-/// The name in lower case, with `-` in place of what could not be in a path, an option or the name of a pod.
+/// The name in lower case, with `-` in place of characters that are not allowed in a path, an option or a pod name.
 pub(super) fn scenario_name(written: &str) -> String {
     let plain = |letter: char| if letter.is_ascii_alphanumeric() || "._".contains(letter) { letter } else { '-' };
     let name: String = written.chars().map(plain).take(LONGEST_NAME).collect();

@@ -25,7 +25,8 @@ pub const NAME: &str = "experiment.custom";
 
 const SUMMARY: &str = "your own tests: their steps pass, no data is lost, and pods and clients recover";
 
-/// It takes the place of the tests in the list of scenarios, and in the run of a deployment that has none.
+/// A placeholder for the user's tests. It appears in the list of scenarios, and in the run of a deployment that has no
+/// tests.
 pub static NO_TESTS: Test = Test { name: NAME, summary: SUMMARY, entries: vec![] };
 
 /// The experiments of one file. They run in order on one deployment.
@@ -36,14 +37,14 @@ pub struct Test {
 }
 
 impl Test {
-    /// Plans refer to their scenarios until the program ends, so it is never dropped.
+    /// Creates a test and leaks it, because plans refer to their scenarios until the program ends.
     fn new(name: &str, entries: Vec<Schedule>) -> &'static Self {
         let description = entries.first().and_then(|entry| entry.description.as_deref()).unwrap_or(SUMMARY);
         let summary = description.split_whitespace().collect::<Vec<_>>().join(" ").leak();
         Box::leak(Box::new(Self { name: files::scenario_name(name).leak(), summary, entries }))
     }
 
-    /// The file in which it is written.
+    /// The file that defines the test.
     pub fn file(&self) -> &str {
         self.entries.first().map_or("", |entry| &entry.file)
     }
@@ -52,7 +53,7 @@ impl Test {
         self.entries.iter().filter(move |entry| exists(&entry.overlays, deployment.overlay_name))
     }
 
-    /// The place of each command that it runs on this machine for the deployment, as `FILE:LINE`.
+    /// The location, as `FILE:LINE`, of each command that the test runs on this machine for the deployment.
     pub fn host_commands(&self, deployment: OverlayContract<'_>) -> Vec<String> {
         let places = self.entries_for(deployment).flat_map(|entry| {
             let commands = entry.actions().filter(|action| matches!(action.value, Action::Run(_)));
@@ -115,7 +116,8 @@ impl Scenario for Test {
     }
 }
 
-/// A file may have experiments for several kinds of stores. One that names its store must find it.
+/// The plans for one experiment. A file may have experiments for kinds of stores that the deployment lacks, but an
+/// experiment that names its store must find that store.
 fn plans<'a>(deployment: OverlayContract<'a>, entry: &'a Schedule) -> Vec<Plan<'a>> {
     let mut plans = file::plans(deployment, entry, &|_| true);
     if plans.is_empty() {

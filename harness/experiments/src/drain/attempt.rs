@@ -33,7 +33,7 @@ const SERVER_HAS_TIME_WITHIN: Duration = Duration::from_secs(60);
 /// or one more has been granted than the contract allows. Then waits until all are ready again.
 ///
 /// # Errors
-/// The pods were not all ready and counted to begin with, or the API gave neither a grant nor a refusal.
+/// The pods were not all ready and counted by the PDB at the start, or the API neither granted nor refused an eviction.
 pub async fn exhaust(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<Evictions, Error> {
     let workload = pdb.workload;
     let replicas = ctx.overlay_contract().replicas(workload);
@@ -44,7 +44,7 @@ pub async fn exhaust(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<Evictions, E
     ctx.view().until(&what, READY_AGAIN_WITHIN, ctx.progress(), counted).await?;
     let snapshot = ctx.view().snapshot();
     let others = also_counted(workload, &snapshot);
-    // The PDB is not to blame for pods that should not be there.
+    // If the PDB counts pods that should not exist, blame the promise that those pods violate, and not the PDB.
     let promise =
         others.iter().find_map(|pod| broken_by(pod, ctx.overlay_contract(), &snapshot)).unwrap_or(pdb.promise);
     let mut requested = Vec::new();
@@ -79,7 +79,7 @@ pub async fn exhaust(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<Evictions, E
     })
 }
 
-/// Waits until the `evicted` pods have left and `are_ready` holds; `None` if that was in time.
+/// Waits until the `evicted` pods are gone and `are_ready` holds. Returns `None` if that happened in time.
 pub(super) async fn await_return(
     ctx: &ScenarioContext,
     name: &str,
@@ -100,10 +100,10 @@ pub(super) async fn await_return(
     Some(Late { at_us: now_us(), after_us: micros(late.after), last_seen: late.last_seen })
 }
 
-/// Waits until the PDBs of these pods count those as healthy that are ready.
+/// Waits until the PDBs of these pods count exactly the ready pods as healthy.
 ///
 /// # Errors
-/// What a PDB counts instead.
+/// The wait timed out. The error says what a PDB counts instead.
 pub(super) async fn await_count(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(), String> {
     let counted = |snapshot: &Snapshot| {
         for pdb in snapshot.pdbs.iter().filter(|pdb| pods.iter().any(|pod| selects(pdb, pod))) {
@@ -119,8 +119,8 @@ pub(super) async fn await_count(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Res
     waited.map_err(|late| late.last_seen)
 }
 
-/// Requests an eviction; `None` if the pod is gone. Only the first may be retried while the API server is throttling:
-/// during later retries the pods evicted before would come back.
+/// Requests an eviction; `None` if the pod is gone. Only the first eviction may be retried while the API server is
+/// throttling. While a later one was retried, the pods that were already evicted would come back.
 ///
 /// # Errors
 /// The API server kept throttling the request.
@@ -179,7 +179,7 @@ fn also_counted(workload: &WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> 
     others.filter(|pod| pdbs().any(|pdb| selects(pdb, pod))).cloned().collect()
 }
 
-/// The promise that a pod breaks by existing: the contract lists its workload only for other overlays.
+/// The promise that a pod violates just by existing, because the contract lists its workload only for other overlays.
 fn broken_by<'a>(pod: &Arc<Pod>, deployment: OverlayContract<'a>, snapshot: &Snapshot) -> Option<&'a Ref> {
     let owns_pod = |workload: &&WorkloadEntry| ready::pods_of(workload, snapshot).contains(pod);
     if deployment.listed_workloads().any(|workload| owns_pod(&workload)) {

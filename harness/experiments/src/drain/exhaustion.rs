@@ -1,4 +1,5 @@
-//! Uses up every PDB of the deployment, and says which one it could not.
+//! Evicts pods until every PDB of the deployment allows no further disruption, and reports the PDBs for which that was
+//! not possible.
 
 use super::attempt;
 use super::floor::Floor;
@@ -43,7 +44,8 @@ findings! {
 struct Round<'a> {
     name: String,
     workloads: Vec<WorkloadRef>,
-    /// With a floor, evictions go on until it is broken. Otherwise the last of a workload's pods stays.
+    /// With a floor, evictions continue until the ready pods fall below it. Without one, the last pod of each workload
+    /// is not evicted.
     floor: Option<&'a Floor<'a>>,
     pdbs: Vec<Arc<PodDisruptionBudget>>,
 }
@@ -53,14 +55,14 @@ struct Round<'a> {
 struct Answers {
     granted: Vec<Arc<Pod>>,
     refused: Vec<Arc<Pod>>,
-    /// A workload with several pods, of which a dry run has let the last one go too.
+    /// A workload with several pods whose last pod could also be evicted, according to a dry run.
     unprotected: Option<String>,
     /// Why the round has ended early.
     obstacle: Option<String>,
 }
 
-/// Each quorum has its own turn: clients tolerate losing members of one store, not of all.
-/// The other PDBs are used up together.
+/// Evicts pods until each PDB refuses. Each quorum gets its own round, because clients tolerate losing members of one
+/// store, but not of all stores at once. The other PDBs share one round.
 ///
 /// # Errors
 /// The API gave neither a grant nor a refusal.
@@ -99,7 +101,7 @@ async fn exhaust_other(ctx: &ScenarioContext, pdb: Arc<PodDisruptionBudget>) -> 
         |workload: &WorkloadRef| workload.pods(&snapshot).filter(|pod| selects(&pdb, pod) && is_evictable(pod)).count();
     let mut workloads = all_workloads(ctx);
     workloads.retain(|workload| count(workload) > 0);
-    // A shared PDB protects the smallest replicated workload least.
+    // Start with the smallest replicated workload, which a shared PDB protects least.
     workloads.sort_by_key(|workload| (count(workload) == 1, count(workload)));
     if workloads.is_empty() {
         record_idle(ctx, &pdb, &Manifest::rendered(ctx.rendered_objects().await?));
@@ -109,7 +111,8 @@ async fn exhaust_other(ctx: &ScenarioContext, pdb: Arc<PodDisruptionBudget>) -> 
     Round { name, workloads, floor: None, pdbs: vec![pdb] }.run(ctx).await
 }
 
-/// A PDB without pods is right if they come later, as those of a Job or an operator do.
+/// Records a result for a PDB that selects no pods. Such a PDB is correct if its pods come later, from a Job or an
+/// operator.
 fn record_idle(ctx: &ScenarioContext, pdb: &PodDisruptionBudget, manifests: &[Manifest]) {
     let errors = gauntlet_lint::errors(&Manifests::new(manifests));
     let check = ctx.check(PDB_LIMITS_EVICTIONS, REFERS.id).about(Subject::object(pdb.name_any()));
@@ -120,9 +123,9 @@ fn record_idle(ctx: &ScenarioContext, pdb: &PodDisruptionBudget, manifests: &[Ma
 /// A PDB that selects no pod of a workload.
 #[derive(Serialize, Deserialize)]
 pub struct IdlePdb {
-    /// Its subject is the PDB.
+    /// The check, whose subject is the PDB.
     check: Check,
-    /// Whether the manifests show that no pod will come for it.
+    /// Whether the manifests show that the PDB will never select a pod.
     is_error: bool,
 }
 
@@ -158,7 +161,7 @@ impl Round<'_> {
         Ok(())
     }
 
-    /// A refusal does not end it, since the next pod may have another PDB.
+    /// Evicts the round's pods in turn. A refusal does not end the round, since the next pod may have another PDB.
     async fn evict(&self, ctx: &ScenarioContext) -> Result<Answers, Error> {
         let mut answers = Answers::default();
         let queue = self.queue(&ctx.view().snapshot());
@@ -195,7 +198,8 @@ impl Round<'_> {
         Ok(answers)
     }
 
-    /// Workload by workload, and the last member first, as its controller would take them down.
+    /// The order of the evictions: workload by workload, and the last member first, as its controller would take them
+    /// down.
     fn queue(&self, snapshot: &Snapshot) -> Vec<(&WorkloadRef, Arc<Pod>)> {
         let is_meant = |pod: &Pod| self.floor.is_some() || self.pdbs.iter().any(|pdb| selects(pdb, pod));
         let mut queue = Vec::new();
@@ -265,7 +269,7 @@ fn own_pdbs(ctx: &ScenarioContext, snapshot: &Snapshot) -> Vec<Arc<PodDisruption
     snapshot.pdbs.iter().filter(is_own).cloned().collect()
 }
 
-/// With the pods of stores that an operator runs without a workload.
+/// The deployment's workloads, plus the store pods that an operator runs without a workload.
 fn all_workloads(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
     let bare = ctx
         .overlay_contract()
@@ -289,7 +293,7 @@ fn selects_any(pdb: &PodDisruptionBudget, pods: &[Arc<Pod>]) -> bool {
     pods.iter().any(|pod| selects(pdb, pod))
 }
 
-/// Whether it counts for a PDB, a drain would evict it, and something would replace it.
+/// Whether the pod counts for a PDB, would be evicted by a drain, and would then be replaced.
 fn is_evictable(pod: &Pod) -> bool {
     is_ready(pod) && pod.owner_references().iter().any(|owner| owner.kind != "DaemonSet")
 }

@@ -1,4 +1,5 @@
-//! The quorums of a deployment as numbers of ready pods. Stores are asked for theirs, and a contract can only add more.
+//! The quorums of a deployment as floors: minimum numbers of ready pods. Stores report their own quorums, and a
+//! contract can only add further ones.
 
 use crate::eviction::pdbs::selects;
 use gauntlet_clients::Fleet;
@@ -69,7 +70,7 @@ impl<'a> Floor<'a> {
         Self { workloads: deployment.workloads().filter(runs_one).collect(), members, needed, promise: SERVES.id }
     }
 
-    /// The names of its workloads.
+    /// The names of the floor's workloads, separated by commas.
     pub fn name(&self) -> String {
         self.workloads.iter().map(|workload| workload.name.as_str()).collect::<Vec<_>>().join(", ")
     }
@@ -78,25 +79,25 @@ impl<'a> Floor<'a> {
         self.workloads.iter().flat_map(|workload| ready::pods_of(workload, snapshot)).collect()
     }
 
-    /// How many members may be away.
+    /// How many members may be down at once.
     pub fn spare(&self) -> u32 {
         self.members.saturating_sub(self.needed)
     }
 }
 
-/// The stores in which a member can stand in for another.
+/// The stores in which one member can take over from another.
 pub fn stores(deployment: OverlayContract<'_>) -> Vec<&Store> {
     replicated::stores(deployment, |election| election != Election::None)
 }
 
-/// The floors that evictions have to keep. A quorum that is not among them gets a result that says why.
+/// The floors that evictions must respect. A quorum that has no floor gets a result that says why.
 ///
 /// # Errors
 /// A store has no workload.
 pub async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec<Floor<'a>>, Error> {
     let deployment = ctx.overlay_contract();
     let promised = deployment.quorums().filter_map(|quorum| Floor::from_contract(deployment, quorum));
-    // An unconfirmed quorum does not affect the verdict, and so cannot stand for that of a store.
+    // An unconfirmed quorum does not affect the verdict, so it cannot replace a store's own quorum.
     let (unconfirmed, mut floors): (Vec<_>, Vec<_>) = promised.partition(|floor| ctx.is_unconfirmed(floor.promise));
     for store in stores(deployment) {
         let name = store.name.as_str();
@@ -117,7 +118,7 @@ pub async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec
     Ok([floors, unconfirmed].concat())
 }
 
-/// The floor of a store's quorum, if a deployment fails without it.
+/// The floor of a store's quorum, if losing that quorum should fail the deployment.
 fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> Option<Floor<'a>> {
     let mut pods = ctx.view().snapshot().pods.clone();
     pods.retain(|pod| pod.namespace().as_deref() == Some(namespace) && quorum.pods.contains(&pod.name_any()));
@@ -142,15 +143,15 @@ fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> O
     Some(floor)
 }
 
-/// Whether PDBs can keep the quorum of a store, as far as that shows before any eviction.
+/// Whether the PDBs can protect a store's quorum, as far as can be told before any eviction.
 #[derive(Serialize, Deserialize)]
 pub struct QuorumCover {
     check: Check,
-    /// Says how many pods it needs, and why.
+    /// A description of how many pods the store needs, and why.
     need: String,
     needed: u32,
     spare: u32,
-    /// No PDB selects its pods, and the store can do without one.
+    /// Whether no PDB selects the store's pods, although the store could spare a member.
     lacks_pdb: bool,
     beyond_critical: Option<Finding>,
 }
@@ -179,7 +180,7 @@ fn beyond_critical(quorum: &Quorum, pods: &[Arc<Pod>], snapshot: &Snapshot) -> O
     (keeps_quorum && allowed >= critical).then(|| finding.hint(&format!("set maxUnavailable: {}", critical - 1)))
 }
 
-/// Adds a floor, unless one of the same pods is at least as high.
+/// Adds a floor, unless there already is an equal or higher floor for the same workloads.
 fn add<'a>(floors: &mut Vec<Floor<'a>>, floor: Floor<'a>) {
     if !floors.iter().any(|other| other.name() == floor.name() && other.needed >= floor.needed) {
         floors.push(floor);

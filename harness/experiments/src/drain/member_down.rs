@@ -1,4 +1,5 @@
-//! The member that is down when the node of another one is drained. Its PDB then has to hold the others back.
+//! Chooses a member to keep down while the node of another member is drained. The PDB must then block the eviction of
+//! the other members.
 
 use super::attempt;
 use super::floor::Floor;
@@ -20,7 +21,7 @@ findings! {
         => format!("not tested: a drain that begins while a member is down, since {why}");
 }
 
-/// A member, and the node of another one.
+/// The member to keep down, and the node to drain, on which another member runs.
 #[derive(Clone)]
 pub struct MemberDown {
     /// `NAMESPACE/NAME`
@@ -28,7 +29,7 @@ pub struct MemberDown {
     pub node: String,
 }
 
-/// The StatefulSets with several pods, which are taken for members even without a driver.
+/// The StatefulSets with several pods. Their pods are assumed to be cluster members, even without a driver.
 pub fn replicated_sets(deployment: OverlayContract<'_>) -> Vec<&WorkloadEntry> {
     deployment
         .workloads()
@@ -37,8 +38,8 @@ pub fn replicated_sets(deployment: OverlayContract<'_>) -> Vec<&WorkloadEntry> {
 }
 
 impl MemberDown {
-    /// Chooses a member, and spares the primaries that are known, whose loss is the subject of other scenarios.
-    /// `None` if nothing has members, or a remark says why none can be down.
+    /// Chooses the member to keep down. Known primaries are spared, since other scenarios test their loss. Returns
+    /// `None` if no workload has members, or if none can be down, which a remark then explains.
     ///
     /// # Errors
     /// A store has no workload.
@@ -63,10 +64,10 @@ impl MemberDown {
     }
 }
 
-/// No PDB can protect a quorum before Kubernetes knows that these pods are down.
+/// Waits until Kubernetes knows that these pods are down. No PDB can protect a quorum before that.
 ///
 /// # Errors
-/// It does not know that yet.
+/// Kubernetes did not notice in time.
 pub async fn await_absence(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(), String> {
     let snapshot = ctx.view().snapshot();
     if let Some(pod) = snapshot.pods.iter().find(|now| is_ready(now) && pods.iter().any(|pod| pod.uid() == now.uid())) {
@@ -75,8 +76,8 @@ pub async fn await_absence(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(
     attempt::await_count(ctx, pods).await
 }
 
-/// The workloads of each quorum that can spare the fewest members, or else each StatefulSet with a PDB.
-/// The pods of a Deployment that is no store are no members: any other one can take their place.
+/// The workloads of each quorum that can spare the fewest members, or else each StatefulSet with a PDB. The pods of a
+/// Deployment that is not a store do not count as members, because they are interchangeable.
 fn groups<'a>(
     deployment: OverlayContract<'a>,
     floors: &[Floor<'a>],

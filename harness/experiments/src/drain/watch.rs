@@ -15,7 +15,7 @@ use kube::ResourceExt;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// The members of one quorum, whenever something changed.
+/// The members of one quorum, recorded at every change.
 #[derive(Debug, Clone, Default)]
 struct MembershipHistory {
     moments: Vec<Members>,
@@ -80,7 +80,7 @@ impl<'a> Watcher<'a> {
         self.disruptions.lock().unwrap_or_else(PoisonError::into_inner).push(began);
     }
 
-    /// Describes a quorum that an eviction has broken.
+    /// Describes a quorum that was lost through an eviction, if there is one.
     pub fn lost_quorum(&self) -> Option<String> {
         self.floors.iter().zip(self.seen().iter()).find_map(|(floor, seen)| {
             let left = seen.after_leaving().filter(|left| *left < floor.needed)?;
@@ -111,7 +111,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// One pod a letter: `r`eady, `u`nready, `l`eaving.
+    /// A snapshot with one pod for each letter: `r` is ready, `u` is unready and `l` is leaving.
     fn snapshot(pods: &str) -> Snapshot {
         let pod = |(n, state): (usize, char)| {
             let deleted = (state == 'l').then_some("2026-01-01T00:00:00Z");
@@ -126,7 +126,7 @@ mod tests {
         Snapshot { pods: pods.chars().enumerate().map(pod).collect(), ..Snapshot::default() }
     }
 
-    /// What was seen of a workload, a second apart: how many were ready, and how many began to leave.
+    /// The history of these snapshots, taken a second apart: how many pods were ready, and how many began to leave.
     fn seen(moments: &[&str]) -> Vec<(u64, u32, usize)> {
         let mut seen = MembershipHistory::default();
         for (second, moment) in (0..).zip(moments) {

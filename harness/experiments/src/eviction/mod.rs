@@ -55,8 +55,8 @@ pub(crate) async fn empty_node(
     Ok(is_empty)
 }
 
-/// The pods that are left on a node, of the workloads that have all their pods:
-/// a PDB with an absolute number does not count those that have not been created yet.
+/// The pods that are left on a node, counting only workloads that have all their pods. A PDB with an absolute number
+/// does not count pods that have not been created yet.
 fn settled_on(ctx: &ScenarioContext, snapshot: &Snapshot, node: &str) -> Vec<Arc<Pod>> {
     let incomplete = || ctx.workloads.iter().filter(|workload| workload.shortfall(snapshot).is_some());
     let mut pods = pods_to_evict(&snapshot.pods, node);

@@ -38,7 +38,8 @@ pub fn forbidding(manifests: &[Manifest]) -> Vec<&str> {
     errors.filter(|error| error.breaks == DRAINS).map(|error| error.manifest.name()).collect()
 }
 
-/// Whether one of the [`forbidding`] PDBs holds one of these pods as the manifests say, so that no wait helps.
+/// Whether one of the [`forbidding`] PDBs blocks one of these pods as the manifests predict, so that waiting cannot
+/// help.
 pub fn is_forbidden(snapshot: &Snapshot, pods: &[Arc<Pod>], forbidding: &[&str]) -> bool {
     pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none()).any(|pod| {
         let pdbs: Vec<_> = snapshot.pdbs.iter().filter(|pdb| selects(pdb, pod)).collect();
@@ -46,7 +47,7 @@ pub fn is_forbidden(snapshot: &Snapshot, pods: &[Arc<Pod>], forbidding: &[&str])
     })
 }
 
-/// Whether the PDBs of a pod refuse its eviction however many pods are ready, as any two PDBs do.
+/// Whether the pod's eviction is refused however many pods are ready. That is always so if two PDBs select the pod.
 pub fn never_grant(snapshot: &Snapshot, pod: &Pod) -> bool {
     let pdbs: Vec<_> = snapshot.pdbs.iter().filter(|pdb| selects(pdb, pod)).collect();
     pdbs.len() > 1 || pdbs.iter().any(|pdb| allowance(pdb) == 0)

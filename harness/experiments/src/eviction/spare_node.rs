@@ -76,7 +76,7 @@ pub(super) fn check_drain(ctx: &ScenarioContext, node: &str, before: &Snapshot) 
     }
 }
 
-/// The workloads that have room for a further pod only because Gauntlet has chosen the size of the cluster.
+/// The workloads that have room for an extra pod only because Gauntlet gave the cluster a spare node.
 fn with_spare<'a>(ctx: &ScenarioContext, manifests: &Manifests<'a>) -> Vec<NeedsSpareNode<'a>> {
     if ctx.has_given_nodes || ctx.overlay_contract().overlay.nodes.is_some() || ctx.access().is_shared {
         return vec![];
@@ -89,8 +89,8 @@ fn places(cramped: &NeedsSpareNode<'_>) -> String {
     plural(cramped.places as usize, if cramped.is_by_zone { "zone" } else { "node" })
 }
 
-/// Whether a new pod has to be ready before an old one goes. Kubernetes rounds a share of unavailable pods down,
-/// and lets one go if there is no surge either.
+/// Whether a new pod has to be ready before an old one goes. Kubernetes rounds a percentage in `maxUnavailable` down,
+/// but allows one unavailable pod if `maxSurge` is also zero.
 fn rollout_needs_spare(cramped: &NeedsSpareNode<'_>) -> bool {
     let workload = cramped.workload;
     let strategy = &workload.manifest.object["spec"]["strategy"];
@@ -103,7 +103,8 @@ fn rollout_needs_spare(cramped: &NeedsSpareNode<'_>) -> bool {
     workload.kind == "Deployment" && strategy["type"] != "Recreate" && surges_first && cramped.excludes_next_revision
 }
 
-/// Whether those pods of a node that find no place can use up their PDB before the last one has left.
+/// Whether evicted pods that cannot be scheduled elsewhere would use up their PDB before the last pod has left the
+/// node.
 fn drain_needs_spare(allowed: usize, evicted: usize, unplaced: usize) -> bool {
     allowed > 0 && evicted > allowed && unplaced >= allowed
 }

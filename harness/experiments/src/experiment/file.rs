@@ -1,4 +1,4 @@
-//! Plans and runs an experiment that is written in a file. Built-in experiments and those of users take this same way.
+//! Plans and runs an experiment that is defined in a file. Built-in experiments and users' experiments share this code.
 
 use super::checks::helm::NoChart;
 use super::run::Run;
@@ -40,7 +40,8 @@ findings! {
     };
 }
 
-/// One plan for each subject of the experiment. Of the stores that it selects, only those count that are meant.
+/// One plan for each subject of the experiment. A store that the experiment selects gets a plan only if `is_meant` also
+/// accepts it.
 pub fn plans<'a>(
     deployment: OverlayContract<'a>,
     entry: &'a Schedule,
@@ -67,7 +68,8 @@ pub fn plans<'a>(
     plans.collect()
 }
 
-/// Finds a mistake in the input that shows only on a cluster, before anything is disturbed.
+/// Checks the Services that the experiment names, before anything is disturbed. A wrong name can be detected only on a
+/// cluster.
 fn check_services(ctx: &ScenarioContext, entry: &Schedule) -> Result<(), Error> {
     let known = || ctx.endpoints.iter().map(|endpoint| endpoint.name.as_str());
     let mut names = entry.limits().map(|limits| limits.name.as_str());
@@ -76,7 +78,7 @@ fn check_services(ctx: &ScenarioContext, entry: &Schedule) -> Result<(), Error> 
     Err(suggest::sentence(name, known()).into_iter().fold(error, Error::hint))
 }
 
-/// A workload with several pods whose primary the schedule needs, and that cannot be asked for it.
+/// A workload with several pods whose primary the schedule targets, but which cannot be asked which pod is the primary.
 fn without_roles<'a>(deployment: OverlayContract<'_>, entry: &'a Schedule) -> Option<&'a str> {
     let of_commands = entry.actions().flat_map(|action| action.value.targets());
     let targets = entry.faults().flat_map(Fault::targets).chain(of_commands);
@@ -170,7 +172,8 @@ fn without_optional(ctx: &ScenarioContext, entry: &Schedule, steps: Vec<Step>) -
     taken
 }
 
-/// Says why if it cannot. A later step on a member is left out on its own if the cluster lacks something for it.
+/// Whether the cluster can run the experiment. If not, records why. If only a later step on a member lacks a
+/// capability, just that step is left out.
 fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
     let capabilities = ctx.cluster().capabilities();
     let is_on_member = |step: &Step| store::has_checks(step) || step.placeholder() == Some(Placeholder::MemberAndNode);
@@ -198,7 +201,8 @@ fn can_run(ctx: &ScenarioContext, entry: &Schedule) -> bool {
     !lacks_release
 }
 
-/// The two sides of a network partition among the servers of streams are told apart by a client for each server.
+/// One client for each server of a stream store, so that the two sides of a network partition can be observed
+/// separately.
 fn pinned_clients<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Vec<Client<'a>> {
     let is_partition = |step: &Step| store::has_checks(step) && step.loss().is_some_and(Loss::is_partition);
     let is_needed = entry.features().contains(&Feature::Streams) && entry.steps.iter().any(is_partition);

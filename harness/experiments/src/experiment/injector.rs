@@ -1,4 +1,4 @@
-//! Acts on the cluster for the timeline of one step, and remembers whom its faults have hit.
+//! Injects and heals the faults of one step when its timeline says so, and remembers which pods they hit.
 
 use super::actions::lacking;
 use super::moments::Times;
@@ -28,7 +28,7 @@ findings! {
         => format!("a condition of the schedule never held: {message}");
 }
 
-/// What stands for one fault of a schedule on the cluster, such as a crash for each of its pods.
+/// The injected faults that make up one fault of a schedule, such as one crash for each targeted pod.
 type Parts = Vec<Ongoing<Box<dyn gauntlet_chaos::Fault>>>;
 
 pub(super) struct LiveInjector<'a> {
@@ -38,9 +38,9 @@ pub(super) struct LiveInjector<'a> {
     settings: &'a StepSettings,
     /// The step's check of the steady state.
     check: Check,
-    /// The primaries at the begin of the step, for the workloads of which a new one is awaited.
+    /// The primaries at the start of the step, for the workloads in which a fault waits for a new primary.
     primaries: BTreeMap<&'a str, Vec<String>>,
-    /// By the index of the fault.
+    /// The injected parts of each fault, by the index of the fault.
     parts: Vec<tokio::sync::Mutex<Parts>>,
     state: Mutex<State>,
 }
@@ -79,7 +79,7 @@ impl<'a> LiveInjector<'a> {
         Ok(Self { experiment, step, number, settings, check, primaries, parts, state: Mutex::default() })
     }
 
-    /// Only the first injection and the first healing.
+    /// The times of the step, with only the first injection and the first healing filled in.
     pub fn times(&self) -> Times {
         let state = self.state();
         let [injected_us, first_healed_us] =
@@ -97,7 +97,7 @@ impl<'a> LiveInjector<'a> {
         self.state().target_error.clone()
     }
 
-    /// Whether a wait for pods has broken the check of the steady state.
+    /// Whether the steady-state check failed during a wait for pods.
     pub fn has_failed(&self) -> bool {
         self.state().has_failed
     }
@@ -109,7 +109,7 @@ impl<'a> LiveInjector<'a> {
     async fn resolve(&self, index: usize) -> Result<ResolvedTargets, Error> {
         let fault = &self.step.faults[index].fault;
         if matches!(fault, Fault::Calls(_)) {
-            // Its proof needs a pod at each end.
+            // The proof of this fault needs a pod at each end of the connection.
             for name in fault.workloads() {
                 self.find(index, &Target::One(name.to_owned()).into(), &[]).await?;
             }
@@ -166,7 +166,8 @@ impl<'a> LiveInjector<'a> {
         Ok(found)
     }
 
-    /// Whether no other fault that is in place has taken the pod, and its node may be disturbed if it has to be.
+    /// Whether the fault can hit this pod: no other active fault has taken the pod, and its node may be disturbed if
+    /// the fault needs that.
     fn can_hit(&self, index: usize, victim: &Victim) -> bool {
         let is_on = |nodes: &[String]| victim.node().is_some_and(|node| nodes.contains(node));
         let own = &self.step.faults[index].fault;
@@ -186,7 +187,8 @@ impl<'a> LiveInjector<'a> {
         lacking(&workload, snapshot).map_or(Ok(()), Err)
     }
 
-    /// Waits until this fault is healed and the containers of its pods run. Their back-off is not the time of a drain.
+    /// Waits until this fault is healed and the containers of its pods run, so that their restart back-off does not
+    /// count as drain time.
     async fn await_restart(&self, fault: Option<usize>) {
         let Some(index) = fault else { return };
         let ctx = self.experiment.ctx;
@@ -197,7 +199,7 @@ impl<'a> LiveInjector<'a> {
             let all_run = hit.flat_map(|pod| running::statuses(pod)).all(ready::is_running);
             if all_run && self.state().healed.contains(&index) { Ok(()) } else { Err("a container is down") }
         };
-        // The drain shows what comes of a container that does not start.
+        // Ignore a timeout: the drain will show the consequences of a container that does not start.
         let _ =
             ctx.poll_until("the crashed containers to run again", self.settings.recovers_within, have_started).await;
     }
@@ -230,7 +232,8 @@ impl Injector for LiveInjector<'_> {
         let mut state = self.state();
         match resolved {
             Ok(resolved) => state.resolved.extend([(index, resolved)]),
-            // Its pods may be missing since the system does not recover, which is judged first.
+            // The target's pods may be missing because the system has not recovered from an earlier fault. Keep the
+            // error until the recovery has been checked.
             Err(error) if !state.injected_us.is_empty() => state.target_error = Some(error),
             Err(error) => return Err(error),
         }
@@ -304,7 +307,7 @@ impl Injector for LiveInjector<'_> {
             _ => ctx.poll_until(&what, within, || self.holds(condition)).await,
         };
         let Err(late) = waited else { return true };
-        // Pods that no fault keeps down have had the time of the steady state.
+        // If no fault keeps pods down, they have had the full steady-state timeout to become ready.
         let is_unhindered = at_most.is_none() && self.step.faults.iter().all(|timed| !timed.fault.lasts());
         match condition {
             Condition::Ready(name) if is_unhindered => {
@@ -313,7 +316,8 @@ impl Injector for LiveInjector<'_> {
             }
             _ => ctx.remark(ConditionNotMet { message: late.to_string() }),
         }
-        // The remark says that the next fault has begun without the cluster knowing of this one.
+        // After a timeout of `unready`, the next fault begins anyway. The remark says that the cluster had not noticed
+        // the earlier fault.
         matches!(condition, Condition::Unready(_))
     }
 }

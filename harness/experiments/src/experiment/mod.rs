@@ -1,5 +1,5 @@
-//! The one interpreter of experiments: it takes their steps under load, checks the recovery from each, and has the
-//! histories judged.
+//! The interpreter for all experiments. It runs their steps under load, checks the recovery from each step, and passes
+//! the clients' histories to the judge.
 //!
 //! - [`file`]: plans an experiment; `run`: takes its steps in order
 //! - `running`: the clients and their control

@@ -1,6 +1,6 @@
-//! How checks follow a step. A check is one function that runs beside the step and waits for its moments, in order.
-//! The step does not pass a moment until every check waits for a later one or has returned, so a fault lasts until its
-//! checks are decided.
+//! Synchronizes checks with a step. Each check is a function that runs concurrently with the step and waits for its
+//! moments in order, such as "injected" and "healed". The step does not move past a moment until every check waits for
+//! a later one or has returned, so a fault lasts until its checks are decided.
 
 use futures::future::{BoxFuture, join, join_all};
 use gauntlet_core::Error;
@@ -14,7 +14,7 @@ pub enum Moment {
     /// The faults that begin at once are proven.
     Injected,
     Healed,
-    /// The recovery is judged.
+    /// The recovery has been checked.
     Recovered,
 }
 
@@ -23,11 +23,11 @@ pub enum Moment {
 pub struct Times {
     /// Right before the first fault.
     pub injected_us: u64,
-    /// The faults that begin at once were proven.
+    /// When the faults at the start of the step were proven.
     pub effective_us: u64,
-    /// The last healing began.
+    /// When the last healing began.
     pub observed_us: u64,
-    /// The first fault was proven to be healed.
+    /// When the first fault was proven to be healed.
     pub first_healed_us: u64,
     pub healed_us: u64,
 }
@@ -35,7 +35,7 @@ pub struct Times {
 /// Why a check ends early.
 #[derive(Debug)]
 pub enum Stop {
-    /// The moment that it waits for will not come, for example since the fault had no effect.
+    /// The moment that the check waits for will not come, for example because the fault had no effect.
     Abandoned,
     Error(Error),
 }
@@ -61,11 +61,11 @@ struct State {
     error: Option<Error>,
 }
 
-/// The side of the step.
+/// The handle with which a step announces its moments.
 #[derive(Default)]
 pub struct Announcer(watch::Sender<State>);
 
-/// The side of one check.
+/// The handle with which one check waits for the step's moments.
 #[derive(Clone, Copy)]
 pub struct Moments<'a> {
     state: &'a watch::Sender<State>,
@@ -73,7 +73,7 @@ pub struct Moments<'a> {
 }
 
 impl Announcer {
-    /// Adds a check, which has to be among those of [`Self::beside`].
+    /// Registers a check. The returned future must be passed to [`Self::beside`].
     pub fn add<'a>(&'a self, check: impl FnOnce(Moments<'a>) -> Running<'a>) -> BoxFuture<'a, ()> {
         let index = self.0.borrow().checks.len();
         self.0.send_modify(|state| state.checks.push(Some(Moment::Before)));
@@ -89,7 +89,7 @@ impl Announcer {
         })
     }
 
-    /// Runs the checks beside the step, and abandons those that still wait at its end.
+    /// Runs the checks concurrently with the step, and abandons those that are still waiting when the step ends.
     pub async fn beside<T>(&self, checks: Vec<BoxFuture<'_, ()>>, step: BoxFuture<'_, T>) -> T {
         let step = async {
             let ended = step.await;
@@ -102,11 +102,11 @@ impl Announcer {
     /// Waits until the checks have done their work at this moment. Returns whether the system may still recover.
     ///
     /// # Errors
-    /// That of a check.
+    /// A check has returned an error.
     pub async fn announce(&self, moment: Moment) -> Result<bool, Error> {
         self.0.send_modify(|state| state.now = moment);
         let has_passed = |awaited: &Moment| *awaited != moment;
-        // The sender is alive.
+        // The wait cannot fail, because `self` holds the sender.
         drop(self.0.subscribe().wait_for(|state| state.checks.iter().flatten().all(has_passed)).await);
         let state = self.0.borrow();
         state.error.clone().map_or(Ok(!state.has_failed), Err)
@@ -116,12 +116,12 @@ impl Announcer {
         self.0.send_modify(|state| state.times = times);
     }
 
-    /// A result says that the system has not recovered.
+    /// Notes that a check has found that the system has not recovered.
     pub fn fail(&self) {
         self.0.send_modify(|state| state.has_failed = true);
     }
 
-    /// Whether no result says so far that the system will not recover.
+    /// Whether the system may still recover: no check has reported otherwise so far.
     pub fn may_recover(&self) -> bool {
         !self.0.borrow().has_failed
     }
@@ -147,17 +147,17 @@ impl Moments<'_> {
         self.reach(Moment::Recovered).await.map(|()| self.may_recover())
     }
 
-    /// Whether no result says so far that the system will not recover.
+    /// Whether the system may still recover: no check has reported otherwise so far.
     pub fn may_recover(self) -> bool {
         !self.state.borrow().has_failed
     }
 
-    /// Unless the system `is_whole`, a result says that it will not recover, and no further step is taken.
+    /// If `is_whole` is false, notes that the system will not recover, so that no further step is taken.
     pub fn require(self, is_whole: bool) {
         self.state.send_modify(|state| state.has_failed |= !is_whole);
     }
 
-    /// The check needs a further attempt of the step.
+    /// Asks for another attempt of the step, because the check is still undecided.
     pub fn ask_again(self) {
         self.state.send_modify(|state| state.is_undecided = true);
     }
@@ -176,7 +176,7 @@ mod tests {
     use futures::FutureExt;
     use std::sync::Mutex;
 
-    /// What a step with these moments and a check of its fault do, in order.
+    /// The order of events when a step announces these moments to one check.
     async fn order(announced: &[Moment]) -> Vec<String> {
         let log = Mutex::new(vec![]);
         let write = |line: &str| log.lock().unwrap().push(line.to_owned());

@@ -13,13 +13,13 @@ use std::time::Duration;
 /// An object that a test has created gets this long to disappear, with all that it owns.
 const GONE_WITHIN: Duration = Duration::from_secs(120);
 
-/// Objects of these kinds cannot be created again as they were.
+/// Objects of these kinds cannot be recreated with their old state.
 const UNIQUE_KINDS: [&str; 3] = ["Job", "Namespace", "PersistentVolumeClaim"];
 
 /// What reverts one change.
 pub(super) enum Reversal {
     Delete,
-    /// Sets the fields that patches have changed to their values before the first.
+    /// Restores the patched fields to the values that they had before the first patch.
     Restore {
         changed: Value,
         before: Value,
@@ -28,7 +28,8 @@ pub(super) enum Reversal {
 }
 
 impl Reversal {
-    /// `after` is the API's answer to a patch, so the fields that the API has filled in are restored too.
+    /// The reversal of a patch. `after` is the API's response to the patch, so fields that the API has filled in are
+    /// restored too.
     pub fn of_patch(before: &DynamicObject, after: &DynamicObject) -> Self {
         let before = writable(before);
         let mut changed = json!({});
@@ -36,7 +37,7 @@ impl Reversal {
         Self::Restore { changed, before }
     }
 
-    /// `None` if a controller replaces the object, or nothing can.
+    /// The reversal of a deletion. `None` if a controller recreates the object, or if it cannot be recreated.
     pub fn of_deletion(kind: &str, before: &DynamicObject) -> Option<Self> {
         let ObjectMeta { name, namespace, labels, annotations, .. } = before.metadata.clone();
         let metadata = ObjectMeta { name, namespace, labels, annotations, ..ObjectMeta::default() };
@@ -45,7 +46,7 @@ impl Reversal {
     }
 }
 
-/// The object without what only the API and controllers write.
+/// The object without the fields that only the API server and controllers write.
 fn writable(object: &DynamicObject) -> Value {
     let ObjectMeta { labels, annotations, finalizers, owner_references, .. } = object.metadata.clone();
     let mut fields = object.data.clone();
@@ -77,8 +78,8 @@ fn earlier_values(patch: &Value, object: &Value) -> Value {
 pub(super) struct Reversals(Mutex<Vec<(Api<DynamicObject>, String, Reversal)>>);
 
 impl Reversals {
-    /// Notes how to revert a change of the object with this name. Its patches are reverted at once, so that no
-    /// version between them is rolled out again.
+    /// Records how to revert a change of the named object. All patches of one object are reverted together, so that no
+    /// intermediate version is rolled out again.
     pub fn add(&self, api: &Api<DynamicObject>, name: &str, reversal: Reversal) {
         let mut all = self.0.lock();
         let mut latest_first = all.iter_mut().rev();
@@ -93,7 +94,7 @@ impl Reversals {
     }
 
     /// # Errors
-    /// The API refuses one, or an object does not disappear.
+    /// The API refuses a reversal, or an object does not disappear.
     pub async fn apply(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let all = std::mem::take(&mut *self.0.lock());
         for (api, name, reversal) in all.into_iter().rev() {
@@ -134,7 +135,8 @@ async fn revert(ctx: &ScenarioContext, api: &Api<DynamicObject>, name: &str, rev
     Ok(())
 }
 
-/// Waits until the view has this version of a workload. A wait for its pods would otherwise judge the one before.
+/// Waits until the watch cache has this version of a workload. A wait for its pods would otherwise check the previous
+/// version.
 pub(super) async fn await_seen(ctx: &ScenarioContext, changed: &DynamicObject) {
     let kind = changed.types.as_ref().map_or("", |types| &types.kind);
     if !["Deployment", "StatefulSet", "DaemonSet"].contains(&kind) {

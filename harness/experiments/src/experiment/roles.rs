@@ -14,7 +14,7 @@ use kube::ResourceExt;
 /// The names of the pods that accept the writes of a workload's store.
 ///
 /// # Errors
-/// The members do not say.
+/// The store's members do not report a primary.
 pub(super) async fn primaries(
     experiment: &RunningExperiment<'_>,
     workload: &WorkloadRef,
@@ -35,7 +35,7 @@ pub(super) async fn primaries(
     if found.is_empty() { Err(format!("no member of {} is a primary", workload.name)) } else { Ok(found) }
 }
 
-/// Asks the store of a workload.
+/// Prepares a status query to the store of a workload.
 fn question<'a>(experiment: &'a RunningExperiment<'_>, workload: &WorkloadRef) -> Result<Question<'a>, String> {
     let store = store_of(experiment.ctx, workload);
     let store = store.ok_or_else(|| format!("{} runs no store that clients can use", workload.name))?;
@@ -120,7 +120,7 @@ fn successors(earlier: &[Victim], mut now: Vec<Victim>) -> Vec<Victim> {
     earlier.iter().filter_map(successor).collect()
 }
 
-/// So many of the candidates by the seed, ready ones first.
+/// Chooses `count` of the candidates by the seed, preferring ready pods.
 fn choose(mut candidates: Vec<Victim>, count: usize, seed: Seed) -> Result<Vec<Victim>, String> {
     if candidates.len() < count {
         return Err(format!("{} of {count} such pods run and can be hit", candidates.len()));

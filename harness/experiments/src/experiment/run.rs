@@ -1,5 +1,5 @@
-//! Takes the steps of an experiment in order. A step from which the system does not recover is the last. So is one with
-//! a fault whose effect is not proven, or with an action that fails.
+//! Runs the steps of an experiment in order. The experiment ends early if the system does not recover from a step, if
+//! the effect of a fault is not proven, or if an action fails.
 
 use super::moments::{Announcer, Moment};
 use super::nodes::{self, NodeChecks};
@@ -33,7 +33,7 @@ pub(super) struct Run<'a, 's> {
     pub entry: &'a Schedule,
     /// The id of the promise that the system recovers.
     pub promise: &'a str,
-    /// `None` without `forEach`.
+    /// The checks of the experiment's store; `None` without `forEach`.
     pub store: Option<&'a mut StoreChecks<'s>>,
 }
 
@@ -67,7 +67,8 @@ impl Run<'_, '_> {
         announcer.beside(running, take.boxed()).await
     }
 
-    /// Changes are reverted also after a failure, since the next experiment of the file has the same deployment.
+    /// Runs the steps, and then reverts their changes. Changes are reverted even after a failure, since the file's next
+    /// experiment uses the same deployment.
     async fn take_and_revert(&mut self, steps: VecDeque<Pending>) -> Result<bool, Error> {
         let RunningExperiment { ctx, fleet, control, reversals, .. } = self.experiment;
         if !self.entry.may_change() {
@@ -98,7 +99,7 @@ impl Run<'_, '_> {
         Ok(!has_failed_to_recover && ctx.check_steady_state(&self.steady_state(), self.steady_within()).await)
     }
 
-    /// From now on, clients have the limits of the steps without faults.
+    /// Begins a period in which clients have the limits for steps without faults.
     fn enter_steps(&self) {
         let situation = if self.entry.impact == Impact::ZeroDowntime { PLANNED_STEPS } else { BETWEEN_FAULTS };
         self.experiment.fleet.enter(situation, step_settings::stated(&self.entry.services, self.promise));
@@ -137,7 +138,8 @@ impl Run<'_, '_> {
         while let Some(pending) = queue.pop_front() {
             if let Some(action) = pending.step.action() {
                 if !self.act(action).boxed().await? {
-                    // Nothing suggests that the clients have suffered.
+                    // A failed action does not mean that the clients were affected, so the system still counts as
+                    // steady.
                     return Ok(true);
                 }
                 has_acted = true;
@@ -159,7 +161,7 @@ impl Run<'_, '_> {
         Ok(number > 0 || has_acted)
     }
 
-    /// `None` if the step cannot be taken on this cluster, which a remark says.
+    /// Runs one turn. Returns `None`, with a remark that says why, if the step cannot run on this cluster.
     async fn take(&mut self, pending: &Pending, number: usize, has_more: bool) -> Result<Option<Next>, Error> {
         let experiment = self.experiment;
         let step = &pending.step;
@@ -185,7 +187,8 @@ impl Run<'_, '_> {
         Ok(Some(match ending {
             None => Next::End { is_steady: false },
             Some(ending) if !ending.is_fit => {
-                // That failure may be accepted.
+                // The failure may be an expected one that lets the run pass, so say that the remaining steps were not
+                // run.
                 if has_more {
                     experiment.ctx.remark(StepsLeftOut { after: turn.settings.situation.after() });
                 }
@@ -205,7 +208,7 @@ impl Run<'_, '_> {
         }))
     }
 
-    /// A rollback has a promise of its own.
+    /// The id of the promise that the step's checks count for. A Helm rollback has its own promise.
     fn promise_of(&self, step: &Step) -> &str {
         let rolls_back = step.faults.iter().any(|timed| matches!(timed.fault, Fault::HelmRollback));
         if rolls_back && self.promise == UPGRADES.id { ROLLS_BACK.id } else { self.promise }
@@ -236,7 +239,7 @@ impl Run<'_, '_> {
     }
 }
 
-/// The node, if the step only drains one that it names.
+/// The node's name, if the step does nothing but drain one named node.
 fn drained_node(step: &Step) -> Option<String> {
     let is_drain = matches!(&step.faults[..], [only] if matches!(only.fault, Fault::DrainNodeOf(_)));
     <[String; 1]>::try_from(nodes::named_in(step)).ok().filter(|_| is_drain).map(|[node]| node)

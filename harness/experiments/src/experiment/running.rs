@@ -16,17 +16,17 @@ type Judgement = Box<dyn FnOnce(&ScenarioContext, &Histories) + Send>;
 /// What the steps of an experiment share.
 pub struct RunningExperiment<'a> {
     pub ctx: &'a ScenarioContext,
-    /// All clients that the model allows.
+    /// All clients that the deployment supports.
     pub fleet: Fleet<'a>,
     pub load: Load,
     pub control: Control,
     /// The quorums that evictions have to keep, if the experiment is about them.
     pub quorums: Watcher<'a>,
-    /// The Secrets and ConfigMaps before the first step, if one applies a release.
+    /// The Secrets and ConfigMaps before the first step, if any step applies a release.
     pub configuration: Option<Configuration>,
     /// The path of the experiment's file, for the results of its actions.
     pub file: String,
-    /// What reverts the changes of its actions.
+    /// The records needed to revert the changes that the experiment's actions make.
     pub(super) reversals: Reversals,
     inventories: Inventories<'a>,
     judgements: Mutex<Vec<Judgement>>,
@@ -63,12 +63,11 @@ impl<'a> RunningExperiment<'a> {
         self.judgements.lock().unwrap_or_else(PoisonError::into_inner).push(Box::new(judgement));
     }
 
-    /// Judges all clients and the application's own data, and returns the histories.
-    /// `recovery` says whether the system is steady.
-    /// An error does not take back what clients have seen under a fault.
+    /// Judges all clients and the application's own data, and returns the histories. `recovery` says whether the system
+    /// is steady. Even if `recovery` is an error, what the clients saw during a fault is still checked.
     ///
     /// # Errors
-    /// That of `recovery`, or a history could not be fetched.
+    /// `recovery` is an error, or a history could not be fetched.
     pub async fn finish(self, recovery: Result<bool, Error>) -> Result<Histories, Error> {
         let ctx = self.ctx;
         let is_steady = if ctx.fault_intervals().is_empty() { recovery.clone()? } else { matches!(recovery, Ok(true)) };

@@ -1,4 +1,4 @@
-//! How one step is worded and judged.
+//! The settings of one step: how results describe it, and which limits apply.
 
 use crate::eviction::EMPTY_WITHIN;
 use crate::schedule::{Calls, CallsAre, Fault, Limits, Placeholder, Step, StepCheck, without_namespace};
@@ -35,17 +35,18 @@ const POWER_LOSS: Situation = Situation::unplanned("power-loss", "after a power 
 pub struct StepSettings {
     /// The id of the promise that the system recovers.
     pub promise: String,
-    /// What the system goes through.
+    /// The situation with which the step's results are labelled, such as a node drain.
     pub situation: Situation,
-    /// The situation of the check of the steady state, if it is more precise.
+    /// A more precise situation for the steady-state check, if there is one.
     pub recovers_from: Option<Situation>,
     pub recovers_within: Duration,
     pub drains_within: Duration,
     /// Limits in place of the judge's defaults.
     pub limits: Vec<StatedLimits>,
-    /// By the index of a fault, the names of the pods that were found in the role of its target beforehand.
+    /// The names of the pods that were chosen in advance as each fault's target, by the index of the fault.
     pub victims: BTreeMap<usize, Vec<String>>,
-    /// A fault without a target or a proven effect ends only the step's injections, and not the experiment.
+    /// Whether a fault without a target or a proven effect ends only the step's injections, and not the whole
+    /// experiment.
     pub may_skip_faults: bool,
 }
 
@@ -56,7 +57,7 @@ impl StepSettings {
             promise: promise.to_owned(),
             recovers_from: None,
             recovers_within: step.recovers_within.unwrap_or(steady_within).0,
-            // A drain that waits for a member also waits for its start.
+            // A drain that is blocked by a member that is down must also wait for that member to start again.
             drains_within: if situation == MEMBER_DOWN { EMPTY_WITHIN.max(steady_within.0) } else { EMPTY_WITHIN },
             situation,
             limits: stated(&step.services, promise),
@@ -80,7 +81,7 @@ impl StepSettings {
     }
 }
 
-/// The limits of a file, as the judge takes them.
+/// Converts the limits in an experiment file to the judge's form.
 pub(super) fn stated(services: &[Limits], promise: &str) -> Vec<StatedLimits> {
     let stated = |limits: &Limits| StatedLimits {
         subject: limits.name.value.clone(),
@@ -91,7 +92,7 @@ pub(super) fn stated(services: &[Limits], promise: &str) -> Vec<StatedLimits> {
     services.iter().map(stated).collect()
 }
 
-/// The situation of a step whose checks or whose `placeholder` say what it is about. Other steps have only a number.
+/// The situation that a step's checks or its `placeholder` imply. Other steps are identified only by their number.
 pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Option<Situation> {
     let fault = &step.faults.first()?.fault;
     let names =
@@ -132,7 +133,7 @@ pub(super) fn situation(step: &Step, placeholder: Option<&Placeholder>) -> Optio
     })
 }
 
-/// The situation in which these calls are disturbed as the first are.
+/// The situation for disturbed calls. The first entry decides which kind of disturbance is named.
 pub(super) fn of_calls(calls: &[&Calls]) -> Option<Situation> {
     let ends = |calls: &&Calls| format!("from {} to {}", without_namespace(&calls.from), without_namespace(&calls.to));
     let ends = list(&calls.iter().map(ends).collect::<Vec<_>>());

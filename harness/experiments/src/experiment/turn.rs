@@ -1,4 +1,4 @@
-//! Takes one step: its timeline beside its checks and its actions, and then the recovery.
+//! Runs one step: injects its faults while its checks and actions run, and then checks the recovery.
 
 use super::actions;
 use super::injector::LiveInjector;
@@ -31,7 +31,7 @@ pub struct Turn<'a> {
     pub settings: StepSettings,
 }
 
-/// How a step has ended whose faults were proven, or may be skipped.
+/// The outcome of a step whose faults were proven, or were allowed to be skipped.
 pub struct Ending {
     /// Whether the system has recovered, and is fit for a further step.
     pub is_fit: bool,
@@ -53,10 +53,10 @@ impl Turn<'_> {
         self.experiment.ctx.check(kind, &self.settings.promise).when(self.settings.situation.clone())
     }
 
-    /// The workloads that its first fault names.
+    /// The workloads that the step's first fault names.
     ///
     /// # Errors
-    /// The overlay lacks one.
+    /// The overlay lacks one of the workloads.
     pub fn workloads(&self) -> Result<Vec<WorkloadRef>, Error> {
         self.step.faults[0]
             .fault
@@ -83,18 +83,20 @@ impl Turn<'_> {
         self.take_with(&Announcer::default()).boxed().await
     }
 
-    /// `None` if a fault had no proven effect, which makes the verdict inconclusive.
+    /// Runs the step with these checks. Returns `None` if a fault had no proven effect, which makes the verdict
+    /// inconclusive.
     pub(super) async fn take_with(&self, checks: &Announcer) -> Result<Option<Ending>, Error> {
         let Self { experiment, step, settings, .. } = self;
         checks.announce(Moment::Before).await?;
-        // A drain in an earlier step would have evicted it.
+        // Start the probe pods anew for each step, since a drain in an earlier step would have evicted them.
         let probe_pod = self.start_probe_pods().await?;
         if self.number > 0 && matches!(&step.faults[..], [only] if matches!(only.fault, Fault::Restart(_))) {
             releases::await_old_pods(experiment.ctx).await;
         }
         experiment.fleet.enter(settings.situation.clone(), settings.limits.clone());
         if self.number > 0 {
-            // An outage counts from the last success, which would be in the step before.
+            // Wait for a success in this step. An outage counts from the last success, which would otherwise lie in the
+            // previous step.
             experiment.fleet.progress(1, SERVED_WITHIN).await?;
         }
         let injected = self.inject_and_heal(checks).boxed().await?;
@@ -161,7 +163,8 @@ impl Turn<'_> {
                 break;
             }
         }
-        // The healing may undo what keeps a client from being served.
+        // Check the clients before healing, since healing may remove the very problem that keeps a client from being
+        // served.
         let precedes_healing = self.awaits_steady() && !self.has_ended_steady();
         if precedes_healing && checks.may_recover() && !self.experiment.fleet.has_recovered().await? {
             checks.fail();
@@ -170,7 +173,8 @@ impl Turn<'_> {
         Ok(())
     }
 
-    /// Returns whether the system has recovered. No wait follows one that has failed.
+    /// Waits for the step's checks, the steady state and the clients, in that order, and returns whether the system has
+    /// recovered. If one wait fails, the later ones are skipped.
     async fn recover(&self, checks: &Announcer) -> Result<bool, Error> {
         let RunningExperiment { ctx, fleet, .. } = self.experiment;
         ctx.phase(Phase::Recovery);
@@ -199,7 +203,7 @@ impl Turn<'_> {
     }
 
     /// # Errors
-    /// A fault was not injected, and no result says why.
+    /// Reports why a fault was not injected, in the cases that no check result explains.
     fn explain_halt(&self, injected: &InjectionOutcome) -> Result<(), Error> {
         if let Some(StopReason::NeverDue(index)) = injected.halt {
             let place = format!("fault {} of step {}", index + 1, self.number + 1);

@@ -1,4 +1,4 @@
-//! Tells the reader of a log that a check which a file names had nothing to judge.
+//! Adds a note to the log when a check that an experiment file names has produced no result.
 
 use crate::schedule::name_of_check;
 use gauntlet_engine::ResultContext;

@@ -11,7 +11,7 @@ use gauntlet_core::checks::disruption::EVICTED_PODS_RETURN;
 use gauntlet_core::{Check, Error, Situation};
 
 impl Work {
-    /// Evicts the pods of its nodes until a PDB refuses one.
+    /// Evicts the pods of the drained nodes until a PDB refuses an eviction.
     pub(super) async fn until_refused(
         &self,
         experiment: &RunningExperiment<'_>,
@@ -31,7 +31,8 @@ impl Work {
         Ok(())
     }
 
-    /// Results have the promise of the step's check of the `steady` state. Returns `false` if one fails.
+    /// Does the work to its end, and returns `false` if a check fails. Results count for the same promise as `steady`,
+    /// the step's steady-state check.
     pub(super) async fn complete(
         self,
         experiment: &RunningExperiment<'_>,
@@ -81,7 +82,8 @@ async fn drain(experiment: &RunningExperiment<'_>, settings: &StepSettings, node
     Ok(is_empty)
 }
 
-/// Returns whether the evicted pods have returned. The evictions that the API has granted need no further proof.
+/// Evicts pods until every PDB refuses, and returns whether the evicted pods have come back. Evictions that the API has
+/// granted need no further proof.
 async fn exhaust(experiment: &RunningExperiment<'_>) -> Result<bool, Error> {
     Box::pin(exhaust_pdbs(experiment.ctx, &experiment.quorums)).await?;
     let mut returns = experiment.ctx.results();

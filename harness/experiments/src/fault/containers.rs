@@ -11,7 +11,7 @@ use gauntlet_cluster::Stress;
 use gauntlet_engine::ScenarioContext;
 use kube::ResourceExt;
 
-/// Without a `sidecar`, the main containers are kept down.
+/// A crash for each victim: of the `sidecar` container if one is given, or else of the main containers.
 pub(super) fn crashed(site: Site<'_>, sidecar: Option<&String>) -> Vec<CrashContainer> {
     let crash = |victim: &Victim| {
         let container = sidecar.cloned().unwrap_or_else(|| main_container(site.ctx, victim));
@@ -40,7 +40,7 @@ fn followed(ctx: &ScenarioContext, victim: &Victim) -> Followed {
     Followed::new(&victim.workload.namespace, victim.pod.name_any(), main_container(ctx, victim))
 }
 
-/// The one that the target or the model names, or else the first.
+/// The container that the target or the contract names, or else the pod's first container.
 pub fn main_container(ctx: &ScenarioContext, victim: &Victim) -> String {
     if let Some(container) = &victim.container {
         return container.clone();

@@ -1,4 +1,4 @@
-//! The fault by which names do not resolve.
+//! The DNS outage fault.
 
 use crate::calls;
 use gauntlet_chaos::traffic::DisturbTraffic;
@@ -18,11 +18,11 @@ pub fn owns_nodes(ctx: &ScenarioContext) -> bool {
     ctx.cluster().capabilities().contains(&Capability::StopNode)
 }
 
-/// Starts the pod whose connections prove [`unresolved`]. Those of the system may be replaced,
-/// or kept from DNS over TCP by a policy.
+/// Starts the pod whose connections prove [`unresolved`]. The system's own pods are unsuitable: they may be replaced,
+/// or a policy may block their DNS over TCP.
 ///
 /// # Errors
-/// It does not start.
+/// The pod does not start.
 pub async fn start_probe_pod(ctx: &ScenarioContext) -> Result<Option<ToolPod<'_>>, Error> {
     match ctx.cluster().workers().first().filter(|_| owns_nodes(ctx)) {
         Some(node) => ToolPod::on_node(ctx, node).await.map(Some),
@@ -30,8 +30,8 @@ pub async fn start_probe_pod(ctx: &ScenarioContext) -> Result<Option<ToolPod<'_>
     }
 }
 
-/// The fault that refuses the system's queries, as a Service without endpoints does. Where the run owns the nodes,
-/// it also holds for pods that start later. It needs a [`start_probe_pod`].
+/// The fault that refuses the system's DNS queries, as a Service without endpoints would. If the run owns the nodes,
+/// the fault also applies to pods that start later. Call [`start_probe_pod`] first.
 ///
 /// # Errors
 /// The cluster has no Service `kube-dns`.
@@ -56,7 +56,7 @@ pub(super) async fn unresolved(ctx: &ScenarioContext) -> Result<DisturbTraffic, 
     if servers.items.is_empty() {
         return Ok(refused(nodes.clone(), anywhere).proven_between(nodes, address));
     }
-    // Rules in the pods of DNS hold for a new pod from its first query.
+    // Rules that are installed in the DNS pods apply to a new pod from its very first query.
     let snapshot = ctx.view().snapshot();
     let of_workers = snapshot.nodes.iter().filter(|node| workers.contains(&node.name_any()));
     let blocks = of_workers.filter_map(|node| node.spec.as_ref()?.pod_cidr.clone()).map(Party::address).collect();

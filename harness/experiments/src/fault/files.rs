@@ -11,7 +11,8 @@ findings! {
         => "the member is ready with them, and clients read through the store, so their reads may have missed it";
 }
 
-/// One fault for each victim. No store promises to outlive the damage of half of its members.
+/// One fault for each victim. The victims must be a minority, since no store promises to survive damage to half of its
+/// members.
 pub(super) fn damaged(
     ctx: &ScenarioContext,
     settings: &DamagedFiles,
@@ -35,7 +36,7 @@ pub(super) fn damaged(
     Ok(faults)
 }
 
-/// Records a gap if this proof of a healing says that a member has kept its damage.
+/// Records a gap if the proof of the healing says that a member has kept its damaged files.
 pub fn record_kept_damage(ctx: &ScenarioContext, healing: &Proof) {
     if let Proof::Shown(finding) = healing
         && let Some(DamageStays { pod }) = finding.read()

@@ -18,7 +18,8 @@ impl Injection {
     }
 }
 
-/// What some faults do after their injection. Such a fault does not end before its work.
+/// The work that follows the injection of some faults, such as the evictions of a drain. The fault lasts until its work
+/// is done.
 pub enum Work {
     /// These cordoned nodes are emptied.
     Evictions(Vec<String>),

@@ -114,13 +114,13 @@ faults! {
     /// The API server is down. Nothing but `wait` can happen meanwhile.
     ApiOutage: OTHER.needs(ApiOutage::NEEDS)
         => Injection::of([ApiOutage::new(vec![])]);
-    /// The same, right after these pods were killed, so that controllers have to catch up afterwards.
+    /// The API server goes down right after these pods were killed, so that controllers have to catch up afterwards.
     ApiOutageAfterKill(pods: Targets): ON_PODS.needs(ApiOutage::NEEDS)
         => Injection::of([ApiOutage::new(resolved.pods())]);
-    /// The autoscalers of these workloads see a high CPU usage, and add pods. Healing removes those.
+    /// The autoscalers of these workloads see a high CPU usage, and add pods. Healing removes the added pods.
     CpuLoad(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
         => Injection::of(measured(ctx, &resolved.workloads).await?.iter().map(load::fault));
-    /// The same with a usage that adds only a few pods. Healing leaves the autoscaler's minimum.
+    /// Like `cpu-load`, with a usage that adds only a few pods. Healing scales down to the autoscaler's minimum.
     ModerateCpuLoad(workloads: Targets): ON_WORKLOADS.needs(LoadPods::NEEDS)
         => Injection::of(measured(ctx, &resolved.workloads).await?.iter().map(scale_down::fault));
     /// The autoscalers of these workloads see a usage just below the targets that the contract promises.
@@ -128,7 +128,7 @@ faults! {
         => Injection::of(
             measured(ctx, &resolved.workloads).await?.iter().filter_map(|hpa| thresholds::fault(ctx, hpa))
         );
-    /// Replaces the certificate in this Secret. One that the run has not issued gets a further certificate at its end.
+    /// Replaces the certificate in this Secret. If Gauntlet did not issue it, an extra certificate is appended instead.
     RenewCertificate(secret: String): OTHER.at_once()
         => Injection::of(certificate::secrets::renewed(ctx, secret).await?);
     /// Begins a rolling restart of these workloads.
@@ -155,7 +155,7 @@ faults! {
 }
 
 impl Fault {
-    /// Its key in an experiment, such as `kill`.
+    /// The fault's key in an experiment, such as `kill`.
     pub fn key(&self) -> String {
         match json!(self) {
             Value::Object(entry) => entry.keys().cloned().collect(),
@@ -163,20 +163,20 @@ impl Fault {
         }
     }
 
-    /// What a cluster must be able to do for it.
+    /// The capability that a cluster needs for this fault.
     pub fn needs(&self) -> Option<Capability> {
         self.kind().needs
     }
 
-    /// Whether it stays in place until it is healed.
+    /// Whether the fault stays in place until it is healed.
     pub fn lasts(&self) -> bool {
         self.kind().lasts
     }
 
-    /// What is injected for it.
+    /// Builds the parts to inject for this fault.
     ///
     /// # Errors
-    /// The deployment has nothing that it could hit, or the cluster does not answer.
+    /// The deployment has nothing that the fault could hit, or the cluster does not respond.
     pub async fn prepare(&self, site: Site<'_>) -> Result<Injection, Error> {
         let injection = self.injection(site).await?;
         if injection.parts.is_empty() && injection.work.is_none() {
@@ -185,34 +185,34 @@ impl Fault {
         Ok(injection)
     }
 
-    /// The targets whose pods it hits, also through their nodes.
+    /// The targets whose pods the fault hits, directly or through their nodes.
     pub fn pods(&self) -> Option<&Targets> {
         self.own_targets().filter(|_| self.kind().hits != Hits::Workloads)
     }
 
-    /// As [`Self::pods`], to change them.
+    /// Like [`Self::pods`], but mutable.
     pub fn pods_mut(&mut self) -> Option<&mut Targets> {
         self.pods()?;
         self.targets_mut()
     }
 
-    /// The targets whose nodes it hits.
+    /// The targets whose nodes the fault hits.
     pub fn nodes(&self) -> Option<&Targets> {
         self.own_targets().filter(|_| self.kind().hits == Hits::Nodes)
     }
 
-    /// The targets that it hits as whole workloads.
+    /// The targets that the fault hits as whole workloads.
     pub fn whole_workloads(&self) -> Option<&Targets> {
         self.own_targets().filter(|_| self.kind().hits == Hits::Workloads)
     }
 
-    /// All that it names, with the other side of a network partition.
+    /// All targets that the fault names, including the other side of a network partition.
     pub fn targets(&self) -> impl Iterator<Item = &Target> {
         let other_side = if let Self::Partition(partition) = self { Some(&partition.from) } else { None };
         self.own_targets().into_iter().chain(other_side).flat_map(|targets| &targets.0)
     }
 
-    /// The workloads that it names.
+    /// The workloads that the fault names.
     pub fn workloads(&self) -> Vec<&str> {
         match self {
             Self::Calls(Calls { from, to, .. }) => vec![from, to],
@@ -221,7 +221,7 @@ impl Fault {
         }
     }
 
-    /// Whether the API may not answer while it lasts.
+    /// Whether the API server may be unreachable during the fault.
     pub fn is_api_outage(&self) -> bool {
         matches!(self, Self::ApiOutage | Self::ApiOutageAfterKill(_))
     }
@@ -243,7 +243,7 @@ impl Fault {
         (self.suspends() && other.suspends()) || matches!((self, other), (Self::SkewClock(_), Self::SkewClock(_)))
     }
 
-    /// Whether it keeps the main process of its pods from running.
+    /// Whether the fault keeps the main process of its pods from running.
     pub fn suspends(&self) -> bool {
         matches!(self, Self::Crash(_) | Self::Pause(_))
     }

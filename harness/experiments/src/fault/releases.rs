@@ -31,7 +31,8 @@ pub(super) async fn upgrade(ctx: &ScenarioContext) -> Result<Upgrade, Error> {
     Ok(if changes_anything(ctx.deployed_objects(), &release.objects) { upgrade.even_if_unchanged() } else { upgrade })
 }
 
-/// Before a rolling restart, lets the old pods of the step before end, so that none of their failures is tolerated.
+/// Waits until the previous step's terminating pods are gone. Called before a rolling restart, so that their shutdown
+/// is not mistaken for a reason to tolerate errors during the restart.
 pub async fn await_old_pods(ctx: &ScenarioContext) {
     let are_gone = |snapshot: &Snapshot| {
         let mut pods = ctx.workloads.iter().flat_map(|workload| workload.pods(snapshot));
@@ -70,7 +71,7 @@ pub(super) fn failing(ctx: &ScenarioContext, workloads: &[WorkloadRef], defect: 
     (!releases.is_empty()).then(|| FailingRelease::new(defect, releases))
 }
 
-/// Those of Jobs, and of the Deployments that keep their old pods meanwhile.
+/// The failing migrations of Jobs, and of the Deployments that keep their old pods during a release.
 pub fn failing_migrations(ctx: &ScenarioContext) -> Vec<FailingMigration> {
     let is_rolled = |(namespace, name): (&str, &str)| {
         deployment(ctx, namespace, name).is_some_and(|deployment| keeps_old_pods(&deployment))

@@ -22,7 +22,7 @@ pub struct Site<'a> {
 #[derive(Clone)]
 pub struct ResolvedTargets {
     pub victims: Vec<Victim>,
-    /// The pods from which a partition separates them.
+    /// The pods from which a network partition separates the victims.
     pub(super) other_side: Vec<Victim>,
     pub nodes: Vec<String>,
     pub(super) workloads: Vec<WorkloadRef>,

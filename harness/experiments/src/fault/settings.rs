@@ -1,4 +1,4 @@
-//! What stands after the key of a fault in an experiment.
+//! The settings that follow the key of a fault in an experiment file.
 
 use super::target::{Target, Targets};
 use gauntlet_chaos::release::Defect;
@@ -70,7 +70,8 @@ pub struct Sidecar {
 pub struct Pause {
     /// The pods.
     pub of: Targets,
-    /// The name of the program or script. Defaults to the container's first process that is no shell or init.
+    /// The name of the program or script. Defaults to the container's first process that is not a shell or an init
+    /// program.
     pub process: Option<String>,
 }
 
@@ -134,7 +135,7 @@ impl ClockSkew {
 pub struct DamagedFiles {
     /// The members.
     pub of: Targets,
-    /// A pattern for the end of their paths, such as `*.wal`. Of more than 16 files, the newest are damaged.
+    /// A pattern for the end of the files' paths, such as `*.wal`. If more than 16 files match, the newest are damaged.
     pub named: String,
 }
 
@@ -145,12 +146,12 @@ pub struct DamagedFiles {
 pub struct Partition {
     /// The pods that are partitioned.
     pub of: Targets,
-    /// The pods that they cannot reach. None is on both sides.
+    /// The pods that the partitioned pods cannot reach. No pod is on both sides.
     pub from: Targets,
 }
 
 impl Partition {
-    /// The workload that has all pods of both sides, and so needs more than one.
+    /// The workload that all pods on both sides belong to, if there is one. Such a workload needs more than one pod.
     pub fn only_workload(&self) -> Option<&str> {
         let targets = || self.of.0.iter().chain(&self.from.0);
         targets().find_map(Target::workload).filter(|name| targets().all(|target| target.is_within(name)))
@@ -163,12 +164,12 @@ impl Partition {
 pub struct BadRelease {
     /// The Deployments.
     pub of: Targets,
-    /// What its pods lack: their `image`, `program` or `settings`. With `unnoticed` they start.
+    /// What the new pods lack: their `image`, `program` or `settings`. With `unnoticed`, the pods start normally.
     #[schemars(with = "String")]
     pub defect: Defect,
 }
 
-/// The calls from all pods of one workload to all pods of another, also those that start meanwhile.
+/// The calls from all pods of one workload to all pods of another, including pods that start during the fault.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Calls {
@@ -176,10 +177,10 @@ pub struct Calls {
     pub from: String,
     /// The workload that is called.
     pub to: String,
-    /// The ports of its pods. Defaults to all that they declare.
+    /// The ports of the called pods. Defaults to all ports that they declare.
     #[serde(default)]
     pub ports: Vec<u16>,
-    /// What happens to them.
+    /// What happens to the calls.
     pub are: CallsAre,
 }
 

@@ -1,4 +1,4 @@
-//! The form of the table of faults.
+//! The macro and the types that define the table of faults.
 
 use gauntlet_core::Capability;
 
@@ -37,14 +37,14 @@ impl Kind {
     }
 }
 
-/// Declares the enum `Fault` from rows of the form `Name(settings: Type): KIND => INJECTION;`. The first line gives
-/// the names under which an injection sees its `Site`, and the context and the resolved targets of that.
+/// Declares the enum `Fault` from rows of the form `Name(settings: Type): KIND => INJECTION;`. The first line names the
+/// variables that each `INJECTION` can use: the `Site`, its context and its resolved targets.
 macro_rules! faults {
     (
         |$site:ident, $ctx:ident, $resolved:ident|
         $($(#[$doc:meta])+ $name:ident $(($settings:ident: $type:ty))?: $kind:expr => $injection:expr;)+
     ) => {
-        /// What is done, and to whom.
+        /// The kind of fault, and its target.
         #[derive(Debug, Clone, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
         #[serde(deny_unknown_fields, rename_all = "kebab-case")]
         pub enum Fault {
@@ -72,7 +72,7 @@ macro_rules! faults {
                 }
             }
 
-            /// Its [`Self::pods`] or [`Self::whole_workloads`], to change them.
+            /// Mutable access to the fault's [`Self::pods`] or [`Self::whole_workloads`].
             pub fn targets_mut(&mut self) -> Option<&mut Targets> {
                 match self {
                     $(Self::$name $(($settings))? => None $(.or($settings.targets_mut()))?,)+

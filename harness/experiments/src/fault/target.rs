@@ -1,4 +1,5 @@
-//! Whom a fault hits, by role. Roles are resolved when the fault begins, so a schedule can be replayed on other pods.
+//! The pods that a fault hits, by role. Roles are resolved when the fault begins, so a schedule can be replayed on
+//! other pods.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::value::MapAccessDeserializer;
@@ -16,7 +17,7 @@ pub enum Target {
     One(String),
     /// All pods of this workload.
     All(String),
-    /// So many pods of this workload that the others are no majority.
+    /// Enough pods of this workload that the remaining pods are not a majority.
     Majority(String),
     /// A primary or the leader of the store that this workload runs.
     Primary(String),
@@ -24,7 +25,7 @@ pub enum Target {
     Replica(String),
     /// Each pod of this workload in turn, primaries first: the step is taken once for each.
     Each(String),
-    /// So many Sentinels of the store that this workload runs that the others are no majority, for a `crash`.
+    /// Enough Sentinels of this workload's store that the remaining ones are not a majority. Only for a `crash`.
     MostSentinels(String),
     /// The pods that the earlier fault with this `id` has hit, or those that have replaced them.
     SamePod(String),
@@ -35,7 +36,7 @@ pub enum Target {
 }
 
 impl Target {
-    /// The name of its workload, pod or node, or the id of a fault.
+    /// The name of the target's workload, pod or node, or the id of a fault.
     pub fn name(&self) -> &str {
         match self {
             Self::SamePod(name) | Self::Pod(name) | Self::Node(name) => name,
@@ -43,7 +44,7 @@ impl Target {
         }
     }
 
-    /// Whether its pods belong to this workload, as far as names tell.
+    /// Whether the target's pods belong to this workload, judging only by names.
     pub fn is_within(&self, workload: &str) -> bool {
         match self {
             Self::Pod(pod) => {

@@ -16,7 +16,8 @@ fn parties(victims: &[Victim]) -> Vec<Party> {
     victims.iter().map(|victim| Party::pod(&victim.workload.namespace, victim.pod.name_any())).collect()
 }
 
-/// The workloads whose new pods join a side: those that it has `all` of, unless they have a pod on the other side.
+/// The workloads whose new pods join one side of a partition. These are the workloads that the side targets with `all`,
+/// unless they have a pod on the opposite side.
 fn followed(ctx: &ScenarioContext, side: &Targets, opposite: &[Victim]) -> Result<Vec<WorkloadRef>, Error> {
     let names = side.0.iter().filter(|target| matches!(target, Target::All(_))).filter_map(Target::workload);
     let mut workloads: Vec<WorkloadRef> = names.map(|name| victims::workload(ctx, name)).collect::<Result<_, _>>()?;
@@ -46,7 +47,8 @@ fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef
     peers.chain(victims.iter().map(|victim| &victim.workload)).cloned().collect()
 }
 
-/// Peers are the other members, and what they call, such as the etcd that holds the lease of a primary.
+/// Partitions the victims from their peers: the other members, and what those call, such as the etcd that holds a
+/// primary's lease.
 pub(super) async fn partition_from_peers(ctx: &ScenarioContext, victims: &[Victim]) -> Result<DisturbTraffic, Error> {
     let dependencies = calls::find(ctx).await?;
     let own = with_peers(ctx, victims);
@@ -60,7 +62,7 @@ pub(super) async fn partition_from_peers(ctx: &ScenarioContext, victims: &[Victi
     Ok(NetworkPartition::between(partitioned, peers).following(vec![], callees))
 }
 
-/// Clients are those of the run, and the pods of all other long-running workloads.
+/// Partitions the victims from their clients: Gauntlet's own clients, and the pods of all other long-running workloads.
 pub(super) fn partition_from_clients(site: Site<'_>) -> DisturbTraffic {
     let ctx = site.ctx;
     let victims = &site.resolved.victims;

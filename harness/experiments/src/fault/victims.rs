@@ -17,7 +17,7 @@ use std::sync::Arc;
 pub struct Victim {
     pub workload: WorkloadRef,
     pub pod: Arc<Pod>,
-    /// The container that is meant, unless that is the main one.
+    /// The targeted container; `None` for the main container.
     pub container: Option<String>,
 }
 
@@ -40,7 +40,8 @@ impl Victim {
     }
 }
 
-/// The name of a workload in a schedule. It has the namespace only if another one has a workload of that name.
+/// The name of a workload in a schedule. The name includes the namespace only if another namespace has a workload with
+/// the same name.
 pub fn name_in(ctx: &DeploymentContext, namespace: &str, name: &str) -> String {
     let is_ambiguous = ctx.workloads.iter().any(|other| other.name == name && other.namespace != namespace);
     if is_ambiguous { format!("{namespace}/{name}") } else { name.to_owned() }
@@ -61,10 +62,10 @@ pub fn is_named(written: &str, namespace: &str, name: &str) -> bool {
     written == name || written.split_once('/') == Some((namespace, name))
 }
 
-/// The workload with this name; of several, a long-running one.
+/// The workload with this name. If there are several, a long-running one is preferred.
 ///
 /// # Errors
-/// The overlay has none.
+/// The overlay has no such workload.
 pub fn workload(ctx: &ScenarioContext, name: &str) -> Result<WorkloadRef, Error> {
     let all = ctx.current_workloads();
     let deployed = all.iter().filter(|workload| is_named(name, &workload.namespace, &workload.name));
@@ -84,7 +85,7 @@ pub fn store_of<'a>(ctx: &'a ScenarioContext, workload: &WorkloadRef) -> Option<
     deployment.stores().find(|store| store.runs_in(&workload.name))
 }
 
-/// The workload, and the others of its store.
+/// The workload, and the other workloads of its store.
 pub fn members(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<WorkloadRef> {
     let entries = store_of(ctx, workload).into_iter().flat_map(|store| ctx.overlay_contract().workloads_of(store));
     let others = entries.filter(|entry| entry.name.value != workload.name);

@@ -31,7 +31,8 @@ pub async fn provisioned(ctx: &ScenarioContext, workload: &WorkloadRef) -> Resul
     let mut volumes = BTreeMap::new();
     for name in pvcs {
         let pvc = api.get(&name).await.with_context(|| format!("cannot read the PVC {name}"))?;
-        // The name that provisioners give; a volume of the manifests is a directory of its node.
+        // Provisioners name a volume `pvc-UID`. A volume from the manifests is just a directory on its node, and is
+        // left out.
         let provisioned = format!("pvc-{}", pvc.metadata.uid.unwrap_or_default());
         volumes.extend(
             pvc.spec.and_then(|spec| spec.volume_name).filter(|name| *name == provisioned).map(|volume| (name, volume)),

@@ -10,10 +10,10 @@ use k8s_openapi::api::core::v1::Pod;
 use pods::{bound_pods, is_behind, node_of};
 use std::sync::Arc;
 
-/// The group of nodes with most pods that would not come back; of several, the one whose loss leaves most Services with
-/// several replicas without a pod, then the one that takes all replicas of most workloads, then most volumes that
-/// are promised to be bound to their node, then most stores as a whole, then most pods of the deployment, and of these
-/// the first. `None` where no group has a pod of the deployment.
+/// The group of nodes whose loss is most disruptive, or `None` if no group has a pod of the deployment. Groups are
+/// ranked by how many of the following they take down, in this order: pods that would not come back, whole Services
+/// with several replicas, whole workloads with several replicas, volumes that are promised to be bound to their node,
+/// whole stores, and pods of the deployment. On a tie, the first group wins.
 pub fn most_disruptive<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
     Placement::current(ctx).hardest(groups, |_| false)
 }
@@ -103,7 +103,7 @@ mod tests {
 
     #[test]
     fn a_whole_service_counts_before_a_workload_a_store_and_the_number_of_pods() {
-        // A letter for each pod, which is its node; `-` has none.
+        // Each letter is one pod and names its node; `-` is an unscheduled pod.
         let nodes = |pods: &str| pods.chars().map(|node| (node != '-').then(|| node.to_string())).collect::<Nodes>();
         let groups = ["a", "b", "c"].map(|node| vec![node.to_owned()]);
         for (service, workload, store, all, expected) in [

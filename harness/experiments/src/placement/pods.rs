@@ -38,7 +38,7 @@ pub fn bound_pods<'a>(
     found
 }
 
-/// DaemonSets create no pod for another node.
+/// Whether a controller replaces the pod elsewhere when it is deleted. A DaemonSet does not.
 fn is_replaced_when_deleted(pod: &Pod) -> bool {
     is_controlled(pod) && !is_finished(pod) && pod.owner_references().iter().all(|owner| owner.kind != "DaemonSet")
 }

@@ -44,12 +44,12 @@ impl Configuration {
         Ok(Self(objects))
     }
 
-    /// Null if there is no such object.
+    /// The object with this kind, namespace and name, or null if there is none.
     fn object(&self, place: [&str; 3]) -> &Value {
         self.0.get(&place.map(str::to_owned)).unwrap_or(&Value::Null)
     }
 
-    /// Null if it is gone, or of a kind without rollouts.
+    /// The workload's object, or null if it is gone or its kind has no rollouts.
     pub fn workload(&self, workload: &WorkloadRef) -> &Value {
         self.object([&workload.kind, &workload.namespace, &workload.name])
     }

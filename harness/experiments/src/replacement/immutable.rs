@@ -1,5 +1,5 @@
-//! Names the changes for which the API refuses an update. Its message names a whole structure,
-//! or for a StatefulSet only the fields that may change.
+//! Names the immutable fields for which the API refuses an update. The API's own message names only a whole structure
+//! or, for a StatefulSet, the fields that may change.
 
 use super::changes::changed_fields;
 use gauntlet_cluster::apply::{self, Refusal, name_of};
@@ -9,7 +9,7 @@ use serde_json::Value;
 /// The API has no code for these refusals, only its wording.
 const WORDINGS: [&str; 4] = ["immutable", "may not change", "cannot change", "updates to "];
 
-/// What may change, in kinds whose refusal is about all of `spec`.
+/// The mutable fields of the kinds for which the API's refusal names the whole `spec`.
 const MUTABLE: [(&str, &[&str]); 2] = [
     (
         "StatefulSet",
@@ -26,8 +26,8 @@ const MUTABLE: [(&str, &[&str]); 2] = [
     ("PersistentVolumeClaim", &["spec.resources.requests", "spec.volumeAttributesClassName"]),
 ];
 
-/// The API's message, after the immutable fields in which the two releases of the object differ.
-/// `None` for other refusals.
+/// The immutable fields in which the two releases of the object differ, followed by the API's message. `None` for other
+/// refusals.
 pub fn explained(refusal: &Refusal, before: &[Value], after: &[Value]) -> Option<String> {
     let [old, new] = [before, after].map(|objects| objects.iter().find(|object| name_of(object) == refusal.object));
     let fields = refused_fields(&refusal.message, old?, new?);
@@ -52,8 +52,7 @@ fn refused_fields(message: &str, old: &Value, new: &Value) -> Vec<String> {
     fields
 }
 
-/// The object without differences that are no change: the run's label, and a StatefulSet's defaults that
-/// are spelled out.
+/// The object without irrelevant differences: the run's label, and StatefulSet defaults that are spelled out.
 fn comparable(object: &Value) -> Value {
     let mut object = object.clone();
     apply::label(&mut object, "");

@@ -47,8 +47,8 @@ pub async fn connect<'a>(ctx: &'a ScenarioContext, store: &'a Store) -> Result<R
     Ok(served.map(|()| client).map_err(|late| late.last_seen))
 }
 
-/// Running clients keep their credentials, which a store may rightly refuse once Secrets have `changed`.
-/// Removes the client of each store that no longer serves it, and does serve a new one.
+/// Removes each running client that its store no longer serves, provided that the store serves a new client. Running
+/// clients keep their old credentials, which a store may rightly refuse once Secrets have `changed`.
 pub async fn dismiss_refused(
     ctx: &ScenarioContext,
     fleet: &Fleet<'_>,
@@ -61,7 +61,7 @@ pub async fn dismiss_refused(
         if fleet.progress_of(|client| client == name, 1, SERVED_WITHIN).await? || connect(ctx, store).await?.is_err() {
             continue;
         }
-        // A store that was only starting serves the old client too by now.
+        // If the store was merely starting, it serves the old client too by now.
         if !fleet.progress_of(|client| client == name, 1, RECONNECTS_WITHIN).await? {
             let check = ctx.check(DATA_KEPT, built_in_check::KEEPS_DATA.id).when(situation.clone());
             let why = check.about(Subject::store(name)).skipped(OldClientsRefused { changed: changed.to_vec() });
@@ -71,8 +71,8 @@ pub async fn dismiss_refused(
     Ok(())
 }
 
-/// Checks that a store that served clients before a release serves a new one, and returns that.
-/// `changed` are the Secrets that the release has changed.
+/// Checks that a store that served clients before a release also serves a new client, and returns that client.
+/// `changed` lists the Secrets that the release has changed.
 pub async fn check_access<'a>(
     ctx: &'a ScenarioContext,
     check: &Check,

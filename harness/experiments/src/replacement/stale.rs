@@ -55,9 +55,9 @@ impl KeyUse {
 struct Use<'a> {
     kind: &'static str,
     name: &'a str,
-    /// `None` stands for all.
+    /// The key that is used; `None` means all keys.
     key: Option<&'a str>,
-    /// Keys that have no effect.
+    /// The keys that have no effect, because `env` overrides them.
     overridden: Vec<&'a str>,
     through: KeyUse,
 }
@@ -85,9 +85,9 @@ pub struct KeptPods {
 struct KeptWorkload {
     kind: String,
     name: String,
-    /// The annotation that leaves its restart to a controller.
+    /// The annotation that asks a controller to restart the workload when its settings change.
     reloader: Option<String>,
-    /// The keys that have changed, by how its pods read them and by the object that has them.
+    /// The changed keys, grouped by how the pods read them and by the object that holds them.
     changed: Vec<((KeyUse, String), BTreeSet<String>)>,
 }
 
@@ -103,7 +103,8 @@ impl KeptPods {
 }
 
 impl KeptWorkload {
-    /// `None` if its pods are held back on purpose, by the strategy or its partition.
+    /// Returns `None` if the workload keeps old pods on purpose, through its update strategy or the strategy's
+    /// `partition`.
     fn new(workload: &WorkloadRef, before: &Configuration, now: &Configuration) -> Option<Self> {
         let object = now.workload(workload);
         let is_manual = object["spec"]["updateStrategy"]["type"] == "OnDelete";
@@ -173,7 +174,7 @@ fn uses(spec: &Value) -> Vec<Use<'_>> {
     uses
 }
 
-/// The keys of an entry of `envFrom` whose variables `env` sets too, and so wins, without referring to them.
+/// The keys of an `envFrom` entry that have no effect, because `env` sets the same variables without referring to them.
 fn overridden<'a>(container: &'a Value, import: &Value) -> Vec<&'a str> {
     let values = || list(container, "env").filter_map(|variable| variable["value"].as_str());
     let names = list(container, "env").filter_map(|variable| variable["name"].as_str());

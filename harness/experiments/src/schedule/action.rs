@@ -13,7 +13,7 @@ use std::time::Duration;
 /// The default of `timeout`.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// One thing that a test does or checks. The test ends at the first that fails.
+/// One thing that a test does or checks. The test ends at the first action that fails.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "kebab-case", rename_all_fields = "camelCase")]
 #[schemars(rename = "ExperimentAction")]
@@ -68,7 +68,7 @@ pub struct Change {
     /// How an existing object is patched. Defaults to `merge`.
     #[serde(rename = "type")]
     pub patch_type: Option<PatchType>,
-    /// The API has to refuse the change, with a message that matches this.
+    /// The API must refuse the change, with a message that matches this value.
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub refused: Option<Value>,
     /// How long a deletion may take. Defaults to 30s.
@@ -95,9 +95,9 @@ pub struct Assertion {
     pub resource: Value,
     /// A file of partial objects in place of `resource`, relative to the test.
     pub file: Option<String>,
-    /// How long it waits. Defaults to 30s.
+    /// How long the assertion waits. Defaults to 30s.
     pub timeout: Option<HumanDuration>,
-    /// It has to hold at once, and after every change for this time.
+    /// The assertion must pass at once, and again after every change during this time.
     pub throughout: Option<HumanDuration>,
 }
 
@@ -106,20 +106,20 @@ pub struct Assertion {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "ExecStep")]
 pub struct Exec {
-    /// The pods, written like the target of a fault. It has to pass in each of them.
+    /// The pods, written like the target of a fault. The command must pass in each of them.
     #[serde(rename = "in")]
     pub pods: Targets,
     /// Defaults to the main container.
     pub container: Option<String>,
     /// The program and its arguments, without a shell.
     pub command: Vec<String>,
-    /// By default it has to exit with 0.
+    /// The expected result. By default the command must exit with 0.
     pub expect: Option<ExpectedOutput>,
-    /// The time limit, also for all attempts together. Defaults to 30s.
+    /// The time limit. With `retry`, it covers all attempts together. Defaults to 30s.
     pub timeout: Option<HumanDuration>,
-    /// It is repeated until it passes.
+    /// Repeats the command until it passes.
     pub retry: Option<bool>,
-    /// It is repeated every second for this time, and has to pass each time.
+    /// Repeats the command every second for this time. It must pass each time.
     pub throughout: Option<HumanDuration>,
 }
 
@@ -128,26 +128,26 @@ pub struct Exec {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "RunStep")]
 pub struct Run {
-    /// The program and its arguments, without a shell. It starts in the directory of the test.
+    /// The program and its arguments, without a shell. The program starts in the directory of the test.
     pub command: Vec<String>,
-    /// By default it has to exit with 0.
+    /// The expected result. By default the command must exit with 0.
     pub expect: Option<ExpectedOutput>,
-    /// The time limit, also for all attempts together. Defaults to 30s.
+    /// The time limit. With `retry`, it covers all attempts together. Defaults to 30s.
     pub timeout: Option<HumanDuration>,
-    /// It is repeated until it passes.
+    /// Repeats the command until it passes.
     pub retry: Option<bool>,
-    /// It is repeated every second for this time, and has to pass each time.
+    /// Repeats the command every second for this time. It must pass each time.
     pub throughout: Option<HumanDuration>,
 }
 
-/// What the end of a command has to match. White space at the end of an output does not count.
+/// The expected result of a command. Trailing white space in its output is ignored.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct ExpectedOutput {
     /// Defaults to 0.
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub exit_code: Option<Value>,
-    /// A text, operators, or a partial value of an output in JSON.
+    /// The expected output: a text, operators, or a partial value if the output is JSON.
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub stdout: Option<Value>,
     /// As `stdout`.
@@ -160,7 +160,7 @@ pub struct ExpectedOutput {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "HttpStep")]
 pub struct Http {
-    /// As a pod of the deployment would write it, such as `http://web:8080/cart`.
+    /// The URL as a pod of the deployment would write it, such as `http://web:8080/cart`.
     pub url: String,
     /// Defaults to `GET`.
     pub method: Option<String>,
@@ -172,11 +172,11 @@ pub struct Http {
     pub body: Option<Value>,
     /// By default the status has to be from 200 to 299.
     pub expect: Option<ExpectedResponse>,
-    /// The time limit, also for all attempts together. Defaults to 30s.
+    /// The time limit. With `retry`, it covers all attempts together. Defaults to 30s.
     pub timeout: Option<HumanDuration>,
-    /// It is repeated until it passes.
+    /// Repeats the request until it passes.
     pub retry: Option<bool>,
-    /// It is repeated every second for this time, and has to pass each time.
+    /// Repeats the request every second for this time. It must pass each time.
     pub throughout: Option<HumanDuration>,
 }
 
@@ -188,7 +188,7 @@ pub struct HttpToken {
     pub name: String,
     /// Claims that are added or replaced, such as `sub`, `aud` or `exp`.
     pub claims: Option<BTreeMap<String, Value>>,
-    /// It is signed with a key that the deployment does not trust.
+    /// Signs the token with a key that the deployment does not trust.
     pub forged: Option<bool>,
 }
 
@@ -199,17 +199,17 @@ pub struct ExpectedResponse {
     /// Defaults to a status from 200 to 299.
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub status: Option<Value>,
-    /// By their names, in any case.
+    /// The expected headers, by name. Names are not case-sensitive.
     pub headers: Option<BTreeMap<String, Value>>,
-    /// A text, operators, or a partial value of a body in JSON.
+    /// The expected body: a text, operators, or a partial value if the body is JSON.
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub body: Option<Value>,
-    /// No response arrives, and the reason matches this. It excludes the other keys.
+    /// The request must get no response, for a reason that matches this value. Cannot be combined with the other keys.
     #[serde(default, deserialize_with = "not_null", skip_serializing_if = "Option::is_none")]
     pub error: Option<Value>,
 }
 
-/// An expectation of `null` would be taken for none, and so could not fail.
+/// Rejects `null`, which would be read as no expectation at all, and so could never fail.
 fn not_null<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
     match Value::deserialize(deserializer)? {
         Value::Null => Err(serde::de::Error::custom("an expectation needs a value; write '' for an empty text")),
@@ -233,7 +233,7 @@ impl Action {
         }
     }
 
-    /// The pods in which it runs a command.
+    /// The pods in which the action runs a command.
     pub fn targets(&self) -> &[Target] {
         if let Self::Exec(exec) = self { &exec.pods.0 } else { &[] }
     }
@@ -249,12 +249,12 @@ impl Action {
         }
     }
 
-    /// Whether it asks the API to change objects.
+    /// Whether the action asks the API to change objects.
     pub(super) fn changes_objects(&self) -> bool {
         matches!(self, Self::Apply(_) | Self::Patch(_) | Self::Scale { .. } | Self::Delete(_))
     }
 
-    /// Its `resource` and its `file`, if it is about objects.
+    /// The action's `resource` and `file`, if it works on objects.
     pub fn source_mut(&mut self) -> Option<(&mut Value, &mut Option<String>)> {
         match self {
             Self::Apply(change) | Self::Patch(change) | Self::Delete(change) => {
@@ -265,7 +265,7 @@ impl Action {
         }
     }
 
-    /// The objects of its `resource`.
+    /// The objects in the action's `resource`.
     pub fn objects(&self) -> &[Value] {
         match self {
             Self::Apply(Change { resource, .. })

@@ -1,4 +1,4 @@
-//! Finds the mistakes in one action, before a cluster starts.
+//! Validates one action, before a cluster starts.
 
 use super::action::{Action, Assertion, Change, Exec, Http, Run};
 use super::placeholder::is_placeholder;
@@ -43,7 +43,7 @@ fn in_change(action: &Action, change: &Change) -> Option<String> {
     let selects_all = |object: &Value| {
         is_unnamed(object) && object["metadata"]["labels"].as_object().is_none_or(serde_json::Map::is_empty)
     };
-    // A file may be the one that was applied, and so has whole objects. Each has a name.
+    // Named objects may have further fields, so that `delete` can use the same file as `apply`.
     let has_other_fields = |object: &Value| {
         let mut keys = object.as_object().into_iter().flat_map(|fields| fields.keys());
         is_unnamed(object) && keys.any(|key| !["apiVersion", "kind", "metadata"].contains(&key.as_str()))
@@ -104,7 +104,7 @@ fn in_command(command: &[String], expected: &Value) -> Option<String> {
     beyond(&expected["exitCode"], "exitCode", 0..=255).or_else(|| matching::mistake(expected))
 }
 
-/// Says so if a step expects a number that it can never get.
+/// An error message if a step expects a number outside the `possible` range.
 fn beyond(expected: &Value, key: &str, possible: RangeInclusive<u64>) -> Option<String> {
     let number = expected.as_u64().or_else(|| expected.as_str()?.parse().ok());
     let is_possible = expected.is_null() || expected.is_object() || number.is_some_and(|n| possible.contains(&n));

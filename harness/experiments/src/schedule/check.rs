@@ -1,5 +1,5 @@
-//! The checks that an experiment can name. Those of data, availability and recovery have no name here, since every
-//! experiment has them.
+//! The checks that an experiment can name. The checks of data, availability and recovery are not listed here, since
+//! every experiment has them.
 
 use super::loss::Loss;
 use super::subject::Feature;
@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-/// A check without a fault. If it finds that the faults could show nothing, none follows.
+/// A check that runs before any fault. If it finds that the faults could prove nothing, no fault is injected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Precondition {
@@ -65,7 +65,7 @@ pub enum StepCheck {
     ServedAgain,
     /// The old primary becomes a replica in sync.
     PrimaryRejoins,
-    /// The store ends with one primary. A primary that was killed never is one beside its successor.
+    /// The store ends with one primary. A killed primary never acts as primary at the same time as its successor.
     OnePrimary,
     /// The primary returns with the writes that its replicas had.
     PrimaryReturns,
@@ -93,7 +93,7 @@ pub enum StepCheck {
     ReplacedElsewhere,
     /// After the recovery, no evicted pod keeps running.
     NoneLeftOver,
-    /// What the stores had to write to disk outlasts the power loss, and their clients are served again.
+    /// The writes that the stores had to sync to disk survive the power loss, and their clients are served again.
     SyncedWritesKept,
     /// A job whose run the fault interrupts is run again.
     InterruptedRunsRepeated,
@@ -131,7 +131,7 @@ pub enum StepCheck {
     Thresholds,
 }
 
-/// The features of which a store needs one.
+/// A list of features, of which a store needs at least one.
 type Features = &'static [Feature];
 
 const WITH_PRIMARY: Features = &[Feature::Failover, Feature::FixedPrimary];
@@ -141,7 +141,7 @@ impl Precondition {
         !matches!(self, Self::ReleaseAccepted | Self::SpreadOverZones | Self::HelmTestsPass)
     }
 
-    /// Why it cannot be judged for stores that have these features.
+    /// Why the check does not apply to stores with these features.
     pub(super) fn problem_with(self, has: &[Feature]) -> Option<String> {
         let needed: Features = match self {
             Self::ReplicasInSync | Self::OnePrimary | Self::CommitsConfirmed | Self::SettingsAsPromised => WITH_PRIMARY,
@@ -154,7 +154,8 @@ impl Precondition {
 }
 
 impl StepCheck {
-    /// The keys of the faults of which its step needs one first. `None` for a check of a [`Loss`].
+    /// The keys of the faults that the check applies to. Its step must begin with one of them. `None` for a check that
+    /// depends on a [`Loss`] instead.
     pub fn faults(self) -> Option<&'static [&'static str]> {
         Some(match self {
             Self::SyncedWritesKept => &["stop-node-of"],
@@ -176,7 +177,7 @@ impl StepCheck {
         })
     }
 
-    /// Why it cannot be judged for this loss, and for stores that have these features.
+    /// Why the check does not apply to this loss, or to stores with these features.
     pub(super) fn problem_with(self, has: &[Feature], loss: Loss) -> Option<String> {
         use Loss::{Freeze, FromClients, FromPeers, Member, Quorum, Replacement, Sentinels, SilentNodes, StoppedNodes};
         let of_members = &[Member, Quorum, Replacement, FromPeers, FromClients, Freeze];
@@ -196,7 +197,7 @@ impl StepCheck {
             Self::SurvivorsKeepRunning => (&[Feature::Voters], &[Member, Quorum, FromPeers, FromClients]),
             Self::MembersCatchUp => (&[Feature::Voters], of_members),
             Self::SlotsServed | Self::LostPodsAvoided | Self::PdbProtectsRest => (&[], &[StoppedNodes, SilentNodes]),
-            // Elsewhere the old pod would go on writing to the volume.
+            // Only for stopped nodes: on a node that still runs, the old pod would keep writing to the volume.
             Self::VolumesStayBound => (&[], &[StoppedNodes]),
             Self::ReplacedElsewhere | Self::NoneLeftOver => (&[], &[StoppedNodes, SilentNodes]),
             _ => return None,
@@ -217,7 +218,7 @@ fn lacking(check: &str, needed: Features, has: &[Feature]) -> Option<String> {
     (!is_met).then(|| format!("`{check}` needs {} under `forEach.store.has`", names.join(" or ")))
 }
 
-/// The word for a check or a feature in a file.
+/// The name of a check or a feature in an experiment file.
 pub fn name(variant: impl Serialize) -> String {
     json!(variant).as_str().unwrap_or_default().to_owned()
 }

@@ -68,7 +68,7 @@ fn in_placeholders(entry: &Schedule, timed: &TimedFault) -> Option<&'static str>
     }
 }
 
-/// A check that lasts for the whole experiment would judge nothing without one of its faults.
+/// Why an experiment-wide check does not fit: the experiment has none of the faults that the check is about.
 fn in_experiment(entry: &Schedule, check: ExperimentCheck) -> Option<String> {
     let keys: &[&str] = match check {
         ExperimentCheck::QuorumKept => &["exhaust-pdbs", "drain-node-of"],
@@ -110,7 +110,7 @@ fn in_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<String> {
     check.problem_with(entry.features(), loss).or(lacking_evidence(entry, step, check).map(str::to_owned))
 }
 
-/// For a check whose step has the right fault first.
+/// Why a check does not fit its step, given that the step begins with the right kind of fault.
 fn in_own_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&'static str> {
     let has_kill = step.faults.iter().any(|timed| matches!(timed.fault, Fault::Kill(_)));
     let hits_all = step.faults[0].fault.targets().all(|target| matches!(target, Target::All(_)));
@@ -125,7 +125,8 @@ fn in_own_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&'sta
     }
 }
 
-/// Some checks would hold without testing anything unless the fault hits a primary, or another check makes it last.
+/// Why a check would pass without testing anything. Some checks need the fault to hit a primary, or need another check
+/// to keep the fault in place.
 fn lacking_evidence(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&'static str> {
     use StepCheck::{OnePrimary, PrimaryRejoins, PrimaryReturns, ReplicaTakeover, ServedAgain, SurvivorsKeepRunning};
     let hits_primary = step.faults[0].fault.targets().all(|target| matches!(target, Target::Primary(_)));

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The most that the steps without faults may cost. Faults always have their own limits.
+/// The worst impact that steps without faults may have. Faults always have their own limits.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[schemars(rename = "ExperimentImpact")]

@@ -1,5 +1,5 @@
-//! What the fault of a step takes from a store or the cluster. That decides which checks make sense, and when they are
-//! judged.
+//! What the fault of a step takes away from a store or the cluster. The loss decides which checks apply, and when they
+//! run.
 
 use super::timing::{TimedFault, Timing};
 use crate::fault::Fault;
@@ -9,9 +9,9 @@ use crate::fault::Target;
 pub enum Loss {
     /// One member is kept down, alone or with its node.
     Member,
-    /// So many members are kept down that the others are no majority.
+    /// Enough members are kept down that the rest are not a majority.
     Quorum,
-    /// The same for the Sentinels.
+    /// Enough Sentinels are kept down that the rest are not a majority.
     Sentinels,
     /// Pods are deleted, and their replacements start at once.
     Replacement,
@@ -40,7 +40,8 @@ impl Loss {
         Self::SilentNodes,
     ];
 
-    /// `None` unless the fault lasts for its whole step, and has one target or is on named nodes.
+    /// The loss that a fault causes. `None` unless the fault lasts for its whole step, and has one target or is on
+    /// named nodes.
     pub(super) fn of(timed: &TimedFault) -> Option<Self> {
         let names_nodes = timed.fault.targets().all(|target| matches!(target, Target::Node(_)));
         match timed.fault {
@@ -65,7 +66,7 @@ impl Loss {
         }
     }
 
-    /// The faults that cause it, for messages.
+    /// The faults that cause this loss, for use in messages.
     pub(super) fn example(self) -> &'static str {
         match self {
             Self::Member => "`crash` or `stop-node-of` of one member",

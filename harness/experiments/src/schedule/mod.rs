@@ -1,5 +1,5 @@
-//! A schedule as a value: steps of faults, each with a target, a begin and an end. Users and scenarios write the
-//! same ones, and nothing here touches a cluster.
+//! The data model of a schedule: steps of faults, each with a target, a start and an end. Users' tests and built-in
+//! scenarios use the same format. Nothing here touches a cluster.
 //!
 //! - `timing`: when a [fault](crate::fault) begins and ends; `placeholder`: targets that a deployment decides
 //! - `step`: faults that overlap; `action`: what a test does and checks; `impact`: what that may cost
@@ -63,9 +63,9 @@ pub struct Schedule {
     pub name: Located<String>,
     /// What happens and what must hold, for readers of the file.
     pub description: Option<String>,
-    /// It runs once for each of these subjects. Without it, it runs once.
+    /// The experiment runs once for each of these subjects. Without this key, it runs once.
     pub for_each: Option<ForEach>,
-    /// How fast and how patient the clients are.
+    /// The request rate and the timeout of the clients.
     #[serde(default)]
     pub clients: Clients,
     /// The checks before the first fault.
@@ -74,13 +74,13 @@ pub struct Schedule {
     /// The checks that last for all steps.
     #[serde(default)]
     pub checks: Vec<Located<ExperimentCheck>>,
-    /// It runs first, on a deployment that has just started and whose writes may not be on disk yet.
+    /// Runs the experiment first, on a deployment that has just started and whose writes may not be on disk yet.
     #[serde(default)]
     pub at_start: bool,
-    /// It is skipped without these.
+    /// The requirements without which the experiment is skipped.
     #[serde(default)]
     pub needs: Needs,
-    /// The most that its steps without faults may cost.
+    /// The worst impact that the steps without faults may have.
     #[serde(default)]
     pub impact: Impact,
     /// The steps, in order. Each has `faults`, or is one action.
@@ -96,7 +96,7 @@ pub struct Schedule {
     /// The overlays to which this entry applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
-    /// The path of the file in which it is written.
+    /// The path of the file that defines the experiment.
     #[serde(skip)]
     pub file: String,
 }
@@ -109,7 +109,7 @@ fn passes_own_tests() -> Ref {
     Located::nowhere(built_in_check::PASSES_OWN_TESTS.id.to_owned())
 }
 
-/// The load of an experiment. It always has all clients.
+/// The settings of an experiment's clients. All clients always run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "ExperimentClients")]
@@ -121,7 +121,7 @@ pub struct Clients {
 }
 
 impl Schedule {
-    /// One that has only steps.
+    /// A schedule with these steps, and defaults for everything else.
     pub fn new(name: &str, steps: Vec<Step>) -> Self {
         Self {
             name: Located::nowhere(name.to_owned()),
@@ -141,19 +141,19 @@ impl Schedule {
         }
     }
 
-    /// Whether it names this check.
+    /// Whether the schedule names this check.
     pub fn has(&self, wanted: ExperimentCheck) -> bool {
         self.checks.iter().any(|check| check.value == wanted)
     }
 
-    /// Whether one of its faults or checks needs a chart.
+    /// Whether one of the schedule's faults or checks needs a Helm chart.
     pub fn uses_helm(&self) -> bool {
         self.before.iter().any(|check| check.value == Precondition::HelmTestsPass)
             || self.has(ExperimentCheck::HelmUninstalls)
             || self.faults().any(|fault| matches!(fault, Fault::HelmRollback))
     }
 
-    /// The features that all its stores have.
+    /// The features that `forEach` requires of every store.
     pub fn features(&self) -> &[Feature] {
         self.for_each.as_ref().map_or(&[], |subjects| &subjects.store.has)
     }
@@ -168,7 +168,7 @@ impl Schedule {
         self.impact != Impact::ReadOnly && self.actions().any(|action| action.may_change())
     }
 
-    /// Why its keys do not fit its steps.
+    /// Why the schedule's keys contradict its steps, if they do.
     fn contradiction(&self) -> Option<&'static str> {
         let changes_without_fault = self.may_change() && self.steps.iter().any(|step| step.faults.is_empty());
         let changes_objects = self.actions().any(|action| action.changes_objects());
@@ -191,7 +191,7 @@ impl Schedule {
         }
     }
 
-    /// Its own limits for Services, and those of its steps.
+    /// The limits for Services, from the steps and from the schedule itself.
     pub fn limits(&self) -> impl Iterator<Item = &Limits> {
         self.steps.iter().flat_map(|step| &step.services).chain(&self.services)
     }
@@ -270,7 +270,7 @@ impl Entry for Schedule {
 /// The experiments of a file, one for each of its documents.
 ///
 /// # Errors
-/// The first mistake of its syntax or its keys.
+/// The file has invalid syntax or keys. The error is the first problem found.
 pub fn parse(file: &str, text: &str) -> Result<Vec<Schedule>, Box<Problem>> {
     let stem = Path::new(file).file_stem().unwrap_or_default().to_string_lossy();
     let complete = |Located { value, line, column }: Located<Schedule>| Schedule {
@@ -281,13 +281,13 @@ pub fn parse(file: &str, text: &str) -> Result<Vec<Schedule>, Box<Problem>> {
     Ok(yaml::parse_each(file, text)?.into_iter().map(complete).collect())
 }
 
-/// A placeholder is no name in the manifests.
+/// Whether the name is a placeholder, which must not be looked up in the manifests.
 fn is_placeholder(name: &ManifestName) -> bool {
     use ManifestName::{Replicated, WithPvcs, Workload};
     matches!(name, Workload(name) | Replicated(name) | WithPvcs(name) if name.contains('$'))
 }
 
-/// Whether its `apiVersion` has a group that only the cluster may know.
+/// Whether the object's `apiVersion` has a group that only the cluster may know.
 fn is_custom(object: &Value) -> bool {
     let group = object["apiVersion"].as_str().and_then(|version| version.split_once('/'));
     group.is_some_and(|(group, _)| !is_of_kubernetes(group))

@@ -12,7 +12,7 @@ pub enum Moment {
 }
 
 impl Step {
-    /// The moment before which the condition cannot hold. `None` unless it is about a fault of the step.
+    /// The earliest moment at which the condition can hold. `None` unless the condition refers to a fault of the step.
     pub(super) fn moment(&self, condition: &Condition) -> Option<Moment> {
         match condition {
             Condition::Began(id) | Condition::Unready(id) | Condition::Stalled(id) => {
@@ -23,7 +23,8 @@ impl Step {
         }
     }
 
-    /// The moment that a fault waits for before it begins: the one that it names, or the begin of the fault before it.
+    /// The moment that a fault waits for before it begins: the one that it names, or else the start of the previous
+    /// fault.
     pub(super) fn trigger(&self, index: usize) -> Option<Moment> {
         let named = self.faults[index].timing.after.as_ref().and_then(|condition| self.moment(condition));
         named.or(index.checked_sub(1).map(Moment::Began))

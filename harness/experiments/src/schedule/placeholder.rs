@@ -1,5 +1,5 @@
-//! The names with a `$` that stand for whatever a deployment has. A step with one is taken once for each turn that the
-//! placeholder has, with real names in its place.
+//! Placeholders: names with a `$`, such as `$all`, that stand for whatever a deployment has. A step with a placeholder
+//! expands into turns, which are copies of the step with real names.
 
 use super::step::Step;
 use super::subject::STORE;
@@ -7,7 +7,7 @@ use super::timing::Condition;
 use crate::fault::{Calls, Fault};
 use crate::fault::{Target, Targets};
 
-/// What a step is taken for.
+/// What a step is repeated for. Each variant shows how it is written in a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Placeholder {
     /// `{each: WORKLOAD}`
@@ -50,7 +50,7 @@ pub enum Placeholder {
 
 impl Placeholder {
     /// # Errors
-    /// The fault has a name with a `$` that it cannot have.
+    /// The fault has a placeholder that is not valid for it.
     pub(super) fn of(fault: &Fault) -> Result<Option<Self>, String> {
         let targets: Vec<&Target> = fault.targets().collect();
         let is_open = |target: &&Target| matches!(target, Target::Each(_)) || is_placeholder(target.name());
@@ -103,7 +103,7 @@ pub(super) fn is_placeholder(name: &str) -> bool {
 }
 
 impl Step {
-    /// The placeholder that its faults have.
+    /// The placeholder that the step's faults use, if any.
     pub fn placeholder(&self) -> Option<Placeholder> {
         self.faults.iter().find_map(|timed| Placeholder::of(&timed.fault).ok().flatten())
     }
@@ -121,7 +121,8 @@ impl Step {
         step
     }
 
-    /// The step with these workloads in place of its placeholder, each in the same role. A condition gets the first.
+    /// The step with these workloads in place of its placeholder, each in the same role. A condition gets the first
+    /// workload.
     #[must_use]
     pub fn with_workloads(&self, names: &[String]) -> Self {
         let role = |target: &Target| if matches!(target, Target::All(_)) { Target::All } else { Target::One };

@@ -7,7 +7,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_proposal::flow;
 use serde_json::{Value, json};
 
-/// The secrets in the objects of actions are redacted.
+/// The experiment as YAML, with the secrets in the objects of its actions redacted.
 pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
     let mut lines = vec![format!("name: {}", flow(&json!(entry.name)))];
     let mut keys = json!({
@@ -48,7 +48,8 @@ pub fn print(entry: &Schedule, redactor: &Redactor) -> String {
     lines.join("\n") + "\n"
 }
 
-/// Objects, bodies and expectations keep their empty values, which have a meaning there.
+/// An action as it is written in a file. Objects, bodies and expectations keep their empty values, which are meaningful
+/// there.
 fn written(action: &Action, redactor: &Redactor) -> Value {
     let mut action = action.clone();
     let objects: Value = action.objects().iter().map(|object| redactor.object(object.clone())).collect();

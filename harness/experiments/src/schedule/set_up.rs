@@ -4,7 +4,7 @@ use super::{ExperimentCheck, Fault, Placeholder, Schedule};
 use gauntlet_core::contract::check::Validation;
 use gauntlet_core::scenario::ClusterNeed;
 
-/// A cluster has at most one of these.
+/// A special cluster set-up that an experiment needs. A cluster has at most one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SetUp {
     JustStarted,
@@ -16,7 +16,7 @@ pub enum SetUp {
 }
 
 impl SetUp {
-    /// Whether it is gone after its first use.
+    /// Whether only one experiment can use the set-up, as with a deployment that has just started.
     pub fn is_used_up(self) -> bool {
         matches!(self, Self::JustStarted | Self::PreviousRelease)
     }
@@ -30,7 +30,7 @@ impl SetUp {
         }
     }
 
-    /// The key that asks for it.
+    /// The key in an experiment file that asks for this set-up.
     fn key(self) -> &'static str {
         match self {
             Self::JustStarted => "atStart",
@@ -52,7 +52,7 @@ impl SetUp {
 }
 
 impl Schedule {
-    /// One for each key that asks for one.
+    /// The set-ups that the experiment asks for, one for each such key.
     pub fn set_ups(&self) -> impl Iterator<Item = SetUp> {
         let of_faults = self.faults().filter_map(|fault| match fault {
             Fault::Upgrade => Some(SetUp::PreviousRelease),

@@ -25,12 +25,12 @@ const STEP_KEYS: [&str; 7] = ["faults", "meanwhile", "checks", "services", "reco
 #[serde(remote = "Self", deny_unknown_fields, rename_all = "camelCase")]
 #[schemars(rename = "ExperimentStep")]
 pub struct Step {
-    /// By default they begin in order, and end after the last entry of `meanwhile`.
+    /// The faults. By default they begin in order, and end after the last entry of `meanwhile`.
     pub faults: Vec<Located<TimedFault>>,
     /// What is done and checked while the faults are in effect, in order.
     #[serde(default)]
     pub meanwhile: Vec<Located<Action>>,
-    /// What must hold beside the checks of data, availability and recovery that every step has.
+    /// Further checks, in addition to the checks of data, availability and recovery that every step has.
     #[serde(default)]
     pub checks: Vec<Located<StepCheck>>,
     /// Limits for Services from the first fault until pods and clients have recovered.
@@ -42,7 +42,7 @@ pub struct Step {
     /// The step is taken up to this many times, if one of its checks asks for a further attempt. Defaults to 1.
     #[serde(default)]
     pub attempts: Option<NonZeroU8>,
-    /// A run leaves the step out, unless it selects its scenarios or a contract has the promise of the experiment.
+    /// The step runs only if the run selects its scenarios explicitly, or if a contract has the experiment's promise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub optional: bool,
 }
@@ -61,22 +61,22 @@ impl Step {
         }
     }
 
-    /// Its one action, if it has no fault.
+    /// The step's only action, if the step has no fault.
     pub fn action(&self) -> Option<&Located<Action>> {
         self.meanwhile.first().filter(|_| self.faults.is_empty())
     }
 
-    /// What its fault takes, if it has only one.
+    /// The loss that the step's fault causes, if the step has exactly one fault.
     pub fn loss(&self) -> Option<Loss> {
         if let [only] = &self.faults[..] { Loss::of(only) } else { None }
     }
 
-    /// The calls that its faults disturb.
+    /// The calls that the step's faults disturb.
     pub fn calls(&self) -> impl Iterator<Item = &Calls> {
         self.faults.iter().filter_map(|timed| if let Fault::Calls(calls) = &timed.fault { Some(calls) } else { None })
     }
 
-    /// Whether it names this check.
+    /// Whether the step names this check.
     pub fn has(&self, wanted: StepCheck) -> bool {
         self.checks.iter().any(|check| check.value == wanted)
     }
@@ -97,7 +97,7 @@ impl Serialize for Step {
     }
 }
 
-/// The first key tells the two forms apart. Serde's `untagged` would lose the positions and the reasons of mistakes.
+/// The first key tells the two forms apart. Serde's `untagged` would lose the positions and the reasons of errors.
 impl<'de> Deserialize<'de> for Step {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let Located { value, line, column } = Located::<WrittenStep>::deserialize(deserializer)?;

@@ -1,9 +1,10 @@
-//! The subjects of an experiment: it runs once for each store that has some features, and calls that one `$store`.
+//! The subjects of an experiment. The experiment runs once for each store that has certain features, and refers to that
+//! store as `$store`.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What stands for the workload of the store, wherever a step names a workload.
+/// The placeholder for the store's workload, valid wherever a step names a workload.
 pub const STORE: &str = "$store";
 
 /// What the experiment is repeated for.
@@ -15,7 +16,7 @@ pub struct ForEach {
     pub store: StoreFilter,
 }
 
-/// Which stores are meant. By default all are.
+/// Selects the stores. By default all stores are selected.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StoreFilter {
@@ -36,22 +37,22 @@ pub struct StoreFilter {
 pub enum Feature {
     /// A replica is promoted when the primary is lost.
     Failover,
-    /// It has replicas, and nothing promotes one.
+    /// The store has replicas, and nothing promotes one.
     FixedPrimary,
-    /// Sentinels choose its primary.
+    /// Sentinels choose the store's primary.
     Sentinels,
-    /// A majority of its members has to agree on each write.
+    /// A majority of the store's members has to agree on each write.
     Voters,
-    /// Its data is in streams of messages.
+    /// The store keeps its data in streams of messages.
     Streams,
-    /// Its servers pass messages on to each other, and store none.
+    /// The store's servers forward messages to each other, and store none.
     Routes,
-    /// It writes to disk what it acknowledges, and not only at a graceful shutdown.
+    /// The store writes to disk what it acknowledges, and not only at a graceful shutdown.
     SyncedWrites,
 }
 
 impl Feature {
-    /// Whether it is about the status of a store's members.
+    /// Whether the feature concerns the status of a store's members.
     pub fn needs_members(self) -> bool {
         !matches!(self, Self::Streams | Self::Routes | Self::SyncedWrites)
     }

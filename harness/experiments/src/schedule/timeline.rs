@@ -1,7 +1,9 @@
-//! Begins and ends the faults of one step at their moments. It decides only when; an [`Injector`] acts.
+//! Begins and ends the faults of one step at the right moments. This module decides only the timing; an [`Injector`]
+//! acts on the cluster.
 //!
-//! One fault can hide the proof of another. So a fault has begun only once its effect is proven, and a healing is
-//! proven only while no fault is in place. The proof of a node's outage takes two heartbeats, and runs beside the rest.
+//! One fault can hide the proof of another. So a fault counts as begun only once its effect is proven, and a healing is
+//! proven only while no fault is in place. Proving a node outage takes two heartbeats, so that proof runs concurrently
+//! with the rest of the step.
 
 use super::order::Moment;
 use super::step::Step;
@@ -32,7 +34,7 @@ pub trait Injector: Sync {
 
     async fn prove_healing(&self, index: usize);
 
-    /// Waits for a condition of the fault that only the cluster shows, and returns whether it has come.
+    /// Waits for a condition that must be observed on the cluster, such as `unready`, and returns whether it was met.
     async fn await_condition(&self, index: usize, condition: &Condition) -> bool;
 }
 
@@ -43,7 +45,7 @@ pub enum StopReason {
     Unproven,
     /// A check has failed.
     Failed,
-    /// The condition for the begin of the fault with this index never held.
+    /// The start condition of the fault with this index was never met.
     NeverDue(usize),
     /// The fault with this index found no target, after an earlier fault.
     NoTarget(usize),
@@ -56,7 +58,7 @@ struct State {
     injected: BTreeMap<usize, Instant>,
     /// The faults that are injected and not healed, in order.
     in_place: Vec<usize>,
-    /// Those that are healed without a proof so far.
+    /// The faults that are healed, but whose healing is not proven yet.
     unproven: Vec<usize>,
     is_over: bool,
     halt: Option<StopReason>,
@@ -87,7 +89,8 @@ impl<'a> Timeline<'a> {
         Ok(self.state.borrow().halt)
     }
 
-    /// Waits until the first fault is proven, and those that follow it at once. Returns whether they are.
+    /// Waits until the first fault, and the faults that follow it without delay, are proven. Returns whether all of
+    /// them were.
     pub async fn await_opening(&self) -> bool {
         let later = self.step.faults.iter().skip(1);
         let following = later.take_while(|timed| timed.timing.after.is_none() && timed.timing.plus.is_none()).count();
@@ -99,8 +102,9 @@ impl<'a> Timeline<'a> {
         self.await_state(|state| state.is_over).await;
     }
 
-    /// Heals what is left, and then proves all healings. Nodes come first, since other faults are healed on them.
-    /// Damage comes last: whether a member starts with it shows only once nothing else hinders that.
+    /// Heals the remaining faults, and then proves all healings. Node faults are healed first, since healing other
+    /// faults needs the nodes. File damage is healed last, since only then can one see whether a member starts with
+    /// damaged files.
     ///
     /// # Errors
     /// A fault could not be healed.
@@ -148,8 +152,9 @@ impl<'a> Timeline<'a> {
         true
     }
 
-    /// When the lasting fault was injected for whose begin alone this one waits. Its `for` counts from then, so a
-    /// shorter `plus` has to count from then too: a slow proof would otherwise keep the two apart.
+    /// The injection time of the earlier fault, if that fault lasts and this fault waits only for its start. The
+    /// earlier fault's `for` counts from its injection, so this fault's `plus` must too. Otherwise a slow proof could
+    /// keep the two faults from overlapping.
     fn injection_before(&self, index: usize) -> Option<Instant> {
         let Moment::Began(earlier) = self.step.trigger(index)? else { return None };
         let awaits_workload =

@@ -4,8 +4,8 @@ use super::*;
 use gauntlet_core::yaml;
 use tokio::time::sleep;
 
-/// A proof takes a second, that of a node 20, and a condition 7. Nothing has an effect on the workload `numb`,
-/// and `gone` has no pods.
+/// A fake cluster. A proof takes 1 s, the proof of a node fault 20 s, and a condition 7 s. No fault has an effect on
+/// the workload `numb`, and the workload `gone` has no pods.
 struct Fake {
     step: Step,
     began: Instant,

@@ -21,16 +21,16 @@ pub struct TimedFault {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct Timing {
-    /// The name by which other faults of the step refer to it.
+    /// The name by which other faults of the step refer to this fault.
     pub id: Option<String>,
-    /// It begins once this holds. By default it begins after the fault before it.
+    /// The fault begins once this condition holds. By default it begins after the previous fault.
     pub after: Option<Condition>,
-    /// It begins this much later.
+    /// An extra delay before the fault begins.
     pub plus: Option<HumanDuration>,
-    /// It ends after this time, but not before its effect is proven.
+    /// The fault ends after this time, but not before its effect is proven.
     #[serde(rename = "for")]
     pub length: Option<HumanDuration>,
-    /// It ends once this holds. By default it ends with the step.
+    /// The fault ends once this condition holds. By default it ends with the step.
     pub until: Option<Condition>,
     /// The longest wait for a condition other than `began` and `ended`. Defaults to `steadyState.within`.
     pub at_most: Option<HumanDuration>,
@@ -51,12 +51,12 @@ pub enum Condition {
     Stalled(String),
     /// All pods of this workload are ready.
     Ready(String),
-    /// The store of this workload has a primary or leader that it had not when the step began.
+    /// The store of this workload has a different primary or leader than when the step began.
     NewPrimary(String),
 }
 
 impl Condition {
-    /// `None` if it is about another fault.
+    /// The workload that the condition refers to; `None` if it refers to another fault.
     pub fn workload(&self) -> Option<&str> {
         match self {
             Self::Ready(name) | Self::NewPrimary(name) => Some(name),
@@ -64,7 +64,7 @@ impl Condition {
         }
     }
 
-    /// The id of the fault that it is about.
+    /// The id of the fault that the condition refers to.
     pub fn fault(&self) -> Option<&String> {
         match self {
             Self::Began(id) | Self::Ended(id) | Self::Unready(id) | Self::Stalled(id) => Some(id),
@@ -78,7 +78,7 @@ impl TimedFault {
         self.timing.after.iter().chain(&self.timing.until)
     }
 
-    /// The workloads that it names.
+    /// The workloads that the fault and its conditions name.
     pub fn workloads(&self) -> Vec<&str> {
         self.fault.workloads().into_iter().chain(self.conditions().filter_map(Condition::workload)).collect()
     }
@@ -108,7 +108,7 @@ impl Serialize for TimedFault {
     }
 }
 
-/// Serde's `flatten` would lose the positions of mistakes, and accept unknown keys.
+/// Implemented by hand, because serde's `flatten` would lose the positions of errors and accept unknown keys.
 impl<'de> Deserialize<'de> for TimedFault {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(TimedFaultVisitor)
@@ -155,7 +155,7 @@ impl<'de> Visitor<'de> for TimedFaultVisitor {
     }
 }
 
-/// A map of which one key was already read, from that key on.
+/// A map whose first key was already read. It yields that key again, and then the rest.
 pub(super) struct Resumed<A> {
     pub key: Option<String>,
     pub map: A,

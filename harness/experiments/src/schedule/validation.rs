@@ -35,7 +35,7 @@ impl Step {
         problem.or_else(|| in_references(self, index)).or_else(|| conflict(self, index))
     }
 
-    /// Whether none of its faults has a [`Self::problem`].
+    /// Whether none of the step's faults has a [`Self::problem`].
     pub fn can_run(&self) -> bool {
         (0..self.faults.len()).all(|index| self.problem(index).is_none())
     }
@@ -203,8 +203,8 @@ fn awaits_crashed_pod(step: &Step, index: usize) -> bool {
         && step.precedes(Began(index), Ended(before))
 }
 
-/// Nodes without control groups are frozen by the signal of a pause, so the end of one fault would end the other.
-/// Which pod runs on which node is not known beforehand.
+/// Whether a pause and a node freeze could undo each other. Nodes without cgroups are frozen with the same signal as a
+/// pause, so ending one fault would end the other. Which pod runs on which node is not known in advance.
 fn undo_each_other(step: &Step, pause: usize, freeze: usize) -> bool {
     matches!((&step.faults[pause].fault, &step.faults[freeze].fault), (Fault::Pause(_), Fault::FreezeNodeOf(_)))
         && (step.faults[pause].has_own_end() || step.faults[freeze].has_own_end())

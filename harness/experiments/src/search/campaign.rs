@@ -1,4 +1,4 @@
-//! The course of a search: rounds while there is time, and an inquiry into each new symptom. Pure.
+//! Drives a search: runs rounds of random steps while time remains, and opens an inquiry into each new symptom. Pure.
 
 use super::generator::Generator;
 use super::inquiry::{Inquiry, Replay};
@@ -21,28 +21,28 @@ const MOST_BARREN_ROUNDS: usize = 3;
 /// What a trial does.
 #[derive(Debug, Clone)]
 pub enum Task {
-    /// It draws new steps. Rounds are counted from 1.
+    /// The trial draws new steps. Rounds are counted from 1.
     Round(usize),
-    /// It belongs to the inquiry into this symptom.
+    /// The trial is a replay for the inquiry into this symptom.
     Replay(Symptom, Replay),
 }
 
 /// The kind and the workloads of each fault of a finding.
 type Cause = BTreeSet<(String, Vec<String>)>;
 
-/// The state of a search. Times are those since its start.
+/// The state of a search. All times count from the start of the search.
 #[derive(Debug)]
 pub struct Campaign {
     settings: Settings,
     generator: Generator,
-    /// That of the latest round.
+    /// The search space of the latest round.
     space: SearchSpace,
     rounds: usize,
-    /// The rounds since the last one that had a proven fault and could be judged.
+    /// The number of rounds since the last conclusive round with a proven fault.
     barren_rounds: usize,
-    /// The first is under way.
+    /// The open inquiries. The first one is in progress.
     inquiries: VecDeque<Inquiry>,
-    /// What the reported findings have shown, and what has caused it.
+    /// The symptoms of the findings that were already reported. The next field has their causes.
     known: BTreeSet<Symptom>,
     causes: Vec<(SymptomSeverity, Cause)>,
     /// Suspected symptoms that did not recur. They are reported at the end, unless another schedule confirms them.
@@ -104,7 +104,7 @@ impl Campaign {
         let is_undecided =
             self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.gravity == SymptomSeverity::Undecided);
         if is_undecided && tried.is_judged() {
-            // The replay takes the place of the round that could not be judged.
+            // The replay counts in place of the inconclusive round.
             self.count(&tried);
         }
         let mut decisions = Vec::from_iter(match self.inquiries.front_mut() {
@@ -139,11 +139,11 @@ impl Campaign {
         }
     }
 
-    /// Opens an inquiry if the trial has a new symptom. One that comes with the symptom of an open inquiry is taken
-    /// to have the same cause.
+    /// Opens an inquiry if the trial has a new symptom. A symptom that appears together with the symptom of an open
+    /// inquiry is assumed to have the same cause.
     fn inquire(&mut self, tried: TrialResult) -> Option<Decision> {
         let mut symptoms = tried.symptoms();
-        // A replay of a failure that cannot be judged has only not shown it.
+        // An inconclusive replay of a failure is not a new symptom. It has merely not reproduced the failure.
         let is_of_failure =
             self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.gravity != SymptomSeverity::Undecided);
         symptoms.retain(|symptom| !(is_of_failure && symptom.gravity == SymptomSeverity::Undecided));
@@ -155,7 +155,7 @@ impl Campaign {
         None
     }
 
-    /// `None` if the decision is put off.
+    /// Decides what to do with a finished inquiry. Returns `None` if the decision is postponed.
     fn close(&mut self, inquiry: Inquiry) -> Option<Decision> {
         let is_first = self.unconfirmed.iter().all(|earlier| earlier.symptom != inquiry.symptom);
         if inquiry.is_unconfirmed() && inquiry.symptom.gravity == SymptomSeverity::Suspected && is_first {
@@ -175,7 +175,7 @@ impl Campaign {
         Decision::Report { trial: Box::new(trial), schedule }
     }
 
-    /// Whether the inquiry has found what no earlier one has, which is known from now on.
+    /// Whether the inquiry has found something that no earlier inquiry has. If so, the finding is remembered.
     fn is_news(&mut self, inquiry: &Inquiry) -> bool {
         let gravity = inquiry.symptom.gravity;
         if self.known.contains(&inquiry.symptom) {
@@ -188,7 +188,7 @@ impl Campaign {
         !is_explained
     }
 
-    /// The shards of one search give their files different numbers.
+    /// The name of the next finding's file. The shards of one search give their files different numbers.
     fn file_name(&self) -> String {
         let Shard { number, of } = self.settings.shard.unwrap_or(Shard { number: 1, of: 1 });
         format!("found-{}", self.tally.searched.findings.len() * of + number)

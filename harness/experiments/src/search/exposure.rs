@@ -1,4 +1,5 @@
-//! Which faults and which pairs of them each workload has met, by the proofs and the times that were recorded. Pure.
+//! Counts the faults, and pairs of faults, to which each workload was exposed, from the recorded proofs and times.
+//! Pure.
 
 use super::space::{SearchSpace, may_share_step};
 use super::trial_result::TrialResult;
@@ -8,18 +9,18 @@ use gauntlet_core::search::Exposure;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// By the name of the workload.
+/// The exposure of each workload, by workload name.
 pub type Exposures = BTreeMap<String, Exposure>;
 
 /// A fault of a schedule that has had its effect.
 pub struct Proven<'a> {
     fault: &'a Fault,
     workloads: Vec<&'a str>,
-    /// From its injection until it was healed and its pods had returned, in microseconds since 1970.
+    /// The time from the fault's injection until it was healed and its pods had returned, in microseconds since 1970.
     time_us: Range<u64>,
 }
 
-/// All that the workloads could meet, with the count 0.
+/// All faults and pairs to which the workloads could be exposed, each with a count of 0.
 pub fn possible(space: &SearchSpace) -> Exposures {
     let faults: Vec<Fault> = space.faults().into_values().flatten().collect();
     let kinds: BTreeMap<String, &Fault> = faults.iter().map(|fault| (fault.key(), fault)).collect();
@@ -54,7 +55,8 @@ pub fn proven<'a>(tried: &'a TrialResult, space: &'a SearchSpace) -> Vec<Vec<Pro
     course.steps.iter().zip(&course.injections_us).map(of_step).collect()
 }
 
-/// A fault that does not last has nothing to heal, so its record is closed only with its step.
+/// The time during which a fault had an effect. An instantaneous fault has nothing to heal, so its record is closed
+/// only at the end of its step.
 fn times_us(fault: &Fault, record: &FaultRecord) -> Option<Range<u64>> {
     let interval = record.interval.as_ref()?;
     let returns = interval.targets.iter().map(|target| target.window.to_us);

@@ -1,7 +1,8 @@
-//! Draws the steps of a round. Pure, and the same for the same seed and the same earlier rounds.
+//! Draws the random steps of a round. Pure: the same seed and the same earlier rounds give the same steps.
 //!
-//! A step is a chain of two to four faults, each of which begins while the one before it is in place or its pods
-//! return. Neighbours are drawn as a pair of [sites](Site): close and harsh ones first, and much less often once tried.
+//! A step is a chain of two to four faults. Each begins while the previous fault is in place, or while its pods are
+//! returning. Consecutive faults are drawn as a pair of [sites](Site). Closely related and harsh pairs are the most
+//! likely, and a pair becomes much less likely once it was tried.
 
 use super::space::{Effect, SearchSpace, Site, Workload, may_share_step};
 use super::timing;
@@ -17,7 +18,8 @@ use std::time::Duration;
 const ROUND: Duration = Duration::from_secs(45);
 const MOST_STEPS: usize = 3;
 
-/// The numbers of faults in a step, with their weights. A later fault may repair what a pair has broken.
+/// The possible numbers of faults in a step, with their weights. Short chains are preferred, since a later fault may
+/// repair what an earlier pair has broken.
 const SIZES: [(usize, f64); 3] = [(2, 5.0), (3, 3.5), (4, 1.5)];
 
 /// A container that has restarted so often is not crashed again: its back-off would take most of a round.
@@ -30,7 +32,7 @@ pub struct Generator {
     pairs: BTreeMap<(Site, Site), u32>,
     /// How often each fault was drawn, by its JSON.
     uses: BTreeMap<String, u32>,
-    /// How often each kind of fault had each role, by the JSON of that.
+    /// How often each kind of fault has targeted each role, keyed by the role's JSON.
     roles: BTreeMap<(String, String), u32>,
 }
 
@@ -51,7 +53,7 @@ impl Generator {
 /// The drawing of one round.
 struct Draw<'a> {
     generator: &'a mut Generator,
-    /// With the restarts that the round adds.
+    /// The search space, including the container restarts that this round adds.
     space: SearchSpace,
     faults: BTreeMap<Site, Vec<Fault>>,
     rng: StdRng,
@@ -97,7 +99,8 @@ impl Draw<'_> {
         self.generator.pairs.get(&(first.clone(), second.clone())).copied().unwrap_or(0)
     }
 
-    /// A search has time for a few dozen pairs, so the likely ones must come early.
+    /// The weight with which a pair is drawn. A search has time for only a few dozen pairs, so those that are likely to
+    /// fail must come early.
     fn weight(&self, first: &Site, second: &Site) -> f64 {
         // Most defects need a process that starts or ends at a bad moment.
         let mix = if [first.effect, second.effect] == [Effect::Outage; 2] { 0.6 } else { 1.0 };
@@ -126,7 +129,8 @@ impl Draw<'_> {
         let meets_hit_pods = chain.iter().any(|link| link.fault.workloads().into_iter().any(is_hit));
         let is_possible = match fault {
             Fault::Crash(_) => !own.iter().any(is_worn),
-            // Its proof needs connections that were answered just before.
+            // The proof of these faults needs connections that got a response just before, so the pods must not have
+            // been hit already.
             Fault::Calls(_) | Fault::PartitionFromPeers(_) => !meets_hit_pods,
             _ => true,
         };
@@ -152,7 +156,8 @@ impl Draw<'_> {
         (1..chain.len()).fold(without_conflicts(Step::new(faults)), |step, index| self.perhaps_on_same_pod(step, index))
     }
 
-    /// The fault with a role in place of its one pod. Roles that its kind has had give way to the others.
+    /// The fault with a role, such as `primary`, in place of its single pod. Roles that this kind of fault has had
+    /// before are less likely.
     fn with_target(&mut self, link: &Link) -> Fault {
         let mut fault = link.fault.clone();
         let Some(name) = link.site.workload.clone() else { return fault };
@@ -166,7 +171,7 @@ impl Draw<'_> {
             (Target::Primary(name.clone()), when(workload.fails_over, 6.0)),
             (Target::Replica(name.clone()), when(workload.fails_over, 2.0)),
             (Target::Majority(name.clone()), when(may_hit_several && workload.fails_over, 1.5)),
-            // Only then is an unsynced write on no other member.
+            // Prefer all members for a power loss: only then does no other member still have an unsynced write.
             (Target::All(name), if is_power_loss { 12.0 } else { when(may_hit_several, 1.5) }),
         ];
         let key = |role: &Target| (fault.key(), json!(role).to_string());
@@ -197,7 +202,8 @@ impl Draw<'_> {
     }
 }
 
-/// A fault that keeps all pods of a workload down leaves none for the next. It then takes only one.
+/// Replaces `all` targets with `one` until the step can run. A fault that keeps all pods of a workload down leaves none
+/// for the next fault.
 fn without_conflicts(mut step: Step) -> Step {
     for index in 0..step.faults.len() {
         let can_run = step.can_run();
@@ -242,19 +248,19 @@ fn closeness(space: &SearchSpace, first: &Site, second: &Site) -> f64 {
     match backups {
         2 => 0.0,
         1 if is_store(one) || is_store(other) => 6.0,
-        // A pod is hit while it lacks what it calls, or loses that while it starts.
+        // A pod is hit while its dependency is down, or loses its dependency while it starts.
         _ if (calls(other, one) && !is_start) || (calls(one, other) && is_start) => 8.0,
         _ if calls(other, one) || calls(one, other) => 4.0,
-        // The caller falls back from one to the other.
+        // A common caller may fall back from one workload to the other.
         _ if one != other && space.calls.iter().any(|(from, to)| to == one && calls(from, other)) => 4.0,
-        // A start is cut short.
+        // A crash interrupts a starting pod.
         _ if space.are_peers(one, other) && is_start && second.effect == Effect::Crash => 5.0,
         _ if space.are_peers(one, other) => 3.5,
         _ => 1.0,
     }
 }
 
-/// The proof that a node has lost its power takes as long as two usual steps.
+/// A weight that makes slow faults rarer. Proving that a node has lost power takes as long as two usual steps.
 fn speed(fault: &Fault) -> f64 {
     if fault.is_node_outage() { 0.25 } else { 1.0 }
 }

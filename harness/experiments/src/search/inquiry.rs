@@ -19,33 +19,35 @@ findings! {
     };
 }
 
-/// A failure is replayed at most so often before it counts as not recurring, and so is the result of shrinking.
+/// The maximum number of replays before a failure counts as not recurring. The shrunk schedule has the same limit.
 const REPLAYS: usize = 3;
 
-/// A replay that cannot be judged does not count. After so many, no other takes its place.
+/// An inconclusive replay does not count and is repeated, up to this many times.
 const MOST_UNDECIDED: usize = 2;
 
 /// A schedule to run.
 #[derive(Debug, Clone)]
 pub struct Replay {
     pub steps: Vec<Step>,
-    /// Whether it needs a deployment that no fault has met.
+    /// Whether the replay needs a deployment that has not had any fault.
     pub is_fresh: bool,
 }
 
 #[derive(Debug)]
 enum Stage {
-    /// Only the step in which it began. That mostly confirms it in a fraction of the time, and else counts for nothing.
+    /// Replays only the step in which the symptom began. This usually confirms the symptom in a fraction of the time.
+    /// If not, the replay is ignored.
     Guess(Vec<Step>),
-    /// Until it recurs.
+    /// Replays the schedule until the symptom recurs.
     Confirm,
-    /// `shown` counts the showings of the candidate. No new one is tried from `until` on.
+    /// Tries smaller schedules. `shown` counts how often the candidate has reproduced the symptom. No new candidate is
+    /// tried after `until`.
     Shrink {
         candidate: Candidate,
         shown: usize,
         until: Duration,
     },
-    /// Finds out how reliable the smallest schedule is.
+    /// Measures how reliably the smallest schedule reproduces the symptom.
     Count,
     Done,
 }
@@ -54,12 +56,12 @@ enum Stage {
 #[derive(Debug)]
 pub struct Inquiry {
     pub symptom: Symptom,
-    /// The smallest trial that has shown it.
+    /// The smallest trial that has shown the symptom.
     pub best: TrialResult,
     faults_at_first: usize,
-    /// Whether any replay has shown it.
+    /// Whether any replay has shown the symptom.
     has_recurred: bool,
-    /// The replays of the schedule of `best`, and those of them that have shown it.
+    /// How often the schedule of `best` was replayed. The next field counts the replays that showed the symptom.
     replays: usize,
     shown: usize,
     undecided: usize,
@@ -105,8 +107,8 @@ impl Inquiry {
         }
     }
 
-    /// Takes the result of [`Self::replay`], and returns the trial that it has no use for: this one, or the one that
-    /// was the best. `now` is the time since the search began.
+    /// Takes the result of [`Self::replay`], and returns the trial that is no longer needed: either `tried` or the
+    /// previous best. `now` is the time since the search began.
     pub fn learn(&mut self, tried: TrialResult, now: Duration, settings: Settings) -> TrialResult {
         let is_telling = tried.trial.verdict == Verdict::Failed || self.symptom.gravity == SymptomSeverity::Undecided;
         let shows = is_telling && tried.symptoms().contains(&self.symptom);
@@ -140,7 +142,7 @@ impl Inquiry {
     }
 
     fn next_stage(&mut self, now: Duration, settings: Settings) -> Stage {
-        // A proven symptom fails whatever further replays show.
+        // A proven symptom fails the search whatever further replays show, so none are needed once the time is up.
         let is_late = self.symptom.gravity == SymptomSeverity::Proven && now >= settings.length;
         let tries = self.replays + self.undecided.saturating_sub(MOST_UNDECIDED);
         let may_replay = if is_late { self.replays + self.undecided == 0 } else { tries < REPLAYS };
@@ -163,7 +165,7 @@ impl Inquiry {
         }
     }
 
-    /// Whether it counts only if it recurs, and has not.
+    /// Whether the symptom counts only if it recurs, and has not recurred yet.
     pub fn is_unconfirmed(&self) -> bool {
         matches!(self.symptom.gravity, SymptomSeverity::Suspected | SymptomSeverity::Undecided) && !self.has_recurred
     }

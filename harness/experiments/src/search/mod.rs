@@ -52,7 +52,7 @@ findings! {
         => "each round reads back its own writes and a sample of earlier records, but no earlier writes to a store";
 }
 
-/// What the faults of a search use, where the cluster has it.
+/// The capabilities that the faults of a search use, if the cluster has them.
 const USES: [Capability; 6] = [
     Capability::CrashContainer,
     Capability::ShapeNetwork,
@@ -71,7 +71,7 @@ pub struct Search {
 
 struct State {
     campaign: Campaign,
-    /// Those of the current trial.
+    /// The task of the current trial.
     task: Option<Task>,
     course: TrialObservation,
 }
@@ -111,8 +111,8 @@ impl Search {
         experiment.finish(recovery).await.map(drop)
     }
 
-    /// Records the [`TrialObservation`] of a trial, and returns whether the system has recovered. Only the first step
-    /// begins later than `until`.
+    /// Runs the steps of a trial, records its [`TrialObservation`], and returns whether the system has recovered. The
+    /// first step always runs; no other step begins after `until`.
     async fn take_steps(
         &self,
         experiment: &RunningExperiment<'_>,

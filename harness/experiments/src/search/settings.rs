@@ -8,7 +8,7 @@ use std::time::Duration;
 pub struct Settings {
     /// No round begins later than this after the start.
     pub length: Duration,
-    /// For so long smaller schedules are tried for each finding. With `None` the first failure ends the search.
+    /// How long smaller schedules are tried for each finding. With `None`, the first failure ends the search.
     pub shrink_for: Option<Duration>,
     pub shard: Option<Shard>,
 }

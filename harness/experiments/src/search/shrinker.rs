@@ -20,7 +20,8 @@ const PASSES: [Pass; 4] = [Pass::Steps, Pass::Faults, Pass::Targets, Pass::Times
 #[derive(Debug, Clone)]
 pub struct Candidate {
     pub steps: Vec<Step>,
-    /// It must show the failure so many times in a row. Times would otherwise end where it shows only with luck.
+    /// How many times in a row the candidate must reproduce the failure. With a single try, durations would shrink
+    /// until the failure shows only by luck.
     pub showings: usize,
 }
 
@@ -28,7 +29,7 @@ pub struct Candidate {
 #[derive(Debug)]
 pub struct Shrinker {
     pass: usize,
-    /// As JSON.
+    /// The candidates that were already proposed, as JSON.
     proposed: BTreeSet<String>,
 }
 
@@ -37,8 +38,8 @@ impl Shrinker {
         Self { pass: 0, proposed: BTreeSet::new() }
     }
 
-    /// The next candidate, given the smallest schedule that has shown the failure, and its step that most likely has
-    /// caused it. `None` if all were proposed.
+    /// The next candidate, or `None` if all were proposed. `best` is the smallest schedule that has shown the failure,
+    /// and `suspect` is the index of the step that most likely caused it.
     pub fn next(&mut self, best: &[Step], suspect: usize) -> Option<Candidate> {
         while let Some(pass) = PASSES.get(self.pass) {
             let mut candidates =
@@ -64,8 +65,9 @@ fn candidates(pass: Pass, steps: &[Step], suspect: usize) -> Vec<Vec<Step>> {
     changes.map(replaced).collect()
 }
 
-/// The suspect alone, then each two neighbours, and then all but one. A step often leaves what the next one loses,
-/// such as a cold cache or a backlog.
+/// Candidates with fewer steps: the suspect step alone, then each pair of consecutive steps, then all steps but one.
+/// Pairs are tried because a step often sets up the failure of the next, for example by leaving a cold cache or a
+/// backlog.
 fn fewer_steps(steps: &[Step], suspect: usize) -> Vec<Vec<Step>> {
     let mut neighbours: Vec<(usize, &[Step])> = steps.windows(2).enumerate().collect();
     neighbours.sort_by_key(|(first, _)| (first + 1 < suspect, first.abs_diff(suspect)));
@@ -78,7 +80,7 @@ fn fewer_faults(step: &Step) -> Vec<Step> {
     (0..step.faults.len()).rev().filter(|_| step.faults.len() > 1).map(|index| without_fault(step, index)).collect()
 }
 
-/// The others keep their moments, as far as those do not depend on it.
+/// The step without the fault at `index`. The other faults keep their timing, unless it depends on the removed fault.
 fn without_fault(step: &Step, index: usize) -> Step {
     let mut step = step.clone();
     let removed = step.faults.remove(index).value;
@@ -105,7 +107,7 @@ fn without_idle_ids(mut step: Step) -> Step {
     step
 }
 
-/// The ids of the faults to which one refers.
+/// The ids of the faults to which this fault refers.
 fn references(timed: &TimedFault) -> impl Iterator<Item = &String> {
     let awaited = timed.conditions().filter_map(Condition::fault);
     awaited.chain(
@@ -133,7 +135,7 @@ fn shorter_times(step: &Step) -> Vec<Step> {
         let times = timings.flat_map(|timing| [&mut timing.plus, &mut timing.length]).enumerate();
         let mut is_shorter = false;
         for time in times.filter(|(place, _)| is_meant(*place)).filter_map(|(_, time)| time.as_mut()) {
-            // A second more or less is lost in the time that proofs take.
+            // Short times are not halved, since proofs take longer than the second or so that this would save.
             if time.0.as_secs() >= 4 {
                 *time = HumanDuration::from_secs(time.0.as_secs().div_ceil(2));
                 is_shorter = true;

@@ -1,6 +1,6 @@
 //! The faults that a search may draw on a deployment. Pure.
 //!
-//! A deployment should survive any number of those that leave every disk as it is.
+//! The search uses faults that leave every disk intact, since a deployment should survive any number of them.
 
 use crate::schedule::{Calls, CallsAre, Fault, Pause, Target, Targets};
 use gauntlet_core::Capability;
@@ -27,21 +27,21 @@ pub struct SearchSpace {
 /// A long-running workload.
 #[derive(Debug, Clone, Default)]
 pub struct Workload {
-    /// The number of its pods, or of the members of its store.
+    /// The number of the workload's pods, or of the members of its store.
     pub pods: usize,
-    /// The name of the store that it runs or manages.
+    /// The name of the store that the workload runs or manages.
     pub store: Option<String>,
-    /// Whether it has the data of a store that can replace its primary.
+    /// Whether the workload holds the data of a store that can replace its primary.
     pub fails_over: bool,
-    /// Whether a rolling restart replaces its pods.
+    /// Whether a rolling restart replaces the workload's pods.
     pub rolls: bool,
-    /// Whether a drain evicts its pods.
+    /// Whether a drain evicts the workload's pods.
     pub moves: bool,
-    /// The most restarts of one of its containers.
+    /// The highest restart count among the workload's containers.
     pub restarts: usize,
     /// From the creation of a pod until it is ready.
     pub starts_in: Duration,
-    /// The longest time after which one of its probes gives up.
+    /// The longest time after which one of the workload's probes gives up.
     pub longest_timeout: Duration,
 }
 
@@ -111,7 +111,7 @@ impl SearchSpace {
         faults.into_iter().filter(|(applies, ..)| *applies).map(|(_, effect, fault)| (effect, fault)).collect()
     }
 
-    /// The workloads that a fault targets. That of DNS targets all.
+    /// The workloads that a fault targets. A DNS outage targets all workloads.
     pub fn targets_of<'a>(&'a self, fault: &'a Fault) -> Vec<&'a str> {
         match fault {
             Fault::DnsOutage => self.workloads.keys().map(String::as_str).collect(),
@@ -126,7 +126,8 @@ impl SearchSpace {
     }
 }
 
-/// Whether a step may have both. Only one fault takes nodes, and the proof of a DNS outage needs its node.
+/// Whether one step may have both faults. Only one fault in a step may take nodes down, and a DNS outage cannot join
+/// it, since its proof needs a running node.
 pub fn may_share_step(one: &Fault, other: &Fault) -> bool {
     let needs_nodes = |fault: &Fault| fault.nodes().is_some() || matches!(fault, Fault::DnsOutage);
     !(needs_nodes(one) && needs_nodes(other))

@@ -33,7 +33,7 @@ pub async fn space(ctx: &ScenarioContext) -> Result<SearchSpace, Error> {
             space.calls.insert(ends.into());
         }
     }
-    // Elsewhere a backup may write to a real bucket.
+    // Start backups only where hosts can be diverted. On other clusters, a backup might write to a real bucket.
     if space.capabilities.contains(&Capability::DivertHosts) {
         let backups = gauntlet_backups::active_backups(ctx).into_iter();
         space.backups = backups.map(|backup| name_in(ctx, &backup.namespace, &backup.name)).collect();
@@ -75,7 +75,7 @@ fn probes(pod: &Pod) -> impl Iterator<Item = &Probe> {
     containers.flat_map(|container| container.liveness_probe.iter().chain(&container.readiness_probe))
 }
 
-/// The API server has filled in the defaults.
+/// The time after which a probe gives up. The API server has already filled in the defaults.
 fn timeout(probe: &Probe) -> Duration {
     let [period, failures, timeout] = [probe.period_seconds, probe.failure_threshold, probe.timeout_seconds]
         .map(|value| value.and_then(|value| u64::try_from(value).ok()).unwrap_or(0));

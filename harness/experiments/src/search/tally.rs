@@ -16,14 +16,14 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Notes what the workloads could meet.
+    /// Records the faults to which the workloads could be exposed.
     pub fn add_space(&mut self, space: &SearchSpace) {
         for (workload, possible) in exposure::possible(space) {
             self.searched.exposure.entry(workload).or_default().add(&possible);
         }
     }
 
-    /// Counts a round that could be judged, and returns the number of its proven faults.
+    /// Counts a conclusive round, and returns the number of its proven faults.
     pub fn add_round(&mut self, round: &TrialResult, space: &SearchSpace) -> usize {
         let steps = exposure::proven(round, space);
         steps.iter().for_each(|step| exposure::add(&mut self.searched.exposure, step));
@@ -44,7 +44,7 @@ impl Tally {
         proven
     }
 
-    /// It takes the place of an earlier one with the same check, subject and outcome.
+    /// Adds a result, replacing any earlier one with the same check, subject and outcome.
     fn add_result(&mut self, result: &CheckResult) {
         let mut result = CheckResult { moment: None, metrics: vec![], ..result.clone() };
         result.check.situation = None;

@@ -8,36 +8,36 @@ use rand::rngs::StdRng;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// Seconds within which most clients only wait or retry.
+/// Outages of this many seconds make most clients only wait or retry.
 const SHORT: RangeInclusive<u64> = 0..=3;
-/// Seconds after which they have noticed an outage and act on it.
+/// After this many seconds, most clients have noticed an outage and act on it.
 const MEDIUM: RangeInclusive<u64> = 7..=13;
-/// The longest time-out of a deployment counts as within these seconds. Many clients have one of 30 s by default.
+/// The deployment's longest timeout is clamped to this range of seconds. Many clients default to 30 s.
 const TIMEOUTS: RangeInclusive<u64> = 30..=90;
-/// The start of a pod counts as within these seconds.
+/// The start-up time of a pod is clamped to this range of seconds.
 const STARTS: RangeInclusive<u64> = 2..=30;
-/// A fault outlasts the begin of the next one by so many seconds.
+/// How many seconds a fault continues after the next one has begun.
 const OVERLAP: RangeInclusive<u64> = 2..=4;
 
 /// The time between a fault and the next.
 pub struct Gap<'a> {
     pub space: &'a SearchSpace,
-    /// The workload that the earlier one hits.
+    /// The workload that the earlier fault hits.
     pub workload: Option<&'a Workload>,
-    /// The workload whose pods the later one starts, if the earlier one takes away what those need.
+    /// The workload whose pods the later fault starts, if the earlier fault takes away something that those pods need.
     pub starting: Option<&'a Workload>,
-    /// Whether their pair is tried for the first time.
+    /// Whether this pair of faults is tried for the first time.
     pub is_new: bool,
 }
 
 impl Gap<'_> {
-    /// Sets the end of the fault with this index, and the begin of the next.
+    /// Sets the end of the fault with this index, and the start of the next fault.
     pub fn draw(&self, faults: &mut [TimedFault], index: usize, rng: &mut StdRng) {
         let Some([earlier, later]) = faults.get_mut(index..=index + 1) else { return };
         let start = start_of(self.workload);
         let hits_primary = earlier.fault.targets().any(|target| matches!(target, Target::Primary(_)));
         let delay = if !earlier.fault.lasts() || matches!(earlier.fault, Fault::DrainNodeOf(_)) {
-            // While pods end and start, or a Job runs.
+            // The next fault begins while pods end and start, or while a Job runs.
             let delay = within_start(start, rng);
             earlier.timing.length = earlier.fault.lasts().then(|| HumanDuration::from_secs(delay + 1));
             delay
@@ -45,7 +45,7 @@ impl Gap<'_> {
             self.at_election(earlier, later, index);
             0
         } else if !self.is_new && rng.random_bool(0.25) {
-            // While the pods return.
+            // The next fault begins while the pods return.
             earlier.timing.length = Some(any_length(self.space, rng));
             later.timing.after = Some(Condition::Ended(id_of(earlier, index)));
             0
@@ -64,7 +64,7 @@ impl Gap<'_> {
         self.starting.map_or(0, |workload| start_of(Some(workload)).min(*MEDIUM.end()) + MEDIUM.start())
     }
 
-    /// The later fault begins when the old primary returns to a new one.
+    /// Makes the later fault begin when the old primary returns after a new one was elected.
     fn at_election(&self, earlier: &mut TimedFault, later: &mut TimedFault, index: usize) {
         earlier.timing.until = earlier.fault.workloads().first().map(|name| Condition::NewPrimary((*name).to_owned()));
         earlier.timing.at_most = Some(HumanDuration::from_secs(2 * *TIMEOUTS.start()));
@@ -72,18 +72,19 @@ impl Gap<'_> {
     }
 }
 
-/// A moment of a start that takes so many seconds. Each doubling of the time is as likely: a start that was measured
-/// on a busy machine, or while it waited for others, is much longer than the next.
+/// A random moment during a pod start that takes `seconds`. The distribution is logarithmic, because a start that was
+/// measured on a busy machine, or while the pod waited for others, is much longer than the next one will be.
 fn within_start(seconds: u64, rng: &mut StdRng) -> u64 {
     if rng.random_bool(0.15) { 0 } else { (seconds as f64).powf(rng.random()).round() as u64 }
 }
 
-/// In seconds.
+/// The start-up time of the workload's pods, in seconds.
 fn start_of(workload: Option<&Workload>) -> u64 {
     workload.map_or(0, |workload| workload.starts_in.as_secs()).clamp(*STARTS.start(), *STARTS.end())
 }
 
-/// From an instant to beyond the deployment's time-outs. Long ones are rare, since they cost the time of others.
+/// A random length for a fault, from an instant to beyond the deployment's timeouts. Long faults are rare, since they
+/// leave less time for others.
 pub fn any_length(space: &SearchSpace, rng: &mut StdRng) -> HumanDuration {
     let longest = space.workloads.values().map(|workload| workload.longest_timeout.as_secs()).max().unwrap_or(0);
     let longest = longest.clamp(*TIMEOUTS.start(), *TIMEOUTS.end());

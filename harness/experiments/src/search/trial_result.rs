@@ -1,4 +1,4 @@
-//! What one trial has shown: its schedule, its result, and the symptoms in that. Pure.
+//! The outcome of one trial: its schedule, its result, and the symptoms in that result. Pure.
 
 use crate::eviction::DRAIN_COMPLETES;
 use crate::schedule::Step;
@@ -12,11 +12,11 @@ use gauntlet_engine::trials::Trial;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-/// The checks that something happens in time. A slow moment of the machine can break them.
+/// The checks that have a time limit. They can fail merely because the machine was briefly slow.
 const TIME_LIMITS: [CheckKind; 6] =
     [STEADY_STATE, CLIENT_RECOVERS, SERVICE_RECOVERS, NEW_JOBS_SUCCEED, REDUNDANCY_RETURNS, DRAIN_COMPLETES];
 
-/// The longest time from the last write that a fault loses until that fault.
+/// The longest time between the last write that a fault loses and the fault itself.
 const LAST_WRITE_MS: u64 = 2000;
 
 pub fn is_time_limit(check: &Check) -> bool {
@@ -34,29 +34,30 @@ pub struct TrialObservation {
     pub unready: Vec<String>,
 }
 
-/// A trial without the faults that had no proven effect: those count for nothing.
+/// A trial, without the faults that had no proven effect. Such faults are ignored.
 #[derive(Debug, Clone)]
 pub struct TrialResult {
     pub trial: Trial,
     pub course: TrialObservation,
 }
 
-/// What follows from a symptom, from the gravest.
+/// How a symptom is handled, from the most to the least severe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SymptomSeverity {
-    /// It counts once it was seen, as a proven loss does.
+    /// The symptom counts after a single occurrence, such as a proven data loss.
     Proven,
-    /// A time limit was missed, or a check only seems to fail. Unless that recurs as a failure, it is inconclusive.
+    /// A time limit was missed, or a check only seems to fail. The result is inconclusive unless the symptom recurs as
+    /// a failure.
     Suspected,
-    /// It is reported as it is: a failure without any fault, or a fault that was not healed.
+    /// The symptom is reported without a replay: a failure without any fault, or a fault that was not healed.
     Final,
-    /// Something could not be decided. Unless that recurs, the trial counts for nothing.
+    /// The trial was inconclusive. It is ignored unless that recurs.
     Undecided,
     /// The user expects the failure. It is reported with its round, and not replayed.
     ExpectedFailure,
 }
 
-/// What has gone wrong, without all that differs between replays.
+/// What went wrong, without the details that differ between replays.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Symptom {
     pub gravity: SymptomSeverity,
@@ -89,7 +90,7 @@ impl TrialResult {
         let faults = &mut trial.observations.faults;
         let all = faults.len();
         faults.retain(|fault| fault.effect.is_shown());
-        // An error may have voided what was seen.
+        // Recompute the verdict only if there was no error, since an error may have invalidated the observations.
         if faults.len() < all && trial.verdict.errors().is_empty() {
             trial.verdict = trial.observations.judge();
         }
@@ -111,8 +112,8 @@ impl TrialResult {
         symptoms
     }
 
-    /// The symptom to follow. A loss of writes comes first: what comes with it, such as stale reads, mostly follows
-    /// from it and takes a longer schedule to show.
+    /// The symptom to investigate. Lost writes come first: other symptoms, such as stale reads, mostly follow from them
+    /// and need a longer schedule to reproduce.
     pub fn gravest<'a>(&self, symptoms: impl Iterator<Item = &'a Symptom>) -> Option<&'a Symptom> {
         let loss = |symptom| self.failure(symptom)?.moment.as_ref()?.loss.as_ref();
         symptoms.min_by_key(|symptom| (symptom.gravity, loss(symptom).is_none()))
@@ -126,13 +127,13 @@ impl TrialResult {
             .map(|symptom| Symptom { gravity: SymptomSeverity::Suspected, ..symptom })
     }
 
-    /// Whether its verdict says something about the deployment.
+    /// Whether the trial's verdict says something about the deployment.
     pub fn is_judged(&self) -> bool {
         self.trial.verdict == Verdict::Failed
             || self.symptoms().iter().all(|symptom| symptom.gravity == SymptomSeverity::ExpectedFailure)
     }
 
-    /// With those that are expected.
+    /// The failed checks, including expected failures.
     fn failures(&self) -> impl Iterator<Item = &CheckResult> {
         let seen = &self.trial.observations;
         let counts = |result: &CheckResult| result.is_failed() && !seen.is_in_doubt(result);
@@ -160,7 +161,8 @@ impl TrialResult {
         self.failures().find(|result| self.of_failure(result).contains(symptom))
     }
 
-    /// The step in which the symptom began, or the earliest that can have harmed its records. By default the last.
+    /// The index of the step in which the symptom began, or of the earliest step that can have harmed the affected
+    /// records. Defaults to the last step.
     pub fn suspect(&self, symptom: &Symptom) -> usize {
         let Some(moment) = self.failure(symptom).and_then(|result| result.moment.as_ref()) else {
             return self.course.steps.len().saturating_sub(1);
@@ -171,7 +173,7 @@ impl TrialResult {
         self.course.injections_us.iter().rposition(is_before).unwrap_or(0)
     }
 
-    /// The number of faults in its schedule.
+    /// The number of faults in the trial's schedule.
     pub fn size(&self) -> usize {
         self.course.steps.iter().map(|step| step.faults.len()).sum()
     }

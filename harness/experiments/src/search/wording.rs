@@ -1,10 +1,11 @@
-//! A schedule and its consequence in one sentence. Pure.
+//! Describes a schedule and its consequence in one sentence. Pure.
 
 use crate::schedule::{Calls, CallsAre, Condition, Fault, Step, Target, TimedFault};
 use gauntlet_core::{Check, CheckResult, Situation};
 
 const THESE_FAULTS: Situation = Situation::unplanned("these-faults", "during these faults", "after these faults");
 
+/// Describes a finding, for example:
 /// `while db crashes and is kept down for 5 s, 3 s into that, web is killed: 13 acknowledged records are lost`
 pub fn finding(steps: &[Step], failure: Option<&CheckResult>) -> String {
     let faults = steps.iter().map(step).collect::<Vec<String>>().join("; then ");
@@ -15,7 +16,7 @@ pub fn finding(steps: &[Step], failure: Option<&CheckResult>) -> String {
     format!("{faults}: {}", named.failure().unwrap_or_else(seen))
 }
 
-/// `while db crashes and is kept down for 5 s, 3 s into that, web is killed`
+/// Describes a step, for example: `while db crashes and is kept down for 5 s, 3 s into that, web is killed`
 pub fn step(step: &Step) -> String {
     let Some((first, others)) = step.faults.split_first() else { return String::new() };
     let begins_within = |next: &TimedFault| {
@@ -40,7 +41,7 @@ pub fn step(step: &Step) -> String {
 fn clause(timed: &TimedFault) -> String {
     let end = match (&timed.timing.until, timed.timing.length) {
         (Some(Condition::NewPrimary(_)), _) => " until there is a new primary".to_owned(),
-        // These last until they are proven or done, however short their time is.
+        // No length is given for node faults, which last until they are proven or done, however short their `for` is.
         _ if timed.fault.nodes().is_some() => String::new(),
         (_, Some(length)) if length.0.is_zero() => " for an instant".to_owned(),
         (_, Some(length)) => format!(" for {}", length.in_words()),

@@ -1,4 +1,4 @@
-//! `assert` and `error`. They watch the objects, so that `throughout` sees every version of each.
+//! The `assert` and `error` actions. Both watch the objects, so that `throughout` sees every version of each object.
 
 use super::attempts::Ending;
 use super::objects::{Selection, description};
@@ -21,7 +21,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
-/// The first list of the objects gets this long. It does not count for the time of the assertion.
+/// The timeout for the initial list of the objects. This time does not count against the assertion's own timeout.
 const LISTED_WITHIN: Duration = Duration::from_secs(30);
 
 /// The objects that a watch has delivered, by name.
@@ -74,14 +74,14 @@ async fn watch(
         }
     }
     if began.is_some() && last.is_err() {
-        // A watch that has resumed without a further event does not say so.
+        // List the objects again: a watch that has resumed gives no sign of that until its next event.
         let now = selection.list().await?.iter().map(entry).collect();
         return Ok(judge(&selection.object, &now, is_wanted, &ctx.redactor));
     }
     last.map_err(|why| Error::harness(format!("cannot watch {}: {why}", description(&selection.object))))
 }
 
-/// Returns whether the objects are complete, which they are not while they are listed.
+/// Applies a watch event. Returns whether `objects` is complete, which it is not during a list.
 fn update(objects: &mut Objects, event: Event<DynamicObject>) -> bool {
     match &event {
         Event::Init => objects.clear(),
@@ -96,11 +96,11 @@ fn entry(object: &DynamicObject) -> (String, Value) {
     (object.name_any(), json!(object))
 }
 
-/// Whether an object matches, or none does if none `is_wanted`. A failure shows the object that comes closest.
+/// Checks that some object matches or, if `is_wanted` is false, that none does. A failure shows the closest object.
 fn judge(expected: &Value, objects: &Objects, is_wanted: bool, redactor: &Redactor) -> Ending {
     let kind = expected["kind"].as_str().unwrap_or_default();
     let mut fields = expected.clone();
-    // The items of a list have neither.
+    // The items of a list response have neither `kind` nor `apiVersion`.
     fields.as_object_mut().into_iter().for_each(|keys| keys.retain(|key, _| key != "kind" && key != "apiVersion"));
     let compared = objects.iter().map(|(name, object)| (name, matching::differences(&fields, object)));
     match compared.min_by_key(|(_, differences)| differences.len()) {

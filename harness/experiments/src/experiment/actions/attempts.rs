@@ -15,7 +15,8 @@ pub(super) type Ending = Result<(), String>;
 
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// An attempt gets the whole `timeout`, so that the last one shows what is wrong and not only that time ran out.
+/// Runs the attempts. Each attempt gets the whole `timeout`, so that the last one shows what is wrong and not only that
+/// time ran out.
 pub(super) async fn repeat<'a>(
     patience: RetryLimits,
     attempt: impl Fn() -> BoxFuture<'a, Result<Ending, Error>>,

@@ -1,4 +1,4 @@
-//! `apply`, `patch`, `scale` and `delete`. Each notes how it is reverted.
+//! The `apply`, `patch`, `scale` and `delete` actions. Each records how to revert its change.
 
 use super::attempts::{Ending, compare};
 use super::objects::{Selection, description};
@@ -65,7 +65,7 @@ pub(super) async fn scale(experiment: &RunningExperiment<'_>, workload: &str, re
     change(experiment, &Action::Patch(settings.clone()), &settings).await
 }
 
-/// The selected objects. On a cluster that has other users, they must be the run's.
+/// The selected objects. On a cluster that has other users, the objects must belong to this run.
 async fn changeable(experiment: &RunningExperiment<'_>, selection: &Selection) -> Result<Vec<DynamicObject>, Error> {
     let ctx = experiment.ctx;
     let found = selection.list().await?;
@@ -129,7 +129,7 @@ async fn delete(
     Ok(None)
 }
 
-/// A replacement with the same name is another object.
+/// Waits until the deleted objects are gone. A replacement with the same name counts as a different object.
 async fn await_gone(
     experiment: &RunningExperiment<'_>,
     selection: &Selection,

@@ -1,4 +1,4 @@
-//! `exec` in a pod, and `run` on this machine.
+//! The `exec` action, which runs a command in a pod, and the `run` action, which runs one on this machine.
 
 use super::attempts::{Ending, compare, repeat};
 use super::objects::default_namespace;
@@ -33,7 +33,7 @@ use std::time::Duration;
 /// The file in the scenario's directory that has the whole output of all commands.
 const LOG: &str = "commands.log";
 
-/// How much of the end of an output is in the result.
+/// How many of the last lines of a command's output appear in the result.
 const SHOWN_LINES: usize = 20;
 const SHOWN_LETTERS: usize = 400;
 
@@ -69,11 +69,11 @@ fn why_none_runs(ctx: &ScenarioContext, target: &Target, last_seen: String) -> S
     format!("no pod of {} runs: {why}", target.name())
 }
 
-/// A pod that is named may be one that the test has created.
+/// The pods in which to run a command. A pod that is given by name may be one that the test itself has created.
 async fn pods(experiment: &RunningExperiment<'_>, target: &Target) -> Result<Vec<Victim>, String> {
     let ctx = experiment.ctx;
     let Target::Pod(name) = target else {
-        // `all` must not pass over a pod in which the command cannot run.
+        // With `all`, a pod in which the command cannot run must not be silently left out.
         let is_free = |victim: &Victim| victim.is_running() || matches!(target, Target::All(_));
         let seed = ctx.seed.derive(target.name());
         return Search { experiment, seed, earlier: vec![], is_free: &is_free }.find(target).await;
@@ -150,8 +150,8 @@ pub(super) async fn run(
     }
 }
 
-/// A script may create a Secret in any namespace, print it, and delete it before it ends. On a cluster that has other
-/// users, only the namespaces of the deployment are watched.
+/// Teaches the redactor each new Secret as it appears, because a script may create a Secret in any namespace, print it,
+/// and delete it before it ends. On a cluster that has other users, only the deployment's namespaces are watched.
 async fn learn_new_secrets(ctx: &ScenarioContext) -> Infallible {
     let client = || ctx.access().client.clone();
     let apis: Vec<Api<Secret>> = match ctx.access().is_shared {
@@ -205,7 +205,8 @@ fn tail(output: &Output) -> String {
     [("stdout", &output.stdout), ("stderr", &output.stderr)].into_iter().filter_map(section).collect()
 }
 
-/// The command may have created the Secret that it prints, so the redactor first learns those of this moment.
+/// Appends a command's output to the log. The command may have created the Secret that it prints, so the redactor first
+/// learns the current Secrets.
 async fn log(experiment: &RunningExperiment<'_>, command: &[String], output: &Output) -> Result<(), Error> {
     let ctx = experiment.ctx;
     if !output.stdout.is_empty() || !output.stderr.is_empty() {

@@ -37,10 +37,10 @@ findings! {
 /// The longest description of an action.
 const DESCRIBED_LETTERS: usize = 80;
 
-/// `steady` is the check of the steady state in this situation. Returns whether the action has passed.
+/// Performs one action, and returns whether it passed. `steady` is the steady-state check for this situation.
 ///
 /// # Errors
-/// It could not be tried, for example since the API does not answer.
+/// The action could not be attempted, for example because the API does not respond.
 pub(super) async fn take(
     experiment: &RunningExperiment<'_>,
     action: &Located<Action>,
@@ -82,7 +82,7 @@ pub(super) async fn take(
     Ok(ctx.check_step(&check, ending.map_err(failure)))
 }
 
-/// The results of a wait are about pods and clients, so a remark says which step has failed.
+/// Adds a remark that names the step if a wait has failed. The wait's own results name only pods and clients.
 pub(super) fn located(experiment: &RunningExperiment<'_>, action: &Located<Action>, has_passed: bool) -> bool {
     if !has_passed {
         experiment.ctx.remark(WaitFailed { file: experiment.file.clone(), line: action.line });
@@ -90,7 +90,7 @@ pub(super) fn located(experiment: &RunningExperiment<'_>, action: &Located<Actio
     has_passed
 }
 
-/// As in `assert Deployment web`.
+/// A short description of the action, such as `assert Deployment web`.
 fn description(action: &Action) -> String {
     let objects = || action.objects().iter().map(objects::description).collect::<Vec<_>>().join(", ");
     let whole = match action {
@@ -115,7 +115,7 @@ fn description(action: &Action) -> String {
     words.join(" ") + if letters > DESCRIBED_LETTERS { " …" } else { "" }
 }
 
-/// Says so unless all pods of the workload's current template are ready.
+/// Describes what is missing, or returns `None` if all pods of the workload's current template are ready.
 pub(super) fn lacking(workload: &WorkloadRef, snapshot: &Snapshot) -> Option<String> {
     let unknown = (usize::from(workload.kind == "Pod"), 1);
     let (current, all) = workload.counts(snapshot).map_or(unknown, |(ready, all)| (ready as usize, all as usize));

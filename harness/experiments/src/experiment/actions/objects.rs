@@ -10,15 +10,15 @@ use kube::api::{Api, DynamicObject, ListParams};
 use kube::discovery::{Discovery, Scope};
 use serde_json::{Value, json};
 
-/// A written object, completed with its `apiVersion` and its namespace.
+/// An object from the test file, completed with its `apiVersion` and its namespace.
 pub(super) struct Selection {
     pub object: Value,
     pub api: Api<DynamicObject>,
 }
 
 impl Selection {
-    /// Without a namespace, an object is in that of the deployed object of its kind and name, or else in the
-    /// [default](default_namespace) one.
+    /// Completes an object from the test file. If it has no namespace, it gets the namespace of the deployed object
+    /// with the same kind and name, or else the [default](default_namespace) namespace.
     ///
     /// # Errors
     /// The cluster has no such kind.
@@ -42,7 +42,7 @@ impl Selection {
         Ok(Self { api: api.ok_or_else(|| Error::harness(format!("{} is not served", object["kind"])))?, object })
     }
 
-    /// In a misspelt namespace no object would ever match.
+    /// Checks that the namespace exists. In a misspelt namespace, no object would ever match.
     ///
     /// # Errors
     /// Neither the manifests nor the cluster have the namespace.
@@ -69,7 +69,7 @@ impl Selection {
         self.object["metadata"]["name"].as_str()
     }
 
-    /// The selectors of its name, or else of its labels.
+    /// List parameters that select the object by name, or by labels if it has no name.
     pub fn parameters(&self) -> ListParams {
         match self.name() {
             Some(name) => ListParams::default().fields(&format!("metadata.name={name}")),
@@ -109,7 +109,7 @@ fn kind(kinds: &Discovery, name: &str, version: Option<&str>) -> Result<(String,
     })
 }
 
-/// As a selector. A label with an operator selects nothing here, and is matched later.
+/// The object's labels as a label selector. A label whose value is an operator is left out, and is matched later.
 fn labels(object: &Value) -> String {
     let labels = object["metadata"]["labels"].as_object().into_iter().flatten();
     let pair = |(key, value): (&String, &Value)| match value {
@@ -120,7 +120,7 @@ fn labels(object: &Value) -> String {
     labels.filter_map(pair).collect::<Vec<_>>().join(",")
 }
 
-/// As in `Deployment shop/web` or `Pod app=web`.
+/// A short description of the object, such as `Deployment shop/web` or `Pod app=web`.
 pub(super) fn description(object: &Value) -> String {
     if object["metadata"]["name"].is_string() {
         return apply::name_of(object);

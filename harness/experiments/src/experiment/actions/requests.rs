@@ -1,4 +1,4 @@
-//! `http`. The request leaves from the pod of Gauntlet's clients, so it takes the way through the Service.
+//! The `http` action. The request is sent from the pod of Gauntlet's clients, so it goes through the Service.
 
 use super::attempts::{Ending, compare, repeat};
 use super::objects::default_namespace;
@@ -34,7 +34,7 @@ pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: RetryLimi
         request.headers.insert("authorization".to_owned(), authorization(ctx, token).await?);
     }
     let line = json!(request).to_string();
-    // In a test without clients, nothing else has let their pod through the NetworkPolicies.
+    // In a test without clients, the client pod has not yet been admitted through the NetworkPolicies.
     admission::admit(ctx, &[], ctx.endpoints.to_vec()).await?;
     let attempt = async || {
         let pod = ToolPod::find_or_start(ctx, &Client::Services).await?;
@@ -54,7 +54,8 @@ async fn authorization(ctx: &ScenarioContext, token: &HttpToken) -> Result<Strin
     signer.header_value(token.claims.clone().unwrap_or_default(), token.forged.unwrap_or_default())
 }
 
-/// The pod that sends it is in another namespace, so a short name gets that of its Service.
+/// Builds the request. The sending pod is in another namespace, so a short host name is qualified with its Service's
+/// namespace.
 fn request<'a>(http: &Http, namespace_of: impl Fn(&str) -> &'a str, within: Duration) -> Request {
     let written = http.headers.iter().flatten();
     let mut headers: BTreeMap<_, _> = written.map(|(name, value)| (name.to_lowercase(), value.clone())).collect();

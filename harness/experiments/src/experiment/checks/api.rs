@@ -19,7 +19,7 @@ findings! {
 /// The share of jobs that may be late or fail: the deleted pod may have been working on some.
 const INTERRUPTED_JOBS_PERCENT: u64 = 5;
 
-/// Each pipeline keeps accepting jobs.
+/// The limits that require each pipeline to keep accepting jobs.
 pub fn limits(ctx: &ScenarioContext) -> Vec<StatedLimits> {
     let limit = |pipeline: &Pipeline| {
         let promise = pipeline.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
@@ -36,7 +36,8 @@ pub async fn jobs_done(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop
     Ok(())
 }
 
-/// The check of the steady state shows that controllers have caught up, provided that a pod was missing.
+/// Adds a remark for each workload whose killed pod was replaced before the outage. The steady-state check shows that
+/// controllers catch up only if a pod was still missing.
 pub async fn controllers_catch_up(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let workloads = turn.workloads()?;
     moments.injected().await?;

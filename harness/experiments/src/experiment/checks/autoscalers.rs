@@ -9,7 +9,8 @@ use futures::future::{join_all, select_all, try_join_all};
 pub async fn scales_out(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = turn.experiment.ctx;
     let targets = autoscaler::measured(ctx, &turn.workloads()?).await?;
-    // Histories begin before the load, since an autoscaler has added pods by the time that the load is proven.
+    // Start the histories before the load, since an autoscaler has already added pods by the time that the load is
+    // proven.
     let watched: Vec<_> = targets.iter().map(|target| (target, ReplicaHistory::begin(target.workload()))).collect();
     let follow: Vec<_> = watched.iter().map(|(_, history)| Box::pin(history.follow(ctx.view()))).collect();
     let observe = async {

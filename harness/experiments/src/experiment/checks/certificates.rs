@@ -38,8 +38,8 @@ findings! {
     RenewalFailed { command: String, output: String } = "renewal-failed" => format!("`{command}` failed: {output}");
 }
 
-/// A kubelet may take a minute and a half to update a mounted Secret, and a program may look at its files
-/// only now and then.
+/// How long a server may take to present a renewed certificate. A kubelet may need 90 s to update a mounted Secret, and
+/// a program may check its files only occasionally.
 const SERVED_WITHIN: Duration = Duration::from_secs(120);
 
 /// The renewal of each Secret whose certificate a port presents.
@@ -52,7 +52,8 @@ pub(in crate::experiment) async fn renewals(ctx: &ScenarioContext) -> Result<Res
     })
 }
 
-/// Unless a documented procedure restarts it, a single pod has to keep serving too.
+/// The limits for clients during a renewal. Even a single pod must keep serving, unless a documented procedure restarts
+/// it.
 pub(super) fn limits(ctx: &ScenarioContext, promise: &str) -> Vec<StatedLimits> {
     let has_procedure = ctx.overlay_contract().entries::<Renewal>().next().is_some();
     let single = ctx.endpoints.iter().filter(|endpoint| endpoint.replicas == 1 && !has_procedure);
@@ -98,7 +99,7 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
     Ok(turn.experiment.fleet.await_services(SERVED).await?)
 }
 
-/// Returns whether all commands have succeeded.
+/// Runs the commands of a renewal procedure, and returns whether all of them succeeded.
 async fn follow(ctx: &ScenarioContext, procedure: &Renewal, check: &Check) -> Result<bool, Error> {
     let kubectl =
         Kubectl { access: ctx.access(), run: &ctx.run, namespaces: ownership::namespaces(ctx.deployed_objects()) };

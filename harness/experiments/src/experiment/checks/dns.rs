@@ -50,7 +50,7 @@ pub async fn stores_have_one_primary(turn: &Turn<'_>, moments: Moments<'_>) -> R
     let ctx = turn.experiment.ctx;
     moments.healed().await?;
     let healed = Instant::now();
-    // A store that has not recovered has had its time already.
+    // If the recovery has failed, the time that it took counts against the wait for a primary.
     let spent = if moments.recovered().await? { Duration::ZERO } else { healed.elapsed() };
     for store in replicated::stores(ctx.overlay_contract(), |election| election != Election::ByMembers) {
         let question = Question::new(Members::new(ctx, store)?);

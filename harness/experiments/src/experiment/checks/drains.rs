@@ -25,7 +25,8 @@ pub(super) async fn quorum_kept(experiment: &RunningExperiment<'_>, moments: Mom
     Ok(())
 }
 
-/// The other limits of the objective are among the settings of each drain.
+/// Checks that drains do not interrupt requests. The objective's other limits are applied through each drain's step
+/// settings.
 pub(super) async fn requests_not_interrupted(
     experiment: &RunningExperiment<'_>,
     moments: Moments<'_>,

@@ -13,7 +13,7 @@ findings! {
         => format!("the chart's tests need the real programs, and a stub runs for {image}");
 }
 
-/// Returns `false` if Helm has installed nothing.
+/// Runs `helm test` for the installed charts. Returns `false` if Helm has installed nothing.
 pub(super) async fn tests_pass(ctx: &ScenarioContext) -> Result<bool, Error> {
     let charts = ctx.deployed_release().charts();
     if charts.is_empty() {
@@ -25,7 +25,8 @@ pub(super) async fn tests_pass(ctx: &ScenarioContext) -> Result<bool, Error> {
     Ok(!charts.is_empty())
 }
 
-/// Uninstalls the charts, in the reverse order of their installation. After a failure they stay for its diagnosis.
+/// Uninstalls the charts, in the reverse order of their installation. After a failure they stay installed, so that the
+/// failure can be diagnosed.
 pub(super) async fn uninstalls(ctx: &ScenarioContext) -> Result<(), Error> {
     if ctx.results().iter().any(CheckResult::is_failed) {
         return Ok(());

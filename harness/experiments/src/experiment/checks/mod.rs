@@ -1,6 +1,6 @@
-//! The checks that a file can name, by what their faults are about. Each is one function that follows the
-//! [moments](super::moments) of its step or of its experiment. Those of stores and of lost nodes are beside this
-//! module.
+//! The checks that an experiment file can name, grouped by the kind of fault. Each check is one function that follows
+//! the [moments](super::moments) of its step or experiment. The checks of stores and of lost nodes are in the sibling
+//! modules `store` and `nodes`.
 
 mod api;
 mod autoscalers;
@@ -45,12 +45,12 @@ pub(super) async fn before(ctx: &ScenarioContext, entry: &Schedule) -> Result<bo
     Ok(true)
 }
 
-/// Runs the check that follows the end of the clients.
+/// Runs the check that must wait until the clients have stopped.
 pub(super) async fn after(ctx: &ScenarioContext, entry: &Schedule) -> Result<(), Error> {
     if entry.has(ExperimentCheck::HelmUninstalls) { helm::uninstalls(ctx).await } else { Ok(()) }
 }
 
-/// `hit` has the names of the workloads that the steps name.
+/// Starts a check that lasts for the whole experiment. `hit` has the names of the workloads that the steps target.
 pub(super) fn of_experiment<'a>(
     check: ExperimentCheck,
     experiment: &'a RunningExperiment<'_>,
@@ -66,7 +66,7 @@ pub(super) fn of_experiment<'a>(
         ExperimentCheck::GracefulShutdown => termination::graceful_shutdown(ctx, moments).boxed(),
         ExperimentCheck::PvcUsed => pvcs::pvc_used(ctx, moments).boxed(),
         ExperimentCheck::DataKept => reapply::data_kept(ctx, moments).boxed(),
-        // See `after`.
+        // This check runs in `after`.
         ExperimentCheck::HelmUninstalls => async { Ok(()) }.boxed(),
     }
 }

@@ -44,7 +44,7 @@ findings! {
 /// The margin by which lost unsynced data must exceed a store's allowance for a power loss to be conclusive.
 const MARGIN: Duration = Duration::from_secs(2);
 
-/// Operations of every client before a power loss.
+/// How many operations every client completes before a power loss.
 const WRITTEN: u64 = 200;
 const WRITTEN_WITHIN: Duration = Duration::from_secs(60);
 
@@ -58,7 +58,7 @@ const LOST: &str = "lost";
 /// Time for the measuring pod's node to restart.
 const REPORTED_WITHIN: Duration = Duration::from_secs(90);
 
-/// The workloads of the stores that have to write to disk, and have one.
+/// The workloads of the stores that must persist their writes and have persistent volumes.
 pub(in crate::experiment) fn workloads(ctx: &ScenarioContext) -> Result<Result<Vec<String>, Finding>, Error> {
     let stores = on_disks(ctx.overlay_contract(), &ctx.view().snapshot());
     record_absent_volumes(ctx);
@@ -119,7 +119,7 @@ async fn follow(
     Ok(())
 }
 
-/// A store that has to write to disk, and has one.
+/// A store that must persist its writes and has persistent volumes.
 struct StoreOnDisk<'a> {
     store: &'a Store,
     client: Client<'a>,
@@ -157,7 +157,8 @@ fn on_disks<'a>(deployment: OverlayContract<'a>, snapshot: &Snapshot) -> Vec<Sto
     deployment.stores().filter_map(on_disk).collect()
 }
 
-/// Breaks the promises that a store keeps its data on disk, where its pods have no volume that outlasts them.
+/// Records a failed check for each store that promises to keep its data on disk, but whose pods have no persistent
+/// volume.
 fn record_absent_volumes(ctx: &ScenarioContext) {
     let deployment = ctx.overlay_contract();
     let snapshot = ctx.view().snapshot();
@@ -216,12 +217,13 @@ impl PowerLoss {
         Some(Self { at_us, lost_us: at_us.saturating_sub(kept_us) })
     }
 
-    /// Only the loss of writes before the injection, from which the judge counts what a store may lose.
+    /// Counts only the writes that were lost before `injected_us`, because the judge measures a store's allowed loss
+    /// from that time.
     fn before(self, injected_us: u64) -> Self {
         Self { lost_us: self.lost_us.saturating_sub(self.at_us.saturating_sub(injected_us)), ..self }
     }
 
-    /// Whether a store that never syncs would have lost more than one that `may_lose` so much.
+    /// Whether the power loss was large enough to tell a store that never syncs from one that loses at most `may_lose`.
     fn is_conclusive(self, may_lose: Duration) -> bool {
         may_lose >= WRITTEN_BACK || self.lost_us >= micros(may_lose + MARGIN)
     }

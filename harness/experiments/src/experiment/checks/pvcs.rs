@@ -1,4 +1,5 @@
-//! Whether a program to which no client writes keeps its files on its PVC, by what its node sees.
+//! Checks whether a program to which no client writes keeps its files on its PVC, by inspecting the files from the
+//! node.
 
 use crate::experiment::moments::{Moments, Stop};
 use gauntlet_cluster::{images, ready};
@@ -87,7 +88,8 @@ fn check(ctx: &ScenarioContext, workload: &str) -> Check {
     ctx.check(PVC_USED, USES_PVCS.id).about(Subject::workload(workload))
 }
 
-/// A store whose gap is accepted counts as a program without a driver.
+/// Whether the workload belongs to a store that has a driver. An untestable store whose gap is listed as expected
+/// counts as having no driver.
 fn has_driver(ctx: &ScenarioContext, workload: &str) -> bool {
     let open = ctx.unusable_stores().iter().filter(|(store, why)| {
         matches!(why, Unusable::Untestable(_)) && !ctx.is_expected_untested(Subject::store(&store.name.value))
@@ -127,7 +129,8 @@ impl Usage {
         }
     }
 
-    /// `None` if the program has written nothing, so that it is not known where it would.
+    /// The result for the workload. `None` if the program has written nothing, so that it is unknown where it keeps its
+    /// files.
     fn judge(&self, check: &Check) -> Option<CheckResult> {
         let pvc = |has_files: bool| {
             self.pvcs.iter().find(|(_, is_used)| **is_used == has_files).map(|(path, _)| path.clone())
@@ -142,7 +145,8 @@ impl Usage {
     }
 }
 
-/// Directories below `/tmp` may have data: Kafka and ZooKeeper keep theirs there by default.
+/// Whether the path is a temporary file. Directories below `/tmp` may hold real data: Kafka and ZooKeeper keep theirs
+/// there by default.
 fn is_scratch(path: &str) -> bool {
     let (directory, name) = path.rsplit_once('/').unwrap_or(("", path));
     directory.ends_with("/tmp")

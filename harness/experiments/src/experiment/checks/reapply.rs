@@ -52,7 +52,7 @@ pub async fn nothing_changes(turn: &Turn<'_>, moments: Moments<'_>) -> Result<()
     Ok(())
 }
 
-/// What the same release has changed.
+/// What has changed when the same release was applied again.
 #[derive(Serialize, Deserialize)]
 pub struct Changes {
     check: Check,
@@ -80,7 +80,7 @@ impl Changes {
     }
 }
 
-/// Unlike the check of the steady state, this one says why a workload does not start.
+/// Checks that the release comes up. Unlike the steady-state check, this check says why a workload does not start.
 pub async fn release_starts(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = turn.experiment.ctx;
     moments.injected().await?;
@@ -88,7 +88,8 @@ pub async fn release_starts(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(),
     Ok(())
 }
 
-/// It is judged also if the system has not recovered: a changed password may be why pods do not come up.
+/// Checks that the stores keep their data. This runs even if the system has not recovered, since a changed password may
+/// be the reason why pods do not start.
 pub async fn data_kept(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
     let access = ctx.check(ACCESS_KEPT, REAPPLIES.id).when(REAPPLIED);
     let stores = fill(ctx, &access).await?;
@@ -124,7 +125,8 @@ async fn check_dataset(
     ctx.check_input(Dataset { check, read });
 }
 
-/// The stores that serve a client, each with the data that was written to it. A cache gets none.
+/// Writes test data to each store that serves a client, and returns the stores with that data. Nothing is written to a
+/// cache.
 async fn fill<'a>(ctx: &'a ScenarioContext, access: &Check) -> Result<Vec<(&'a Store, Option<Snapshot>)>, Error> {
     let all: Vec<&Store> = ctx.overlay_contract().stores().collect();
     let mut stores = Vec::new();

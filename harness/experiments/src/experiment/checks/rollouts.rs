@@ -51,7 +51,8 @@ pub async fn rollback_possible(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
         }
     };
     moments.injected().await?;
-    // The release fails at once: with fewer answers, one failed request would be more than a percent.
+    // Collect enough responses first. The release fails at once, and in a smaller sample one failed request would
+    // exceed 1 %.
     turn.experiment.fleet.await_services(2 * SERVED).await?;
     for (namespace, name) in &changed {
         let check = ctx.check(ROLLBACK_POSSIBLE, &turn.settings.promise).about(Subject::workload(name));

@@ -67,8 +67,8 @@ pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
     Ok(())
 }
 
-/// Running clients keep their credentials, so new clients try the Secrets that have `changed`. The data of a store that
-/// refuses its running client is not tested.
+/// Checks the stores after an upgrade. Running clients keep their old credentials, so new clients try the Secrets that
+/// have `changed`. If a store refuses its running client, its data is not tested.
 async fn check_stores(turn: &Turn<'_>, changed: &[String]) -> Result<(), Error> {
     let ctx = turn.experiment.ctx;
     let stores: Vec<_> = ctx.overlay_contract().stores().filter(|_| !changed.is_empty()).collect();

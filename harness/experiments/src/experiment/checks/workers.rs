@@ -22,13 +22,13 @@ findings! {
         => "the status of jobs has no `runs`, which would show that a kill interrupted one";
 }
 
-/// Jobs are short, so that a single kill meets few of them.
+/// The minimum number of kills. Jobs are short, so a single kill interrupts few of them.
 const FEWEST_KILLS: u8 = 3;
 
 /// Successful operations of the client after a kill, so that the workers have jobs again.
 const MIN_SUCCESSES: u64 = 50;
 
-/// Asks for further kills until one has interrupted a run, which was then repeated.
+/// Checks that an interrupted job is run again. The step is repeated until a kill has interrupted a job.
 pub async fn interrupted_runs_repeated(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = turn.experiment.ctx;
     let workloads = turn.workloads()?;
@@ -69,7 +69,7 @@ pub struct InterruptedRuns {
 }
 
 impl InterruptedRuns {
-    /// With all kills so far.
+    /// Collects all kills of the pipeline's workers so far.
     fn new(turn: &Turn<'_>, pipeline: &Pipeline) -> Self {
         let ctx = turn.experiment.ctx;
         let of_objective = ctx.overlay_contract().contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);

@@ -64,11 +64,11 @@ pub(super) async fn spread_over_zones(ctx: &ScenarioContext) -> Result<bool, Err
     Ok(true)
 }
 
-/// Where the pods of a workload are that asks to be spread over zones.
+/// The placement of a workload that asks to be spread over zones.
 #[derive(Serialize, Deserialize)]
 pub struct ZoneSpread {
     check: Check,
-    /// The zone that has all of them, if one does.
+    /// The zone that has all of the workload's pods, if there is one.
     only_zone: Option<String>,
 }
 

@@ -31,10 +31,12 @@ const LEARNT_AFTER_US: u64 = 5_000_000;
 /// Responses to await from each Service after detection: 15 s worth.
 const ANSWERS: u64 = 300;
 
-/// Services with all of their pods on the node do not answer before it is back.
+/// The timeout for those responses. A Service with all of its pods on the lost node does not respond until the node is
+/// back.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
-/// One lost pod of six that still receives requests exceeds this. Less may be noise.
+/// The share of requests that may fail as noise. If one lost pod in six still receives requests, this limit is
+/// exceeded.
 const FAILED_PERCENT: u64 = 15;
 
 /// The fewest requests of one worker that give a meaningful percentage.

@@ -1,4 +1,4 @@
-//! The checks that a step names for the loss of nodes. The nodes stay out until the cluster has detected that.
+//! The checks that a step names for the loss of nodes. The nodes stay down until the cluster has detected their loss.
 //!
 //! - `lost_pod_routing`: whether clients are still routed to lost pods after the cluster has detected the loss
 //! - `pdbs`: whether PDBs protect the pods that are left
@@ -81,7 +81,7 @@ impl<'a> NodeChecks<'a> {
         self.ctx.overlay_contract().contract.steady_state.within.0
     }
 
-    /// Keeps the nodes out until the checks are decided. Those that delete pods come last.
+    /// Keeps the nodes down until the checks are decided. The checks that delete pods run last.
     pub async fn follow(self, experiment: &RunningExperiment<'_>, moments: Moments<'_>) -> Result<(), Stop> {
         let Self { ctx, nodes, situation, checks, .. } = &self;
         moments.injected().await?;
@@ -112,7 +112,7 @@ impl<'a> NodeChecks<'a> {
     }
 }
 
-/// Whether these are several nodes, and all workers of one zone.
+/// Whether `nodes` has several nodes, and is exactly the worker nodes of one zone.
 fn is_zone(ctx: &ScenarioContext, nodes: &[String]) -> bool {
     let zones = node_loss::zones(&ctx.view().snapshot(), ctx.cluster().workers());
     let zone = nodes.first().and_then(|node| zones.get(node));

@@ -74,7 +74,7 @@ pub struct FurtherEviction {
 enum Answer {
     Refused,
     Granted(Finding),
-    /// The API was too busy, which says nothing about the PDB.
+    /// The API server was too busy to decide, which says nothing about the PDB.
     None(Finding),
 }
 

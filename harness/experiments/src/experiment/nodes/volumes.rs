@@ -1,5 +1,5 @@
-//! What the loss of a node means for volumes that are promised to be bound to it: their pods run nowhere else, even
-//! after an operator has force-deleted them.
+//! Checks volumes that the contract says are bound to their node. When the node is lost, their pods must not run
+//! anywhere else, even after an administrator has force-deleted them.
 
 use crate::placement::pods::{bound_pods, node_of};
 use futures::future::try_join_all;
@@ -53,7 +53,7 @@ pub async fn check_bound(ctx: &ScenarioContext, lost: &[String], situation: &Sit
 #[derive(Serialize, Deserialize)]
 pub struct Scheduled {
     check: Check,
-    /// The error is the end of the wait for it.
+    /// The scheduler's decision, or the finding with which the wait for it timed out.
     decision: Result<Replacement, Finding>,
 }
 
@@ -68,17 +68,18 @@ impl Scheduled {
     }
 }
 
-/// The scheduler's decision on the pod that has a PVC in place of a deleted one.
+/// The scheduler's decision on the pod that replaces a deleted pod and uses its PVC.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Replacement {
     KeptByVolume,
-    /// To this node.
+    /// The pod was scheduled to this node.
     Moved(String),
-    /// It is on no other node for this reason, which says nothing about the volume.
+    /// The pod stays off other nodes for this reason, which says nothing about the volume.
     KeptOtherwise(String),
 }
 
-/// Pods of `before` are other replicas, and no replacement. The error is the state before a decision.
+/// Finds the scheduler's decision on the replacement pod. Pods that are already in `before` are other replicas, and are
+/// ignored. The error describes the state while there is no decision yet.
 fn replacement(
     before: &Snapshot,
     snapshot: &Snapshot,

@@ -15,7 +15,7 @@ findings! {
 
 const STARTS_PER_CPU: usize = 5;
 
-/// The requests to more endpoints than this take CPU time that starts would need.
+/// Above this number of endpoints per CPU, the clients' requests use CPU time that starting pods need.
 const ENDPOINTS_PER_CPU: usize = 5;
 
 /// Splits workloads into batches, given the number of pods that each starts at once.

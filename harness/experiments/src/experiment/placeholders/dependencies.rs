@@ -8,16 +8,17 @@ use crate::schedule::{Calls, CallsAre, Fault, Step};
 use gauntlet_core::{Error, Finding};
 use gauntlet_engine::ScenarioContext;
 
-/// Requests may lead to calls that nothing has shown so far. A default run starts clients to find those only if the
-/// user has chosen the requests, and delays are no part of it.
+/// Whether there may be dependencies to test. Client requests can reveal calls that have not been seen so far. Starting
+/// clients just to find those is worthwhile only if the user has chosen the requests, or for a delay, which is not part
+/// of a default run.
 pub async fn may_have_any(ctx: &ScenarioContext, step: &Step) -> Result<Result<(), Finding>, Error> {
     let is_delay = step.calls().any(|calls| matches!(calls.are, CallsAre::Delayed(_)));
     let has_any = is_delay || calls::has_real_requests(ctx) || !calls::find(ctx).await?.is_empty();
     Ok(if has_any { Ok(()) } else { Err(NoDependencies.into()) })
 }
 
-/// A turn for each group of dependencies that can fail together. A further fault on a call whose caller was restarted
-/// would show nothing new.
+/// One turn for each group of dependencies that can fail together. A dependency whose caller was already restarted is
+/// left out, since another fault would show nothing new.
 pub async fn groups(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
     let Some(written) = step.calls().find(|calls| calls.to.contains('$')) else { return Ok(vec![]) };
     let fault = |dependency: &Dependency| {

@@ -1,5 +1,6 @@
-//! Turns a written step into the steps that are taken. Workloads and Secrets are found before the clients start. Pods,
-//! nodes and calls are found when their step is due, since earlier steps and the clients change them.
+//! Expands a step with a placeholder into turns: copies of the step with real names. Workloads and Secrets are resolved
+//! before the clients start. Pods, nodes and calls are resolved when their step is due, since earlier steps and the
+//! clients change them.
 //!
 //! - `workloads`: the placeholders that stand for workloads; `batches`: how many of those lose pods at once
 //! - `pods`, `nodes`, `dependencies`: the others
@@ -23,8 +24,8 @@ findings! {
     NoMigration = "no-migration" => "no Job or init container migrates a database";
 }
 
-/// The steps that a written one stands for, or why the deployment has nothing for it.
-/// There may be none without a reason, if results or remarks say why.
+/// The steps that a written step expands to, or why the deployment has nothing for it. The list may be empty if results
+/// or remarks already give the reason.
 type Turns = Result<Vec<Step>, Finding>;
 
 /// A step that is still to be taken.
@@ -35,11 +36,11 @@ pub(super) struct Pending {
     /// The placeholder of the written step.
     pub placeholder: Option<Placeholder>,
     pub step: Step,
-    /// Counted from 1.
+    /// The attempt of the step, counted from 1.
     pub attempt: u8,
 }
 
-/// The steps with the placeholders replaced that need no clients. Without any, the scenario is skipped.
+/// Expands the placeholders that can be resolved before the clients start. If no step remains, the scenario is skipped.
 ///
 /// # Errors
 /// The cluster does not answer.
@@ -93,10 +94,10 @@ async fn turns_at_start(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> 
     })
 }
 
-/// The turns of a step that is due, and whose placeholder [`at_start`] has left.
+/// Expands a placeholder that [`at_start`] has left, now that its step is due.
 ///
 /// # Errors
-/// The placeholder stands for nothing, although the deployment has what it is about.
+/// The placeholder resolves to nothing, although the deployment has objects of that kind.
 pub(super) async fn when_due(experiment: &RunningExperiment<'_>, pending: Pending) -> Result<Vec<Pending>, Error> {
     let step = &pending.step;
     let turns = match step.placeholder() {

@@ -35,8 +35,8 @@ pub fn busiest_zone(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Err
     Ok(vec![on(step, nodes.ok_or_else(|| Error::harness("no zone with several nodes runs pods of the deployment"))?)])
 }
 
-/// All nodes if the contract has limits for drains. Otherwise those with a member of a quorum or with a pod that its
-/// PDB does not let go, or else the fullest one.
+/// The nodes to drain. If the contract has limits for drains, these are all nodes. Otherwise they are the nodes with a
+/// quorum member or with a pod that its PDB blocks, or else the fullest node.
 pub fn with_quorums(experiment: &RunningExperiment<'_>) -> Vec<String> {
     let ctx = experiment.ctx;
     let snapshot = ctx.view().snapshot();
@@ -52,7 +52,7 @@ pub fn with_quorums(experiment: &RunningExperiment<'_>) -> Vec<String> {
     if chosen.is_empty() { Vec::from_iter(fullest.cloned()) } else { chosen }
 }
 
-/// A member of a quorum, and the node of another one.
+/// The step with a quorum member to keep down, and the node of another member to drain.
 pub async fn beside_member(experiment: &RunningExperiment<'_>, step: &Step) -> Result<Vec<Step>, Error> {
     let member = MemberDown::choose(experiment.ctx, &experiment.quorums.floors).await?;
     let resolve = |member: &MemberDown, target: &Target| match target {

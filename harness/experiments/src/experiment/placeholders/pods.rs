@@ -16,8 +16,8 @@ findings! {
         => "not tested: pods that start while names do not resolve, since this cluster's DNS has other users";
 }
 
-/// A turn for each pod of a workload and of the other workloads of its store: the primaries first, and then as the seed
-/// chooses. A workload whose roles are not known has no primary.
+/// A turn for each pod of a workload and of the other workloads of its store: the primaries first, and then the rest in
+/// an order that the seed chooses. A workload whose roles are not known has no primary.
 pub async fn each(experiment: &RunningExperiment<'_>, step: &Step, name: &str) -> Result<Vec<Step>, Error> {
     let ctx = experiment.ctx;
     let workload = victims::workload(ctx, name)?;
@@ -33,8 +33,9 @@ pub async fn each(experiment: &RunningExperiment<'_>, step: &Step, name: &str) -
     Ok(pods.iter().map(|(_, victim)| step.with_targets(|_| vec![victim.target()])).collect())
 }
 
-/// One pod of each workload that has a controller. Of a store it is a replica, which may take itself for the first
-/// member. They are found before the step, since a store's members may not be reached under its other faults.
+/// Chooses one pod of each workload that has a controller. For a store this is a replica, which after a restart may
+/// wrongly act as the first member. The pods are chosen before the step, since its other faults may make a store's
+/// members unreachable.
 pub async fn replicas(ctx: &ScenarioContext, step: &Step) -> Result<Vec<Step>, Error> {
     let primaries = watch::primaries(ctx).await?;
     let mut targets: Vec<Target> = Vec::new();

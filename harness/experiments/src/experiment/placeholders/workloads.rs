@@ -40,8 +40,8 @@ fn turns(ctx: &ScenarioContext, step: &Step, groups: Vec<Vec<WorkloadRef>>, none
     if turns.is_empty() { Err(none.into()) } else { Ok(turns) }
 }
 
-/// The long-running workloads that have a ready pod. The loss of an only replica comes last, since it allows an outage
-/// of its callers.
+/// The long-running workloads that have a ready pod. Workloads with a single replica come last, since an outage of
+/// their callers is then tolerated.
 fn up(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
     let snapshot = ctx.view().snapshot();
     let is_up = |workload: &&WorkloadRef| workload.is_serving() && workload.pods(&snapshot).any(|pod| is_ready(pod));
@@ -50,7 +50,7 @@ fn up(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
     workloads
 }
 
-/// A store loses one member at a time, however many workloads it has.
+/// The turns for killing pods of all workloads. A store loses one member at a time, however many workloads it has.
 pub fn serving(ctx: &ScenarioContext, step: &Step) -> Turns {
     let mut rounds: BTreeMap<usize, Vec<WorkloadRef>> = BTreeMap::new();
     for workload in up(ctx) {
@@ -61,7 +61,8 @@ pub fn serving(ctx: &ScenarioContext, step: &Step) -> Turns {
     turns(ctx, step, groups.collect(), NoReadyWorkload)
 }
 
-/// Those whose real program may have records or jobs in flight. Stores have experiments of their own.
+/// The workloads whose real program may have records or jobs in flight. Stores are left out, since they have their own
+/// experiments.
 pub fn applications(ctx: &ScenarioContext, step: &Step) -> Turns {
     let deployment = ctx.overlay_contract();
     let snapshot = ctx.view().snapshot();
@@ -75,7 +76,8 @@ pub fn applications(ctx: &ScenarioContext, step: &Step) -> Turns {
     turns(ctx, step, up(ctx).into_iter().filter(does_work).map(|workload| vec![workload]).collect(), NoApplication)
 }
 
-/// If the experiment `reapplies` the release, all restart at once: a new password works only if both sides have it.
+/// The turns for rolling restarts. If the experiment `reapplies` the release, all workloads restart at once, since a
+/// new password works only if both client and server have it.
 pub fn rolling(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> Turns {
     let snapshot = ctx.view().snapshot();
     let serving = ctx.workloads.iter().filter(|workload| workload.is_serving()).cloned();
@@ -95,8 +97,8 @@ pub fn rolling(ctx: &ScenarioContext, step: &Step, reapplies: bool) -> Turns {
     turns(ctx, step, groups, NothingRolls)
 }
 
-/// Those that are restarted first, and those afterwards. The restart of a store allows an outage of the real requests
-/// of its callers, and would hide what their own rollout costs.
+/// Splits the workloads into those to restart first and those to restart afterwards. While a store restarts, an outage
+/// of its callers is tolerated, which would hide the errors that their own rollout causes.
 fn in_order(ctx: &ScenarioContext, workloads: Vec<WorkloadRef>, snapshot: &Snapshot) -> [Vec<WorkloadRef>; 2] {
     let deployment = ctx.overlay_contract();
     let has_real_requests = !Client::for_application(deployment).is_empty()
@@ -114,7 +116,8 @@ fn in_order(ctx: &ScenarioContext, workloads: Vec<WorkloadRef>, snapshot: &Snaps
     [first, later]
 }
 
-/// The Deployments that keep their old pods during a release. An operator would undo the release of its own.
+/// The Deployments that keep their old pods during a release. A Deployment that an operator owns is left out, since the
+/// operator would undo the release.
 pub async fn deployments(ctx: &ScenarioContext, step: &Step) -> Result<Turns, Error> {
     let mut released = Vec::new();
     for deployment in &ctx.view().snapshot().deployments {
@@ -139,8 +142,8 @@ pub async fn deployments(ctx: &ScenarioContext, step: &Step) -> Result<Turns, Er
     Ok(turns(ctx, step, vec![released], NoRollingDeployment))
 }
 
-/// One Deployment with several ready pods: stores may need all of theirs. An outage of the API is also tested
-/// without one.
+/// One Deployment with several ready pods. Stores are not chosen, since they may need all of their pods. An API outage
+/// is tested even if there is no such Deployment.
 pub fn replicated(ctx: &ScenarioContext, step: &Step) -> Turns {
     let snapshot = ctx.view().snapshot();
     let mut candidates = up(ctx);
@@ -167,7 +170,8 @@ pub fn workers(ctx: &ScenarioContext, step: &Step) -> Turns {
     if turns.is_empty() { Err(NoWorkersPromised.into()) } else { Ok(turns) }
 }
 
-/// The stores that have volumes. Records may be kept on the volume of any workload.
+/// The stores that have volumes. With records in the contract, any workload with a volume counts, since it may hold
+/// them.
 pub async fn with_volumes(ctx: &ScenarioContext, step: &Step) -> Result<Turns, Error> {
     let has_records = ctx.overlay_contract().records().next().is_some();
     let mut groups = Vec::new();

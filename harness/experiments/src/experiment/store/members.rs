@@ -49,8 +49,8 @@ impl StoreChecks<'_> {
         }
     }
 
-    /// The checks of the status once the fault is healed. Returns whether they were met. Without a new primary, the
-    /// old one has nothing to rejoin.
+    /// The checks of the status once the fault is healed. Returns whether they passed. Without a new primary, the old
+    /// one has nothing to rejoin.
     pub(super) async fn check_return(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) -> bool {
         let mut is_whole = true;
         for check in turn.checks.clone() {
@@ -68,7 +68,7 @@ impl StoreChecks<'_> {
         is_whole
     }
 
-    /// The checks of the status after the recovery. Returns whether they were met, and the store has recovered.
+    /// Checks the status after the recovery. Returns whether the checks passed and the store has recovered.
     pub(super) async fn check_end(
         &self,
         experiment: &RunningExperiment<'_>,
@@ -122,7 +122,7 @@ impl StoreChecks<'_> {
         sampled
     }
 
-    /// Waits beyond the budget, to tell a late takeover from none.
+    /// Checks that a replica takes over. The wait exceeds the time limit, to tell a late takeover from none at all.
     async fn check_takeover(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) {
         watch::record(self.ctx(), self.await_successor(experiment, turn, self.budget.resume * 2).await);
         if turn.targets.before.slots.is_some() {
@@ -132,8 +132,8 @@ impl StoreChecks<'_> {
         }
     }
 
-    /// Lets the fault last until the old primary has a successor, and its settings should have stopped it. Two
-    /// primaries are a warning if no setting does.
+    /// Keeps the fault in place until a new primary exists and the old primary's settings should have stopped it from
+    /// accepting writes. If no setting does that, two primaries are only a warning.
     async fn provoke_second_primary(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>, began: Instant) {
         let store = &self.members.store.name.value;
         if !turn.has(StepCheck::ReplicaTakeover) {
@@ -161,14 +161,16 @@ impl StoreChecks<'_> {
         watch::record(self.ctx(), sampled)
     }
 
-    /// A primary that was partitioned or frozen cannot know at once that it has a successor.
+    /// Checks that the store has one primary. A primary that was partitioned or frozen cannot know at once that it was
+    /// replaced.
     async fn check_one_primary(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
         let condition = Condition::OnePrimary { throughout: turn.targets.loss == Loss::Member };
         let expected = expect(self.check(ONE_PRIMARY, turn), condition, IN_SYNC_WITHIN);
         self.question(experiment).judge(StatusCheck { samples: turn.samples.clone(), ..expected }).await
     }
 
-    /// The replacement of the primary may have another name. Whether it has its data shows in the histories.
+    /// Waits until the store has a primary, which may be a pod with another name. The histories show whether it has
+    /// kept the data.
     async fn await_primary(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
         let ctx = self.ctx();
         ctx.remark(NoManager { store: self.members.store.name.value.clone() });

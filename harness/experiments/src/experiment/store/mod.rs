@@ -35,12 +35,12 @@ use targets::TargetMembers;
 pub(super) struct StoreChecks<'a> {
     members: Members<'a>,
     entry: &'a Schedule,
-    /// The id of the promise that they count for.
+    /// The id of the promise that the checks count for.
     promise: &'a str,
     budget: Budget,
     /// The replicas were shown to have the writes until this time, in microseconds since 1970.
     replicated_us: u64,
-    /// The step that is about to begin, and those whose faults are healed.
+    /// The step that is about to begin. The next field has the steps whose faults are healed.
     current: Option<Turn<'a>>,
     taken: Vec<Turn<'a>>,
 }
@@ -64,7 +64,7 @@ impl Turn<'_> {
         self.checks.contains(&check)
     }
 
-    /// Whether members that keep running have no quorum, so that their probes may fail.
+    /// Whether the surviving members have lost their quorum, so that their probes may fail.
     fn lacks_quorum(&self) -> bool {
         matches!(self.targets.loss, Loss::Quorum | Loss::FromPeers)
     }
@@ -127,7 +127,7 @@ impl<'a> StoreChecks<'a> {
         Ok(true)
     }
 
-    /// Runs the checks of the step whose targets it has resolved.
+    /// Runs the checks of the step whose targets [`Self::resolve_targets`] has chosen.
     pub async fn follow(&mut self, experiment: &RunningExperiment<'_>, moments: Moments<'_>) -> Result<(), Stop> {
         let Some(mut turn) = self.current.take() else { return Ok(()) };
         moments.injected().await?;
@@ -140,7 +140,7 @@ impl<'a> StoreChecks<'a> {
         if turn.targets.loss == Loss::Replacement {
             turn.served_us = now_us();
         }
-        // A probe may restart a member only after the fault.
+        // A probe may restart a member even after the fault has ended, so check the survivors now.
         if turn.lacks_quorum() && turn.has(StepCheck::SurvivorsKeepRunning) {
             turn.survivors.check(self.check(SURVIVORS_KEEP_RUNNING, &turn));
         }

@@ -22,8 +22,8 @@ findings! {
 }
 
 impl StoreChecks<'_> {
-    /// Returns `false` if a result says that the replicas do not follow their primary. Clients may make no progress
-    /// then, which would hide the cause.
+    /// Returns `false`, after recording a result, if the replicas do not follow their primary. Clients might then make
+    /// no progress, and that error would hide the cause.
     pub async fn can_start_clients(&self) -> bool {
         let is_asked = self.entry.before.iter().any(|check| check.value == Precondition::ReplicasInSync);
         !is_asked || Question::new(self.members).is_replicating(self.promise).await
@@ -41,7 +41,8 @@ impl StoreChecks<'_> {
         true
     }
 
-    /// A wrong setting does not keep the fault from being judged.
+    /// Checks one precondition, and returns whether the fault can follow. A wrong setting fails its check, but does not
+    /// prevent the fault.
     async fn is_met(
         &mut self,
         experiment: &RunningExperiment<'_>,

@@ -67,7 +67,8 @@ impl<'a> StoreChecks<'a> {
                 // The client that is pinned to the member waits long for each response.
                 tokio::join!(others, fleet.await_publishes(&pod, REFUSALS_NEEDED, patience)).0?;
             }
-            // Nothing shows when a leader has noticed that it is alone. The wait for the survivors is longer.
+            // Nothing signals that a leader has noticed the loss of its quorum, so wait for a fixed time. With
+            // `survivors-keep-running`, that check already waits longer.
             Loss::Quorum | Loss::FromPeers if is_judged && !turn.has(StepCheck::SurvivorsKeepRunning) => {
                 tokio::time::sleep(LOST_QUORUM.max(self.budget.resume) + MARGIN).await;
             }
@@ -117,7 +118,7 @@ impl<'a> StoreChecks<'a> {
         }
     }
 
-    /// Each pinned client is named after the pod of its server.
+    /// Checks that the majority side keeps serving. Each pinned client is named after the pod of its server.
     fn check_majority(&self, histories: &Histories, turn: &Turn<'_>) {
         let store = self.members.store;
         let pinned = store.endpoints.iter().map(|endpoint| Client::Pinned(store, endpoint).name());

@@ -1,4 +1,4 @@
-//! The stores for which an experiment runs, and what it becomes for one of them.
+//! Selects the stores for which an experiment runs, and specializes the experiment for one store.
 
 use crate::fault::victims::name_of_store;
 use crate::schedule::{Feature, Loss, STORE, Schedule, Step, StoreFilter};
@@ -50,7 +50,7 @@ fn is_about_members(entry: &Schedule) -> bool {
     entry.features().iter().any(|feature| feature.needs_members())
 }
 
-/// The id of the promise that its checks count for.
+/// The id of the promise that the experiment's checks count for.
 pub fn promise<'a>(deployment: OverlayContract<'a>, store: &'a Store, entry: &'a Schedule) -> &'a str {
     match entry.promise.is_written() {
         true => &entry.promise,
@@ -59,7 +59,7 @@ pub fn promise<'a>(deployment: OverlayContract<'a>, store: &'a Store, entry: &'a
     }
 }
 
-/// The ids of the promises that it judges.
+/// The ids of the promises that the experiment tests.
 pub fn promises<'a>(deployment: OverlayContract<'a>, store: &'a Store, entry: &'a Schedule) -> Vec<&'a str> {
     match entry.promise.is_written() {
         true => deployment.promises_with_id(&entry.promise),
@@ -76,8 +76,8 @@ pub fn pinned_to(store: Option<&Store>, entry: &Schedule) -> Schedule {
     pinned
 }
 
-/// The steps with the store's workload in place of `$store`. Unless a step says otherwise, the steady state gets the
-/// time in which the store's objective lets members return.
+/// The steps with the store's workload in place of `$store`. Unless a step says otherwise, the time limit for the
+/// steady state is the time that the store's objective allows members for their return.
 ///
 /// # Errors
 /// The steps cannot be read again, which is a bug.

@@ -54,7 +54,7 @@ impl<'a> Survivors<'a> {
         probes.map(time_to_fail).max().map_or(WITHOUT_PROBE, |longest| longest + LOST_QUORUM + ACTS_WITHIN)
     }
 
-    /// Waits until one is restarted, which is a failure, or until no probe could still restart one.
+    /// Waits until a survivor is restarted, which is a failure, or until no probe could still restart one.
     pub async fn await_restart(&self) {
         let ctx = self.members.ctx;
         let restarted = |snapshot: &Snapshot| {
@@ -68,7 +68,7 @@ impl<'a> Survivors<'a> {
         }
     }
 
-    /// Records whether they are still the same containers.
+    /// Records whether the survivors still run in the same containers.
     pub fn check(&self, check: Check) {
         let ctx = self.members.ctx;
         let after = self.running(&ctx.view().snapshot());

@@ -1,4 +1,5 @@
-//! Chooses the members that the fault of a step hits, before it begins: results are named after them.
+//! Chooses the members that the fault of a step hits. This happens before the fault begins, because results are named
+//! after those members.
 
 use crate::experiment::roles::Search;
 use crate::experiment::running::RunningExperiment;
@@ -34,7 +35,8 @@ pub struct TargetMembers {
 }
 
 impl TargetMembers {
-    /// `None` if the fault cannot be injected on this cluster. That skips the experiment if the step `is_first`.
+    /// Chooses the members. Returns `None` if the fault cannot be injected on this cluster; if the step `is_first`, the
+    /// experiment is then skipped.
     ///
     /// # Errors
     /// No pod has the role of the target.
@@ -93,8 +95,8 @@ impl TargetMembers {
     }
 }
 
-/// The primaries whose node the fault may take; `None` for another fault or target. Those without whose node the store
-/// can fail over come first: an earlier step may have put most primaries on one node.
+/// The primaries whose node the fault may take down; `None` for another kind of fault or target. Primaries come first
+/// if the store can fail over without their node, since an earlier step may have put most primaries on one node.
 ///
 /// # Errors
 /// Why the fault cannot be injected.

@@ -28,16 +28,16 @@ findings! {
         );
 }
 
-/// Stores write into room that they have reserved before they need more.
+/// How long to wait for writes to fail. A store first uses up the space that it has already reserved.
 const FAIL_WITHIN: Duration = Duration::from_secs(45);
 
-/// How many failures of a client show how its writes fail.
+/// How many failed writes of a client are enough to show how its writes fail.
 const ERRORS: usize = 10;
 
-/// So many writes of a client may time out for other reasons.
+/// How many writes of a client may time out for reasons other than the full volume.
 const STRAY_TIMEOUTS: usize = 2;
 
-/// A write to a store that fails later than this has met a timeout: those of the clients are longer.
+/// A write to a store that takes longer than this to fail counts as timed out. The clients' own timeouts are longer.
 const ERROR_WITHIN: Duration = Duration::from_millis(1400);
 
 pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
@@ -45,7 +45,7 @@ pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Re
     moments.injected().await?;
     let since_us = now_us();
     for workload in &turn.workloads()? {
-        // The clients of other stores say nothing of this one.
+        // Only the clients of the stores in this workload are relevant.
         let of_stores = ctx.overlay_contract().stores().filter(|store| store.runs_in(&workload.name));
         let of_stores = of_stores.map(|store| (store.name.as_str(), ERROR_WITHIN));
         let answered_within = turn.experiment.load.timeout.unwrap_or(RECORDS_WAIT).mul_f32(0.9);
@@ -62,7 +62,7 @@ pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Re
             Ok(all) if all.iter().any(|of| of.errors + of.timeouts < ERRORS) => Err("a client has few failures"),
             _ => Ok(()),
         };
-        // Whatever has failed by then is judged.
+        // A timeout is not an error: the check uses whatever writes have failed by then.
         let _ = ctx.poll_until("writes to fail", FAIL_WITHIN, look).await;
         ctx.check_input(FailedWrites {
             check: turn.check(WRITES_FAIL).about(Subject::workload(&workload.name)),
@@ -78,7 +78,7 @@ pub struct FailedWrites {
     check: Check,
     /// Each client is judged alone: the prompt errors of a store must not hide that the application hangs.
     clients: Vec<Failures>,
-    /// Records may be kept elsewhere than on the volume of another workload.
+    /// Whether the workload is a store. Any other workload may keep its records somewhere other than its volume.
     is_store: bool,
 }
 

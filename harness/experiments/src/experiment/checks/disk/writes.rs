@@ -7,12 +7,13 @@ use serde::{Deserialize, Serialize};
 pub struct Failures {
     pub errors: usize,
     pub timeouts: usize,
-    /// The first message of the more frequent kind.
+    /// The first message of the more frequent kind of failure.
     pub example: Option<String>,
 }
 
 impl Failures {
-    /// Those of the writes that began since this time. One that fails later than `error_within_us` has met a timeout.
+    /// Counts the failures among the writes that began at `since_us` or later. A write that takes longer than
+    /// `error_within_us` to fail counts as timed out.
     pub fn from_history(history: &History, since_us: u64, error_within_us: u64) -> Self {
         let attempts =
             history.attempts.iter().filter(|attempt| attempt.op.is_write() && attempt.invoked.wall_us >= since_us);

@@ -42,18 +42,19 @@ findings! {
         => format!("its probes tolerate {}, and the fault ended after {}", seconds(*tolerated_us), seconds(*us));
 }
 
-/// Bounds of the length of an outage. The shortest outlasts common timeouts and lets every pooled connection be used.
+/// The shortest and the longest outage. The shortest outlasts common timeouts, and is long enough for every pooled
+/// connection to be used.
 const SHORTEST: Duration = Duration::from_secs(10);
 const LONGEST: Duration = Duration::from_secs(300);
 
 /// The longest wait for the connections that a silent outage has stalled.
 const RESUME_WITHIN: Duration = Duration::from_secs(30);
 
-/// The workload that makes some calls, before their outage.
+/// The calling workload, as it was before the outage of its calls.
 struct Caller<'a> {
     calls: &'a Calls,
     workload: WorkloadRef,
-    /// How long its probes tolerate a failure.
+    /// How long the caller's probes tolerate a failure.
     tolerated: Duration,
     restarts: restarts::History,
 }
@@ -72,8 +73,9 @@ pub async fn caller_not_restarted(turn: &Turn<'_>, moments: Moments<'_>) -> Resu
     moments.injected().await?;
     tokio::time::sleep(length).await;
     moments.healed().await?;
-    // TCP doubles its pauses, so a stalled connection may resume as long after the outage as that has lasted.
-    // What the caller does with the late answers has to be seen, and nothing shows when the last of them has come.
+    // TCP doubles its retransmission interval, so a stalled connection may resume as long after the outage as the
+    // outage itself lasted. Wait that long to see how the caller handles late responses, since nothing signals that the
+    // last one has arrived.
     if turn.step.calls().any(|calls| matches!(calls.are, CallsAre::Unanswered)) {
         tokio::time::sleep(length.min(RESUME_WITHIN)).await;
     }
@@ -110,7 +112,7 @@ async fn judge(turn: &Turn<'_>, caller: &Caller<'_>, length: Duration) -> Result
     Ok(())
 }
 
-/// What has happened to the containers of a caller before an outage of this length, and after the recovery.
+/// The state of a caller's containers before an outage and after the recovery, and the length of the outage.
 #[derive(Serialize, Deserialize)]
 pub struct Restarts {
     check: Check,

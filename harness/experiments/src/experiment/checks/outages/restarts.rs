@@ -47,15 +47,17 @@ pub fn tolerance(pod: &Pod, now: Timestamp) -> Duration {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContainerExits {
     restarts: i32,
-    /// By its events, which also show a container that is still in its grace period.
+    /// How often the liveness probe has killed the container. This comes from events, which also cover a container that
+    /// is still in its grace period.
     kills: i32,
-    /// How often its liveness probe got an HTTP status that is an error.
+    /// How often the liveness probe got an HTTP error status.
     error_statuses: i32,
-    /// It has a liveness probe, and a signal has ended it last. Events may be dropped.
+    /// Whether the container has a liveness probe and was last ended by a signal. This is a fallback, since events may
+    /// be dropped.
     was_signalled: bool,
 }
 
-/// By `POD/CONTAINER`.
+/// The exits of each container, keyed by `POD/CONTAINER`.
 pub type History = BTreeMap<String, ContainerExits>;
 
 /// # Errors
@@ -87,8 +89,8 @@ fn pod_history(pod: &Pod, events: &[Event]) -> History {
     pod.spec.iter().flat_map(containers_and_sidecars).map(container_ends).collect()
 }
 
-/// The containers that their liveness probe has killed between the two histories,
-/// and those that have exited by themselves.
+/// Two lists: the containers that a liveness probe has killed between `before` and `now`, and the containers that have
+/// exited by themselves.
 pub fn ended(before: &History, now: &History) -> [Vec<String>; 2] {
     let mut killed = vec![];
     let mut exited = vec![];

@@ -52,7 +52,7 @@ async fn sampled(
     window: TimeWindow,
 ) -> Result<BTreeMap<OperationGroup, Sample>, Error> {
     let mut histories = experiment.fleet.peek().await?;
-    // The other clients wait for each response, and not for long.
+    // Ignore the other clients, which wait for each response and have short timeouts.
     histories.retain(|name, _| {
         *name == SERVICES || experiment.ctx.overlay_contract().records().any(|records| records.name.value == *name)
     });
@@ -65,7 +65,8 @@ fn sample_until(to_us: u64) -> TimeWindow {
 
 pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let RunningExperiment { ctx, .. } = turn.experiment;
-    // The sample of the control has the same clients at the same time as those after a fault.
+    // Before the first fault, let the clients run for one sample, so that the control has the same load as the later
+    // samples.
     if turn.number == 0 {
         tokio::time::sleep(SAMPLED).await;
     }
@@ -126,7 +127,8 @@ impl Speeds {
     }
 }
 
-/// The fault lasts until the clients would have given up on a request that began under it.
+/// Checks that every request ends. The fault lasts until the clients would have given up on a request that began during
+/// it.
 pub async fn requests_end(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let timeout = turn.experiment.load.timeout.unwrap_or_default();
     moments.injected().await?;
@@ -148,7 +150,8 @@ pub async fn requests_end(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), S
 pub struct DelayedRequests {
     check: Check,
     sample: Sample,
-    /// Reads follow writes, so there are none while all writes wait. Those from before the delay show nothing.
+    /// Whether any request ran into the delay. Reads follow writes, so there are no reads while all writes are waiting,
+    /// and reads from before the delay prove nothing.
     has_met_delay: bool,
     within_us: u64,
 }

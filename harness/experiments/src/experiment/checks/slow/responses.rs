@@ -1,5 +1,5 @@
-//! What a client's requests show of a slow dependency: those that never end, and latency and errors beside
-//! the control's. Pure.
+//! Analyses a client's requests under a slow dependency: which never end, and how latency and errors compare with the
+//! control. Pure.
 
 use gauntlet_core::quantile::quantile;
 use gauntlet_core::words::milliseconds;
@@ -14,7 +14,7 @@ use std::fmt;
 const SLOWER_AT_MOST: u64 = 3;
 const NOISE_US: u64 = 100_000;
 
-/// How many more of a hundred requests may fail than in the control.
+/// By how many percentage points the failure rate may exceed that of the control.
 const MORE_FAILURES: usize = 5;
 
 /// The share of the control's requests that a client must still send.
@@ -24,7 +24,7 @@ const RATE_PERCENT: usize = 70;
 /// The requests of one group that began in a window.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sample {
-    /// How long each took, in microseconds and ascending. Those that have not ended count until `now_us`.
+    /// How long each request took, in microseconds and in ascending order. Unfinished requests count until `now_us`.
     pub times: Vec<u64>,
     pub failed: usize,
 }
@@ -53,7 +53,7 @@ impl Sample {
         quantile(&self.times, 50).unwrap_or_default()
     }
 
-    /// Whether it is as good as a sample of the control, whose window was as long.
+    /// Whether this sample is as good as the `control` sample, which covers a window of the same length.
     pub fn is_like(&self, control: &Self) -> bool {
         let percent = |sample: &Self| sample.failed * 100 / sample.times.len().max(1);
         self.times.len() * 100 >= control.times.len() * RATE_PERCENT

@@ -1,5 +1,5 @@
-//! Observes how pods terminate during a rollout. Requests through a Service meet a pod that has left too early only by
-//! luck, so a second client sends its requests to one pod directly.
+//! Observes how pods terminate during a rollout. Requests through a Service only rarely reach a pod that stops serving
+//! too early, so a second client sends its requests directly to one pod.
 //!
 //! - [`requests`]: whether that pod serves for as long as Services may send it requests
 //! - [`pods`]: when pods began to terminate, and whether they had to be killed
@@ -35,7 +35,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use tokio::sync::watch;
 
-/// Checks how the pods terminate that the restarts of the experiment replace.
+/// Checks that the pods which the experiment's restarts replace shut down gracefully.
 pub(super) async fn graceful_shutdown(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
     let (sender, terminations) = watch::channel(Terminations::default());
     let mut changes = pod_changes(ctx.access());
@@ -135,7 +135,7 @@ async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: 
             .map(|workload| workload_ends(workload, seen))
             .all(|pods| pods.is_empty() || pods.iter().any(Termination::has_ended))
     };
-    // Pods that still run afterwards are reported as not judged.
+    // Pods that still run after the timeout are reported without a pass or a failure.
     drop(tokio::time::timeout(GONE_WITHIN, terminations.wait_for(are_decided)).await);
     for workload in &workloads {
         let check = ctx.check(STOPS_IN_TIME, built_in_check::STOPS.id).about(Subject::workload(&workload.name));

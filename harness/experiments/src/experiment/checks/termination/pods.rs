@@ -39,12 +39,12 @@ pub struct Terminations(BTreeMap<String, Termination>);
 
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Termination {
-    /// In microseconds since 1970; less than a second late.
+    /// When the termination began, in microseconds since 1970. The value is less than a second late.
     pub begun_us: u64,
     grace_seconds: i64,
     /// The end of the grace period, in seconds since 1970.
     deadline: i64,
-    /// As it was last seen.
+    /// The pod as it was last seen.
     pod: Pod,
 }
 
@@ -54,7 +54,7 @@ impl Terminations {
         let Some(deadline) = &pod.metadata.deletion_timestamp else { return };
         let deadline = deadline.0.as_second();
         let grace_seconds = pod.metadata.deletion_grace_period_seconds.unwrap_or(0);
-        // The node's final deletion changes both.
+        // Keep the first deadline and grace period, since the kubelet's final deletion changes both.
         if let Some(known) = self.0.get_mut(&uid) {
             known.pod = pod;
             return;
@@ -70,7 +70,8 @@ impl Terminations {
 }
 
 impl Termination {
-    /// Without a grace period a pod is removed before its node reports anything.
+    /// Whether the pod's containers have ended. A pod without a grace period is removed before its node reports
+    /// anything.
     pub fn has_ended(&self) -> bool {
         self.grace_seconds == 0 || running::statuses(&self.pod).iter().all(|status| end(status).is_some())
     }
@@ -95,7 +96,8 @@ pub struct Shutdowns {
 }
 
 impl Shutdowns {
-    /// Of each pod it keeps the status, and the names of the containers that `count`: a pod may have secrets.
+    /// Keeps only each pod's status and the names of the containers for which `counts` is true, because a pod's spec
+    /// may contain secrets.
     pub fn new(check: Check, mut pods: Vec<Termination>, counts: impl Fn(&Container) -> bool) -> Self {
         for Termination { pod, .. } in &mut pods {
             let counted = pod.spec.iter().flat_map(|spec| &spec.containers).filter(|container| counts(container));

@@ -35,7 +35,7 @@ fn failure(was_refused: bool) -> &'static str {
     }
 }
 
-/// What one of two replicas gets through its Service.
+/// The rate of direct requests: what one of two replicas would get through its Service.
 pub const REQUESTS_PER_SECOND: u32 = 10;
 
 /// The requests to the `endpoint` of a pod that began to terminate at this time.
@@ -61,7 +61,8 @@ impl DirectRequests {
     }
 }
 
-/// The last request that ended well before `begun_us` is the control.
+/// Checks that the pod kept serving after its termination began. The control is the last request that ended well before
+/// `begun_us`.
 fn judge(check: &Check, pod: &str, attempts: &[&Attempt], begun_us: u64) -> CheckResult {
     let ended_before = |attempt: &Attempt, us: u64| attempt.completed.is_some_and(|at| at.wall_us < us);
     let routed = attempts.iter().copied().filter(|attempt| attempt.invoked.wall_us < begun_us + ROUTED_FOR_US);
