@@ -110,7 +110,7 @@ mod tests {
                 .into(),
         };
         let grid = grid("db", &exposure);
-        assert_eq!(grid.summary, "met hold (2) and 1 of 3 pairs; not kill");
+        assert_eq!(grid.summary, "met crash (2) and 1 of 3 pairs; not kill");
         let pairs: Vec<_> = grid.rows.into_iter().map(|row| row.pairs).collect();
         assert_eq!(pairs, [[Some(0), Some(1)], [Some(0), None]]);
     }
