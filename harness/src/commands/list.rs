@@ -101,6 +101,7 @@ fn list_all() -> Result<Vec<Value>, Error> {
         let whose = match (every, scenario.info().needs_contract) {
             (true, _) => "every deployment".to_owned(),
             (_, true) => names.join(", "),
+            (_, false) if names.is_empty() => "every deployment that it applies to".to_owned(),
             (_, false) => format!("{}, and every deployment that it applies to", names.join(", ")),
         };
         print_line(format!("  {:22} {}\n  {:22} for {whose}", info.name, info.summary, ""));
