@@ -153,7 +153,7 @@ fn single_pods_of_an_operator_are_one_store_and_get_its_scenario() {
 
 fn a_store_of_an_operator_that_writes_beside_its_pvc_fails() {
     let ended = run_store_operator(&STORE_OPERATOR.replace("--dir, /claim", "--dir, /tmp"), "pod.kill");
-    assert_says(&ended, 1, &["pod.kill failed", "writes lost (carts)"]);
+    assert_says(&ended, 1, &["pod.kill failed", "acknowledged writes to carts were lost"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {

@@ -69,7 +69,7 @@ fn assert_example(overlay: &str, code: i32, texts: &[&str]) -> Place {
     let schedule = format!("{example}/partition.yaml");
     let place = Place::new();
     let run = ["run", &example, "--overlay", overlay, "--schedule", &schedule, "--image-archive", &ARCHIVE];
-    assert_says(&place.gauntlet(&run), code, texts);
+    assert_says(&place.gauntlet(&[&run[..], &["--verbose"]].concat()), code, texts);
     place
 }
 

@@ -8,7 +8,7 @@ const SENTINEL: &str = include_str!("sentinel.yaml");
 const BALANCED: &str = include_str!("balanced.yaml");
 const POSTGRES: &str = include_str!("postgres.yaml");
 
-const REDIS_FAILOVER: &str = "--only redis.failover";
+const REDIS_FAILOVER: &str = "--only redis.failover --verbose";
 const POSTGRES_FAILOVER: &str = "--only postgres.failover";
 
 fn an_empty_primary_that_wipes_its_replica_fails() {
