@@ -38,9 +38,9 @@ data:
   redis.conf: |
     dir /data
     appendonly yes
-    user default on #50d858e0985ecc7f60418aaf0cc5ab587f42c2570a884095a9e8ccacd0f6545c ~* &* +@all
+    user default on #5b590602722e3fdeb6bc52122b76583f9e38bf12b91d3434520fd333e302b623 ~* &* +@all
 ---
 apiVersion: v1
 kind: Secret
 metadata: {name: redis-users}
-stringData: {default: example}
+stringData: {default: tiger-lily-42}

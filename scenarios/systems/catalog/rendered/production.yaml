@@ -8,7 +8,7 @@
   },
   "kind": "ConfigMap",
   "metadata": {
-    "name": "catalog-scripts-4bfk6gfbgh",
+    "name": "catalog-scripts-cf9c5mcc29",
     "namespace": "catalog"
   }
 }
@@ -144,7 +144,7 @@
         "volumes": [
           {
             "configMap": {
-              "name": "catalog-scripts-4bfk6gfbgh"
+              "name": "catalog-scripts-cf9c5mcc29"
             },
             "name": "scripts"
           }
@@ -241,7 +241,7 @@
             "volumes": [
               {
                 "configMap": {
-                  "name": "catalog-scripts-4bfk6gfbgh"
+                  "name": "catalog-scripts-cf9c5mcc29"
                 },
                 "name": "scripts"
               },
@@ -330,7 +330,7 @@
             "volumes": [
               {
                 "configMap": {
-                  "name": "catalog-scripts-4bfk6gfbgh"
+                  "name": "catalog-scripts-cf9c5mcc29"
                 },
                 "name": "scripts"
               },
