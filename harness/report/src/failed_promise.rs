@@ -2,7 +2,7 @@
 
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::text;
-use crate::text::check::summary;
+use crate::text::check::{lists_examples, summary};
 use gauntlet_core::cause::{Cause, Explanation};
 use gauntlet_core::startup::NotStarted;
 use gauntlet_core::{CheckResult, Finding, Outcome, Verdict};
@@ -13,6 +13,8 @@ pub struct FailedPromise<'a> {
     /// The promise's text from the contract, if the run recorded it. `reference` says where the text comes from.
     pub says: Option<&'a str>,
     pub reference: &'a str,
+    /// Whether a contract makes the promise. Otherwise it is a built-in check.
+    is_of_contract: bool,
     pub lead: &'a CheckResult,
     /// The other failed results of the same promise.
     pub others: Vec<&'a CheckResult>,
@@ -40,7 +42,10 @@ pub fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> V
             outcome.observations.explanations.iter().find(|explanation| explanation.check == result.check)
         };
         let explanations = of.clone().filter_map(explained).collect();
-        Some(FailedPromise { says, reference: run.reference(id), lead: of.next()?, others: of.collect(), explanations })
+        let is_of_contract =
+            run.header.iter().any(|header| header.contract_promises().any(|promised| promised.id == id));
+        let reference = run.reference(id);
+        Some(FailedPromise { says, reference, is_of_contract, lead: of.next()?, others: of.collect(), explanations })
     };
     promises.into_iter().filter_map(promise_entry).collect()
 }
@@ -91,7 +96,8 @@ impl<'a> FailedPromise<'a> {
         let mut items = distinct(results.map(item));
         let mut explained = self.explained(directory);
         explained.retain(|line| !said.iter().flat_map(|earlier| earlier.lines()).any(|earlier| earlier == line));
-        explained.push(format!("  check: {}", self.lead.check.promise));
+        let label = if self.is_of_contract { "promise" } else { "check" };
+        explained.push(format!("  {label}: {}", self.lead.check.promise));
         items.push(explained.join("\n"));
         items
     }
@@ -139,7 +145,8 @@ pub fn seen(result: &CheckResult) -> String {
 fn item(result: &CheckResult) -> String {
     let Some(sentence) = summary(result) else { return format!("- {}", seen(result).replace('\n', "\n    ")) };
     let finding = result.finding.to_string();
-    let news: Vec<&str> = finding.lines().skip_while(|line| is_repetition(line, &sentence)).collect();
+    let lines = finding.lines().skip(usize::from(lists_examples(result)));
+    let news: Vec<&str> = lines.skip_while(|line| is_repetition(line, &sentence)).collect();
     match news.is_empty() {
         true => format!("- {sentence}"),
         false => format!("- {sentence}\n  seen: {}", news.join("\n    ").trim_start()),
@@ -234,6 +241,14 @@ mod tests {
         ] {
             assert_eq!(item(&result("p", "served in time", summary)), expected);
         }
+    }
+
+    #[test]
+    fn examples_of_lost_writes_are_left_out_of_an_item_and_hints_are_not() {
+        let losses = Finding { code: "losses".into(), ..Finding::quote("key a is missing") }.summarized("1 was lost");
+        let check = Check::new("a", "kept", "p");
+        assert_eq!(item(&check.failed(losses.clone())), "- 1 was lost");
+        assert_eq!(item(&check.failed(losses.hint("add a PVC"))), "- 1 was lost\n  seen: hint: add a PVC");
     }
 
     #[test]

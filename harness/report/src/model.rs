@@ -370,12 +370,19 @@ impl ScenarioOutcome {
         checks.filter_map(|result| Some(format!("{}\n  {}", looks(result), run.why_expected(result)?))).collect()
     }
 
-    /// Each promise with expected failures and the reason, without what was seen.
-    pub fn expected_failure_reasons(&self, run: &RunModel) -> BTreeSet<String> {
-        let line = |result: &CheckResult| {
-            Some(format!("expected failure ({}): {}", result.check.promise, run.reason_for_expecting(result)?))
+    /// Each promise with expected failures and the reason, followed by one sentence on the first of these failures.
+    pub fn expected_failure_reasons(&self, run: &RunModel) -> Vec<String> {
+        let mut first: BTreeMap<(&str, String), &CheckResult> = BTreeMap::new();
+        for result in &self.observations.checks {
+            if let Some(reason) = run.reason_for_expecting(result) {
+                first.entry((result.check.promise.as_str(), reason)).or_insert(result);
+            }
+        }
+        let lines = |((promise, reason), result): ((&str, String), &CheckResult)| {
+            let seen = result.failure().unwrap_or_else(|| result.finding.message.lines().take(1).collect());
+            format!("expected failure ({promise}): {reason}\n  seen: {seen}")
         };
-        self.observations.checks.iter().filter_map(line).collect()
+        first.into_iter().map(lines).collect()
     }
 
     /// Lines for unconfirmed promises: details of checks that did not pass, and a count of the rest.

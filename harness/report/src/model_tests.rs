@@ -274,6 +274,7 @@ fn an_expected_failure_is_in_every_report_with_its_reason_until_it_passes_again(
     assert_eq!(passed.caveats(), ["expected to fail, but passed in this run: redis.failover"]);
     let table = words(&crate::table::render(&failed, Path::new("r"), false));
     assert!(table.contains(" expected failure (redis.failover): the new release is late, "), "{table}");
+    assert!(table.contains(" seen: after 9.1 s"), "{table}");
     for report in every_report(&failed) {
         for expected in ["expected failure", "the new release is late", "issues.example/7"] {
             assert!(report.contains(expected), "{expected}: {report}");

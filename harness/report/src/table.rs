@@ -203,7 +203,7 @@ fn reasons_of_skips(run: &RunModel, skipped: &[&ScenarioOutcome]) -> String {
     let mut reasons: Vec<(String, Vec<&str>)> = Vec::new();
     for outcome in skipped {
         let why = match does_not_apply(outcome) && count > 1 {
-            true => "they do not apply; the HTML report says why".to_owned(),
+            true => "they do not apply to this deployment; the HTML report says why".to_owned(),
             false => outcome.reasons(run).join("; "),
         };
         match reasons.iter_mut().find(|(known, _)| *known == why) {
@@ -211,7 +211,7 @@ fn reasons_of_skips(run: &RunModel, skipped: &[&ScenarioOutcome]) -> String {
             None => reasons.push((why, vec![&outcome.scenario])),
         }
     }
-    reasons.iter().map(|(why, scenarios)| note(&format!("skipped ({why}): {}", scenarios.join(", ")), 2)).collect()
+    reasons.iter().map(|(why, scenarios)| note(&format!("skipped {}: {why}", scenarios.join(", ")), 2)).collect()
 }
 
 /// Each repetition of a scenario, with its measurements and what it found.
@@ -254,10 +254,10 @@ mod tests {
         for expected in [
             "  a.passed        passed        1m1s\n  b.failed        failed        1m1s\n",
             "\n    - expected: a replica takes over from the lost primary; seen: after 9.1 s",
-            "\n      check: redis.failover\n",
+            "\n      promise: redis.failover\n",
             "\n    run again: gauntlet run --seed 42 --exact --only b.failed\n",
             "\n    lost the cluster\n",
-            "\n  skipped (nothing to test): d.skipped\n",
+            "\n  skipped d.skipped: nothing to test\n",
             "\nseed: 42\nreport: reports/r/index.html\n",
         ] {
             assert!(text.contains(expected), "{expected:?} is not in\n{text}");

@@ -1,7 +1,7 @@
 //! Pure functions that map events to output lines.
 
 use crate::matrix;
-use crate::text::check::word;
+use crate::text::check::{lists_examples, word};
 use crate::text::metric;
 use crate::text::promise::word_of_check;
 use gauntlet_core::coverage::is_untested;
@@ -51,7 +51,10 @@ pub fn essential(event: &Event) -> Option<String> {
 fn problem(result: &CheckResult) -> Option<String> {
     let in_full = || format!("{}: {}", result.check.title(), result.finding);
     let text = match result.outcome {
-        Outcome::Failed | Outcome::Inconclusive => format!("check {}: {}", word(result), in_full()),
+        Outcome::Failed | Outcome::Inconclusive => {
+            let without_examples = result.failure().filter(|_| result.is_failed() && lists_examples(result));
+            format!("check {}: {}", word(result), without_examples.unwrap_or_else(in_full))
+        }
         Outcome::Warning => format!("warning: {}", result.failure().unwrap_or_else(in_full)),
         _ => return None,
     };
@@ -78,11 +81,10 @@ pub fn progress(event: &Event) -> Option<String> {
                 .part_of
                 .as_ref()
                 .map_or(scenarios.clone(), |whole| format!("{scenarios} in shard {}", whole.shard));
-            let system = &header.system;
-            let overlay = &header.overlay;
+            let deployment = deployment(&header.system, &header.overlay);
             let provider = &header.provider;
             Some(format!(
-                "run {}: {system} {overlay}{mutant} on {provider}, seed {}, {scenarios}",
+                "run {}: {deployment}{mutant}, cluster {provider}, seed {}, {scenarios}",
                 header.run, header.seed
             ))
         }
@@ -99,6 +101,11 @@ pub fn progress(event: &Event) -> Option<String> {
         Event::RunFinished { took_ms, .. } => Some(format!("run finished after {}", span(*took_ms))),
         _ => None,
     }
+}
+
+/// The name of what is tested. Manifests without a contract have an overlay with the name of the system.
+fn deployment(system: &str, overlay: &str) -> String {
+    if system == overlay { system.to_owned() } else { format!("{system} (overlay {overlay})") }
 }
 
 /// Additional lines for `--verbose`.

@@ -1,5 +1,6 @@
 //! Outcomes, summaries and moments of check results.
 
+use gauntlet_core::checks::findings::{HistoryChecked, Losses};
 use gauntlet_core::finding::TimedOut;
 use gauntlet_core::startup::NotStarted;
 use gauntlet_core::{CheckResult, Outcome};
@@ -28,6 +29,12 @@ pub fn summary(result: &CheckResult) -> Option<String> {
         (_, Outcome::Inconclusive) => not_started,
         _ => None,
     }
+}
+
+/// Whether the first line of the finding only adds examples of Gauntlet's own keys and records to the [`summary`].
+/// The terminal leaves that line to the HTML report and the JUnit file.
+pub fn lists_examples(result: &CheckResult) -> bool {
+    result.finding.is::<Losses>() || result.finding.is::<HistoryChecked>()
 }
 
 /// Describes the moment at which the promise failed.
