@@ -254,7 +254,7 @@ impl Situation {
             Self::PodsEvicted(workload) => format!("during the evictions of {workload}"),
             Self::DataDeleted => "after all data was deleted".to_owned(),
             Self::Restarted => "during the rolling restart".to_owned(),
-            Self::PodsKilled => "while lost pods are replaced".to_owned(),
+            Self::PodsKilled => "during the replacement of the killed pods".to_owned(),
             Self::NodeLost => "while a node is down".to_owned(),
             Self::Upgraded => "during the upgrade".to_owned(),
             Self::NoFault => "without a fault".to_owned(),

@@ -17,11 +17,14 @@ findings! {
     pub Losses { lost: u64, acknowledged: u64, allowed: Allowed, examples: Anomalies, by_replica: bool } = "losses"
         => losses(*lost, *acknowledged, *allowed, examples)
         => {
-            let by = if *by_replica { "a replica" } else { "it" };
+            let writes = match by_replica {
+                true => "writes to {subject} that a replica had acknowledged",
+                false => "acknowledged writes to {subject}",
+            };
             let were = was(*lost);
             let lost = count(*lost);
             let all = count(*acknowledged);
-            format!("{lost} of {all} writes to {{subject}} that {by} had acknowledged {were} lost; {allowed} may be")
+            format!("{lost} of {all} {writes} {were} lost{}", allowed.clause())
         };
     #[derive(Deserialize)]
     pub HistoryChecked { acknowledged: u64, anomalies: Anomalies } = "history-checked" => match anomalies.total() {
@@ -98,7 +101,7 @@ findings! {
             count(*acknowledged),
             count(acknowledged + refused + unanswered)
         )
-        => "{finding}{during}; none may be";
+        => "{finding}{during}, but none may be acknowledged";
     /// Requests that must not succeed, and how many did.
     pub MustFail { succeeded: u64, of: u64 } = "must-fail"
         => format!("{} of {} requests succeeded", count(*succeeded), count(*of));
@@ -116,6 +119,18 @@ pub enum Allowed {
     Percent(f64),
     /// Only writes that may not have reached a replica when the fault began.
     AroundFault,
+}
+
+impl Allowed {
+    /// The end of a sentence about lost writes. Empty if no loss is allowed.
+    fn clause(self) -> String {
+        match self {
+            Self::Count(0) => String::new(),
+            Self::Percent(percent) if percent <= 0.0 => String::new(),
+            Self::Count(_) | Self::Percent(_) => format!("; the limit is {self}"),
+            Self::AroundFault => "; only writes around the time of the fault may be lost".to_owned(),
+        }
+    }
 }
 
 impl std::fmt::Display for Allowed {
@@ -139,4 +154,21 @@ fn losses(lost: u64, acknowledged: u64, allowed: Allowed, examples: &Anomalies) 
         }
     };
     if examples.examples.is_empty() { text } else { format!("{text}: {}", sentences::examples(examples)) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_limit_on_lost_writes_is_named_only_if_it_allows_a_loss() {
+        for (allowed, expected) in [
+            (Allowed::Count(0), ""),
+            (Allowed::Percent(0.0), ""),
+            (Allowed::Count(2), "; the limit is 2"),
+            (Allowed::Percent(1.0), "; the limit is 1 %"),
+        ] {
+            assert_eq!(allowed.clause(), expected);
+        }
+    }
 }

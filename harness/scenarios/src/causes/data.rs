@@ -25,11 +25,11 @@ findings! {
     DataNotSaved { store: String, because: &'static str } = "data-not-saved"
         => format!("{store} loses what it has not saved: {because}");
     LastWritesOfPod { workload: String, volumes: Vec<String> } = "last-writes-of-pod" => {
-        let dirs: String = volumes.iter().map(|name| format!(" or the emptyDir {name}")).collect();
-        format!(
-            "the lost writes were the last before a pod of {workload} was replaced, which has no persistent volume: they \
-             may have been only in its memory{dirs}"
-        )
+        let or_volume = match volumes.is_empty() {
+            true => String::new(),
+            false => format!(" or in an emptyDir volume ({})", volumes.join(", ")),
+        };
+        format!("{workload} has no persistent volume, so it may have kept the lost writes only in memory{or_volume}")
     };
 }
 

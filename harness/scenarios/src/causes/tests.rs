@@ -151,7 +151,7 @@ fn an_application_is_blamed_only_if_the_loss_ends_with_its_pod_and_no_volume_out
         let result = check("writes", Subject::client("notes")).failed(Finding::quote("lost"));
         let result = result.at_moment(Moment { loss: Some(loss), ..Moment::default() });
         let lines = explained(&objects, result, &Facts::default());
-        let causes = lines.iter().filter(|line| line.ends_with("its memory or the emptyDir spool @ volumes"));
+        let causes = lines.iter().filter(|line| line.ends_with("or in an emptyDir volume (spool) @ volumes"));
         assert_eq!(causes.count(), expected, "{lines:?}");
     }
 }
