@@ -138,7 +138,7 @@ impl std::fmt::Display for Renderer {
             Self::Kustomize { version } => write!(f, "rendered by kustomize {version}"),
             Self::Kubectl { version } => write!(f, "rendered by kubectl kustomize {version}"),
             Self::Helm { version, .. } => write!(f, "rendered by helm {version}"),
-            Self::File(path) => write!(f, "manifests of {}", path.display()),
+            Self::File(path) => write!(f, "manifests read from {}", path.display()),
         }
     }
 }

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 findings! {
     NoPreviousRelease = "no-previous-release" => "--from names no release to upgrade";
-    NoContract = "no-contract" => "it checks promises of a contract; `gauntlet init` proposes one";
+    NoContract = "no-contract" => "it needs a contract, which `gauntlet init` can generate";
     OneWorkerNode = "one-worker-node" => "the cluster has one worker node, so its pods have no other to move to";
 }
 

@@ -23,7 +23,7 @@ pub fn line(run: &RunModel) -> String {
     ];
     let counts: Vec<String> =
         of_scenarios.into_iter().chain(others).filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
-    format!("{}: {}", word(run), if counts.is_empty() { "nothing was judged".to_owned() } else { counts.join(", ") })
+    format!("{}: {}", word(run), if counts.is_empty() { "nothing was tested".to_owned() } else { counts.join(", ") })
 }
 
 fn word(run: &RunModel) -> &'static str {

@@ -83,7 +83,7 @@ pub fn render(run: &RunModel, directory: &Path) -> Result<String, String> {
     suite.add_properties(run.outcomes.iter().flat_map(|outcome| properties(run, outcome)));
     suite.add_test_cases(run.outcomes.iter().map(|outcome| case(run, outcome, directory)));
     suite.add_test_cases(run.unjudged().into_iter().map(|name| {
-        let verdict = Verdict::error("the run ended before this scenario was judged");
+        let verdict = Verdict::error("the run ended before this scenario had a result");
         test_case(system, name, &verdict, Duration::ZERO)
     }));
     for (n, error) in run.errors.iter().enumerate() {
@@ -94,7 +94,7 @@ pub fn render(run: &RunModel, directory: &Path) -> Result<String, String> {
     // An empty shard is not an error: there may be more shards than scenarios.
     let is_idle_shard = run.finished.is_some() && run.header.as_ref().is_some_and(|header| header.part_of.is_some());
     if suite.test_cases.is_empty() && !is_idle_shard {
-        let verdict = Verdict::error("the run ended before anything was judged");
+        let verdict = Verdict::error("the run ended before any scenario had a result");
         suite.add_test_case(test_case(system, "run", &verdict, Duration::ZERO));
     }
     serialize(std::iter::once(suite).chain(promises(run)))
@@ -256,7 +256,7 @@ fn fault(fault: &FaultRecord) -> String {
     let healed = fault.healed.to_string();
     let description = fault.description.clone();
     let control = control(&fault.control);
-    format!("fault: {description}\n  effect: {effect}\n  healed: {healed}\n  control: {control}")
+    format!("fault: {description}\n  effect: {effect}\n  healed: {healed}\n  baseline: {control}")
 }
 
 fn test_case(system: &str, name: &str, verdict: &Verdict, took: Duration) -> TestCase {

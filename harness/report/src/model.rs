@@ -220,7 +220,7 @@ impl RunModel {
         let all = header.contract_promises().count();
         let mut caveats = Vec::new();
         if !self.outcomes.is_empty() && self.count("skipped") == self.outcomes.len() {
-            caveats.push("nothing was judged: every scenario was skipped".to_owned());
+            caveats.push("nothing was tested: every scenario was skipped".to_owned());
         }
         if let Some(mutant) = &header.mutant {
             let overlay = &header.overlay;

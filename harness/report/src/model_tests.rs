@@ -311,7 +311,7 @@ fn images_and_packaged_programs_are_in_every_report() {
         assert!(report.contains(SAYS) && report.contains(REAL), "{report}");
     }
     let junit = junit(&run);
-    assert!(junit.contains("program, redis-server 7.0.15,") && junit.contains(REAL), "{junit}");
+    assert!(junit.contains("machine (redis-server 7.0.15)") && junit.contains(REAL), "{junit}");
 }
 
 #[test]

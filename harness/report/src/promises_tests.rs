@@ -65,7 +65,7 @@ fn the_headline_counts_expected_failures() {
     let run = run(&["a"], |_| {}, with(Outcome::ExpectedFailure));
     assert_eq!(
         headline(&judge_all(&run)).unwrap(),
-        "1 of 1 promises of this overlay judged; 1 of them failed as expected"
+        "1 of 1 promise in the contract checked; 1 of them failed as expected"
     );
 }
 
@@ -162,10 +162,10 @@ fn observed_behaviour_proves_a_promise_of_an_external_program() {
 fn promises_of_another_system_are_listed_but_not_counted() {
     let elsewhere = |promised: &mut Promised| promised.judged_in = Some("depot".into());
     let run = run(&["b"], elsewhere, vec![]);
-    assert_eq!(word_and_reason(&run), ("skipped", "the system depot judges it".to_owned()));
+    assert_eq!(word_and_reason(&run), ("skipped", "the system depot checks it".to_owned()));
     assert_eq!(
         headline(&judge_all(&run)).unwrap(),
-        "0 of 0 promises of this overlay judged; 1 more left to another system"
+        "0 of 0 promises in the contract checked; 1 more left to another system"
     );
 }
 
@@ -196,7 +196,7 @@ fn every_promise_is_in_every_report_with_its_reason() {
     let started = Event::RunStarted(RunHeader { promises, ..header.clone() });
     let run = model(std::iter::once(started).chain(with(Outcome::Passed)));
     let promises = judge_all(&run);
-    assert_eq!(headline(&promises).as_deref(), Some("1 of 3 promises of this overlay judged"));
+    assert_eq!(headline(&promises).as_deref(), Some("1 of 3 promises in the contract checked"));
     let passed = format!("passed: {}", promises[0].promised.id);
     assert_eq!(by_result(&promises), [passed.as_str(), "skipped (no entry refers to it): logs, tokens"]);
     let many = [vec![promises[0].clone(); 11], vec![promises[1].clone()]].concat();

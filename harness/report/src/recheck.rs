@@ -22,7 +22,7 @@ fn scenario(text: &mut String, recheck: &Recheck, all: bool) {
     let verdict = if old == new { format!("{new}, as before") } else { format!("{old} → {new}") };
     let _ = writeln!(text, "{}: {verdict}", recheck.scenario);
     for (old, new) in &recheck.controls {
-        let _ = writeln!(text, "  control: {} → {}", control(old), control(new));
+        let _ = writeln!(text, "  baseline: {} → {}", control(old), control(new));
     }
     for row in recheck.rows.iter().filter(|row| all || row.differs()) {
         result(text, row);

@@ -38,7 +38,7 @@ impl Repeated {
     /// `8 of 10 passed: 80 %, between 49 and 94 % at 95 % confidence`.
     pub fn rate(&self) -> String {
         if self.judged == 0 {
-            return "no repetition was judged".to_owned();
+            return "no repetition passed or failed".to_owned();
         }
         let percent = |share: f64| number((share * 100.0).round());
         let (low, high) = wilson(self.passed, self.judged);
@@ -202,7 +202,7 @@ pub(crate) mod tests {
         let none = gauntlet_core::Observations::default;
         let events = [header(&["a", "a#2"]), finished("a", skipped(), none()), finished("a#2", skipped(), none())];
         let all = from_run(&model(events));
-        assert_eq!(all[0].rate(), "no repetition was judged");
+        assert_eq!(all[0].rate(), "no repetition passed or failed");
         assert!(!all[0].differs);
     }
 

@@ -67,13 +67,13 @@ fn not_run(run: &RunModel) -> Option<String> {
         .or_else(|| {
             of_all(
                 skipped(run, |reason| *reason == SkipReason::Stopped),
-                "the run stopped at the first that did not pass",
+                "the run stopped at the first scenario that did not pass",
             )
         })
         .or_else(|| {
             shard
                 .filter(|shard| shard.of > 1)
-                .map(|shard| format!("this is only shard {shard}; `gauntlet merge` gives the verdict of all"))
+                .map(|shard| format!("this is only shard {shard}; `gauntlet merge` combines the results of all shards"))
         })
         .or_else(|| {
             (!run.has_cluster()).then(|| "no cluster was started, so none of the deployment's programs ran".to_owned())
@@ -103,13 +103,13 @@ fn not_judged(run: &RunModel) -> Option<String> {
     let promises = promises::judge_all(run);
     let open = promises.iter().filter(|promise| promise.is_of_overlay() && !promise.is_judged()).count();
     let some = |count: usize, noun: &str, what: &str| (count > 0).then(|| format!("{} {what}", plural(count, noun)));
-    some(run.count("inconclusive"), "scenario", "could not be judged")
+    some(run.count("inconclusive"), "scenario", "ended as inconclusive")
         .or_else(|| {
             (!expected_failures.is_empty())
                 .then(|| format!("failures are expected for {}", Vec::from_iter(expected_failures).join(", ")))
         })
         .or_else(|| coverage::gaps(run).into_iter().next())
-        .or_else(|| some(open, "promise", "of the contract remained unjudged"))
+        .or_else(|| some(open, "promise", "of the contract remained unchecked"))
         .or_else(|| run.header.iter().flat_map(|header| &header.remarks).next().map(ToString::to_string))
 }
 
@@ -128,7 +128,7 @@ mod tests {
         assert_eq!(main_limit(&run).unwrap(), "packaged programs ran in 2 of 3 containers, in place of their images");
         assert!(tested(&run).contains(&("real images", "1 of 3 containers".to_owned())));
         run.contents = Some(Contents { containers: 3, real_containers: 3, ..Contents::default() });
-        assert_eq!(main_limit(&run).unwrap(), "1 scenario could not be judged");
+        assert_eq!(main_limit(&run).unwrap(), "1 scenario ended as inconclusive");
         assert_eq!(applicable_count(&run), 3);
     }
 }

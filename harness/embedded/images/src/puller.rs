@@ -83,7 +83,7 @@ impl Puller {
             return Ok(image);
         }
         if self.settings.policy == Policy::Never {
-            return Err(Failure::Unavailable("it is not on this machine, and no registry may be asked".to_owned()));
+            return Err(Failure::Unavailable("the image is not present, and the pull policy is `never`".to_owned()));
         }
         self.download(&reference, secrets).await
     }

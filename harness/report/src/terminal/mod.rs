@@ -164,7 +164,7 @@ impl Reporter for Terminal {
         }
         match writeln!(std::io::stdout(), "\n{}", table.trim_end()) {
             // The reader has closed the pipe, as `head` does.
-            Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(format!("cannot write the verdicts: {error}")),
+            Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(format!("cannot write the summary: {error}")),
             _ => Ok(()),
         }
     }

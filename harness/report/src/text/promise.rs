@@ -4,7 +4,7 @@ use super::verdict::skipped;
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
 use gauntlet_core::event::RunHeader;
 use gauntlet_core::expected_failure::ExpectedFailure;
-use gauntlet_core::words::list;
+use gauntlet_core::words::{list, plural};
 use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -82,7 +82,7 @@ pub fn why_expected(entry: &ExpectedFailure) -> String {
 fn reason_of(reason: &NotJudged<'_>) -> String {
     match reason {
         NotJudged::NoEntry => "no entry of the contract refers to it".to_owned(),
-        NotJudged::OtherSystem { system } => format!("the system {system} judges it"),
+        NotJudged::OtherSystem { system } => format!("the system {system} checks it"),
         NotJudged::NeedsProgram { program } => format!("it needs the real {program}, which does not run here"),
         NotJudged::NotSelected { scenarios } => format!("not selected: {}", names(scenarios)),
         NotJudged::Capabilities { scenarios, missing } => {
@@ -127,7 +127,7 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
         0 => String::new(),
         count => format!("; {count} more left to another system"),
     };
-    let headline = format!("{judged} of {of_overlay} promises of this overlay judged{caveats}{elsewhere}");
+    let headline = format!("{judged} of {} in the contract checked{caveats}{elsewhere}", plural(of_overlay, "promise"));
     (!promises.is_empty()).then_some(headline)
 }
 
@@ -152,14 +152,14 @@ pub fn by_result(promises: &[JudgedPromise<'_>]) -> Vec<String> {
 fn short(reason: &NotJudged<'_>) -> Option<&'static str> {
     match reason {
         NotJudged::NoEntry => Some("no entry refers to it"),
-        NotJudged::OtherSystem { .. } => Some("judged by another system"),
+        NotJudged::OtherSystem { .. } => Some("checked by another system"),
         NotJudged::NeedsProgram { .. } => Some("needs the real program"),
         NotJudged::NotSelected { .. } => Some("not selected"),
         NotJudged::Capabilities { .. } => Some("not supported by this cluster"),
         NotJudged::Skipped { .. } | NotJudged::Inconclusive { .. } => None,
         NotJudged::Open { .. } => Some("needs the real program or more time"),
         NotJudged::Unconfirmed { .. } => Some("not confirmed"),
-        NotJudged::Ended { .. } => Some("not reached"),
+        NotJudged::Ended { .. } => Some("the run ended early"),
         NotJudged::NothingFound { .. } => Some("nothing to check"),
     }
 }

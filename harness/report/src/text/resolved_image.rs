@@ -6,11 +6,11 @@ pub fn describe(resolved: &ResolvedImage) -> String {
     match resolved {
         ResolvedImage::Real { digest, source } => format!("{digest} from {source}"),
         ResolvedImage::Packaged { version, because } => {
-            let version = version.as_ref().map(|version| format!(", {version},")).unwrap_or_default();
+            let version = version.as_ref().map(|version| format!(" ({version})")).unwrap_or_default();
             let because = because.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
-            format!("this machine's packaged program{version} in place of the image{because}")
+            format!("replaced by a packaged program of this machine{version}{because}")
         }
-        ResolvedImage::Missing { message } => format!("it does not exist: {message}"),
+        ResolvedImage::Missing { message } => format!("the image does not exist: {message}"),
         ResolvedImage::Unavailable { message } | ResolvedImage::Unusable { message } => format!("not run: {message}"),
     }
 }

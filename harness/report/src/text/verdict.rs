@@ -36,7 +36,7 @@ fn reason(reason: &Reason, seen: &Observations) -> String {
         }
         Reason::NoFault => "no fault was injected, so nothing was tested".to_owned(),
         Reason::NoCheck => "no promise was checked".to_owned(),
-        Reason::NothingConfirmed => "no person has confirmed any of the promises that were checked".to_owned(),
+        Reason::NothingConfirmed => "none of the checked promises is confirmed in the contract".to_owned(),
         Reason::Undecided { check } => {
             let result =
                 seen.checks.iter().find(|result| result.check == *check && result.outcome == Outcome::Inconclusive);
@@ -47,7 +47,7 @@ fn reason(reason: &Reason, seen: &Observations) -> String {
             format!("inconclusive: {text}")
         }
         Reason::NotRun { reason } => format!(
-            "it was asked for by name, and did not run: {}\nhint: --allow-empty lets it be skipped",
+            "the scenario was selected by name, but did not run: {}\nhint: to skip such scenarios, use --allow-empty",
             skipped(reason)
         ),
         Reason::Error { message } => message.clone(),
@@ -68,14 +68,14 @@ pub fn claimed(claim: Claim) -> &'static str {
     match claim {
         Claim::Effect => "took effect",
         Claim::Healed => "was healed",
-        Claim::Control => "has a clean control",
+        Claim::Control => "was preceded by a healthy baseline",
     }
 }
 
 /// Describes the result of the control: the same load without the fault.
 pub fn control(control: &Control) -> String {
     match control {
-        Control::NotRun => "the control did not run".to_owned(),
+        Control::NotRun => "no baseline was measured without the fault".to_owned(),
         Control::Clean { finding } => finding.to_string(),
         Control::NotClean { client: Some(client), finding } => {
             format!("without the fault, {client}: {finding}")
@@ -100,7 +100,7 @@ pub fn skipped(reason: &SkipReason) -> String {
             format!("clusters of the provider `{provider}` do not support {missing}")
         }
         SkipReason::Unsuited { capability } => {
-            format!("this cluster does not support `{capability}`, as an attempt to use it showed")
+            format!("this cluster does not support `{capability}`: an attempt to use it failed")
         }
         SkipReason::NotStarted => "the deployment does not come up".to_owned(),
         SkipReason::Stopped => "the run stopped because an earlier scenario did not pass".to_owned(),
@@ -121,7 +121,7 @@ mod tests {
         let expected = [
             "not proven that the fault `kill a` took effect: never checked",
             "not proven that the fault `kill a` was healed: never checked",
-            "not proven that the fault `kill a` has a clean control: the control did not run",
+            "not proven that the fault `kill a` was preceded by a healthy baseline: no baseline was measured without the fault",
             "inconclusive: a-new-check: no answer",
         ];
         assert_eq!(reasons(&seen.judge(), &seen), expected);

@@ -80,7 +80,7 @@ fn without_apt_a_contract_with_packaged_programs_gets_the_official_images() {
         command.args(["--insecure-registry", &registry.host]).env("PATH", programs.path()).env("GAUNTLET_PULL", pull);
         ended(command.output().unwrap())
     };
-    assert_says(&run("never"), 2, &["hint: dnf install redis", "no registry may be asked"]);
+    assert_says(&run("never"), 2, &["hint: dnf install redis", "the pull policy is `never`"]);
     assert_says(&run(""), 0, &["using the official images", "1 passed", &image.digest()]);
 }
 

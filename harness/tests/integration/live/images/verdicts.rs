@@ -36,7 +36,7 @@ fn an_image_that_cannot_be_had_is_inconclusive() {
         "spec": {"schedule": "@daily", "jobTemplate": job}});
     assert_says(&run(&Place::new(), &[scheduled], &[]), 3, &["cannot run the image"]);
     let web = [deployment("web", container)];
-    for (pull, why) in [("never", "no registry may be asked"), ("missing", "cannot be reached")] {
+    for (pull, why) in [("never", "the pull policy is `never`"), ("missing", "cannot be reached")] {
         assert_says(&run(&Place::new(), &web, &["--pull", pull]), 3, &[why, "--image-archive", "--stubs"]);
     }
 }
