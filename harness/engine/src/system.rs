@@ -281,9 +281,11 @@ impl System {
         !self.contract.origin.lists_prerequisites
     }
 
-    /// The name that `--overlay` takes. Manifests without a contract have none.
-    pub fn overlay_of_contract(&self) -> Option<&str> {
-        self.contract.is_written().then_some(&self.overlay)
+    /// The name that `--overlay` needs to select this overlay. Manifests without a contract need none. Neither does a
+    /// contract's default overlay, except with a mutant, which may name another overlay.
+    pub fn overlay_option(&self) -> Option<&str> {
+        let is_default = self.contract.for_overlay(None).is_some_and(|default| default.overlay_name == self.overlay);
+        (self.contract.is_written() && (!is_default || self.mutant.is_some())).then_some(&self.overlay)
     }
 
     pub(crate) fn known_deployment(&self) -> Result<OverlayContract<'_>, Error> {

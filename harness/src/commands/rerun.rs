@@ -11,7 +11,7 @@ use std::time::Duration;
 
 /// Builds the commands that repeat the run or one of its scenarios. Options for report locations are left out.
 ///
-/// `overlay` names the deployed overlay if the deployment has a contract.
+/// `overlay` names the deployed overlay if the command needs `--overlay` to select it.
 pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand {
     let previous = arguments.from.iter().map(|from| format!(" --from {}", quoted(from))).collect();
     RerunCommand { command: command(arguments, overlay), previous, selection: selection(arguments), search: None }
