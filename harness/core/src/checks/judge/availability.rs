@@ -155,7 +155,8 @@ impl Demand {
     }
 
     /// Finds the outage with the most tolerated time. Returns that time, and the reason of the tolerated window that
-    /// began closest to the outage.
+    /// began closest to the outage. Faults on the servers and on what they call come before faults on other members of
+    /// the same store.
     fn longest_tolerated(&self, history: &History, tolerated_outages: &[ToleratedOutage<'_>]) -> Option<(u64, String)> {
         let is_selected = |attempt: &Attempt| self.group.is_none() || attempt.group == self.group;
         let tolerated = windows(tolerated_outages);
@@ -171,7 +172,7 @@ impl Demand {
         let outage = gaps.filter(|gap| gap.length_us() > PAUSE_US || has_failure(gap)).max_by_key(tolerated_us)?;
         let reasons = tolerated_outages.iter().filter(|tolerated_outage| tolerated_outage.window.overlaps(outage));
         let closest =
-            reasons.min_by_key(|tolerated_outage| tolerated_outage.window.from_us.abs_diff(outage.from_us))?;
+            reasons.min_by_key(|reason| (reason.is_of_other_member, reason.window.from_us.abs_diff(outage.from_us)))?;
         Some((tolerated_us(&outage), closest.reason()))
     }
 }

@@ -53,6 +53,8 @@ pub(super) struct ToleratedOutage<'a> {
     pub window: TimeWindow,
     pub fault: &'a FaultInterval,
     target: &'a Target,
+    /// Whether the target neither serves the requests nor is called by a server, and only belongs to the same store.
+    pub is_of_other_member: bool,
 }
 
 impl ToleratedOutage<'_> {
@@ -98,7 +100,8 @@ impl Judgement {
         outages: &StoreOutages,
     ) -> Vec<ToleratedOutage<'_>> {
         let answering = self.with_members(servers);
-        let callees = self.with_members(&self.callees(servers));
+        let called = self.callees(servers);
+        let callees = self.with_members(&called);
         let unknown = Role::default();
         let mut tolerated_outages = Vec::new();
         for workload in answering.union(&callees) {
@@ -114,6 +117,7 @@ impl Judgement {
                     window,
                     fault: hit.fault,
                     target: hit.target,
+                    is_of_other_member: !servers.contains(workload) && !called.contains(workload),
                 }));
             }
         }
