@@ -68,14 +68,14 @@ pub fn claimed(claim: Claim) -> &'static str {
     match claim {
         Claim::Effect => "took effect",
         Claim::Healed => "was healed",
-        Claim::Control => "was preceded by a healthy baseline",
+        Claim::Control => "had a healthy baseline",
     }
 }
 
 /// Describes the result of the control: the same load without the fault.
 pub fn control(control: &Control) -> String {
     match control {
-        Control::NotRun => "no baseline was measured without the fault".to_owned(),
+        Control::NotRun => "the load did not run without the fault".to_owned(),
         Control::Clean { finding } => finding.to_string(),
         Control::NotClean { client: Some(client), finding } => {
             format!("without the fault, {client}: {finding}")
@@ -121,7 +121,7 @@ mod tests {
         let expected = [
             "not proven that the fault `kill a` took effect: never checked",
             "not proven that the fault `kill a` was healed: never checked",
-            "not proven that the fault `kill a` was preceded by a healthy baseline: no baseline was measured without the fault",
+            "not proven that the fault `kill a` had a healthy baseline: the load did not run without the fault",
             "inconclusive: a-new-check: no answer",
         ];
         assert_eq!(reasons(&seen.judge(), &seen), expected);
