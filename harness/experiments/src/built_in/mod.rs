@@ -51,6 +51,7 @@ impl BuiltIn {
     fn new(listed: &'static Listed) -> Self {
         let text = listed.files.iter().map(|file| index::text(file)).collect::<Vec<_>>().join("---\n");
         let entries = crate::schedule::parse(&listed.name, &text).expect("built-in experiments are valid");
+        let entries: Vec<Schedule> = entries.into_iter().map(|entry| Schedule { is_built_in: true, ..entry }).collect();
         let first = entries.iter().flat_map(Schedule::faults).next().and_then(Fault::needs);
         let needs: Vec<Capability> = first.into_iter().chain(listed.also_needs.iter().copied()).collect();
         Self { listed, text, entries, needs: needs.leak() }

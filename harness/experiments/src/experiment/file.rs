@@ -144,6 +144,7 @@ async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<
         return Ok(None);
     };
     experiment.file.clone_from(&entry.file);
+    experiment.is_built_in = entry.is_built_in;
     if is_about_quorums(entry) {
         experiment.quorums = Watcher::new(floor::find(ctx, &experiment.fleet).await?);
     }

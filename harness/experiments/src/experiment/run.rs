@@ -121,7 +121,7 @@ impl Run<'_, '_> {
         experiment.ctx.phase(Phase::Observe);
         self.enter_steps();
         let mut steady = self.steady_state();
-        if matches!(action.value, Action::AwaitReady { .. } | Action::AwaitSteady) {
+        if !experiment.is_built_in && matches!(action.value, Action::AwaitReady { .. } | Action::AwaitSteady) {
             let place = format!("in the step at {}:{}", experiment.file, action.line);
             steady = steady.when(Situation::described("waiting-step", place.clone(), place));
         }

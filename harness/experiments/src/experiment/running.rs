@@ -26,6 +26,8 @@ pub struct RunningExperiment<'a> {
     pub configuration: Option<Configuration>,
     /// The path of the experiment's file, for the results of its actions.
     pub file: String,
+    /// Whether the experiment is part of Gauntlet, so that the user has no file of it.
+    pub is_built_in: bool,
     /// The records needed to revert the changes that the experiment's actions make.
     pub(super) reversals: Reversals,
     inventories: Inventories<'a>,
@@ -46,6 +48,7 @@ impl<'a> RunningExperiment<'a> {
             quorums,
             configuration: None,
             file: String::new(),
+            is_built_in: false,
             reversals: Reversals::default(),
             inventories,
             judgements: Mutex::default(),

@@ -99,6 +99,9 @@ pub struct Schedule {
     /// The path of the file that defines the experiment.
     #[serde(skip)]
     pub file: String,
+    /// Whether the experiment is part of Gauntlet, so that the user has no file of it.
+    #[serde(skip)]
+    pub is_built_in: bool,
 }
 
 fn no_name() -> Located<String> {
@@ -136,6 +139,7 @@ impl Schedule {
             steps,
             services: vec![],
             file: String::new(),
+            is_built_in: false,
             promise: passes_own_tests(),
             overlays: OverlayFilter::default(),
         }

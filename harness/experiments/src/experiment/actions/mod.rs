@@ -31,7 +31,7 @@ check_kinds! {
 
 findings! {
     ActionFailed { file: String, line: u64, why: String } = "action-failed" => format!("{file}:{line}: {why}");
-    WaitFailed { file: String, line: u64 } = "wait-failed" => format!("the step at {file}:{line} has failed");
+    WaitFailed { file: String, line: u64 } = "wait-failed" => format!("the step at {file}:{line} failed");
 }
 
 /// The longest description of an action.
@@ -82,9 +82,10 @@ pub(super) async fn take(
     Ok(ctx.check_step(&check, ending.map_err(failure)))
 }
 
-/// Adds a remark that names the step if a wait has failed. The wait's own results name only pods and clients.
+/// Adds a remark that names the step if a wait in a user's file has failed. The wait's own results name only pods and
+/// clients.
 pub(super) fn located(experiment: &RunningExperiment<'_>, action: &Located<Action>, has_passed: bool) -> bool {
-    if !has_passed {
+    if !has_passed && !experiment.is_built_in {
         experiment.ctx.remark(WaitFailed { file: experiment.file.clone(), line: action.line });
     }
     has_passed
