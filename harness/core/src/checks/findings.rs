@@ -17,7 +17,7 @@ findings! {
     pub Losses { lost: u64, acknowledged: u64, allowed: Allowed, examples: Anomalies, by_replica: bool } = "losses"
         => losses(*lost, *acknowledged, *allowed, examples)
         => {
-            let writes = match by_replica {
+            let writes = match *by_replica {
                 true => "writes to {subject} that a replica had acknowledged",
                 false => "acknowledged writes to {subject}",
             };

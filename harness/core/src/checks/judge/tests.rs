@@ -240,7 +240,7 @@ fn a_store_may_lose_writes_with_a_member_in_any_of_its_workloads() {
 }
 
 #[test]
-fn the_members_of_a_store_stub_for_each_other_across_workloads() {
+fn the_members_of_a_store_replace_each_other_across_workloads() {
     let members: BTreeSet<String> = ["shop/db".to_owned(), "shop/copy".to_owned()].into();
     let role = Role { failover: Some(FAILOVER), members: members.clone(), ..Role::default() };
     for (lost, servers, expected) in [
@@ -259,6 +259,22 @@ fn the_members_of_a_store_stub_for_each_other_across_workloads() {
             expected,
             "{lost:?} {servers:?}"
         );
+    }
+}
+
+#[test]
+fn an_outage_of_a_member_that_does_not_serve_the_requests_is_marked() {
+    let members: BTreeSet<String> = ["shop/db".to_owned(), "shop/copy".to_owned()].into();
+    let role = Role { failover: Some(FAILOVER), members: members.clone(), ..Role::default() };
+    let servers: BTreeSet<String> = ["shop/db".to_owned()].into();
+    for (lost, expected) in [("db", false), ("copy", true)] {
+        let judgement = Judgement {
+            faults: vec![fault(lost, KeptDown, 1, 1)],
+            workloads: members.iter().map(|key| (key.clone(), role.clone())).collect(),
+            ..Judgement::default()
+        };
+        let outages = judgement.tolerated_outages(&servers, Tolerable::Failover, &Default::default());
+        assert_eq!(outages[0].is_of_other_member, expected, "{lost}");
     }
 }
 
