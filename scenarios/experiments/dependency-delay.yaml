@@ -1,7 +1,7 @@
 name: dependency-delay
 description: >-
-  The calls of each workload to each other one are delayed. Requests end, and afterwards are as fast and as
-  successful as before.
+  Calls between workloads are delayed, one dependency at a time. No request hangs, and afterwards latency and
+  error rate return to the baseline.
 promise: http.bounds-requests
 # The clients' timeout of 35 s is longer than the timeouts that programs commonly use, which are up to 30 s.
 clients: {pause: 200ms, timeout: 35s}

@@ -1,7 +1,7 @@
 name: dependency-outage
 description: >-
-  The calls of each workload to each other one fail for longer than its probes tolerate. It is not restarted,
-  recovers by itself, and does not acknowledge what it then loses.
+  Calls between workloads fail for longer than the caller's probes tolerate. The caller is not restarted, recovers
+  by itself, and loses nothing that it has acknowledged.
 promise: kubernetes.survives-dependency-outage
 clients: {pause: 200ms}
 steps:

@@ -1,7 +1,7 @@
 name: dns-outage
 description: >-
-  Names do not resolve, and a pod of each workload is replaced meanwhile. Everything recovers by itself, and no
-  store is left with two primaries.
+  DNS lookups fail, and a pod of each workload is replaced during the outage. Everything recovers by itself, and
+  no store is left with two primaries.
 promise: kubernetes.survives-dns-outage
 steps:
   - faults:

@@ -1,7 +1,7 @@
 name: full-volume
 description: >-
-  The volumes of each workload to which clients write are full, and then have room again. Writes fail with an
-  error, nothing that was acknowledged is lost, and the workload serves again by itself.
+  The volumes of each workload that clients write to are filled, and then freed. Writes fail with an error, no
+  acknowledged write is lost, and the workload recovers by itself.
 promise: store.survives-full-volume
 clients: {pause: 20ms}
 steps:

@@ -5,7 +5,7 @@ beforeBackups:
   # These scenarios check where pods and primaries are placed, so they run before the faults that move them.
   - name: node.loss
     summary: >-
-      a node is stopped and comes back: Services with several replicas answer, pods are ready again
+      powers a node off and on, and checks that replicated Services answer and pods recover
     files: [node-loss]
     judges: [kubernetes.keeps-data]
     expected: 75s
@@ -13,7 +13,7 @@ beforeBackups:
 
   - name: store.partition
     summary: >-
-      a primary is partitioned from its peers, then one is frozen: one primary remains, with no more losses than allowed
+      partitions and freezes a primary, and checks for split brain and lost writes
     files: [primary-partition]
     stores:
       protocols: [redis, postgres]
@@ -23,7 +23,7 @@ beforeBackups:
 
   - name: store.power-loss
     summary: >-
-      all nodes of the stores lose their power at once: they serve again, with what they had to write to disk
+      powers off all nodes of the stores at once, and checks that durable writes survive
     files: [power-loss]
     alsoNeeds: [lose-unsynced, make-volumes]
     needsContract: true
@@ -33,21 +33,21 @@ beforeBackups:
   # These scenarios have found many of the defects in the track record.
   - name: release.reapply
     summary: >-
-      the same release is applied again and restarted: clients keep their access and their data
+      reapplies the release, restarts its pods, and checks that clients keep access and data
     files: [reapply]
     judges: [kubernetes.reapplies]
     expected: 40s
 
   - name: release.restart
     summary: >-
-      all workloads are restarted: the restart completes, Services with several replicas answer
+      does a rolling restart of all workloads, and checks that replicated Services keep answering
     files: [rolling-restart]
     judges: [kubernetes.rolling-restart, kubernetes.keeps-serving, kubernetes.stops-gracefully]
     expected: 40s
 
   - name: pod.kill
     summary: >-
-      a pod of each workload is lost: it is replaced, Services with several replicas answer
+      kills a pod of each workload, and checks that it is replaced and replicated Services answer
     files: [pod-kill]
     judges: [kubernetes.replaces-pods, kubernetes.uses-pvcs]
     expected: 30s
@@ -55,7 +55,7 @@ beforeBackups:
 
   - name: redis.failover
     summary: >-
-      a primary is killed and kept down: a replica takes over in time and nothing replicated is lost
+      kills a Redis primary, and checks that a replica takes over with all replicated writes
     files: [sentinel-loss, failover, primary-replacement]
     stores:
       protocols: [redis]
@@ -64,7 +64,7 @@ beforeBackups:
 
   - name: nats.peer-loss
     summary: >-
-      each NATS server in turn is killed, a stream's leader first: service resumes and nothing is lost
+      kills each NATS server in turn, and checks that clients recover and nothing is lost
     files: [voter-loss, peer-loss]
     stores:
       protocols: [nats]
@@ -72,7 +72,7 @@ beforeBackups:
 
   - name: nats.quorum-loss
     summary: >-
-      most NATS servers are down for longer than probes tolerate: nothing is acknowledged, nothing is lost
+      takes down most NATS servers, and checks that no message is acknowledged or lost
     files: [quorum-loss]
     stores:
       protocols: [nats]
@@ -81,7 +81,7 @@ beforeBackups:
 
   - name: nats.partition
     summary: >-
-      servers are partitioned from peers, then from clients: the minority acknowledges nothing, the majority goes on
+      partitions NATS servers, and checks that only the majority acknowledges messages
     files: [voter-partition]
     stores:
       protocols: [nats]
@@ -90,8 +90,7 @@ beforeBackups:
 
   - name: etcd.member-loss
     summary: >-
-      each member of an etcd is lost in turn, then its quorum: writes go on, or none is acknowledged, and nothing is
-      lost
+      kills each etcd member in turn, then a majority, and checks that no write is lost
     files: [voter-loss, quorum-loss]
     stores:
       protocols: [etcd]
@@ -99,7 +98,7 @@ beforeBackups:
 
   - name: postgres.restart
     summary: >-
-      the pods of a database are lost: it serves again, with everything that it had committed
+      kills the pods of a database, and checks that it returns with all committed data
     files: [store-restart]
     stores:
       protocols: [postgres]
@@ -108,7 +107,7 @@ beforeBackups:
 
   - name: postgres.failover
     summary: >-
-      the primary of a database is killed and kept down: a replica takes over in time with all that was committed
+      kills the PostgreSQL primary, and checks that a replica takes over with all commits
     files: [failover, primary-replacement]
     stores:
       protocols: [postgres]
@@ -116,7 +115,7 @@ beforeBackups:
 
   - name: postgres.node-failover
     summary: >-
-      the node of a database's primary is stopped: a replica takes over in time with all that was committed
+      powers off the primary's node, and checks that a replica takes over with all commits
     files: [node-failover]
     stores:
       protocols: [postgres]
@@ -126,7 +125,7 @@ beforeBackups:
 
   - name: mysql.restart
     summary: >-
-      the pods of a database are lost: it serves again, with everything that it had committed
+      kills the pods of a database, and checks that it returns with all committed data
     files: [store-restart]
     stores:
       protocols: [mysql]
@@ -136,7 +135,7 @@ beforeBackups:
   # These scenarios leave a node without pods.
   - name: node.freeze
     summary: >-
-      a node is frozen until its pods are evicted, then resumes: they are replaced, and none is left over
+      freezes a node until its pods are evicted, and checks that new pods replace the old ones
     files: [node-freeze]
     # Opt-in, since `node.loss` already finds most of what these node scenarios would.
     takesLong: true
@@ -145,7 +144,7 @@ beforeBackups:
 
   - name: node.isolation
     summary: >-
-      a node is partitioned until its pods are evicted, then reconnected: they are replaced, and none is left over
+      partitions a node until its pods are evicted, and checks that new pods replace the old ones
     files: [node-isolation]
     takesLong: true
     expected: 75s
@@ -153,14 +152,14 @@ beforeBackups:
 
   - name: drain.quorum
     summary: >-
-      every PDB is used up and nodes are drained: no eviction breaks a quorum, and clients lose nothing
+      evicts as many pods as PDBs allow, drains nodes, and checks that quorums and data survive
     files: [quorum-drain]
     expected: 150s
     deadline: 30m
 
   - name: drain.nodes
     summary: >-
-      every node is drained in turn: drains complete, Services with several replicas answer
+      drains each node in turn, and checks that drains complete and replicated Services answer
     files: [node-drain]
     judges: [kubernetes.drains]
     expected: 55s
@@ -169,7 +168,7 @@ beforeBackups:
 afterBackups:
   - name: worker.loss
     summary: >-
-      workers are killed under load: every accepted job finishes once, and is rerun only after a kill
+      kills workers under load, and checks that every accepted job finishes exactly once
     files: [worker-loss]
     needsContract: true
     # A real kubelet's back-off delays nine restarts by 20 minutes in total.
@@ -177,7 +176,7 @@ afterBackups:
 
   - name: release.rollback
     summary: >-
-      a release does not start: the old pods go on serving, and a rollback restores everything without loss
+      rolls out broken releases, and checks that old pods keep serving and a rollback works
     files: [rollback]
     judges: [kubernetes.rolls-back]
     takesLong: true
@@ -186,7 +185,7 @@ afterBackups:
 
   - name: dependency.outage
     summary: >-
-      calls between workloads are refused, unanswered and reset: callers are not restarted, and recover by themselves
+      blocks calls between workloads, and checks that callers recover without liveness restarts
     files: [dependency-outage]
     judges: [kubernetes.survives-dependency-outage]
     optional: true
@@ -195,7 +194,7 @@ afterBackups:
 
   - name: dependency.slow
     summary: >-
-      calls between workloads are delayed: requests end, and are as fast as before afterwards
+      delays calls between workloads, and checks that no request hangs and latency recovers
     files: [dependency-delay]
     judges: [http.bounds-requests]
     alsoNeeds: [shape-network]
@@ -206,7 +205,7 @@ afterBackups:
 
   - name: dns.outage
     summary: >-
-      names do not resolve, also for new pods: everything recovers by itself, and no store has two primaries
+      makes DNS lookups fail, and checks that workloads recover and no store has two primaries
     files: [dns-outage]
     judges: [kubernetes.survives-dns-outage]
     optional: true
@@ -214,14 +213,14 @@ afterBackups:
 
   - name: api.outage
     summary: >-
-      the API server is down for two minutes: Services with several replicas answer, and controllers catch up
+      stops the API server, and checks that replicated Services answer and controllers catch up
     files: [api-outage]
     takesLong: true
     expected: 3m
 
   - name: certificate.renewal
     summary: >-
-      certificates in Secrets are replaced under load: servers present the new ones, without an interruption
+      renews certificates in Secrets, and checks that servers present them without downtime
     files: [certificate-renewal]
     judges: [kubernetes.renews-certificates]
     takesLong: true
@@ -229,14 +228,14 @@ afterBackups:
 
   - name: autoscaler.load
     summary: >-
-      pods are under CPU load: autoscalers scale up to their maximum, and all pods become ready
+      puts pods under CPU load, and checks that autoscalers reach maxReplicas with all pods ready
     files: [scale-up]
     judges: [kubernetes.autoscales]
     expected: 90s
 
   - name: autoscaler.scale-down
     summary: >-
-      CPU load ends: autoscalers remove the pods that they added, and not too soon
+      ends a CPU load, and checks that autoscalers scale down, but not too soon
     files: [scale-down]
     judges: [kubernetes.scales-down]
     takesLong: true
@@ -246,7 +245,7 @@ afterBackups:
   # Each of these scenarios needs its own cluster.
   - name: disk.full
     summary: >-
-      a store's volume is full, then has room: writes fail with an error, nothing is lost, and it serves again
+      fills a store's volume, and checks that writes fail cleanly and resume without data loss
     files: [full-volume]
     judges: [store.survives-full-volume]
     takesLong: true
@@ -254,7 +253,7 @@ afterBackups:
 
   - name: zone.loss
     summary: >-
-      all nodes of a zone are stopped and come back: Services with several replicas answer from other zones
+      powers off a zone, and checks that replicated Services answer from the other zones
     files: [zone-loss]
     judges: [kubernetes.spreads-pods]
     takesLong: true
@@ -264,7 +263,7 @@ afterBackups:
 
   - name: release.upgrade
     summary: >-
-      the deployment is rolled out over the release that --from names: it comes up, Services answer
+      upgrades from the release that --from names, and checks that pods start and Services answer
     files: [upgrade]
     judges: [kubernetes.upgrades]
     deadline: 25m
@@ -272,6 +271,6 @@ afterBackups:
   # These scenarios do not leave a deployment that another scenario could use.
   - name: release.helm
     summary: >-
-      Helm tests, upgrades, rolls back and uninstalls the chart: each command and its hooks succeed
+      runs helm test, upgrade, rollback and uninstall, and checks that each command succeeds
     files: [helm]
     deadline: 30m

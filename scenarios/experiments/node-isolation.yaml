@@ -1,7 +1,7 @@
 name: node-isolation
 description: >-
-  The node whose loss costs the deployment most is off the network until its pods are evicted and replaced.
-  The old pods have survived, and must end once the node is back.
+  The node whose loss affects the deployment most is partitioned until its pods are evicted and replaced. The old
+  pods still run, and must terminate once the node is back.
 promise: kubernetes.replaces-pods
 steps:
   - faults:

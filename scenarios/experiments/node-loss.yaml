@@ -1,6 +1,6 @@
 name: node-loss
 description: >-
-  The node whose loss costs the deployment most loses its power until the cluster has detected that. It comes back
+  The node whose loss affects the deployment most is powered off until Kubernetes notices. The node comes back
   before its pods are evicted, as after a reboot.
 promise: kubernetes.replaces-pods
 steps:

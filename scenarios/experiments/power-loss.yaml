@@ -1,7 +1,7 @@
 name: power-loss
 description: >-
-  All nodes with members of stores lose their power at once. The stores serve again, with what they had to write
-  to disk. The nodes are powered off again if the disks have lost too little to show that.
+  All nodes that run members of stores are powered off at once. The stores recover with all durable writes. The
+  power loss is repeated if the disks lost too few unsynced writes to test that.
 promise: kubernetes.replaces-pods
 steps:
   - faults:

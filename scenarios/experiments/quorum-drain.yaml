@@ -1,7 +1,7 @@
 name: quorum-drain
 description: >-
-  Every PDB is used up. Then nodes are drained through the Eviction API, the last of them while a member on
-  another node is down. No eviction breaks a quorum, and clients lose nothing.
+  Pods are evicted until every PDB refuses. Then nodes are drained through the Eviction API, the last one while a
+  member on another node is down. No eviction breaks a quorum, and no data is lost.
 promise: kubernetes.drains
 checks:
   - quorum-kept

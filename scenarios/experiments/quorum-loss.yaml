@@ -1,7 +1,7 @@
 name: quorum-loss
 description: >-
-  So many members are kept down that the others have no quorum, for longer than their liveness probes tolerate.
-  Nothing is acknowledged meanwhile. Once the members may start, clients are served again in time.
+  Members are kept down until the rest has no quorum, for longer than liveness probes tolerate. No write is
+  acknowledged meanwhile. Once the members are back, clients are served again in time.
 forEach: {store: {has: [voters]}}
 before:
   - members-agree

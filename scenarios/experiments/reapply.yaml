@@ -1,7 +1,7 @@
 name: reapply
 description: >-
-  The release that runs is applied again, and its pods are restarted. New clients find their access and their
-  data.
+  The running release is applied again, and its pods are restarted. New clients can still connect, and the stored
+  data is still there.
 promise: kubernetes.reapplies
 checks:
   - data-kept

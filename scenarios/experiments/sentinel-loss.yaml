@@ -1,7 +1,7 @@
 name: sentinel-loss
 description: >-
-  So many Sentinels are killed and kept down that the others cannot agree on a failover.
-  Once they may start, all find the primary, its replicas and each other again.
+  Sentinels are killed and kept down until the rest cannot agree on a failover. Once they are back, all Sentinels
+  find the primary, its replicas and each other again.
 forEach: {store: {has: [failover, sentinels]}}
 before:
   - replicas-in-sync

@@ -1,7 +1,7 @@
 name: upgrade
 description: >-
-  The deployment is rolled out over the release that --from names, while clients use what both releases have. It
-  comes up, and nothing of the previous release stays in effect.
+  The deployment is upgraded from the release that --from names, while clients use what both releases offer. The
+  new release becomes ready, and nothing of the previous release stays in effect.
 promise: kubernetes.upgrades
 before:
   - release-accepted

@@ -1,7 +1,7 @@
 name: voter-loss
 description: >-
-  Each member of a store that votes is killed in turn and kept down, the leader first.
-  The others serve clients again in time, and the member catches up once it may start.
+  Each voting member of a store is killed in turn and kept down, the leader first. The other members serve clients
+  again in time, and the killed member catches up once it is back.
 forEach: {store: {has: [voters]}}
 before:
   - members-agree

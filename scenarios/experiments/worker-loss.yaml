@@ -1,7 +1,7 @@
 name: worker-loss
 description: >-
   The workers of each pipeline are killed under load, and start again at once. No job is lost or finishes twice,
-  and a run that a kill interrupts is repeated.
+  and an interrupted job is run again.
 promise: kubernetes.replaces-pods
 clients: {pause: 20ms}
 steps:

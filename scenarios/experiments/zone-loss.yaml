@@ -1,7 +1,7 @@
 name: zone-loss
 description: >-
-  All nodes of the zone whose loss costs the deployment most lose their power until the cluster has detected that.
-  Services with several replicas answer from the other zones.
+  All nodes of the zone whose loss affects the deployment most are powered off until Kubernetes notices. Services
+  with several replicas answer from the other zones.
 promise: kubernetes.replaces-pods
 before:
   - spread-over-zones

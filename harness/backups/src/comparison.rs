@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use std::time::Duration;
 
 check_kinds! {
-    pub DATA_RESTORED = "data-restored", "everything acknowledged before the backup is restored{after}",
+    pub DATA_RESTORED = "data-restored", "all data acknowledged before the backup is restored{after}",
         "{subject} was not restored completely{after}: {finding}";
 }
 

@@ -18,10 +18,10 @@ check_kinds! {
         "a restore of {subject} reported success from an empty file";
     pub INCOMPLETE_BACKUP_REPORTED = "incomplete-backup-reported", "no incomplete backup reports success{during}",
         "a backup of {subject} could not save everything{during}, and still {finding}";
-    INTACT_BACKUP_RESTORES = "intact-backup-restores", "the backup is restored once its file is complete again";
+    INTACT_BACKUP_RESTORES = "intact-backup-restores", "a restore from the undamaged backup succeeds";
     TRUNCATED_BACKUP_REFUSED = "truncated-backup-refused",
         "a restore from a truncated file does not report success",
-        "a restore of {subject} reported success without all of its backup: {finding}";
+        "a restore of {subject} reported success from an incomplete backup: {finding}";
 }
 
 findings! {

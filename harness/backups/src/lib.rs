@@ -1,7 +1,7 @@
 //! Scenarios for scheduled backups and their restore.
 //!
 //! - `procedure`: the one procedure for all stores and backups
-//! - `survival`: whether the last good backup outlasts a Job that fails
+//! - `survival`: whether the last good backup survives a failed backup Job
 //! - [`comparison`]: its comparison of a restore with the source
 //! - `observed`: the scenario `backup.jobs`, for CronJobs of which the contract says nothing; `archive`: compressed
 //!   files and archives; `bucket`: S3

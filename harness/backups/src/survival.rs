@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 check_kinds! {
-    pub BACKUP_SURVIVES = "backup-survives", "the last good backup of {subject} outlasts a Job that fails",
+    pub BACKUP_SURVIVES = "backup-survives", "the last good backup of {subject} survives a failed backup Job",
         "the last good backup of {subject} is gone after a Job that ran{during}: {finding}";
 }
 

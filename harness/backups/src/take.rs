@@ -24,11 +24,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 check_kinds! {
-    pub BACKUP_JOB = "backup-job", "the Job succeeds{during}", "the backup of {subject} failed: {finding}";
+    pub BACKUP_JOB = "backup-job", "the backup Job succeeds{during}", "the backup of {subject} failed: {finding}";
     pub BACKUP_NOT_SUSPENDED = "backup-not-suspended", "the backup schedule is not suspended",
-        "for the backup of {subject}, it is not true that {title}: {finding}";
-    BACKUP_SCHEDULE = "backup-schedule", "the backup schedule is the promised one",
-        "for the backup of {subject}, it is not true that {title}: {finding}";
+        "the backup schedule of {subject} is suspended: {finding}";
+    BACKUP_SCHEDULE = "backup-schedule", "the backup runs on the promised schedule",
+        "the backup of {subject} does not run on the promised schedule: {finding}";
 }
 
 findings! {

@@ -35,8 +35,9 @@ findings! {
     NoSuchService = "no-such-service" => "the manifests have no such Service";
     NoAddress { host: String } = "no-address" => format!("no controller has published an address for {host}");
     pub LossNotJudged { store: String, is_cache: bool } = "loss-not-judged" => match is_cache {
-        true => format!("{store} has no PVC, so it is taken for a cache: lost writes are not judged"),
-        false => format!("{store} does not write to disk in time for this fault, so lost writes are not judged"),
+        true => format!("{store} has no PVC, so it is treated as a cache: lost writes are not checked"),
+        false => format!("{store} does not write to disk soon enough to survive this fault, so lost writes are not \
+                          checked"),
     };
     NoClients = "no-clients" => "the deployment has nothing that clients could use: only pods are watched";
 }

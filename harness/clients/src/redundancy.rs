@@ -14,7 +14,7 @@ use gauntlet_stores::driver::{self, Members};
 use std::time::Duration;
 
 findings! {
-    NotCounted { why: String } = "not-counted" => format!("its members in sync could not be counted: {why}");
+    NotCounted { why: String } = "not-counted" => format!("the in-sync members could not be counted: {why}");
     Resized { before: usize, now: usize } = "resized" => format!("it was scaled from {before} to {now} members");
 }
 

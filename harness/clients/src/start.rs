@@ -18,7 +18,7 @@ use std::time::Duration;
 findings! {
     CleanStretch { operations: u64 } = "clean-stretch"
         => format!("{} operations of the same clients succeeded before the first fault", count(*operations));
-    NoLoad = "no-load" => "the test runs no clients, and its own steps judge the deployment";
+    NoLoad = "no-load" => "the test runs no clients, so only its own steps check the deployment";
     pub ClientsStalled { operations: u64, is_after_backup: bool } = "clients-stalled" => {
         let when = if *is_after_backup { "after the backup" } else { "without the fault" };
         format!("not every client succeeded {} times {when}", count(*operations))

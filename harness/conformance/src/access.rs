@@ -11,9 +11,11 @@ use gauntlet_core::property::or_absent;
 use serde_json::Value;
 
 check_kinds! {
-    ALERT = "alert", "alert of {subject} as promised", "{subject} is not deployed as promised: {finding}";
-    INGRESS = "ingress", "ingress of {subject} as promised", "{subject} is not deployed as promised: {finding}";
-    SCRAPED = "scraped", "scraped of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    ALERT = "alert", "the alert {subject} is defined as promised", "{subject} is not deployed as promised: {finding}";
+    INGRESS = "ingress", "the Ingress {subject} is configured as promised",
+        "{subject} is not deployed as promised: {finding}";
+    SCRAPED = "scraped", "{subject} is set up for scraping as promised",
+        "{subject} is not deployed as promised: {finding}";
 }
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {

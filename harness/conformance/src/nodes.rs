@@ -11,8 +11,10 @@ use gauntlet_core::manifests::workload::Workload;
 use serde_json::Value;
 
 check_kinds! {
-    NODES = "nodes", "nodes of {subject} as promised", "{subject} is not deployed as promised: {finding}";
-    VOLUMES = "volumes", "volumes of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    NODES = "nodes", "the pods of {subject} fit on the promised nodes",
+        "{subject} is not deployed as promised: {finding}";
+    VOLUMES = "volumes", "the PVCs of {subject} fit the promised storage",
+        "{subject} is not deployed as promised: {finding}";
 }
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {

@@ -14,7 +14,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 check_kinds! {
-    FIELDS = "fields", "fields of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    FIELDS = "fields", "the fields of {subject} have the promised values",
+        "{subject} is not deployed as promised: {finding}";
 }
 
 findings! {

@@ -12,7 +12,7 @@ use gauntlet_core::redact::plain;
 use std::collections::BTreeSet;
 
 check_kinds! {
-    SECRET_VALUES = "secret-values", "secret values of {subject} as promised",
+    SECRET_VALUES = "secret-values", "{subject} keeps secret values in Secrets, as promised",
         "{subject} is not deployed as promised: {finding}";
 }
 

@@ -7,7 +7,7 @@ use gauntlet_core::{check_kinds, findings};
 use gauntlet_lint::{RoomAtMaximum, room_at_maximum};
 
 check_kinds! {
-    QUOTA_AT_MAXIMUM = "quota-at-maximum", "quota at maximum of {subject} as promised",
+    QUOTA_AT_MAXIMUM = "quota-at-maximum", "the quota for {subject} allows the maximum number of replicas",
         "{subject} is not deployed as promised: {finding}";
 }
 

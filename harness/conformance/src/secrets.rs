@@ -7,7 +7,7 @@ use gauntlet_core::check_kinds;
 use std::collections::{BTreeMap, BTreeSet};
 
 check_kinds! {
-    SECRET = "secret", "secret of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    SECRET = "secret", "the Secret {subject} is set up as promised", "{subject} is not deployed as promised: {finding}";
 }
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {

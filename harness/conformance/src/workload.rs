@@ -13,9 +13,12 @@ use gauntlet_core::{built_in_check, check_kinds};
 use serde_json::Value;
 
 check_kinds! {
-    REPLICAS = "replicas", "replicas of {subject} as promised", "{subject} is not deployed as promised: {finding}";
-    SECURITY = "security", "security of {subject} as promised", "{subject} is not deployed as promised: {finding}";
-    WORKLOAD = "workload", "workload of {subject} as promised", "{subject} is not deployed as promised: {finding}";
+    REPLICAS = "replicas", "{subject} has the promised number of replicas",
+        "{subject} is not deployed as promised: {finding}";
+    SECURITY = "security", "{subject} has the promised security settings",
+        "{subject} is not deployed as promised: {finding}";
+    WORKLOAD = "workload", "the workload {subject} is configured as promised",
+        "{subject} is not deployed as promised: {finding}";
 }
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {

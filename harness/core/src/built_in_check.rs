@@ -24,7 +24,7 @@ pub const ACCEPTED: BuiltInCheck = BuiltInCheck {
 
 pub const REFERS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.references-resolve",
-    says: "Services, ingresses, PDBs, policies and autoscalers refer to something that exists",
+    says: "Services, Ingresses, PDBs, NetworkPolicies and autoscalers refer to objects that exist",
     reason: "A selector or a name that matches nothing is not an error in Kubernetes: \
              the object silently has no effect",
     reference: "Kubernetes documentation, Labels and Selectors",
@@ -50,7 +50,7 @@ pub const HELM: BuiltInCheck = BuiltInCheck {
 pub const STAYS_READY: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.stays-ready",
     says: "Without a fault no container restarts, and no pod becomes unready or is replaced",
-    reason: "Each restart drops client requests, and a container that restarts without a fault does worse under one",
+    reason: "Each restart drops client requests, and faults make an unstable container restart more often",
     reference: "Kubernetes documentation, Pod Lifecycle, Container restarts",
     page: "concepts/workloads/pods/pod-lifecycle/#container-restarts",
 };
@@ -91,15 +91,16 @@ pub const INGRESS_SETTINGS: BuiltInCheck = BuiltInCheck {
 pub const ADMITS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.network-policies-enforced",
     says: "NetworkPolicies block what they deny, and none of the deployment's own connections",
-    reason: "A blocked connection only times out, and one that is seldom used is first missed during a failure",
+    reason: "A blocked connection silently times out, so a rarely used one may go unnoticed until an outage",
     reference: "Kubernetes documentation, Network Policies",
     page: "concepts/services-networking/network-policies/",
 };
 
 pub const PROTECTS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.policies-protect",
-    says: "Where there are NetworkPolicies, their restrictions have an effect and stores are closed to strangers",
-    reason: "Policies add up, and a pod that none selects is open, so one mistake silently lifts a restriction",
+    says: "If there are NetworkPolicies, they take effect and keep unrelated pods away from stores",
+    reason: "NetworkPolicies are additive, and a pod that no policy selects accepts all traffic, so one mistake \
+             silently lifts a restriction",
     reference: "Kubernetes documentation, Network Policies, The two sorts of pod isolation",
     page: "concepts/services-networking/network-policies/#the-two-sorts-of-pod-isolation",
 };
@@ -132,7 +133,7 @@ pub const UPGRADES: BuiltInCheck = BuiltInCheck {
 pub const REAPPLIES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.reapplies",
     says: "The same release can be applied again",
-    reason: "Every release applies all objects again, also those that it does not mean to change",
+    reason: "Every release applies all objects again, including the unchanged ones",
     reference: "Kubernetes documentation, Declarative Management of Kubernetes Objects",
     page: "tasks/manage-kubernetes-objects/declarative-config/",
 };
@@ -155,7 +156,7 @@ pub const KEEPS_DATA: BuiltInCheck = BuiltInCheck {
 
 pub const DUMPS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.backup-jobs",
-    says: "A CronJob that dumps a store leaves a dump that restores its data, and fails when it cannot take one",
+    says: "A CronJob that dumps a store writes a restorable dump, and fails if the dump fails",
     reason: "Kubernetes knows only the exit code of a Job, so a hidden failure is neither retried nor reported",
     reference: "Kubernetes documentation, Jobs, Handling Pod and container failures",
     page: "concepts/workloads/controllers/job/#handling-pod-and-container-failures",
@@ -206,7 +207,7 @@ pub const SCALES_DOWN: BuiltInCheck = BuiltInCheck {
 pub const SERVES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.keeps-serving",
     says: "A Service with several replicas answers while pods are replaced",
-    reason: "This is what several replicas are for",
+    reason: "A workload has several replicas so that clients are still served while one pod is down",
     reference: "Kubernetes documentation, Disruptions",
     page: "concepts/workloads/pods/disruptions/",
 };
@@ -214,15 +215,15 @@ pub const SERVES: BuiltInCheck = BuiltInCheck {
 pub const SPREADS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.spreads-pods",
     says: "Pods that request zone spreading run in several zones",
-    reason: "Otherwise the loss of one zone takes all of them",
+    reason: "Otherwise an outage of one zone stops all of the pods",
     reference: "Kubernetes documentation, Pod Topology Spread Constraints",
     page: "concepts/scheduling-eviction/topology-spread-constraints/",
 };
 
 pub const KEEPS_RECORDS: BuiltInCheck = BuiltInCheck {
     id: "http.keeps-records",
-    says: "What an API has acknowledged can be read back, once and unchanged",
-    reason: "A client that gets a status of success does not send its data again",
+    says: "Every record that an API has acknowledged can be read back unchanged, without duplicates",
+    reason: "A client that gets a 2xx response does not send its data again",
     reference: "RFC 9110, HTTP Semantics, Successful 2xx",
     page: "https://www.rfc-editor.org/rfc/rfc9110#name-successful-2xx",
 };
@@ -230,14 +231,14 @@ pub const KEEPS_RECORDS: BuiltInCheck = BuiltInCheck {
 pub const PASSES_OWN_TESTS: BuiltInCheck = BuiltInCheck {
     id: "system.passes-own-tests",
     says: "The deployment's own tests pass",
-    reason: "They say what the system's authors require of it under faults",
+    reason: "These tests state what the system's authors require of it under faults",
     reference: "Site Reliability Engineering, Testing for Reliability",
     page: "https://sre.google/sre-book/testing-reliability/",
 };
 
 pub const SURVIVES_DEPENDENCIES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.survives-dependency-outage",
-    says: "A workload is not restarted while a dependency is away, and recovers by itself",
+    says: "A workload is not restarted while a dependency is down, and recovers by itself",
     reason: "A restart does not bring the dependency back, and all callers restart at once",
     reference: "Kubernetes documentation, Liveness, Readiness, and Startup Probes",
     page: "concepts/configuration/liveness-readiness-startup-probes/",
@@ -245,7 +246,7 @@ pub const SURVIVES_DEPENDENCIES: BuiltInCheck = BuiltInCheck {
 
 pub const BOUNDS_REQUESTS: BuiltInCheck = BuiltInCheck {
     id: "http.bounds-requests",
-    says: "Requests end while a dependency is slow, and are as fast as before afterwards",
+    says: "Requests do not hang while a dependency is slow, and latency returns to normal afterwards",
     reason: "Requests without a deadline hold threads and connections until the caller fails too",
     reference: "Site Reliability Engineering, Addressing Cascading Failures",
     page: "https://sre.google/sre-book/addressing-cascading-failures/",
@@ -253,8 +254,8 @@ pub const BOUNDS_REQUESTS: BuiltInCheck = BuiltInCheck {
 
 pub const SURVIVES_DNS: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.survives-dns-outage",
-    says: "Workloads recover by themselves after names did not resolve",
-    reason: "DNS is a workload like any other, and pods also start while it is away",
+    says: "Workloads recover by themselves after a DNS outage",
+    reason: "Cluster DNS can fail like any other workload, and pods may start during the outage",
     reference: "Kubernetes documentation, DNS for Services and Pods",
     page: "concepts/services-networking/dns-pod-service/",
 };
@@ -262,7 +263,7 @@ pub const SURVIVES_DNS: BuiltInCheck = BuiltInCheck {
 pub const HAS_ONE_PRIMARY: BuiltInCheck = BuiltInCheck {
     id: "store.has-one-primary",
     says: "A replicated store returns to one primary, and loses no more than its settings allow",
-    reason: "Two primaries accept different writes, and those of one are discarded",
+    reason: "Two primaries accept different writes, and the writes of one primary are later discarded",
     reference: "Redis documentation, Sentinel, Consistency under partitions",
     page: "https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/#consistency-under-partitions",
 };
@@ -270,15 +271,15 @@ pub const HAS_ONE_PRIMARY: BuiltInCheck = BuiltInCheck {
 pub const RENEWS_CERTIFICATES: BuiltInCheck = BuiltInCheck {
     id: "kubernetes.renews-certificates",
     says: "Servers present a renewed certificate, without an interruption",
-    reason: "Kubernetes updates the files of a Secret, but a server that does not read them again goes on until its \
-             certificate expires",
+    reason: "Kubernetes updates the files of a Secret, but a server that does not reload the files keeps presenting \
+             the old certificate, even after it expires",
     reference: "Kubernetes documentation, Secrets, Using Secrets as files",
     page: "concepts/configuration/secret/#using-secrets-as-files-from-a-pod",
 };
 
 pub const SURVIVES_FULL_VOLUME: BuiltInCheck = BuiltInCheck {
     id: "store.survives-full-volume",
-    says: "Writes to a full volume fail with an error, and succeed once it has room again",
+    says: "Writes to a full volume fail with an error, and succeed again once there is free space",
     reason: "Volumes are expanded while their pods run, and no controller restarts a pod for that",
     reference: "Kubernetes documentation, Expanding Persistent Volumes Claims",
     page: "concepts/storage/persistent-volumes/#expanding-persistent-volumes-claims",
@@ -294,7 +295,7 @@ pub const USES_PVCS: BuiltInCheck = BuiltInCheck {
 
 pub const COMPLETE: BuiltInCheck = BuiltInCheck {
     id: "coverage.complete",
-    says: "Every subject of a selected scenario can be tested",
+    says: "Every workload, store and backup that a selected scenario applies to can be tested",
     reason: "A store or a backup that was left out would look as if it had passed",
     reference: "Site Reliability Engineering, Testing for Reliability",
     page: "https://sre.google/sre-book/testing-reliability/",

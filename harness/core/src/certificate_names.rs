@@ -5,7 +5,7 @@ use crate::{check_kinds, findings};
 use serde::{Deserialize, Serialize};
 
 check_kinds! {
-    pub NAMES_COVERED = "names-covered", "certificates of {subject} cover the names by which clients know it";
+    pub NAMES_COVERED = "names-covered", "certificates of {subject} cover the host names that clients use";
 }
 
 findings! {

@@ -4,7 +4,7 @@ use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::{Finding, findings};
 
 findings! {
-    NoServingWorkload = "no-serving-workload" => "it only has jobs";
+    NoServingWorkload = "no-serving-workload" => "the deployment has only Jobs";
 }
 
 /// Checks that the deployment has long-running pods.

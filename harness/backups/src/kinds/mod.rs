@@ -9,22 +9,21 @@ use gauntlet_stores::stores::mysql;
 pub const OF_STORES: &[&dyn Scenario] = &[
     &BackupScenario {
         name: "backup.redis",
-        summary: "every shard is backed up under load, lost, and restored: keys have type, value and expiry again",
+        summary: "backs up Redis under load, deletes its data, restores it, and compares all keys",
         kind: "Redis",
         protocol: "redis",
         refuses: |_| vec![],
     },
     &BackupScenario {
         name: "backup.nats",
-        summary: "every stream is backed up under load, lost, and restored: messages and consumers are as they were",
+        summary: "backs up NATS streams, deletes and restores them, and compares messages and consumers",
         kind: "JetStream cluster",
         protocol: "nats",
         refuses: |_| vec![],
     },
     &BackupScenario {
         name: "backup.etcd",
-        summary: "an etcd is saved under load, lost, and restored: keys have value and revisions again, \
-                  damaged snapshots are refused",
+        summary: "backs up etcd under load, deletes its data, restores it, and compares keys and revisions",
         kind: "etcd",
         protocol: "etcd",
         // A snapshot ends with its checksum.
@@ -32,14 +31,14 @@ pub const OF_STORES: &[&dyn Scenario] = &[
     },
     &BackupScenario {
         name: "backup.postgres",
-        summary: "a database is backed up, its data deleted, and restored: every table has the same rows again",
+        summary: "backs up PostgreSQL, deletes its data, restores it, and compares all tables",
         kind: "PostgreSQL",
         protocol: "postgres",
         refuses: detectable,
     },
     &BackupScenario {
         name: "backup.mysql",
-        summary: "a database is dumped, its data deleted, and restored: every table has the same rows again",
+        summary: "dumps MySQL, deletes its data, restores it, and compares all tables",
         kind: mysql::KIND,
         protocol: "mysql",
         refuses: detectable,

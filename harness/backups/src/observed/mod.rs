@@ -51,7 +51,7 @@ impl Scenario for BackupJobs {
     fn info(&self) -> Info {
         Info {
             name: "backup.jobs",
-            summary: "CronJobs are run: their dumps restore all data, and they fail safely while the store is down",
+            summary: "runs backup CronJobs, and checks that dumps restore and Jobs fail while the store is down",
             needs: &[CrashContainer::NEEDS, Capability::RestoreData],
             needs_contract: false,
             may_reach_outside: true,

@@ -19,7 +19,7 @@ findings! {
         let every = milliseconds(*every_us);
         let intended = milliseconds(*intended_us);
         format!(
-            "the machine was too busy for a verdict: the client sent a request every {every} instead of \
+            "the machine was too busy for a reliable result: the client sent a request every {every} instead of \
              every {intended}"
         )
     };

@@ -39,7 +39,7 @@ findings! {
         };
     /// The lowest number of ready members at any moment when members began to terminate.
     FewestReady { ready: u32, of: u32, quorum: u32, leaving: Vec<String> } = "fewest-ready"
-        => format!("{ready} of {of} ready at the lowest, {quorum} {} a quorum", is(u64::from(*quorum)));
+        => format!("{ready} of {of} ready at the lowest point, {quorum} {} a quorum", is(u64::from(*quorum)));
 }
 
 const ONE_TOO_MANY: &str = "one eviction more than the PDB allows was granted";

@@ -107,7 +107,7 @@ findings! {
         => format!("{} of {} requests succeeded", count(*succeeded), count(*of));
     /// The longest time in which no pod of a Service was ready.
     pub WithoutPods { us: u64 } = "without-pods"
-        => format!("none for {}", seconds(*us))
+        => format!("no ready pod for {}", seconds(*us))
         => format!("for {} no pod of {{subject}} was ready{{during}}", seconds(*us));
 }
 

@@ -3,11 +3,11 @@
 use crate::check_kinds;
 
 check_kinds! {
-    pub ALWAYS_A_POD = "always-a-pod", "{subject} always has a pod that is ready{during}";
+    pub ALWAYS_A_POD = "always-a-pod", "{subject} always has a ready pod{during}";
     pub PVC_USED = "pvc-used", "{subject} has files on its PVC", "{finding}";
     pub JOB_ENDS = "job-ends", "{subject} completes";
     pub MANIFESTS_ACCEPTED = "manifests-accepted", "the API accepts every object";
-    pub SLOTS_SERVED = "slots-served", "all slots are served without the lost primary",
+    pub SLOTS_SERVED = "slots-served", "all hash slots are served while the primary is down",
         "not every slot was served without {subject}: {finding}";
     pub STAYS_READY = "stays-ready", "pods of {subject} stay ready and do not restart";
     pub STEADY_STATE = "steady-state", "the system returns to its steady state{after}",

@@ -11,7 +11,8 @@ use gauntlet_histories::checkers::jobs::JobsNotDone;
 
 findings! {
     pub Overloaded { runnable: u32, processors: u32 } = "overloaded"
-        => format!("the machine was too busy for a verdict, with {runnable} runnable tasks on {processors} processors");
+        => format!("the machine was too busy for a reliable result, with {runnable} runnable tasks on {processors} \
+                    processors");
 }
 
 /// A limit exceeded by more than this factor counts as failed, unless the pressure was extreme and sustained.

@@ -23,7 +23,7 @@ use tokio::time::Instant;
 
 check_kinds! {
     MAXIMUM_STARTS = "maximum-starts", "{subject} can run its autoscaler's maximum number of replicas",
-        "{subject} cannot reach its autoscaler's maximum of pods: {finding}";
+        "{subject} cannot reach its autoscaler's maxReplicas: {finding}";
     SCALES_OUT = "scales-out", "the autoscaler of {subject} adds pods up to its maximum",
         "the autoscaler of {subject} does not add pods up to its maximum: {finding}";
 }
@@ -33,7 +33,7 @@ findings! {
     SlowScaleUp { after_us: u64, pods: i32, most: i32 } = "slow-scale-up" => {
         let after = seconds(*after_us);
         format!(
-            "its autoscaler scales up more slowly than a test waits: {pods} of {most} pods after {after}"
+            "its autoscaler scales up too slowly for the test's timeout: {pods} of {most} pods after {after}"
         )
     };
     NotScaledByLoad = "not-scaled-by-load"

@@ -21,7 +21,7 @@ check_kinds! {
 
 findings! {
     AddedTooFast { pods: u32, allowed: u32 } = "added-too-fast"
-        => format!("{pods} pods at a time when {allowed} were allowed");
+        => format!("{pods} pods existed when the scale-up policies allowed only {allowed}");
 }
 
 /// Records whether the scale-up rate so far is as promised. `loaded` is the time in `history` by which the autoscaler

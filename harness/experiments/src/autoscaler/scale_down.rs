@@ -36,10 +36,10 @@ findings! {
     };
     RemovedTooFast { pods: u32, allowed: u32 } = "removed-too-fast"
         => format!("{pods} pods were left at a time when its policies require at least {allowed}");
-    PodsStillNeeded = "pods-still-needed" => "its metrics require these pods even without the load";
+    PodsStillNeeded = "pods-still-needed" => "the autoscaler's metrics require these pods even without the load";
     SlowScaleDown { us: u64 } = "slow-scale-down" => {
         let takes = seconds(*us);
-        format!("`spec.behavior.scaleDown` lets it take {takes}, which is longer than a test waits")
+        format!("`spec.behavior.scaleDown` allows scale-down to take {takes}, which is longer than the test's timeout")
     };
     NoPodAdded { after_us: u64 } = "no-pod-added"
         => format!("no pod was added within {} under load, so that none could be removed", seconds(*after_us));

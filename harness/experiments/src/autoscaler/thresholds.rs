@@ -15,7 +15,7 @@ use std::time::Duration;
 
 check_kinds! {
     THRESHOLDS = "thresholds", "the autoscaler of {subject} adds pods above its promised targets, and none below",
-        "the autoscaler of {subject} has other thresholds than promised: {finding}";
+        "the autoscaler of {subject} does not scale at the promised thresholds: {finding}";
 }
 
 /// Autoscalers evaluate metrics every 15 s; a busy machine takes longer.

@@ -21,7 +21,7 @@ use gauntlet_stores::driver;
 findings! {
     NoQuorumToKeep = "no-quorum-to-keep" => "it has no quorum and no PDB";
     NoDurableStore = "no-durable-store" => "this overlay has no store that has to write to disk";
-    NoDeployment = "no-deployment" => "it has no Deployment";
+    NoDeployment = "no-deployment" => "no workload is a Deployment";
     NoReplicatedWorkload = "no-replicated-workload" => "no workload has several replicas";
 }
 

@@ -23,7 +23,7 @@ findings! {
 
 pub const NAME: &str = "experiment.custom";
 
-const SUMMARY: &str = "your own tests: their steps pass, no data is lost, and pods and clients recover";
+const SUMMARY: &str = "runs your own tests, and checks that their steps pass, no data is lost and pods recover";
 
 /// A placeholder for the user's tests. It appears in the list of scenarios, and in the run of a deployment that has no
 /// tests.

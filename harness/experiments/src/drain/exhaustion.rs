@@ -33,8 +33,9 @@ check_kinds! {
 
 findings! {
     UsedUp { granted: usize, refused: String } = "pdb-used-up"
-        => format!("it granted {}, and refused that of {refused}", plural(*granted, "eviction"));
-    AllMayLeave { workload: String } = "all-may-leave" => format!("it lets all pods of {workload} be evicted at once");
+        => format!("the PDB granted {}, and refused the eviction of {refused}", plural(*granted, "eviction"));
+    AllMayLeave { workload: String } = "all-may-leave" =>
+        format!("the PDB lets all pods of {workload} be evicted at once");
     NotUsedUp { pdb: String, why: String } = "pdb-not-used-up"
         => format!("the PDB {pdb} was not used up: {why}");
     NoPodSelected = "no-pod-selected" => "it selects no pods";

@@ -25,10 +25,11 @@ check_kinds! {
 }
 
 findings! {
-    QuorumUnknown { why: String } = "quorum-unknown" => format!("its members do not say how many it needs: {why}");
+    QuorumUnknown { why: String } = "quorum-unknown" =>
+        format!("the members do not report the size of their quorum: {why}");
     NoneToSpare { need: String } = "none-to-spare" => format!("no PDB can keep its quorum: {need}");
     PdbIgnoresRoles { pdb: String, allowed: usize } = "pdb-ignores-roles" => format!(
-        "the PDB {pdb} lets {allowed} pods go at once: they may be a whole shard, or too many \
+        "the PDB {pdb} lets {allowed} pods be evicted at once: they may be a whole shard, or too many \
          primaries for a failover"
     ) => "{finding}";
     NoPdbForQuorum { need: String } = "no-pdb-for-quorum"

@@ -22,12 +22,12 @@ check_kinds! {
 
 findings! {
     RolledOutOnSpare { places: String } = "rolled-out-on-spare" => format!(
-        "its rollout completed only because Gauntlet added one: with {places} a new pod has no place, \
-         and maxUnavailable lets no old one go first"
+        "the rollout completed only because Gauntlet added a node: with {places} a new pod cannot be scheduled, and \
+         maxUnavailable lets no old pod stop first"
     );
     DrainedOntoSpare { places: String, pdb: String } = "drained-onto-spare" => format!(
-        "the drain completed only because Gauntlet added one: with {places} an evicted pod has no place, \
-         and the PDB {pdb} then holds the next pod of the node"
+        "the drain completed only because Gauntlet added a node: with {places} an evicted pod cannot be scheduled, \
+         and the PDB {pdb} then blocks the next eviction"
     );
     PendingWithoutSpare { workload: String, places: String } = "pending-without-spare" => format!(
         "evicted pods of {workload} had a spare node that Gauntlet added: with {places} they are pending until the \

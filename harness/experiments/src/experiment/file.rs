@@ -29,7 +29,7 @@ findings! {
     OptionalSteps { experiment: String, steps: usize } = "optional-steps"
         => format!("not tested: {} of the experiment {experiment}, which --only adds", plural(*steps, "step"));
     RolesUnknown { workload: String } = "roles-unknown"
-        => format!("no driver can ask {workload} for its primary: list it under `stores`, or name a `pod`");
+        => format!("Gauntlet cannot find the primary of {workload}: list it under `stores`, or name a `pod`");
     ProgramMissing { program: String } = "program-missing"
         => format!("the test needs {program}, which is not installed");
     ImageReplaced { image: String } = "image-replaced"

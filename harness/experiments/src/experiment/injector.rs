@@ -25,7 +25,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 findings! {
     ConditionNotMet { message: String } = "condition-not-met"
-        => format!("a condition of the schedule never held: {message}");
+        => format!("a condition of the schedule was never met: {message}");
 }
 
 /// The injected faults that make up one fault of a schedule, such as one crash for each targeted pod.

@@ -24,7 +24,7 @@ use std::collections::VecDeque;
 
 findings! {
     StepsLeftOut { after: String } = "steps-left-out"
-        => format!("not tested: the further steps, since one has failed or the system did not recover {after}");
+        => format!("not tested: the remaining steps, since a step failed or the system did not recover {after}");
 }
 
 pub(super) struct Run<'a, 's> {

@@ -21,8 +21,7 @@ pub const REAPPLIED: Situation =
     Situation::planned("reapplied", "while the release is applied again", "after the release was applied again");
 const API_AWAY: Situation =
     Situation::unplanned("api-away", "while the API server is down", "after the API server was down");
-const DNS_AWAY: Situation =
-    Situation::unplanned("dns-away", "while names do not resolve", "after names did not resolve");
+const DNS_AWAY: Situation = Situation::unplanned("dns-away", "during the DNS outage", "after the DNS outage");
 const RELEASE_FAILED: Situation =
     Situation::planned("release-failed", "while bad releases are rolled out", "after the rollback of a bad release");
 const RENEWED: Situation =

@@ -207,7 +207,7 @@ impl Turn<'_> {
     fn explain_halt(&self, injected: &InjectionOutcome) -> Result<(), Error> {
         if let Some(StopReason::NeverDue(index)) = injected.halt {
             let place = format!("fault {} of step {}", index + 1, self.number + 1);
-            let error = Error::harness(format!("{place} was not injected, since its `after` never held"));
+            let error = Error::harness(format!("{place} was not injected, since its `after` was never met"));
             return Err(error.hint("give it a longer `atMost`, or another condition"));
         }
         match &injected.target_error {

@@ -9,10 +9,7 @@ pub(super) async fn noted<T>(ctx: &ResultContext, check: impl Serialize, judgeme
     let before = ctx.results().len();
     let outcome = judgement.await;
     if ctx.results().len() == before {
-        ctx.note(format!(
-            "`{}` is not judged, since this deployment has nothing that it is about",
-            name_of_check(check)
-        ));
+        ctx.note(format!("`{}` is not checked, since it applies to nothing in this deployment", name_of_check(check)));
     }
     outcome
 }

@@ -8,7 +8,7 @@ use gauntlet_engine::ScenarioContext;
 
 findings! {
     DamageMayBeUnread = "damage-may-be-unread"
-        => "the member is ready with them, and clients read through the store, so their reads may have missed it";
+        => "the member is ready despite the damaged files, and other members may have answered the clients' reads";
 }
 
 /// One fault for each victim. The victims must be a minority, since no store promises to survive damage to half of its

@@ -15,7 +15,7 @@ findings! {
     NotRecurring { replays: usize, undecided: usize } = "not-recurring" => match (replays, undecided) {
         (0, 0) => "the search ended before a replay".to_owned(),
         (_, 0) => format!("it did not recur in {} on a fresh deployment", plural(*replays, "replay")),
-        _ => format!("it did not recur in {}, and {undecided} more could not be judged", plural(*replays, "replay")),
+        _ => format!("it did not recur in {}, and {undecided} more were inconclusive", plural(*replays, "replay")),
     };
 }
 

@@ -47,7 +47,7 @@ use trial_result::{TrialObservation, TrialResult};
 
 findings! {
     AvailabilityNotJudged = "availability-not-judged"
-        => "a search judges data and recovery; `gauntlet run` also judges the requests during a fault";
+        => "a search checks data and recovery; `gauntlet run` also checks the requests during a fault";
     EarlierWritesNotRead = "earlier-writes-not-read"
         => "each round reads back its own writes and a sample of earlier records, but no earlier writes to a store";
 }
@@ -152,7 +152,7 @@ impl Scenario for Search {
     fn info(&self) -> Info {
         Info {
             name: "search",
-            summary: "overlapping faults are drawn from the seed: data is kept, and the system recovers from each step",
+            summary: "injects random overlapping faults, and checks that the system recovers without data loss",
             deadline: HumanDuration::from_secs(3600),
             expected: HumanDuration(self.settings.length),
             needs_contract: false,

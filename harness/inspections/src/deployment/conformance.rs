@@ -21,8 +21,7 @@ impl Scenario for Conformance {
     fn info(&self) -> Info {
         Info {
             name: "deployment.conformance",
-            summary: "the manifests are what the contract says: replicas, resources, security, PDBs, \
-                      quotas, monitoring",
+            summary: "checks that replicas, resources, security, PDBs, quotas and monitoring match the contract",
             deadline: HumanDuration::from_secs(60),
             is_smoke_test: true,
             expected: HumanDuration::from_secs(1),

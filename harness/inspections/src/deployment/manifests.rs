@@ -32,7 +32,7 @@ impl Scenario for Manifests {
     fn info(&self) -> Info {
         Info {
             name: "deployment.manifests",
-            summary: "objects are valid, what they refer to exists, and PDBs allow drains and protect quorums",
+            summary: "checks that objects are valid, references resolve, and PDBs allow drains and keep quorums",
             deadline: HumanDuration::from_secs(60),
             needs_contract: false,
             is_smoke_test: true,

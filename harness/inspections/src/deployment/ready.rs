@@ -88,8 +88,7 @@ impl Scenario for Ready {
     fn info(&self) -> Info {
         Info {
             name: startup::SCENARIO,
-            summary: "nothing is disturbed: every workload starts, stays ready and does not restart, \
-                      and Services answer",
+            summary: "injects no fault, and checks that workloads start and stay ready and that Services answer",
             deadline: HumanDuration::from_secs(240),
             is_smoke_test: true,
             needs_contract: false,

@@ -41,8 +41,7 @@ impl Scenario for IngressRoutes {
     fn info(&self) -> Info {
         Info {
             name: "ingress.routes",
-            summary: "every route of every Ingress is requested through its controller, \
-                      or a proxy in its place: a pod answers",
+            summary: "sends a request to every Ingress route, and checks that a pod answers",
             deadline: HumanDuration::from_secs(600),
             needs_contract: false,
             disturbs_nothing: true,

@@ -51,7 +51,7 @@ impl Scenario for MonitoringScrape {
     fn info(&self) -> Info {
         Info {
             name: "monitoring.scrape",
-            summary: "a Prometheus scrapes the monitors' targets: metrics exist, and alerts fire only when they should",
+            summary: "runs Prometheus, and checks that metrics exist and alerts fire only when they should",
             deadline: HumanDuration::from_secs(600),
             disturbs_nothing: true,
             expected: HumanDuration::from_secs(90),

@@ -32,7 +32,7 @@ use std::time::Duration;
 
 check_kinds! {
     CONFINEMENT = "confinement", "pods of {subject} have no more privileges than promised",
-        "processes of {subject} run with other privileges than promised: {finding}";
+        "processes of {subject} do not run with the promised privileges: {finding}";
 }
 
 findings! {
@@ -86,8 +86,7 @@ impl Scenario for SecurityPods {
     fn info(&self) -> Info {
         Info {
             name: "security.pods",
-            summary: "processes in pods have the promised user and no more privileges than promised, \
-                      and attempts at more are refused",
+            summary: "checks that containers run as the promised user and cannot gain more privileges",
             needs: &[Capability::EnterPods],
             deadline: HumanDuration::from_secs(540),
             disturbs_nothing: true,

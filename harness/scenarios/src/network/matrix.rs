@@ -59,8 +59,7 @@ impl Scenario for NetworkMatrix {
     fn info(&self) -> Info {
         Info {
             name: "network.matrix",
-            summary: "every source tries every destination and port: needed connections succeed, \
-                      denied ones are blocked",
+            summary: "connects between pods, and checks that needed traffic passes and denied traffic is blocked",
             needs: &[Capability::EnterPods],
             deadline: HumanDuration::from_secs(600),
             needs_contract: false,

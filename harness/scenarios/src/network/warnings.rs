@@ -7,9 +7,9 @@ use gauntlet_core::{Check, CheckKind, CheckResult, Outcome, Subject, check_kinds
 use serde::{Deserialize, Serialize};
 
 check_kinds! {
-    LIKELY_CALLS = "likely-calls", "the calls that {subject} probably makes get through", "{finding}";
-    STAYS_RESTRICTED = "stays-restricted", "the restrictions of {subject} have an effect", "{finding}";
-    STORE_CLOSED = "store-closed", "no stranger reaches {subject}", "{finding}";
+    LIKELY_CALLS = "likely-calls", "NetworkPolicies allow the calls that {subject} probably makes", "{finding}";
+    STAYS_RESTRICTED = "stays-restricted", "the NetworkPolicy restrictions of {subject} take effect", "{finding}";
+    STORE_CLOSED = "store-closed", "no unrelated pod can connect to {subject}", "{finding}";
 }
 
 findings! {

@@ -7,7 +7,7 @@ use gauntlet_core::manifests::settings::Settings;
 use gauntlet_core::{CheckKind, check_kinds};
 
 check_kinds! {
-    pub SYNC_INTERVAL = "sync-interval", "sync interval of {subject} as promised",
+    pub SYNC_INTERVAL = "sync-interval", "{subject} syncs to disk at the promised interval",
         "{subject} is not deployed as promised: {finding}";
 }
 

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 
 check_kinds! {
     pub VOLUMES_BOUND_TO_NODE = "volumes-bound-to-node", "the volumes {subject} keep their pods on one node",
-        "it is not true that {title}: {finding}";
+        "the volumes {subject} do not keep their pods on one node: {finding}";
 }
 
 findings! {

@@ -25,10 +25,10 @@ pub fn jetstream(min_available: u8) -> String {
 
 fn a_run_names_pdbs_without_effect_and_what_needed_the_spare_node() {
     let says = [
-        "it lets all pods of worker be evicted at once",
+        "the PDB lets all pods of worker be evicted at once",
         "idle was not used up",
-        "its rollout completed only because Gauntlet added one",
-        "the PDB front then holds the next pod",
+        "the rollout completed only because Gauntlet added a node",
+        "the PDB front then blocks the next eviction",
     ];
     assert_run(include_str!("drains.yaml"), "--only release.restart,drain.quorum", 0, &says);
 }

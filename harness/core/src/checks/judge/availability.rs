@@ -14,12 +14,12 @@ use std::collections::BTreeSet;
 check_kinds! {
     pub ANSWERS_IN_TIME = "answers-in-time", "{subject} answers in time{during}";
     pub FEW_REQUESTS_FAIL = "few-requests-fail", "no more requests to {subject} fail than allowed{during}";
-    pub UNAVAILABILITY = "unavailability", "{subject} is not unavailable for too long{during}";
+    pub UNAVAILABILITY = "unavailability", "{subject} is unavailable for no longer than allowed{during}";
 }
 
 findings! {
     AllTolerated = "all-tolerated"
-        => "nearly all requests fell into a tolerated outage, so their failures and latency say nothing";
+        => "nearly all requests fell into a tolerated outage, so error rate and latency are not checked";
     OutageTolerated { us: u64, reason: String, otherwise: Finding } = "tolerated-outage"
         => format!("an outage of {} is tolerated, since {reason}; otherwise {otherwise}", seconds(*us));
 }

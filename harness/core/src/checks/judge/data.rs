@@ -17,7 +17,7 @@ use std::time::Duration;
 check_kinds! {
     CONSUMER_RESUMES = "consumer-resumes", "the consumer resumes where it left off";
     pub MESSAGES_INTACT = "messages-intact", "messages acknowledged by {subject} are stored exactly once and in order";
-    REVISIONS_KEPT = "revisions-kept", "every member of {subject} has each write in its revision";
+    REVISIONS_KEPT = "revisions-kept", "every member of {subject} has each write at the acknowledged revision";
 }
 
 /// A client that writes.

@@ -9,8 +9,9 @@ use gauntlet_histories::history::{Attempt, History, OperationGroup, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
 check_kinds! {
-    MESSAGES_DELIVERED = "messages-delivered", "outside of faults, each message reaches the other servers of {subject}",
-        "{subject} has lost messages outside of faults: {finding}";
+    MESSAGES_DELIVERED = "messages-delivered",
+        "while no fault is active, each message reaches the other servers of {subject}",
+        "{subject} lost messages while no fault was active: {finding}";
 }
 
 findings! {

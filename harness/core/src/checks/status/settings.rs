@@ -14,7 +14,7 @@ check_kinds! {
     pub COMMITS_CONFIRMED = "commits-confirmed",
         "a replica of {subject} confirms each commit before it is acknowledged to clients",
         "losing the primary of {subject} may lose acknowledged writes: {finding}";
-    pub STREAM_REPLICAS = "stream-replicas", "every stream has its replicas";
+    pub STREAM_REPLICAS = "stream-replicas", "every stream has the expected number of replicas";
 }
 
 findings! {

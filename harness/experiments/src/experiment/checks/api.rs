@@ -11,7 +11,7 @@ use gauntlet_engine::ScenarioContext;
 
 findings! {
     ReplacedBeforeOutage { workload: String } = "replaced-before-outage" => format!(
-        "whether controllers catch up once the API server is back is not judged: the deleted pod of {workload} was \
+        "not tested whether controllers catch up once the API server is back: the deleted pod of {workload} was \
          replaced before the API server went down"
     );
 }

@@ -29,7 +29,7 @@ findings! {
     NoCertificateServed = "no-certificate-served" => "no port presents a certificate from a Secret that can be changed";
     OldCertificate { secret: String, port: u16, pods: Vec<String>, after_us: u64 } = "old-certificate"
         => format!(
-            "{} after the Secret {secret} was changed, port {port} of {} does not have it\n\
+            "{} after the Secret {secret} was changed, port {port} of {} does not present the new certificate\n\
              hint: reload the files when they change, or restart the pods; a `subPath` mount never changes",
             seconds(*after_us),
             list(pods)

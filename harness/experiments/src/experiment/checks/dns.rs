@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 findings! {
     StartedAfterOutage { pods: String } = "started-after-outage"
-        => format!("not tested whether these start while names do not resolve, since they started too late: {pods}");
+        => format!("not tested whether these pods start during a DNS outage, since they started too late: {pods}");
 }
 
 const START_WITHIN: Duration = Duration::from_secs(60);

@@ -10,7 +10,7 @@ use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
 
 check_kinds! {
-    INTERRUPTED_RUNS_REPEATED = "interrupted-runs-repeated", "a run that a kill interrupts is repeated";
+    INTERRUPTED_RUNS_REPEATED = "interrupted-runs-repeated", "a job is run again after its worker is killed";
 }
 
 findings! {

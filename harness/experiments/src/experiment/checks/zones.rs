@@ -25,7 +25,7 @@ findings! {
     OutsideZone { zone: String, pods: u32, quorum: u32 } = "outside-zone"
         => format!("the loss of {zone} leaves {pods} of its pods, promised at least {quorum}")
         => "{subject} has too many pods in one zone: {finding}";
-    pub TooFewZones = "too-few-zones" => "the nodes are not in two zones or more, of which one has several nodes";
+    pub TooFewZones = "too-few-zones" => "the cluster needs at least two zones, one of them with several nodes";
     NoZoneSpreadWorkload = "no-zone-spread-workload" => "no workload with several pods asks to be spread over zones";
 }
 

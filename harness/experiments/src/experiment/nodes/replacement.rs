@@ -13,10 +13,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 check_kinds! {
-    pub NONE_LEFT_OVER = "none-left-over", "no pod is left over{after}",
+    pub NONE_LEFT_OVER = "none-left-over", "all evicted pods terminate{after}",
         "evicted pods did not terminate{after}: {finding}";
-    pub REPLACED_ELSEWHERE = "replaced-elsewhere", "other nodes take over its pods{during}",
-        "other nodes did not take over all evicted pods: {finding}";
+    pub REPLACED_ELSEWHERE = "replaced-elsewhere", "evicted pods are replaced on other nodes{during}",
+        "not all evicted pods were replaced on other nodes: {finding}";
 }
 
 /// Evicts the pods on these nodes, as the cluster would after five minutes, and checks that they are replaced.

@@ -8,8 +8,8 @@ use std::num::NonZeroUsize;
 
 findings! {
     InBatches { workloads: usize, batches: usize } = "in-batches" => format!(
-        "not tested: new pods for {workloads} workloads at once. This machine has CPUs for {batches} batches in turn, \
-         and a share of failed requests is that of all batches"
+        "not tested: new pods for {workloads} workloads at once. This machine has too few CPUs, so the pods are \
+         replaced in {batches} batches, and the error rate covers all batches"
     );
 }
 

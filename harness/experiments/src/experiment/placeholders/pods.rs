@@ -13,7 +13,7 @@ use kube::ResourceExt;
 
 findings! {
     NoPodStarts = "no-pod-starts"
-        => "not tested: pods that start while names do not resolve, since this cluster's DNS has other users";
+        => "not tested: pods that start during a DNS outage, since other workloads also use this cluster's DNS";
 }
 
 /// A turn for each pod of a workload and of the other workloads of its store: the primaries first, and then the rest in

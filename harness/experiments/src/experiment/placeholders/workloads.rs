@@ -26,7 +26,7 @@ findings! {
     NoRollingDeployment = "no-rolling-deployment" => "no Deployment keeps old pods while a release starts";
     ReleaseRefused { message: String } = "release-refused" => format!("the API refuses the bad release: {message}");
     NoReplicatedDeployment = "no-replicated-deployment" => "no Deployment has several ready pods";
-    NoPodDeleted = "no-pod-deleted" => "whether controllers catch up once the API server is back is not judged: \
+    NoPodDeleted = "no-pod-deleted" => "not tested whether controllers catch up once the API server is back: \
         no Deployment has several pods, so none was deleted";
     pub NoWorkersPromised = "no-workers-promised" => "the contract names no workers that process clients' jobs";
     pub NothingWrites = "nothing-writes" => "no client writes to a workload that has a PVC";

@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep_until};
 
 findings! {
     NoManager { store: String } = "no-manager"
-        => format!("not tested: a failover of {store}, since nothing was seen that promotes a replica");
+        => format!("not tested: a failover of {store}, since Gauntlet found nothing that promotes a replica");
     NoSuccessor { primary: String, store: String } = "no-successor"
         => format!("no other member of {store} took over from {primary}, so the fault tested no change of the primary");
 }

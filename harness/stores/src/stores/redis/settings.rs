@@ -6,9 +6,9 @@ use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
 
 check_kinds! {
-    APPEND_ONLY_FILE = "append-only-file", "append only file of {subject} as promised",
+    APPEND_ONLY_FILE = "append-only-file", "{subject} has the promised `appendonly` setting",
         "{subject} is not deployed as promised: {finding}";
-    NODE_TIMEOUT = "node-timeout", "node timeout of {subject} as promised",
+    NODE_TIMEOUT = "node-timeout", "{subject} has the promised node timeout",
         "{subject} is not deployed as promised: {finding}";
 }
 

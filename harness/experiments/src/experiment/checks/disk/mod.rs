@@ -20,7 +20,7 @@ check_kinds! {
 }
 
 findings! {
-    NoWriteFailed = "no-write-failed" => "no write failed, so none may have needed more room";
+    NoWriteFailed = "no-write-failed" => "no write failed: perhaps no write needed more disk space";
     WritesFailed { errors: usize, timeouts: usize, example: Option<String> } = "writes-failed"
         => format!(
             "{errors} got an error, {timeouts} no answer in time{}",

@@ -24,12 +24,12 @@ use std::time::{Duration, Instant};
 check_kinds! {
     REQUESTS_END = "requests-end", "every request to {subject} ends{during}",
         "requests to {subject} do not end{during}: {finding}";
-    SPEED_RETURNS = "speed-returns", "latency and errors are those of the control again{after}",
-        "latency and errors did not return to those of the control{after}: {finding}";
+    SPEED_RETURNS = "speed-returns", "latency and error rate return to the baseline{after}",
+        "latency and errors did not return to the baseline{after}: {finding}";
 }
 
 findings! {
-    NoRequests = "no-requests-to-compare" => "no request was sent before the first fault, so there is no control";
+    NoRequests = "no-requests-to-compare" => "no request was sent before the first fault, so there is no baseline";
     Unanswered { unanswered: usize, of: usize, longest_us: u64, within_us: u64 } = "unanswered-requests"
         => match unanswered {
             0 => format!("the longest of {of} took {}", seconds(*longest_us)),

@@ -23,7 +23,7 @@ findings! {
             "the container {container} of {{subject}} did not exit on its stop signal, and was killed after \
              {seconds} s"
         );
-    EndNotSeen { pod: String } = "end-not-seen" => format!("{pod} was not seen to end");
+    EndNotSeen { pod: String } = "end-not-seen" => format!("{pod} was not seen to terminate");
 }
 
 const HANDLE_SIGTERM: &str = "the first process of a container ignores its stop signal unless it handles it, \

@@ -13,7 +13,8 @@ check_kinds! {
 
 findings! {
     AnsweredWhileTerminating { pod: String, requests: usize } = "answered-while-terminating"
-        => format!("{pod} answered the {requests} requests that it had, or got in the first second of its termination");
+        => format!("{pod} answered the {requests} requests that were in flight or arrived in the first second of its \
+                    termination");
     pub FailedWhileTerminating { pod: String, was_refused: bool, error: String } = "failed-while-terminating"
         => format!("requests to {pod} failed: it {} ({error})", failure(*was_refused))
         => format!("requests to {{subject}} fail whenever a pod is replaced: the pod {}", failure(*was_refused));
