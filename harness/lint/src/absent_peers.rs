@@ -11,12 +11,12 @@ use serde_json::{Value, json};
 
 findings! {
     AdmitsNobody { workload: String, port: Option<u64>, peers: Vec<String> } = "admits-nobody" => format!(
-        "it admits nobody to {}{workload}: no pod matches {}",
+        "it allows no ingress to {}{workload}: no pod matches {}",
         port.map(|port| format!("port {port} of ")).unwrap_or_default(),
         peers.join(" or ")
     );
     Isolated { client: String } = "service-isolated"
-        => format!("{client} leads to it, but the NetworkPolicies of its pods admit nobody");
+        => format!("{client} sends traffic to it, but the NetworkPolicies of its pods deny all ingress");
 }
 
 const NAME: &str = "kubernetes.io/metadata.name";

@@ -10,8 +10,8 @@ use gauntlet_core::manifests::{Manifest, rights};
 findings! {
     AccountNotUsed { workload: String } = "account-not-used"
         => format!(
-            "it has roles but no pod uses it, while {workload} runs as the account default without them: \
-             set its serviceAccountName"
+            "it has roles but no pod uses it, while {workload} runs as the default ServiceAccount: set \
+             serviceAccountName there"
         );
 }
 

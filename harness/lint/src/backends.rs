@@ -17,7 +17,7 @@ findings! {
         );
     SendsToOtherPort { port: u16, declared: u16 } = "sends-to-other-port"
         => format!(
-            "it sends to port {port}, which its pods do not mention; they declare {declared}, to which no Service sends"
+            "it targets port {port}, which its pods do not declare; they declare {declared}, which no Service targets"
         );
 }
 
@@ -132,7 +132,7 @@ mod tests {
         for (target, other, expected) in [
             (json!(8080), workload("Deployment", "canary", "one", &server), None),
             (json!(6060), workload("Deployment", "canary", "one", &server), None),
-            (json!(80), workload("Deployment", "canary", "one", &server), Some("sends to port 80")),
+            (json!(80), workload("Deployment", "canary", "one", &server), Some("targets port 80")),
             (json!(8080), workload("Deployment", "other", "two", &server), Some("of the release two")),
             (json!(8080), job.clone(), Some("Job migrate")),
             (json!("http"), job, None),

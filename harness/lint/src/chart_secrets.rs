@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 findings! {
     SecretNotRendered { name: String } = "secret-not-rendered"
-        => format!("its pods need Secret {name}, which the chart does not render and no value names");
+        => format!("its pods need Secret {name}, which the chart does not render and its values do not mention");
 }
 
 /// Warnings about the manifests of a chart, which were rendered for this release with these values and defaults.

@@ -15,7 +15,7 @@ findings! {
     NoRightOnLeases { container: String, setting: String, account: String, verbs: Vec<String> } = "no-right-on-leases"
         => format!(
             "its container {container} elects a leader ({setting}), but ServiceAccount {account} lacks {} on leases \
-             of coordination.k8s.io, so no pod can lead",
+             of coordination.k8s.io, so no pod can become the leader",
             words::list(verbs)
         );
 }

@@ -9,11 +9,12 @@ use gauntlet_core::manifests::workload::Workload;
 findings! {
     VersionInImmutableField { field: String, label: String } = "version-in-immutable-field"
         => format!(
-            "{field} is immutable and has a version in the label {label}: the API refuses an upgrade that changes it"
+            "{field} is immutable and has a version in the label {label}: the API server refuses an upgrade that \
+             changes it"
         );
     ReplicasBesideAutoscaler { replicas: u64 } = "replicas-beside-autoscaler"
         => format!(
-            "it has an autoscaler and states replicas, so each release scales it back to {replicas}: leave replicas out"
+            "it has an autoscaler but also sets replicas, so each release scales it back to {replicas}: remove replicas"
         );
 }
 

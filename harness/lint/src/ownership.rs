@@ -12,7 +12,7 @@ findings! {
     VolumeOfRoot { container: String, user: u64, volume: String } = "volume-of-root"
         => format!(
             "its container {container} runs as user {user} and the pods have no fsGroup, so it cannot write to \
-             the volume {volume} where that is a new disk, which belongs to root: set securityContext.fsGroup"
+             the volume {volume} if that is a new disk, which is owned by root: set securityContext.fsGroup"
         );
 }
 

@@ -19,8 +19,8 @@ findings! {
         => format!("it and {other} both select pods of {workload}, and pods with two PDBs cannot be evicted");
     UncountedPods { workload: String } = "uncounted-pods"
         => format!(
-            "it selects pods of {workload} too, which has no replicas to count: \
-             none is evicted unless minAvailable is a number"
+            "it selects pods of {workload} too, which has no replica count: evictions are blocked unless minAvailable \
+             is an integer"
         );
     NoQuorum { workload: String, leaving: u64, replicas: u64, because: String } = "no-quorum"
         => format!("it allows evicting {leaving} of {replicas} pods of {workload}, but {because}");

@@ -16,7 +16,7 @@ findings! {
     pub NoIngressAllowed { ports: Vec<String> } = "no-ingress-allowed"
         => format!("NetworkPolicies allow no ingress to its pods on port {}", ports.join(" or "));
     PortNotAdmitted { port: u64 } = "port-not-admitted"
-        => format!("it offers port {port}, but the NetworkPolicies of its pods admit no client to it");
+        => format!("it exposes port {port}, but the NetworkPolicies of its pods allow no ingress to that port");
     MissingAdmittedPort { port: String } = "missing-admitted-port"
         => format!("it allows ingress to port {port}, which no container of its pods exposes");
     MissingPeerPort { port: String } = "missing-peer-port"

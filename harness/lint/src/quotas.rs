@@ -13,7 +13,7 @@ use serde_json::Value;
 
 findings! {
     UncountedContainer { counted: String, container: String } = "uncounted-container"
-        => format!("it restricts {counted}, which container {container} does not set: its pods are rejected");
+        => format!("it has a quota for {counted}, which container {container} does not set: its pods are rejected");
     ExceededQuota { counted: String, allowed: String, wanted: String, job: Option<String> } = "exceeded-quota" => {
         let during = job.as_ref().map(|job| format!(" while the job {job} runs")).unwrap_or_default();
         format!("it limits {counted} to {allowed}, but its pods need {wanted}{during}")

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 findings! {
     SpareVolume { config_map: String } = "spare-volume"
-        => format!("a volume that no container mounts names ConfigMap {config_map}, which is missing");
+        => format!("an unmounted volume refers to ConfigMap {config_map}, which is missing");
     MissingKey { object: String, key: String } = "missing-key"
         => format!("its pods use the key {key} of {object}, which has no such key");
     OtherSecretName { needed: String, source: String, written: String } = "other-secret-name"

@@ -73,10 +73,10 @@ impl<'a> Lint<'a, '_> {
                     || (has_port && self.manifests.services(workload).next().is_none()))
         };
         if let Some(workload) = self.beside(service, selector).into_iter().find(lacks) {
-            return Some(format!("{} {} goes without it", workload.kind, workload.name));
+            return Some(format!("{} {} is left without this Service", workload.kind, workload.name));
         }
         let is_exposed = spec["type"] == "LoadBalancer" || spec["type"] == "NodePort";
-        is_exposed.then(|| "it is offered to clients outside of the cluster".to_owned())
+        is_exposed.then(|| "it is exposed to clients outside of the cluster".to_owned())
     }
 
     fn without_policy(&self, policy: &Manifest, selector: &Value) -> Option<String> {
@@ -87,7 +87,7 @@ impl<'a> Lint<'a, '_> {
             is_meant(policy, selector, workload) || (workload.is_serving() && fits && is_open)
         };
         let workload = self.beside(policy, selector).into_iter().find(lacks)?;
-        Some(format!("{} {} goes without its rules", workload.kind, workload.name))
+        Some(format!("{} {} is not covered by its rules", workload.kind, workload.name))
     }
 }
 

@@ -6,7 +6,8 @@ use gauntlet_core::findings;
 use gauntlet_core::manifests::workload::Workload;
 
 findings! {
-    UpdateStopsAll = "update-stops-all" => "an update stops all of its pods at once, and its Service with them";
+    UpdateStopsAll = "update-stops-all"
+        => "an update stops all of its pods at once, which leaves its Service without endpoints";
 }
 
 impl<'a> Lint<'a, '_> {

@@ -11,8 +11,8 @@ use serde_json::Value;
 
 findings! {
     NoPlaceForSurge { place: String, places: u64 } = "no-place-for-surge" => format!(
-        "an update stops no pod before a new one is ready, which an anti-affinity or a host port keeps from the \
-         {place} of each old one: with no more than {places} of those, it never ends; set maxUnavailable to 1"
+        "a rolling update needs a spare {place}, because an anti-affinity or a host port keeps the new pod away from \
+         the old pods: if the {place} count is {places} or less, the update never ends; set maxUnavailable to 1"
     );
 }
 

@@ -197,7 +197,7 @@ fn containers_must_set_the_resources_that_a_quota_counts() {
         found(&format!("{SHOP}{quota}{more}"))
     };
     assert_eq!(quota("requests.cpu: 4, pods: 10, requests.storage: 1Gi", ""), [""; 0]);
-    let expected = "it restricts limits.cpu, which container web does not set: its pods are rejected";
+    let expected = "it has a quota for limits.cpu, which container web does not set: its pods are rejected";
     assert_eq!(quota("limits.cpu: 4", ""), [format!("kubernetes.starts ResourceQuota: {expected}")]);
     assert_eq!(quota("limits.cpu: 4", "---\n{kind: LimitRange, metadata: {name: l, namespace: shop}}\n"), [""; 0]);
 }

@@ -11,9 +11,11 @@ use serde_json::Value;
 
 findings! {
     Unmounted { pvc: String } = "pvc-not-mounted"
-        => format!("no container mounts its PVC {pvc}, so nothing is kept there when a pod is replaced");
+        => format!("no container mounts its PVC {pvc}, so the PVC preserves no data when a pod is replaced");
     NotUsed { workload: String } = "pvc-not-used"
-        => format!("no pod uses it, and {workload} has no PVC, so nothing is kept when its pods are replaced");
+        => format!(
+            "no pod uses it, and {workload} has no PVC, so that workload loses its data when its pods are replaced"
+        );
 }
 
 pub(super) fn pvcs(_: &Lint<'_, '_>, workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {

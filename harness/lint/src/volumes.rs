@@ -24,7 +24,7 @@ findings! {
             if mode == ONE_POD {
                 "the update never ends"
             } else {
-                "on another node it waits forever (Multi-Attach error)"
+                "on another node the new pod waits forever (Multi-Attach error)"
             }
         );
     PvcOfReplicas { pvc: String, mode: String } = "pvc-of-replicas" => format!(
