@@ -27,7 +27,8 @@ check_kinds! {
 findings! {
     RestoredDamaged { file: String, damage: Damage } = "restored-damaged"
         => format!("it reported success {}", despite(file, *damage));
-    pub BackupsRestored = "backups-restored" => "everything was restored from the same backups without damage";
+    pub BackupsRestored = "backups-restored"
+        => "everything was restored from the same backups while they were undamaged";
 }
 
 /// File extensions of formats that have a checksum and verify their last byte.

@@ -36,7 +36,9 @@ findings! {
     #[derive(Deserialize)]
     pub DamageStays { pod: String } = "damage-stays" => format!("{pod} is ready, so its files stay as they are");
     BitsRestored { pod: String, files: usize } = "bits-restored"
-        => format!("{pod} did not get ready, so the bits that were left were put back, in {}", plural(*files, "file"));
+        => format!(
+            "{pod} did not become ready, so the remaining flipped bits were restored in {}", plural(*files, "file")
+        );
 }
 
 /// The time that the member gets to start with its damaged files.

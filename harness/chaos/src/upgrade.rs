@@ -21,7 +21,7 @@ use std::sync::Arc;
 findings! {
     NoWorkloadChanged = "no-workload-changed" => "the release changes no workload";
     ReleaseApplied = "release-applied" => "the release was applied, and has changed no workload";
-    RolloutFailed = "rollout-failed" => "the rollout was begun, and has failed";
+    RolloutFailed = "rollout-failed" => "the rollout started, and then failed";
 }
 
 /// Applies a release, and says whether that has succeeded.

@@ -18,7 +18,8 @@ findings! {
     BucketLacksFeature = "bucket-lacks-feature"
         => "the S3 server that answers for the job's endpoint could not serve one of its requests";
     pub UnsignedRequest = "unsigned-request"
-        => "the job called its S3 endpoint without an access key, and only the real bucket can tell whether it may";
+        => "the job called its S3 endpoint without an access key, and only the real bucket can tell whether that is \
+            allowed";
 }
 
 const NO_IDENTITY: [&str; 7] = [

@@ -44,8 +44,8 @@ findings! {
         => format!("whether {rules} let the job reach {host} depends on the real address of that host");
     BucketNotRead { why: String } = "bucket-not-read" => format!("the job's bucket was not read: {why}");
     SignatureRefused { code: String } = "signature-refused" => format!(
-        "S3 refused the upload with 403 {code}: it was not signed with an access key ID and a secret key as the \
-         deployment's Secrets have them"
+        "S3 refused the upload with 403 {code}: it was not signed with an access key ID and a secret key from the \
+         deployment's Secrets"
     );
     BucketReplaced { cron_job: String } = "bucket-replaced"
         => format!(

@@ -41,7 +41,7 @@ use gauntlet_stores::driver::survey;
 
 findings! {
     NoUnlistedCronJob = "no-unlisted-cron-job"
-        => "this overlay has no CronJob that may be a backup, beside those under `backups`";
+        => "this overlay has no CronJob that may be a backup, other than those under `backups`";
     NoJobLeftBackup = "no-job-left-backup" => "no CronJob has left a backup of a store";
 }
 

@@ -9,7 +9,7 @@ check_kinds! {
 
 findings! {
     pub NoBackup { cron_job: String, why: String } = "no-backup"
-        => format!("the CronJob {cron_job} is no backup: {why}");
+        => format!("the CronJob {cron_job} is not a backup: {why}");
     pub FilesWritten { cron_job: String, files: Vec<String> } = "files-written" => match files.is_empty() {
         true => format!("a Job of {cron_job} left no file in a bucket or on a volume that outlasts its pod"),
         false => format!("a Job of {cron_job} left {}", words::list(files)),

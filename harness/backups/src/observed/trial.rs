@@ -36,7 +36,7 @@ findings! {
     FailedBesideStub { seen: Finding } = "failed-beside-stub"
         => format!("the job failed, but may need a program for which a stub runs: {seen}");
     PartsSupplied { store: String, parts: Vec<String> } = "parts-supplied" => format!(
-        "Gauntlet created {} in {store} because its backup asks for them; with stubs, nothing shows whether \
+        "Gauntlet created {} in {store} because the backup job expects them; with stubs, Gauntlet cannot tell whether \
          the application has others",
         words::list(parts)
     );

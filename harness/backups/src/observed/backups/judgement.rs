@@ -40,10 +40,11 @@ findings! {
         => "{finding}";
     NoBackupOfStore { amount: String } = "no-backup-of-store" => format!("no CronJob backs up its data ({amount})");
     DumpOfUnseenData = "dump-of-unseen-data"
-        => "its dump is of data that Gauntlet's credentials do not show in any store";
+        => "its dump contains data that Gauntlet's credentials cannot read in any store";
     DumpDiffers { store: String } = "dump-differs"
-        => format!("the first backup of {store} was whole, and the second one not: it may be an old copy");
-    AgeUnknown = "age-unknown" => "the backup has no data that Gauntlet writes, so an old copy of it would pass too";
+        => format!("the first backup of {store} was complete, but the second was not: the second may be an old copy");
+    AgeUnknown = "age-unknown"
+        => "the backup contains none of Gauntlet's test data, so an old copy of it would pass too";
 }
 
 /// What the restores of one round have shown about one CronJob.
