@@ -23,7 +23,7 @@ findings! {
     NoPodsSelected { pdb: String } = "no-pods-selected"
         => format!("the PDB {pdb} has the promised fields, but selects the pods of no workload in the manifests");
     DefaultsUnknown { fields: Vec<String>, error: String } = "defaults-unknown"
-        => format!("no API server could be asked for the defaults of {}: {error}", fields.join(", "));
+        => format!("no API server was available to supply the defaults of {}: {error}", fields.join(", "));
 }
 
 /// `answers` are in the order of `all`.

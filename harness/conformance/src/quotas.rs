@@ -13,8 +13,8 @@ check_kinds! {
 
 findings! {
     QuotaUseUnknown = "quota-use-unknown"
-        => "the manifests do not determine the use: the quota has scopes, the namespace has a DaemonSet, \
-            or a container has neither an amount nor a default";
+        => "the quota usage cannot be computed from the manifests: the quota has scopes, the namespace has a \
+            DaemonSet, or a container has neither an amount nor a default";
 }
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {

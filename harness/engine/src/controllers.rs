@@ -21,15 +21,15 @@ use tokio::time::Instant;
 
 findings! {
     pub CreatedByControllers { workloads: Vec<String> } = "created-by-controllers"
-        => format!("created by controllers, and judged too: {}", workloads.join(", "));
+        => format!("created by controllers, and also tested: {}", workloads.join(", "));
     OnlyAwaited { workloads: Vec<String> } = "only-awaited"
-        => format!("created by controllers, and awaited until they ended: {}", workloads.join(", "));
+        => format!("created by controllers, and only checked for completion: {}", workloads.join(", "));
     StillRunning { workloads: Vec<String> } = "still-running"
-        => format!("created by controllers, and not tested, since they have not ended: {}", workloads.join(", "));
+        => format!("created by controllers, and not tested, since they are still running: {}", workloads.join(", "));
     ResourcesNotTested { resources: Vec<String> } = "resources-not-tested"
-        => format!("not tested, since nothing was created for them: {}", resources.join(", "));
+        => format!("custom resources not tested, since nothing was created for them: {}", resources.join(", "));
     OnlySettings { resources: Vec<String> } = "only-settings"
-        => format!("taken as settings and not waited for, since they get no status: {}", resources.join(", "));
+        => format!("treated as configuration and not waited for, since they get no status: {}", resources.join(", "));
 }
 
 /// How long a ready controller may take to create the first object for a resource.

@@ -13,7 +13,7 @@ findings! {
             .iter()
             .map(|(name, [then, now])| format!("{name} is on {} (was: {})", now.join(", "), then.join(", ")));
         format!(
-            "{scenario} has another placement than in the run that it repeats: {}",
+            "{scenario} has its pods on different nodes than in the original run: {}",
             moved.collect::<Vec<_>>().join("; ")
         )
     };

@@ -12,9 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 findings! {
-    NoPreviousRelease = "no-previous-release" => "--from names no release to upgrade";
+    NoPreviousRelease = "no-previous-release" => "it needs a previous release to upgrade from: name one with --from";
     NoContract = "no-contract" => "it needs a contract, which `gauntlet init` can generate";
-    OneWorkerNode = "one-worker-node" => "the cluster has one worker node, so its pods have no other to move to";
+    OneWorkerNode = "one-worker-node" => "the cluster has one worker node, so pods cannot move to another node";
 }
 
 /// How long a cluster usually takes until the system is up on it.

@@ -35,12 +35,14 @@ use tokio_util::sync::CancellationToken;
 
 findings! {
     KindsOmitted { kinds: BTreeMap<String, usize> } = "kinds-omitted"
-        => format!("omitted because nothing on this cluster serves them: {}", by_kind(kinds));
+        => format!("not applied, since this cluster does not serve their kinds: {}", by_kind(kinds));
     ConstraintsRemoved { constraints: Vec<String> } = "constraints-removed"
-        => format!("no node of this cluster has {}: pods run without it", constraints.join(", "));
+        => format!(
+            "no node of this cluster has {}: pods run without that scheduling constraint", constraints.join(", ")
+        );
     OwnTokenKey { config_maps: Vec<String> } = "own-token-key" => format!(
             "tokens are verified with a key generated for this run, since only the issuer can sign real ones: in \
-             ConfigMap {} it replaces the URL of the issuer's keys",
+             ConfigMap {} that key replaces the URL of the issuer's keys",
             config_maps.join(", ")
         );
     Misfits { differences: Vec<(String, PropertyDifference)> } = "misfits" => {

@@ -39,7 +39,7 @@ use tokio_util::sync::CancellationToken;
 
 findings! {
     LaterObjects { objects: Vec<String> } = "later-objects"
-        => format!("not applied, since they come after what did not start: {}", objects.join(", "));
+        => format!("not applied, since an earlier part of the deployment did not start: {}", objects.join(", "));
     ApiWarning { warning: String, objects: Vec<String> } = "api-warning" => api_warning(warning, objects);
 }
 

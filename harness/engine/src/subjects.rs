@@ -20,8 +20,8 @@ use std::time::Duration;
 findings! {
     StoreUnusable { store: String, why: Finding } = "store-unusable" => format!("clients cannot use {store}: {why}");
     SameName { namespace: String } = "same-name" => format!(
-        "only its start is judged, since clients and faults take the workload of that name in {namespace}; \
-         run them one at a time"
+        "only its startup is checked, since clients and faults target the workload with the same name in {namespace}; \
+         test the two in separate runs"
     );
     SubjectsLeftOut { left: usize, of: usize } = "subjects-left-out"
         => format!("not tested: the last {left} of {of} experiments or subjects, after an error in an earlier one");

@@ -25,7 +25,7 @@ use tokio::sync::OnceCell;
 findings! {
     pub OverlayNote { text: String } = "overlay-note" => text.clone();
     HooksNotApplied { objects: Vec<String> } = "hooks-not-applied"
-        => format!("not tested, since a sync that succeeds does not apply them: {}", objects.join(", "));
+        => format!("hooks not tested, since a successful sync does not apply them: {}", objects.join(", "));
 }
 
 /// The system under test and the location of its manifests.

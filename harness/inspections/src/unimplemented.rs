@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 findings! {
     UnimplementedSettings { controller: String, settings: Vec<String> } = "unimplemented-settings"
-        => format!("what ran in place of {controller} does not implement {}", list(settings));
+        => format!("Gauntlet's substitute for {controller} does not implement {}", list(settings));
 }
 
 /// A setting that was left out, and that can change the result of a check.

@@ -124,5 +124,5 @@ fn hidden([jobs, with_exec_probes, with_hooks, without_pre_stop]: [&[String]; 4]
             .iter()
             .map(|sidecar| format!("Job {} ends only if its container {} does", sidecar.job, sidecar.container)),
     );
-    format!("not judged, since stubs run: {}", parts.join("; "))
+    format!("not tested, since stubs replace the real programs: {}", parts.join("; "))
 }

@@ -207,7 +207,7 @@ fn a_reason_for_not_judging_is_reported_once() {
 fn a_run_of_stubs_alone_has_passed_for_its_manifests_only() {
     let Event::RunStarted(header) = header(&["a"]) else { unreachable!("a header") };
     let stubs = ["nginx", "shop/web"].map(|image| (image.to_owned(), "a stub that does nothing".to_owned())).into();
-    let remarks = vec![Finding::quote("custom resources without a definition were left out: 1 Certificate")];
+    let remarks = vec![Finding::quote("custom resources without a CRD were left out: 1 Certificate")];
     let header = RunHeader { stubs, remarks, ..header };
     let passed = observations(Outcome::Passed);
     let events = [Event::RunStarted(header), cluster_ready(), finished("a", passed.judge(), passed)];

@@ -21,7 +21,7 @@ findings! {
     pub NotResolved { name: String } = "name-not-resolved"
         => format!("it looked up the name {name}, which does not resolve");
     Denied { request: String, account: String } = "request-denied"
-        => format!("the API denied its request to {request}, as ServiceAccount {account}");
+        => format!("the API server denied its request to {request}, as ServiceAccount {account}");
 }
 
 /// Generated names keep at least this much of their workload's name.

@@ -33,7 +33,7 @@ pub async fn ensure(
     }
     let has_route = objects.iter().any(|object| object["kind"] == "IngressRoute");
     if has_route && Tool::IngressProxy.is_used(tools, objects) {
-        try_to_fetch(&releases::traefik(), "no route through it can be judged", no_install).await?;
+        try_to_fetch(&releases::traefik(), "no route through it can be tested", no_install).await?;
     }
     if Tool::S3Server.is_used(tools, objects) && s3::may_be_used_by_cron_job(objects) {
         try_to_fetch(&releases::rclone(), "the server for backups to S3 needs its image", no_install).await?;

@@ -24,7 +24,8 @@ use std::time::Duration;
 
 findings! {
     DeletedJobFailed { reason: String } = "deleted-job-failed" => format!("it failed ({reason}), and was deleted");
-    CreatedLate = "created-late" => "a controller created it after the deployment was up, so only its start is judged";
+    CreatedLate = "created-late"
+        => "a controller created it after the deployment was up, so only its startup is checked";
 }
 
 /// The Event reasons with which Kubernetes reports a failed Job.

@@ -130,7 +130,7 @@ impl Reuse {
         } else {
             let deployment = options.system.overlay_contract()?;
             let seeing = applying.find(|scenario| sees_history(scenario, deployment, old.has_had_faults))?;
-            Some(format!("{} would judge what earlier runs have done to the pods", seeing.name()))
+            Some(format!("{} would be affected by what earlier runs have done to the pods", seeing.name()))
         }
     }
 

@@ -33,7 +33,9 @@ findings! {
     HookFailed { hook: String, events: String, cause: Finding } = "hook-failed"
         => format!("the hook {hook} ({events}): {cause}");
     HookBeforeSource { hook: String, secret: String, source: String } = "hook-before-source"
-        => format!("the hook {hook} (pre-install) needs Secret {secret}, but Helm creates {source} only after it");
+        => format!(
+            "the hook {hook} (pre-install) needs Secret {secret}, but Helm creates {source} only after the hook"
+        );
     HelmFailed { message: String } = "helm-failed" => message;
 }
 

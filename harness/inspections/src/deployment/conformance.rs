@@ -12,7 +12,8 @@ use gauntlet_stores::driver;
 use serde_json::Value;
 
 findings! {
-    NothingToCompare = "nothing-to-compare" => "the contract promises nothing that manifests alone show";
+    NothingToCompare = "nothing-to-compare"
+        => "the contract has no promise that can be checked from the manifests alone";
 }
 
 pub struct Conformance;

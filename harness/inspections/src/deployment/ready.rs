@@ -65,7 +65,7 @@ findings! {
         format!("nothing was created for {resource}: {why}")
     };
     NotDone { resource: String } = "resource-not-done"
-        => format!("the status of {resource} does not say that it is ready, so a part of it may be missing");
+        => format!("the status of {resource} does not report readiness, so some of its objects may not exist yet");
     MissingObjects { objects: Vec<String> } = "missing-objects"
         => format!("its pods cannot start without {}", objects.join(", "));
 }

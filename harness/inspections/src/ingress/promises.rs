@@ -20,7 +20,7 @@ use std::time::Duration;
 findings! {
     TimeoutsConfigured { reason: NoSilence } = "timeouts-configured" => timeouts_configured(*reason);
     ConnectionEnded { url: String, message: String } = "connection-ended"
-        => format!("{url}: {message}, and nginx would have waited");
+        => format!("{url}: {message}, before any timeout of nginx had expired");
 }
 
 /// The most new clients to try until two pods have answered; with two pods a few are nearly always enough.

@@ -25,7 +25,7 @@ check_kinds! {
 findings! {
     NoSeries { alert: String } = "no-series"
         => format!("no target exports a metric of the alert {alert}, so it can never fire");
-    AlwaysActive { alert: String } = "always-active" => format!("the alert {alert} is active without its cause too");
+    AlwaysActive { alert: String } = "always-active" => format!("the alert {alert} is active even without its cause");
     AlertActive { expression: String } = "alert-active" => format!("it is firing: {expression}");
     NoAlertRule = "no-alert-rule" => "no PrometheusRule defines it";
     OtherSeverity { severity: String, promised: String } = "other-severity"

@@ -42,7 +42,7 @@ check_kinds! {
 findings! {
     MetricOfStub { metric: String } = "metric-of-stub"
         => format!("a stub without metrics runs in place of the program that exports {metric}");
-    NoMonitoringPromised = "no-monitoring-promised" => "the contract promises no monitoring";
+    NoMonitoringPromised = "no-monitoring-promised" => "the contract has no promise about monitoring";
 }
 
 pub struct MonitoringScrape;

@@ -38,8 +38,8 @@ check_kinds! {
 findings! {
     ImageWithoutSleep { container: String } = "image-without-sleep"
         => format!(
-            "the image of container {container} has no `sleep`: with `runAsUser` and `runAsGroup` set, \
-             it is inspected without that"
+            "the image of container {container} has no `sleep`: set `runAsUser` and `runAsGroup`, so that it can be \
+             inspected without `sleep`"
         );
     SharedProcesses { pod: String } = "shared-processes" => format!(
             "the containers of {pod} share a process namespace, so their processes cannot be distinguished"
@@ -52,7 +52,7 @@ findings! {
             each.collect::<Vec<_>>().join("; ")
         }
     };
-    NoPodSecurityPromised = "no-pod-security-promised" => "the contract promises no security of pods";
+    NoPodSecurityPromised = "no-pod-security-promised" => "the contract has no promise about pod security";
 }
 
 /// Ephemeral containers cannot be removed. They exit after this many seconds, which is longer than needed.
@@ -171,7 +171,7 @@ async fn look_at(ctx: &InspectionContext, check: &Check, promised: Promised<'_>,
         match found {
             Ok(mut found) => {
                 if let Some(Attempts { files: Err(why), .. }) = &found.attempts {
-                    ctx.note(format!("only the mounts of {container} of {} are judged: {why}", pod.name_any()));
+                    ctx.note(format!("only the mounts of {container} of {} are checked: {why}", pod.name_any()));
                 }
                 if has_own_filter && !asks_for_filter(&pod, &container) {
                     found.processes.iter_mut().for_each(|process| process.filters_system_calls = false);

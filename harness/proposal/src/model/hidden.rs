@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 findings! {
     HiddenValues { objects: Vec<String> } = "hidden-values"
-        => format!("values that are encrypted or in a vault were generated: {}", objects.join(", "));
+        => format!("generated values replace those that are encrypted or in a vault: {}", objects.join(", "));
 }
 
 /// The keys of the built-in types: <https://kubernetes.io/docs/concepts/configuration/secret/#secret-types>.

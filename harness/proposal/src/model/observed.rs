@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 findings! {
     pub NoReplicas { workloads: Vec<String> } = "no-replicas"
-        => format!("not judged, since the manifests give them no replicas: {}", workloads.join(", "));
+        => format!("not tested, since the manifests give them no replicas: {}", workloads.join(", "));
 }
 
 pub(super) fn add(

@@ -8,7 +8,7 @@ findings! {
     HostsReplaced { service: String, hosts: Vec<String> } = "hosts-replaced"
         => format!("not tested, since Service {service} answers instead: {}", hosts.join(", "));
     BlocksNotTested = "blocks-not-tested"
-        => "not tested: whether the ipBlocks of NetworkPolicies have the addresses of the replaced hosts";
+        => "not tested: whether the ipBlocks of NetworkPolicies include the addresses of the replaced hosts";
 }
 
 pub(super) fn add(model: &mut Model, known: &Manifests<'_>) {

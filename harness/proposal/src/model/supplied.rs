@@ -133,8 +133,8 @@ pub enum ClassKind {
 
 fn what_is_missing(secrets: &[String], undefined: &BTreeMap<String, usize>) -> String {
     let parts = [
-        ("Secrets that are not in the manifests have random values or certificates", secrets.join(", ")),
-        ("custom resources without a definition were left out", by_kind(undefined)),
+        ("Secrets that are not in the manifests were generated with random values or certificates", secrets.join(", ")),
+        ("custom resources without a CRD were left out", by_kind(undefined)),
     ];
     let parts = parts.into_iter().filter(|(_, names)| !names.is_empty());
     parts.map(|(what, names)| format!("{what}: {names}")).collect::<Vec<String>>().join("; ")

@@ -17,7 +17,8 @@ use gauntlet_engine::ScenarioContext;
 
 findings! {
     PluginPolicies = "plugin-policies"
-        => "the policies of a network plugin are not evaluated; they may allow more, so a blocked call only warns";
+        => "the network plugin's own policies are not evaluated; they may allow more traffic, so a blocked call is \
+            only a warning";
 }
 
 pub struct Declared {

@@ -33,7 +33,7 @@ use std::time::{Duration, Instant};
 
 findings! {
     NoPolicies = "no-network-policies" => "the deployment has no NetworkPolicy";
-    NothingPredicted = "no-connection-predicted" => "its NetworkPolicies decide no connection that can be probed";
+    NothingPredicted = "no-connection-predicted" => "its NetworkPolicies apply to no connection that can be probed";
     CallsNotProbed { calls: Vec<String> } = "calls-not-probed"
         => format!("the network matrix has no probe for these calls: {}", calls.join(", "));
 }

@@ -40,7 +40,7 @@ impl ServerSignature {
         Some(Candidate {
             inferred: Inferred { container, programs: self.programs, is_named, is_cache, ..Inferred::default() },
             port,
-            obstacle: endpoints.is_empty().then(|| "no Service leads to it".to_owned()),
+            obstacle: endpoints.is_empty().then(|| "no Service routes to it".to_owned()),
             endpoints,
             ..Candidate::default()
         })

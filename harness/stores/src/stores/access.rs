@@ -19,7 +19,9 @@ use std::time::Duration;
 
 findings! {
     NoCredentials { answer: String } = "no-credentials"
-        => format!("no credentials or certificates of its servers and their callers suffice: {answer}");
+        => format!(
+            "none of the credentials or certificates found in its pods and its clients' pods gave access: {answer}"
+        );
     CertificateNotVerified { workload: String } = "certificate-not-verified"
         => format!("clients use TLS with {workload}; whether its callers trust its certificate is not tested");
 }

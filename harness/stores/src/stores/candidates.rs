@@ -21,10 +21,10 @@ use std::time::Duration;
 
 findings! {
     StoreReplaced = "store-replaced" => "a stub runs in its place";
-    StoreIsNew = "store-is-new" => "the release that runs does not have it";
-    StoreMoved = "store-moved" => "the release that runs does not have it at the same address";
+    StoreIsNew = "store-is-new" => "it is not part of the running release";
+    StoreMoved = "store-moved" => "it has a different address in the running release";
     TransientServers { pods: Vec<String> } = "transient-servers" => format!(
-        "not tested: the data of {}, since it is not known which pods their operator would put in their place",
+        "not tested: the data of {}, since Gauntlet cannot tell which pods the operator would create as replacements",
         list(pods)
     );
 }

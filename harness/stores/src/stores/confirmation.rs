@@ -30,11 +30,11 @@ use std::sync::Arc;
 
 findings! {
     ServerSilent { pod: String, answer: String } = "server-silent"
-        => format!("{pod} does not say what it is: {answer}");
+        => format!("{pod} did not answer a query about its role: {answer}");
     ManagerSilent { workload: String, why: Finding } = "manager-silent"
-        => format!("{workload} may choose its primary, and cannot be asked: {why}");
+        => format!("{workload} may manage its failover, but cannot be queried: {why}");
     WriteRefused { protocol: &'static str, answer: String } = "write-refused"
-        => format!("it accepts no write from Gauntlet's client of {protocol}: {answer}");
+        => format!("it accepts no write from Gauntlet's {protocol} client: {answer}");
 }
 
 /// A store with its default objective.

@@ -16,8 +16,8 @@ use std::sync::Arc;
 findings! {
     pub StoreReadOnly = "store-read-only" => "it is read-only";
     UnknownPrimary { address: String } = "unknown-primary"
-        => format!("it follows {address}, which is no primary in its namespace");
-    StoreWithoutService = "store-without-service" => "no Service leads to it";
+        => format!("it replicates from {address}, which is not a primary in its namespace");
+    StoreWithoutService = "store-without-service" => "no Service routes to it";
 }
 
 /// Groups the servers by store, ordered by each group's first server. Managers that name no server are left out.
@@ -206,7 +206,7 @@ mod tests {
         let expected = [
             "main copy main.n.svc:9",
             "other other-0.all.n.svc:1",
-            "it follows main.example.com, which is no primary in its namespace",
+            "it replicates from main.example.com, which is not a primary in its namespace",
         ];
         assert_eq!(
             stores(servers.map(|(name, role, peer)| server(MYSQL, name, role, peer, json!({}))).into()),
@@ -231,7 +231,7 @@ mod tests {
             ("etcd", json!({"members": 5}), "it has 5 members"),
             (NATS, json!({"has_jetstream": true, "cluster": "bus", "routes": 2}), whole),
             (NATS, json!({"has_jetstream": true, "cluster": "bus", "routes": 3}), "it has 4 members"),
-            (NATS, json!({"has_jetstream": true}), "its servers are not one cluster"),
+            (NATS, json!({"has_jetstream": true}), "its servers do not form one cluster"),
             (NATS, json!({"has_jetstream": false, "cluster": "bus"}), whole),
         ] {
             let servers = ["a", "b", "c"].map(|name| server(kind, name, Role::Primary, "c-0.all:2", facts.clone()));

@@ -30,7 +30,7 @@ findings! {
         => format!("nothing is written through {workload}: it looks like a proxy of {store}, but answers: {answer}")
         => "{finding}";
     ProxyMixesRoles { endpoint: String } = "proxy-mixes-roles"
-        => format!("{endpoint} leads to a primary and to other servers in turn, so it is only safe for reads")
+        => format!("{endpoint} balances connections across a primary and other servers, so it is only safe for reads")
         => "{finding}";
 }
 

@@ -212,7 +212,7 @@ fn a_service_that_leads_outside_is_no_endpoint() {
     let text = single("postgres", "[]", "", true).replace("spec: {selector", "spec: {type: ExternalName, selector");
     let store = inferred(&text).stores.remove(0);
     assert!(store.endpoints.is_empty());
-    assert_eq!(store.inferred.unwrap().obstacle.as_deref(), Some("no Service leads to it"));
+    assert_eq!(store.inferred.unwrap().obstacle.as_deref(), Some("no Service routes to it"));
 }
 
 #[test]

@@ -15,10 +15,10 @@ use k8s_openapi::api::core::v1::{Pod, Service};
 
 findings! {
     NoReplica { store: String, primary: String } = "no-replica"
-        => format!("{store} is set up from {primary}, but answers as a primary and gets none of its writes")
+        => format!("{store} is configured as a replica of {primary}, but runs as a primary and replicates nothing")
         => "{finding}";
     LonePrimaries { store: String } = "lone-primaries"
-        => format!("{store} has primaries without a replica, whose keys are away whenever their pod is");
+        => format!("{store} has primaries without a replica, whose keys are unavailable while their pod is down");
 }
 
 /// Words that mark a workload's name as that of a replica.

@@ -123,7 +123,7 @@ fn argo_cd_syncs_what_gauntlet_resolves_and_that_passes_the_default_run() {
         assert!(synced.iter().any(|field| field.starts_with(expected)), "{expected} is not in {synced:#?}");
     }
 
-    let says = ["judged too: Deployment shop/live-web", "pod.kill passed", "drain.nodes passed"];
+    let says = ["also tested: Deployment shop/live-web", "pod.kill passed", "drain.nodes passed"];
     let ended = place.gauntlet(&run);
     assert_says(&ended, 0, &says);
     let mut coverage = ended.stdout.lines().chain(ended.stderr.lines()).filter(|line| line.starts_with("  live-web "));

@@ -105,7 +105,7 @@ fn run_example(more: &[&str]) -> Ended {
 
 fn what_an_operator_creates_is_drained_and_requested_through_the_deployments_traefik() {
     let ended = run_example(&[&example("traefik.yaml"), "--only", "drain.nodes,ingress.routes"]);
-    assert_says(&ended, 0, &["judged too: StatefulSet default/news", "news-by-ingress", "2 passed"]);
+    assert_says(&ended, 0, &["also tested: StatefulSet default/news", "news-by-ingress", "2 passed"]);
 }
 
 fn a_webhook_that_must_admit_its_only_pod_fails_the_drain() {

@@ -24,7 +24,7 @@ fn mismatches_with_contract_or_cluster_are_reported_before_a_cluster_starts() {
         1,
         &[
             "the overlay does not match the contract: cordum-safety-kernel (replicas: 2, promised 3)",
-            "omitted because nothing on this cluster serves them: 1 APIService",
+            "not applied, since this cluster does not serve their kinds: 1 APIService",
         ],
     );
     assert!(!ended.stderr.contains("bring up the cluster"), "{}", ended.stderr);

@@ -42,7 +42,7 @@ findings! {
              requests per second from a lower limit"
         );
     MiddlewaresLeftOut { kinds: Vec<String> } = "middlewares-left-out" => format!(
-            "routes were requested without these Traefik middlewares, which are not judged: {}",
+            "routes were requested without these Traefik middlewares, which are not tested: {}",
             kinds.join(", ")
         );
     RouteNotRequested { ingress_route: String, reason: UntestedRoute } = "route-not-requested"

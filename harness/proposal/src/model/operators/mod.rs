@@ -40,7 +40,7 @@ findings! {
         format!("{cause}{seen}\nhint: {TO_ADD}")
     };
     DependentsNotJudged { workloads: Vec<String> } = "dependents-not-judged"
-        => format!("not judged, since they depend on an operator that is absent: {}", workloads.join(", "));
+        => format!("not tested, since they depend on an operator that is absent: {}", workloads.join(", "));
 }
 
 /// The workloads that depend on an absent operator, each with the reason.

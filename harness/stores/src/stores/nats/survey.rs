@@ -20,7 +20,7 @@ use std::time::Duration;
 
 findings! {
     NoJetStream = "no-jetstream" => "it is a single server without JetStream, and so stores nothing";
-    NotOneCluster = "not-one-cluster" => "its servers are not one cluster in which each has JetStream";
+    NotOneCluster = "not-one-cluster" => "its servers do not form one cluster with JetStream enabled on every server";
 }
 
 const MONITOR: u16 = 8222;

@@ -15,7 +15,7 @@ use serde_json::json;
 
 findings! {
     NoServiceOfPrimary = "no-service-of-primary"
-        => "a manager chooses its primary, and no Service is known that follows that choice";
+        => "a failover manager chooses its primary, and Gauntlet found no Service that always routes to the primary";
     IndependentServers = "independent-servers" => "each of its servers is a primary with data of its own";
 }
 

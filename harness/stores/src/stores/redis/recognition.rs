@@ -116,7 +116,7 @@ fn with_sentinel(sentinel: &Container<'_>, candidate: &mut Candidate, append_onl
     candidate.is_indirect = true;
     candidate.obstacle = match replicas {
         0 => Some("Sentinel may move its primary to another workload".to_owned()),
-        _ => candidate.endpoints.is_empty().then(|| "no Service leads to its Sentinels".to_owned()),
+        _ => candidate.endpoints.is_empty().then(|| "no Service routes to its Sentinels".to_owned()),
     };
     candidate.redundancy = Some(sentinel_failover());
 }

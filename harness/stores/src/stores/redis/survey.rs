@@ -15,8 +15,9 @@ use serde::Deserialize;
 use std::time::Duration;
 
 findings! {
-    UnknownSentinels = "unknown-sentinels" => "Sentinels watch it that have no container of their own in its namespace";
-    NotWatched = "not-watched" => "its manifests have Sentinels, and none of them watches its primary";
+    UnknownSentinels = "unknown-sentinels"
+        => "it is monitored by Sentinels that do not run in their own containers in its namespace";
+    NotWatched = "not-watched" => "its manifests have Sentinels, but none of them monitors its primary";
     ClusterNotFormed = "cluster-not-formed" => "its nodes have not formed a cluster that serves all slots";
 }
 
@@ -127,7 +128,7 @@ mod tests {
             (&[Primary, Manager], json!({"is_watched": true}), "Single"),
             (&[Primary, Replica], json!({}), "replicas: 1, is_sharded: false"),
             (&[Primary, Primary], json!({}), "replicas: 0, is_sharded: true"),
-            (&[Primary, Replica], json!({"is_watched": true}), "Sentinels watch it"),
+            (&[Primary, Replica], json!({"is_watched": true}), "monitored by Sentinels"),
             (&[Primary, Primary, Replica, Manager], json!({}), "Sentinel { replicas: 2"),
             (&[Primary, Replica], node("0-16383"), "replicas_per_primary: 1, node_timeout_ms: 15000"),
             (&[Primary, Primary], node(""), "have not formed a cluster"),

@@ -29,7 +29,7 @@ fn other_stores_are_used_with_generated_certificates_or_the_credentials_of_a_con
 }
 
 fn a_store_without_known_credentials_is_inconclusive() {
-    let says = ["locked is not tested: no credentials", "credentials: [{workload: locked, user: <name>"];
+    let says = ["locked is not tested: none of the credentials", "credentials: [{workload: locked, user: <name>"];
     assert_ends("others/deploy/locked.yaml", 3, &says);
 }
 

@@ -19,9 +19,9 @@ fn run(files: &[(&str, &str)], only: &str) -> Ended {
 fn bare_pods_and_late_workloads_are_disturbed_and_settings_are_not_awaited() {
     let ended = run(&[("all.yaml", CONTROLLER)], "deployment.ready,pod.kill");
     let says = [
-        "judged too: Pod team/cache, Pod team/web-pods",
-        "judged too: Deployment late/report",
-        "until they ended: Pod team/seed",
+        "also tested: Pod team/cache, Pod team/web-pods",
+        "also tested: Deployment late/report",
+        "only checked for completion: Pod team/seed",
         "get no status: Flag default/verbose",
         "2 passed",
     ];

@@ -24,10 +24,10 @@ fn a_valkey_without_sentinel_passes_if_its_replica_attaches() {
     let broken = VALKEY.replace("cart 6379", "cart 6380");
     assert_ends(&broken, REDIS_FAILOVER, 1, &["cart-replica-0 does not replicate"]);
     let detached = VALKEY.replace("cart 6379", "cart 6379 --replicaof no one");
-    assert_ends(&detached, "--only redis.failover --strict", 1, &["cart-replica is set up from cart"]);
+    assert_ends(&detached, "--only redis.failover --strict", 1, &["cart-replica is configured as a replica of cart"]);
     let unread =
         VALKEY.replace("exec valkey-server --replicaof cart 6379", "echo replicaof cart 6379 >/tmp/x; valkey-server");
-    assert_ends(&unread, REDIS_FAILOVER, 1, &["cart-replica is set up from cart"]);
+    assert_ends(&unread, REDIS_FAILOVER, 1, &["cart-replica is configured as a replica of cart"]);
 }
 
 fn a_contract_that_lists_only_the_primary_keeps_its_replica_tested() {

@@ -28,7 +28,7 @@ fn lint_names_encrypted_objects_and_finds_nothing_in_their_ciphertext() {
 }
 
 fn pods_get_the_keys_of_sources_and_no_ciphertext() {
-    assert_says(&smoke(SOURCES), 0, &["encrypted or in a vault were generated"]);
+    assert_says(&smoke(SOURCES), 0, &["replace those that are encrypted or in a vault"]);
 }
 
 fn a_key_that_its_source_lacks_is_not_generated() {
