@@ -28,7 +28,7 @@ findings! {
 }
 
 /// Allows the API server to finish in-flight requests.
-const AWAY_WITHIN: Duration = Duration::from_secs(30);
+const STOPS_WITHIN: Duration = Duration::from_secs(30);
 
 /// Nodes renew their leases every 10 s, and watches back off after a long interruption.
 const BACK_WITHIN: Duration = Duration::from_secs(120);
@@ -55,8 +55,8 @@ impl ApiOutage {
             Readiness::Unready(why) | Readiness::Refused(why) | Readiness::Unreachable(why) => return Err(why),
         }
         let now = heartbeats(fault_context, fault_context.cluster.workers()).await.map_err(|error| error.message)?;
-        let mut heard = fault_context.cluster.workers().iter().zip(self.heartbeats.iter().zip(&now));
-        if let Some((node, _)) = heard.find(|(_, (before, now))| before.renewed == now.renewed) {
+        let mut heartbeats_by_node = fault_context.cluster.workers().iter().zip(self.heartbeats.iter().zip(&now));
+        if let Some((node, _)) = heartbeats_by_node.find(|(_, (before, now))| before.renewed == now.renewed) {
             return Err(format!("{node} has not renewed its lease since the outage"));
         }
         fault_context.view.check_current(fault_context.cluster.access()).await
@@ -91,9 +91,9 @@ impl Fault for ApiOutage {
         let lifecycle = fault_context.cluster.api_lifecycle()?;
         if !self.pods.is_empty() {
             lifecycle.stop_scheduler().await?;
-            let mut loss = KillPods::new(self.pods.clone());
-            loss.act(fault_context).await?;
-            loss.gone(fault_context).await.map_err(|late| Error::harness(late.to_string()))?;
+            let mut kill_pods = KillPods::new(self.pods.clone());
+            kill_pods.act(fault_context).await?;
+            kill_pods.gone(fault_context).await.map_err(|late| Error::harness(late.to_string()))?;
         }
         self.heartbeats = heartbeats(fault_context, fault_context.cluster.workers()).await?;
         lifecycle.stop_api().await
@@ -101,21 +101,21 @@ impl Fault for ApiOutage {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         let is_seen_stopped = async || fault_context.cluster.api_lifecycle()?.is_seen_stopped().await;
-        let look = async || {
+        let probe = async || {
             let is_seen_stopped = is_seen_stopped().await.map_err(|error| error.message)?;
             refusal(probe_readiness(fault_context).await?, is_seen_stopped)
         };
         let what = "the API server to refuse connections";
-        match poll_until(fault_context.progress.as_ref(), what, AWAY_WITHIN, look).await {
+        match poll_until(fault_context.progress.as_ref(), what, STOPS_WITHIN, probe).await {
             Ok(message) => Proof::Shown(ApiRefuses { message }.into()),
             Err(late) => Proof::Missing(late.into()),
         }
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        let look = async || self.is_back(fault_context).await;
+        let probe = async || self.is_back(fault_context).await;
         let what = "the API server to be ready, nodes to renew their leases and watches to resume";
-        let back = poll_until(fault_context.progress.as_ref(), what, BACK_WITHIN, look).await;
+        let back = poll_until(fault_context.progress.as_ref(), what, BACK_WITHIN, probe).await;
         // Discard the retry statistics: failures during the outage were expected.
         let _ = fault_context.cluster.access().retry_stats.take_summary();
         match back {

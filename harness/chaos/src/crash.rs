@@ -73,7 +73,7 @@ impl CrashContainer {
 
     /// Waits until `condition` holds for the victim's status and the container's current status.
     /// `None` if the pod is deleted first.
-    async fn shows<T: Send>(
+    async fn await_status<T: Send>(
         &self,
         fault_context: &FaultContext,
         what: &str,
@@ -82,17 +82,17 @@ impl CrashContainer {
     ) -> Result<Option<T>, Finding> {
         let (pod, victim) = self.victim()?;
         let what = format!("{}/{} {} to {what}", self.namespace, self.pod, self.container);
-        let seen = fault_context.view.wait_for(&what, within, fault_context.progress.as_ref(), |snapshot| {
+        let result = fault_context.view.wait_for(&what, within, fault_context.progress.as_ref(), |snapshot| {
             if !pod.stays(snapshot) {
                 return Ok(None);
             }
             condition(victim, &self.status(snapshot).ok_or("the pod has no such container")?).map(Some)
         });
-        seen.await.map_err(Finding::from)
+        result.await.map_err(Finding::from)
     }
 
     async fn is_dead(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
-        if self.shows(fault_context, "be dead", SHOWS_WITHIN, death_of).await?.is_none() {
+        if self.await_status(fault_context, "be dead", SHOWS_WITHIN, check_killed).await?.is_none() {
             return Ok(PodDeleted { pod: self.pod.clone() }.into());
         }
         let paused = self.is_successor_paused(fault_context).await?;
@@ -104,7 +104,7 @@ impl CrashContainer {
 
     async fn runs_again(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let within = starts_within(self.status(&fault_context.view.snapshot()).as_ref());
-        let Some(restarts) = self.shows(fault_context, "run again", within, return_of).await? else {
+        let Some(restarts) = self.await_status(fault_context, "run again", within, check_restarted).await? else {
             return Ok(PodDeleted { pod: self.pod.clone() }.into());
         };
         if self.is_successor_paused(fault_context).await? == Some(true) {
@@ -168,7 +168,7 @@ pub(crate) async fn started(
 }
 
 /// Checks that the victim itself was killed by SIGKILL. The caller checks that any running replacement is paused.
-fn death_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<(), String> {
+fn check_killed(victim: &ContainerStatus, now: &ContainerStatus) -> Result<(), String> {
     let state = now.state.clone().unwrap_or_default();
     if state.running.is_some() && now.container_id == victim.container_id {
         return Err("it still runs".to_owned());
@@ -195,7 +195,7 @@ fn back_off(restarts: i32) -> Duration {
 }
 
 /// The restart count, once a container other than the victim is running.
-fn return_of(victim: &ContainerStatus, now: &ContainerStatus) -> Result<i32, String> {
+fn check_restarted(victim: &ContainerStatus, now: &ContainerStatus) -> Result<i32, String> {
     if !is_running(now) {
         return Err("it does not run".to_owned());
     }
@@ -275,7 +275,7 @@ mod tests {
             (replaced("0", 137), false),
             (status("a", json!({"waiting": {"reason": "x"}})), false),
         ] {
-            assert_eq!(death_of(&victim, &now).is_ok(), effective, "{now:?}");
+            assert_eq!(check_killed(&victim, &now).is_ok(), effective, "{now:?}");
         }
     }
 
@@ -287,8 +287,8 @@ mod tests {
     #[test]
     fn only_a_new_running_container_counts_as_healed() {
         let victim = status("a", running());
-        assert!(return_of(&victim, &status("b", running())).is_ok());
-        assert_eq!(return_of(&victim, &status("a", running())), Err("it never stopped".to_owned()));
-        assert!(return_of(&victim, &status("b", ended("b", 1))).is_err());
+        assert!(check_restarted(&victim, &status("b", running())).is_ok());
+        assert_eq!(check_restarted(&victim, &status("a", running())), Err("it never stopped".to_owned()));
+        assert!(check_restarted(&victim, &status("b", ended("b", 1))).is_err());
     }
 }

@@ -75,12 +75,12 @@ impl DatabaseMigration {
         if pod.namespace().as_deref() != Some(self.namespace()) {
             return None;
         }
-        let of_release = |container: &&Container| {
+        let has_release_variable = |container: &&Container| {
             let mut variables = container.env.iter().flatten();
             variables.any(|variable| variable.name == RELEASE && variable.value.as_deref() == Some(self.release()))
         };
         let spec = pod.spec.as_ref()?;
-        spec.init_containers.iter().flatten().chain(&spec.containers).find(of_release)
+        spec.init_containers.iter().flatten().chain(&spec.containers).find(has_release_variable)
     }
 
     /// Whether the migration has failed and is not retried. Only a Job gives up.
@@ -102,8 +102,8 @@ impl DatabaseMigration {
             Self::Job { namespace, job, .. } => jobs::delete(access, namespace, job).await,
             Self::InitContainer { namespace, deployment, container, .. } => {
                 let env = [RELEASE, FAILS].map(|name| json!({"name": name, "$patch": "delete"}));
-                let removed = unless_missing(change(access, namespace, deployment, container, &env).await);
-                removed.map_err(|error| refused("revert the migration of", self, &error))
+                let removed = unless_missing(patch_env(access, namespace, deployment, container, &env).await);
+                removed.map_err(|error| request_error("revert the migration of", self, &error))
             }
         }
     }
@@ -119,7 +119,7 @@ impl DatabaseMigration {
 }
 
 /// Patches the environment variables of an init container.
-async fn change(
+async fn patch_env(
     access: &Access,
     namespace: &str,
     deployment: &str,
@@ -132,7 +132,7 @@ async fn change(
     api.patch(deployment, &PatchParams::default(), &patch).await.map(drop)
 }
 
-fn refused(doing: &str, migration: &DatabaseMigration, error: &kube::Error) -> Error {
+fn request_error(doing: &str, migration: &DatabaseMigration, error: &kube::Error) -> Error {
     Error::harness(format!("cannot {doing} {}/{}: {}", migration.namespace(), migration.name(), error_message(error)))
 }
 
@@ -189,8 +189,8 @@ impl FailingMigration {
                 jobs::create(access, namespace, self.job.clone().unwrap_or_default()).await
             }
             DatabaseMigration::InitContainer { namespace, deployment, container, .. } => {
-                let changed = change(access, namespace, deployment, container, &self.variables).await;
-                changed.map_err(|error| refused("migrate the database by", &self.migration, &error))
+                let changed = patch_env(access, namespace, deployment, container, &self.variables).await;
+                changed.map_err(|error| request_error("migrate the database by", &self.migration, &error))
             }
         }
     }
@@ -272,12 +272,12 @@ impl Disturbance for MigrationBroken {
 }
 
 /// The release's Job: a renamed copy of the system's Job, with the release's variables set on the container at index
-/// `place`.
-fn job_of_release(object: &Value, place: usize, run: &str, release: &str, variables: &[Value]) -> Value {
+/// `container_index`.
+fn job_of_release(object: &Value, container_index: usize, run: &str, release: &str, variables: &[Value]) -> Value {
     let mut job = object.clone();
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
-    let room = LONGEST_NAME.saturating_sub(release.len() + 1);
-    let name: String = name.chars().take(room).collect();
+    let max_name_length = LONGEST_NAME.saturating_sub(release.len() + 1);
+    let name: String = name.chars().take(max_name_length).collect();
     let metadata = &object["metadata"];
     let mut labels = metadata["labels"].clone();
     labels[RUN_LABEL] = run.into();
@@ -287,9 +287,9 @@ fn job_of_release(object: &Value, place: usize, run: &str, release: &str, variab
         // Keep the finished Job so that its result can be observed.
         spec.remove("ttlSecondsAfterFinished");
     }
-    let container = &mut job["spec"]["template"]["spec"]["containers"][place];
-    let own = container["env"].as_array().cloned().unwrap_or_default();
-    container["env"] = own.into_iter().chain(variables.iter().cloned()).collect();
+    let container = &mut job["spec"]["template"]["spec"]["containers"][container_index];
+    let existing_env = container["env"].as_array().cloned().unwrap_or_default();
+    container["env"] = existing_env.into_iter().chain(variables.iter().cloned()).collect();
     job
 }
 

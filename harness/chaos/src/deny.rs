@@ -37,7 +37,7 @@ findings! {
 }
 
 /// How long a policy change may take to be enforced.
-const FOLLOWS_WITHIN: Duration = Duration::from_secs(30);
+const ENFORCED_WITHIN: Duration = Duration::from_secs(30);
 
 /// Timeout of one probe.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -47,7 +47,7 @@ const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The number of consecutive probes that must agree. Results fluctuate while a policy is applied node by node, or if
 /// the network rate-limits rejections.
-const AGREE: usize = 3;
+const AGREEING_PROBES: usize = 3;
 
 /// A probe from one harness pod to another.
 #[derive(Debug, Clone)]
@@ -64,11 +64,11 @@ impl Canary {
     /// # Errors
     /// The probe could not be run.
     pub async fn probe(&self, fault_context: &FaultContext) -> Result<ProbeResult, Error> {
-        let place = ContainerRef { namespace: &self.namespace, pod: &self.pod, container: &self.container };
-        let seen =
-            probe::probe(fault_context.cluster.access(), place, std::slice::from_ref(&self.target), PROBE_TIMEOUT)
+        let container = ContainerRef { namespace: &self.namespace, pod: &self.pod, container: &self.container };
+        let probe_results =
+            probe::probe(fault_context.cluster.access(), container, std::slice::from_ref(&self.target), PROBE_TIMEOUT)
                 .await?;
-        seen.first().copied().ok_or_else(|| Error::harness("the prober returned no result"))
+        probe_results.first().copied().ok_or_else(|| Error::harness("the prober returned no result"))
     }
 
     /// Probes until the target responds consistently, as it must without a policy.
@@ -77,8 +77,8 @@ impl Canary {
     }
 
     /// Probes until the results consistently match the presence or absence of a policy. Also returns all attempts.
-    async fn tries(&self, fault_context: &FaultContext, has_policy: bool) -> (Proof, Vec<Try>) {
-        let wanted = if has_policy { is_denied } else { is_open };
+    async fn tries(&self, fault_context: &FaultContext, has_policy: bool) -> (Proof, Vec<Attempt>) {
+        let is_expected = if has_policy { is_denied } else { is_open };
         let tries = Mutex::new(Vec::new());
         let probe = async || {
             let began = Instant::now();
@@ -87,8 +87,8 @@ impl Canary {
                 Err(error) => return Ok(Proof::Missing(error.into())),
             };
             let mut tries = tries.lock();
-            tries.push(Try { began, seen });
-            if agreed(&tries, wanted).is_none() {
+            tries.push(Attempt { began, seen });
+            if agreed(&tries, is_expected).is_none() {
                 return Err(last_results(&tries)
                     .iter()
                     .map(ProbeResult::to_string)
@@ -99,13 +99,13 @@ impl Canary {
         };
         let policy = if has_policy { "under a policy that denies it" } else { "without a policy" };
         let path = format!("{} → {} {policy}", self.pod, self.target);
-        let polled = poll_with(Pace::Every(PROBE_INTERVAL), &Logged, &path, FOLLOWS_WITHIN, probe).await;
+        let polled = poll_with(Pace::Every(PROBE_INTERVAL), &Logged, &path, ENFORCED_WITHIN, probe).await;
         let tries = tries.into_inner();
         let proof = polled.unwrap_or_else(|_| Proof::Missing(self.observed(&tries, has_policy)));
         (proof, tries)
     }
 
-    fn observed(&self, tries: &[Try], has_policy: bool) -> Finding {
+    fn observed(&self, tries: &[Attempt], has_policy: bool) -> Finding {
         let pod = self.pod.clone();
         let target = self.target.to_string();
         Finding::from(CanaryConnections { pod, target, seen: last_results(tries), has_policy })
@@ -114,25 +114,26 @@ impl Canary {
 
 /// One canary probe: its start time and result.
 #[derive(Debug, Clone, Copy)]
-struct Try {
+struct Attempt {
     began: Instant,
     seen: ProbeResult,
 }
 
-/// The results of up to `AGREE` last attempts.
-fn last_results(tries: &[Try]) -> Vec<ProbeResult> {
-    tries[tries.len().saturating_sub(AGREE)..].iter().map(|one| one.seen).collect()
+/// The results of up to `AGREEING_PROBES` last attempts.
+fn last_results(tries: &[Attempt]) -> Vec<ProbeResult> {
+    tries[tries.len().saturating_sub(AGREEING_PROBES)..].iter().map(|attempt| attempt.seen).collect()
 }
 
-/// The last `AGREE` attempts, if all of them satisfy `wanted`.
-fn agreed(tries: &[Try], wanted: fn(ProbeResult) -> bool) -> Option<&[Try]> {
-    let last = tries.get(tries.len().checked_sub(AGREE)?..)?;
-    last.iter().all(|one| wanted(one.seen)).then_some(last)
+/// The last `AGREEING_PROBES` attempts, if all of them satisfy `is_expected`.
+fn agreed(tries: &[Attempt], is_expected: fn(ProbeResult) -> bool) -> Option<&[Attempt]> {
+    let last = tries.get(tries.len().checked_sub(AGREEING_PROBES)?..)?;
+    last.iter().all(|attempt| is_expected(attempt.seen)).then_some(last)
 }
 
-/// How policies deny traffic, if they do. A refusal among timeouts means rate-limited rejections.
-fn enforcement(tries: &[Try]) -> Option<Enforcement> {
-    let refused = agreed(tries, is_denied)?.iter().any(|one| one.seen == ProbeResult::Refused);
+/// How policies deny traffic, or `None` if they do not. One refusal among timeouts counts as `Rejects`, because a
+/// network that rate-limits its rejections drops the other packets.
+fn enforcement(tries: &[Attempt]) -> Option<Enforcement> {
+    let refused = agreed(tries, is_denied)?.iter().any(|attempt| attempt.seen == ProbeResult::Refused);
     Some(if refused { Enforcement::Rejects } else { Enforcement::Drops })
 }
 
@@ -160,12 +161,13 @@ impl DenyIngress {
 /// What the canary saw after the policy was created. Empty until then.
 #[derive(Debug, Default)]
 pub struct DenyEffect {
-    made: OnceLock<Instant>,
-    tries: OnceLock<Vec<Try>>,
+    /// When the API server responded to the creation of the policy.
+    created_at: OnceLock<Instant>,
+    tries: OnceLock<Vec<Attempt>>,
 }
 
 impl DenyEffect {
-    fn tries(&self) -> &[Try] {
+    fn tries(&self) -> &[Attempt] {
         self.tries.get().map_or(&[], Vec::as_slice)
     }
 
@@ -173,7 +175,7 @@ impl DenyEffect {
     /// final series of denials. The resolution is the time between two probes.
     pub fn enforced_after(&self) -> Option<Duration> {
         let denied = agreed(self.tries(), is_denied)?.first()?;
-        Some(denied.began.duration_since(*self.made.get()?))
+        Some(denied.began.duration_since(*self.created_at.get()?))
     }
 
     /// How the policy denies traffic, if it took effect.
@@ -210,7 +212,7 @@ impl Fault for DenyIngress {
         });
         let policy = serde_json::from_value(policy).map_err(|error| Error::harness(error.to_string()))?;
         let created = api.create(&PostParams::default(), &policy).await;
-        let _ = self.effect.made.set(Instant::now());
+        let _ = self.effect.created_at.set(Instant::now());
         created.map(drop).map_err(|error| Error::harness(error_message(&error)))
     }
 
@@ -265,8 +267,8 @@ mod tests {
     use super::*;
     use ProbeResult::{Open, Refused, Timeout};
 
-    fn tries(seen: &[ProbeResult]) -> Vec<Try> {
-        seen.iter().map(|seen| Try { began: Instant::now(), seen: *seen }).collect()
+    fn tries(seen: &[ProbeResult]) -> Vec<Attempt> {
+        seen.iter().map(|seen| Attempt { began: Instant::now(), seen: *seen }).collect()
     }
 
     #[test]

@@ -42,11 +42,12 @@ pub async fn dial_all(
 /// The paths that get a response, including a refusal. If any path is open, only open paths count: a refusal may
 /// come from a policy on the nearest node, and then does not cross the partition.
 pub async fn answered(fault_context: &FaultContext, paths: Vec<Path>) -> Vec<Path> {
-    let seen = dial_all(fault_context, &paths, ANSWERS_WITHIN).await;
-    let is_open = |seen: &Result<DialOutcome, Error>| matches!(seen, Ok(DialOutcome::Open));
-    let some_open = seen.iter().any(is_open);
-    let counts = |seen: &Result<DialOutcome, Error>| if some_open { is_open(seen) } else { is_answer(seen) };
-    paths.into_iter().zip(seen).filter(|(_, seen)| counts(seen)).map(|(path, _)| path).collect()
+    let outcome = dial_all(fault_context, &paths, ANSWERS_WITHIN).await;
+    let is_open = |outcome: &Result<DialOutcome, Error>| matches!(outcome, Ok(DialOutcome::Open));
+    let is_any_open = outcome.iter().any(is_open);
+    let is_usable =
+        |outcome: &Result<DialOutcome, Error>| if is_any_open { is_open(outcome) } else { is_answer(outcome) };
+    paths.into_iter().zip(outcome).filter(|(_, outcome)| is_usable(outcome)).map(|(path, _)| path).collect()
 }
 
 /// Checks that every path times out.
@@ -54,8 +55,8 @@ pub async fn answered(fault_context: &FaultContext, paths: Vec<Path>) -> Vec<Pat
 /// # Errors
 /// A path got a response or could not be dialled.
 pub async fn silent(fault_context: &FaultContext, paths: &[Path]) -> Result<(), Finding> {
-    for (path, seen) in paths.iter().zip(dial_all(fault_context, paths, SILENT_FOR).await) {
-        match seen? {
+    for (path, outcome) in paths.iter().zip(dial_all(fault_context, paths, SILENT_FOR).await) {
+        match outcome? {
             DialOutcome::Timeout => {}
             DialOutcome::Open | DialOutcome::Refused => return Err(path.still_answered(None)),
         }
@@ -68,8 +69,8 @@ pub async fn silent(fault_context: &FaultContext, paths: &[Path]) -> Result<(), 
 /// # Errors
 /// A path is open or silent, or could not be dialled.
 pub async fn refused(fault_context: &FaultContext, paths: &[Path]) -> Result<(), Finding> {
-    for (path, seen) in paths.iter().zip(dial_all(fault_context, paths, ANSWERS_WITHIN).await) {
-        if seen? != DialOutcome::Refused {
+    for (path, outcome) in paths.iter().zip(dial_all(fault_context, paths, ANSWERS_WITHIN).await) {
+        if outcome? != DialOutcome::Refused {
             return Err(NotRefused { path: path.to_string() }.into());
         }
     }
@@ -93,16 +94,17 @@ type FindPaths<'a> = dyn Fn(&Snapshot) -> Result<Vec<Path>, String> + Sync + 'a;
 /// As [`reconnected`].
 pub async fn all_answered(
     fault_context: &FaultContext,
-    current: &FindPaths<'_>,
+    find_paths: &FindPaths<'_>,
     within: Duration,
 ) -> Result<Vec<Path>, Finding> {
     let answered = tokio::sync::Mutex::new(Vec::<Path>::new());
     let dial_again = async || {
         let mut answered = answered.lock().await;
-        let paths = current(&fault_context.view.snapshot())?;
-        let left: Vec<Path> = paths.iter().filter(|path| !answered.contains(*path)).cloned().collect();
-        let seen = dial_all(fault_context, &left, ANSWERS_WITHIN).await;
-        let (done, silent): (Vec<_>, Vec<_>) = left.into_iter().zip(seen).partition(|(_, seen)| is_answer(seen));
+        let paths = find_paths(&fault_context.view.snapshot())?;
+        let pending: Vec<Path> = paths.iter().filter(|path| !answered.contains(*path)).cloned().collect();
+        let outcome = dial_all(fault_context, &pending, ANSWERS_WITHIN).await;
+        let (done, silent): (Vec<_>, Vec<_>) =
+            pending.into_iter().zip(outcome).partition(|(_, outcome)| is_answer(outcome));
         answered.extend(done.into_iter().map(|(path, _)| path));
         let Some((path, why)) = silent.first() else { return Ok(paths) };
         let why = why.as_ref().map_or_else(|error| error.message.clone(), |_| "no response".to_owned());
@@ -112,6 +114,6 @@ pub async fn all_answered(
     polled.map_err(Finding::from)
 }
 
-fn is_answer(seen: &Result<DialOutcome, Error>) -> bool {
-    matches!(seen, Ok(DialOutcome::Open | DialOutcome::Refused))
+fn is_answer(outcome: &Result<DialOutcome, Error>) -> bool {
+    matches!(outcome, Ok(DialOutcome::Open | DialOutcome::Refused))
 }

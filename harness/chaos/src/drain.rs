@@ -23,10 +23,12 @@ impl Drain {
         Self { node: node.into() }
     }
 
-    async fn shows(&self, fault_context: &FaultContext, wanted: bool) -> Proof {
+    async fn prove_cordon_state(&self, fault_context: &FaultContext, should_be_cordoned: bool) -> Proof {
         let node = &self.node;
         match nodes::is_cordoned(fault_context.cluster.access(), node).await {
-            Ok(is_set) if is_set == wanted => Proof::Shown(Unschedulable { node: node.clone(), is_set }.into()),
+            Ok(is_set) if is_set == should_be_cordoned => {
+                Proof::Shown(Unschedulable { node: node.clone(), is_set }.into())
+            }
             Ok(is_set) => Proof::Missing(Unschedulable { node: node.clone(), is_set }.into()),
             Err(error) => Proof::Missing(error.into()),
         }
@@ -51,11 +53,11 @@ impl Fault for Drain {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        self.shows(fault_context, true).await
+        self.prove_cordon_state(fault_context, true).await
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        self.shows(fault_context, false).await
+        self.prove_cordon_state(fault_context, false).await
     }
 }
 

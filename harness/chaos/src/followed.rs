@@ -16,14 +16,14 @@ use tokio::task::JoinSet;
 /// The pause between two injections.
 pub(crate) const PAUSE: Duration = Duration::from_millis(250);
 
-/// The container that a fault follows until it is healed.
+/// The container of a fault that is injected repeatedly until it is healed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Followed {
     namespace: String,
     pod: String,
     container: String,
-    /// Whether the injections have ended. Clones share this flag. Another process that heals the fault has no
-    /// injections to end.
+    /// Whether the repeated injections have been stopped. Clones share this flag. It is not journalled, because the
+    /// injections stop when the process that makes them dies.
     #[serde(skip)]
     is_over: Arc<Mutex<bool>>,
 }

@@ -41,7 +41,7 @@ impl VolumesFull {
         Ok(())
     }
 
-    async fn shown(&self, cluster: &dyn Cluster, is_full: bool) -> Result<Finding, Finding> {
+    async fn check_free_space(&self, cluster: &dyn Cluster, is_full: bool) -> Result<Finding, Finding> {
         let mut bytes = BTreeMap::new();
         for (pvc, volume) in &self.volumes {
             bytes.insert(pvc.clone(), cluster.volumes()?.room(volume).await?);
@@ -62,11 +62,11 @@ impl Fault for VolumesFull {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        self.shown(fault_context.cluster.as_ref(), true).await.map_or_else(Proof::Missing, Proof::Shown)
+        self.check_free_space(fault_context.cluster.as_ref(), true).await.map_or_else(Proof::Missing, Proof::Shown)
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        self.shown(fault_context.cluster.as_ref(), false).await.map_or_else(Proof::Missing, Proof::Shown)
+        self.check_free_space(fault_context.cluster.as_ref(), false).await.map_or_else(Proof::Missing, Proof::Shown)
     }
 }
 

@@ -26,7 +26,7 @@ pub struct Journal {
 
 struct State {
     file: File,
-    next: u64,
+    next_id: u64,
 }
 
 impl Journal {
@@ -37,12 +37,12 @@ impl Journal {
     pub fn open(path: &Path) -> Result<Self, Error> {
         let doing = || format!("cannot open the fault journal {}", path.display());
         let lines = complete_lines(path)?;
-        let next = entries(&lines).flatten().map(|entry| entry.id()).max().map_or(1, |id| id + 1);
+        let next_id = entries(&lines).flatten().map(|entry| entry.id()).max().map_or(1, |id| id + 1);
         // Mode 0600: the journal holds whole Jobs, including any plain-text passwords in their manifests.
         let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path).with_context(doing)?;
         // Cut off a truncated last line, which would make the next appended entry unreadable.
         file.set_len(lines.len() as u64).with_context(doing)?;
-        Ok(Self { path: path.to_owned(), state: Mutex::new(State { file, next }) })
+        Ok(Self { path: path.to_owned(), state: Mutex::new(State { file, next_id }) })
     }
 
     /// Records a fault before injection. The entry is on disk when this returns.
@@ -52,8 +52,8 @@ impl Journal {
     pub fn begin(&self, cluster: &str, disturbance: &dyn Disturbance) -> Result<u64, Error> {
         let json = disturbance.to_json().with_context(|| self.cannot_write())?;
         let mut state = self.state.lock();
-        let id = state.next;
-        state.next += 1;
+        let id = state.next_id;
+        state.next_id += 1;
         self.write(&mut state, &Entry::Begun { id, cluster: cluster.to_owned(), disturbance: json })?;
         Ok(id)
     }

@@ -133,7 +133,7 @@ impl LoadPods {
     }
 
     /// The CPU utilization last observed by the autoscaler, in percent.
-    async fn seen(&self, access: &Access) -> Result<i32, String> {
+    async fn observed_cpu_percent(&self, access: &Access) -> Result<i32, String> {
         let api: Api<HorizontalPodAutoscaler> = Api::namespaced(access.client.clone(), &self.scaled.namespace);
         let autoscaler = api.get(&self.autoscaler).await.map_err(|error| error_message(&error))?;
         let metrics = autoscaler.status.and_then(|status| status.current_metrics).unwrap_or_default();
@@ -162,10 +162,10 @@ impl Fault for LoadPods {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         let what = format!("{} to see the load", self.autoscaler);
-        // Newly started pods report no load yet.
-        let enough = i32::try_from(self.percent / 4).unwrap_or(i32::MAX);
-        let look = async || match self.seen(fault_context.cluster.access()).await {
-            Ok(percent) if percent >= enough => Ok(percent),
+        // Accept a quarter of the simulated load, because newly started pods report no load yet and lower the average.
+        let min_percent = i32::try_from(self.percent / 4).unwrap_or(i32::MAX);
+        let look = async || match self.observed_cpu_percent(fault_context.cluster.access()).await {
+            Ok(percent) if percent >= min_percent => Ok(percent),
             Ok(percent) => Err(format!("it sees {percent} %")),
             Err(why) => Err(why),
         };

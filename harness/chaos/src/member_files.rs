@@ -57,6 +57,7 @@ pub struct MemberFilesDamaged {
     namespace: String,
     pod: String,
     pvcs: Vec<Pvc>,
+    /// A pattern for the end of the paths of the files to damage.
     named: String,
     seed: Seed,
     /// The flipped bits, with one list for each PVC.
@@ -74,7 +75,7 @@ pub fn pvcs_of(pod: &Pod, cluster: &dyn Cluster, run: &str) -> Vec<Pvc> {
         pvc,
         image: cluster.agent_image().to_owned(),
         run: run.to_owned(),
-        security: owner(pod),
+        security: security_context(pod),
         node: node_of(pod),
     };
     own_pvcs(pod).into_iter().map(pvc).collect()
@@ -86,21 +87,21 @@ fn node_of(pod: &Pod) -> Option<String> {
 
 /// A `securityContext` with the pod's user. If the pod names none, root is used, since its image may run as any user.
 /// `fsGroup` is left out because it would change the modes of the files.
-fn owner(pod: &Pod) -> Value {
+fn security_context(pod: &Pod) -> Value {
     let spec = json!(pod.spec);
     let contexts = [&spec["containers"][0]["securityContext"], &spec["securityContext"]];
-    let stated = |field: &str| contexts.iter().find_map(|context| context[field].as_u64()).unwrap_or(0);
+    let id_or_root = |field: &str| contexts.iter().find_map(|context| context[field].as_u64()).unwrap_or(0);
     let mut security = agent_pod::security();
-    security["runAsNonRoot"] = json!(stated("runAsUser") != 0);
-    security["runAsUser"] = json!(stated("runAsUser"));
-    security["runAsGroup"] = json!(stated("runAsGroup"));
+    security["runAsNonRoot"] = json!(id_or_root("runAsUser") != 0);
+    security["runAsUser"] = json!(id_or_root("runAsUser"));
+    security["runAsGroup"] = json!(id_or_root("runAsGroup"));
     security["fsGroup"] = Value::Null;
     security["supplementalGroups"] = json!(Vec::from_iter(spec["securityContext"]["fsGroup"].as_u64()));
     security
 }
 
 /// Whether a container of the pod has exited with an error of its own.
-fn has_given_up(pod: &Pod) -> bool {
+fn has_exited_with_error(pod: &Pod) -> bool {
     let mut ends = statuses(pod).flat_map(|status| terminations(pod, &status.name));
     ends.any(|end| !ENDED_FROM_OUTSIDE.contains(&end.exit_code))
 }
@@ -141,7 +142,7 @@ impl MemberFilesDamaged {
             match member {
                 Some(pod) if is_ready(&pod) && last_unready.elapsed() >= STAYS_READY_FOR => return Ok(true),
                 Some(pod) if is_ready(&pod) => {}
-                Some(pod) if has_given_up(&pod) => return Ok(false),
+                Some(pod) if has_exited_with_error(&pod) => return Ok(false),
                 _ => *last_unready = Instant::now(),
             }
             Err("it has not been ready for long".to_owned())
@@ -212,8 +213,8 @@ impl Disturbance for MemberFilesDamaged {
     }
 
     async fn heal(&self, cluster: &dyn Cluster) -> Result<(), Error> {
-        let stays = self.is_intact() || self.accepts_files(cluster).await;
-        let repaired = if stays { None } else { Some(self.repair(cluster).await?) };
+        let keeps_damage = self.is_intact() || self.accepts_files(cluster).await;
+        let repaired = if keeps_damage { None } else { Some(self.repair(cluster).await?) };
         self.healing.get_or_init(|| repaired);
         Ok(())
     }
@@ -241,7 +242,7 @@ mod tests {
         ] {
             let spec =
                 json!({"securityContext": of_pod, "containers": [{"name": "a", "securityContext": of_container}]});
-            let security = owner(&serde_json::from_value(json!({"spec": spec})).unwrap());
+            let security = security_context(&serde_json::from_value(json!({"spec": spec})).unwrap());
             assert_eq!((&security["runAsUser"], &security["supplementalGroups"]), (&json!(user), &groups));
             assert!(security["fsGroup"].is_null() && security["runAsNonRoot"] == (user != 0));
         }
@@ -253,7 +254,7 @@ mod tests {
             let status = json!({"name": "a", "image": "", "imageID": "", "ready": false, "restartCount": 1,
                 "lastState": {"terminated": {"exitCode": code}}});
             let pod = serde_json::from_value(json!({"status": {"containerStatuses": [status]}})).unwrap();
-            assert_eq!(has_given_up(&pod), expected, "{code}");
+            assert_eq!(has_exited_with_error(&pod), expected, "{code}");
         }
     }
 }

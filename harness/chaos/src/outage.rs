@@ -70,6 +70,7 @@ struct Before {
     is_drained: bool,
 }
 
+/// The uid and the container ids of each pod, keyed by the pod's namespace and name.
 type Containers = BTreeMap<(String, String), (String, Vec<String>)>;
 
 impl NodeOutage {
@@ -91,10 +92,10 @@ impl NodeOutage {
         Self::new(vec![node.into()], Outage::Disconnect)
     }
 
-    async fn look(&self, fault_context: &FaultContext) -> Result<Before, Error> {
+    async fn observe_before(&self, fault_context: &FaultContext) -> Result<Before, Error> {
         fault_context.view.complete().await;
         let snapshot = fault_context.view.snapshot();
-        let fault = from_others(&snapshot, &self.nodes);
+        let fault = partition_from_other_nodes(&snapshot, &self.nodes);
         let paths = dialling::answered(fault_context, paths(&snapshot, &fault)).await;
         let mut stopped = snapshot.nodes.iter().filter(|node| self.nodes.contains(&node.name_any()));
         let is_cordoned = stopped.all(|node| node.spec.as_ref().is_some_and(|spec| spec.unschedulable == Some(true)));
@@ -115,7 +116,7 @@ impl NodeOutage {
             .collect()
     }
 
-    async fn is_out(&self, fault_context: &FaultContext, before: &Before) -> Result<Finding, Finding> {
+    async fn prove_outage(&self, fault_context: &FaultContext, before: &Before) -> Result<Finding, Finding> {
         let connections = if before.is_drained { None } else { Some(connections(&before.paths)?) };
         // A renewal that was in flight when the outage began does not count.
         let last = heartbeats(fault_context, &self.nodes).await?;
@@ -138,9 +139,9 @@ impl NodeOutage {
     async fn is_back(&self, fault_context: &FaultContext, before: &Before) -> Result<Finding, Finding> {
         let until = Instant::now() + BACK_WITHIN;
         let names = self.nodes.join(" and ");
-        let look = async || self.returned(fault_context, before).await;
+        let observe_before = async || self.check_returned(fault_context, before).await;
         let what = format!("{names} to be back");
-        match poll_until(fault_context.progress.as_ref(), &what, BACK_WITHIN, look).await {
+        match poll_until(fault_context.progress.as_ref(), &what, BACK_WITHIN, observe_before).await {
             Ok(containers) => {
                 let left = self.left(&fault_context.view.snapshot(), before);
                 dialling::reconnected(fault_context, left, until.saturating_duration_since(Instant::now())).await?;
@@ -148,7 +149,8 @@ impl NodeOutage {
             }
             Err(late) => {
                 let now = containers(&fault_context.view.snapshot(), &self.nodes);
-                // If some containers on the node restart and others do not, the scenario judges that.
+                // A restarted container proves that the node is back. If other containers stay down, that is a failure
+                // of the deployment, which the scenario reports.
                 match self.outage == Outage::Stop && any_restarted(&before.containers, &now) {
                     true => Ok(NodesStartContainers { nodes: self.nodes.clone(), last_seen: late.last_seen }.into()),
                     false => Err(late.into()),
@@ -158,7 +160,7 @@ impl NodeOutage {
     }
 
     /// Checks that the nodes are ready and that their remaining pods show the outage's expected effect.
-    async fn returned(&self, fault_context: &FaultContext, before: &Before) -> Result<NodeContainers, String> {
+    async fn check_returned(&self, fault_context: &FaultContext, before: &Before) -> Result<NodeContainers, String> {
         let now = heartbeats(fault_context, &self.nodes).await.map_err(|error| error.message)?;
         if self.renewed(&before.heartbeats, &now).len() < self.nodes.len() {
             return Err("its lease is not renewed".to_owned());
@@ -168,9 +170,9 @@ impl NodeOutage {
             return Err(format!("{node} is not ready"));
         }
         let shown = judge(self.outage, &before.containers, &containers(&snapshot, &self.nodes))?;
-        let given_up = given_up(&snapshot, before);
-        let seen = dialling::dial_all(fault_context, &given_up, dialling::SILENT_FOR).await;
-        match given_up.iter().zip(seen).find(|(_, seen)| matches!(seen, Ok(DialOutcome::Open))) {
+        let paths_to_deleted_pods = paths_to_deleted_pods(&snapshot, before);
+        let seen = dialling::dial_all(fault_context, &paths_to_deleted_pods, dialling::SILENT_FOR).await;
+        match paths_to_deleted_pods.iter().zip(seen).find(|(_, seen)| matches!(seen, Ok(DialOutcome::Open))) {
             Some((path, _)) => Err(format!("{path} is answered by a pod that no longer exists in the API")),
             None => Ok(shown),
         }
@@ -202,7 +204,7 @@ impl Fault for NodeOutage {
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
-        self.before = Some(self.look(fault_context).await?);
+        self.before = Some(self.observe_before(fault_context).await?);
         let lifecycle = fault_context.cluster.node_lifecycle()?;
         let all = self.nodes.iter().map(|node| match self.outage {
             Outage::Stop => lifecycle.stop(node),
@@ -214,7 +216,7 @@ impl Fault for NodeOutage {
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         match &self.before {
-            Some(before) => self.is_out(fault_context, before).await.map_or_else(Proof::Missing, Proof::Shown),
+            Some(before) => self.prove_outage(fault_context, before).await.map_or_else(Proof::Missing, Proof::Shown),
             None => Proof::Missing(NotRecorded.into()),
         }
     }
@@ -228,7 +230,7 @@ impl Fault for NodeOutage {
 }
 
 /// A fault on the traffic from the pods of all other nodes to these nodes and their pods.
-fn from_others(snapshot: &Snapshot, nodes: &[String]) -> TrafficFault {
+fn partition_from_other_nodes(snapshot: &Snapshot, nodes: &[String]) -> TrafficFault {
     let others = snapshot.nodes.iter().map(|other| other.name_any()).filter(|other| !nodes.contains(other));
     TrafficFault {
         from: others.map(Party::node).collect(),
@@ -240,13 +242,15 @@ fn from_others(snapshot: &Snapshot, nodes: &[String]) -> TrafficFault {
 }
 
 /// The paths to deleted pods, by their former addresses, unless another pod has reused the address.
-fn given_up(snapshot: &Snapshot, before: &Before) -> Vec<Path> {
+fn paths_to_deleted_pods(snapshot: &Snapshot, before: &Before) -> Vec<Path> {
     let is_taken = |address: &IpAddr| {
         let of_pod = |pod: &Pod| pod.status.as_ref()?.pod_ip.as_ref()?.parse::<IpAddr>().ok();
         snapshot.pods.iter().any(|pod| of_pod(pod).as_ref() == Some(address))
     };
-    let led = before.paths.iter().zip(&before.addresses).filter_map(|(path, address)| Some((path, (*address)?)));
-    led.filter(|(_, address)| !is_taken(address))
+    let paths_with_addresses =
+        before.paths.iter().zip(&before.addresses).filter_map(|(path, address)| Some((path, (*address)?)));
+    paths_with_addresses
+        .filter(|(_, address)| !is_taken(address))
         .map(|(path, address)| Path { to: Target::Address(address), ..path.clone() })
         .collect()
 }
@@ -269,25 +273,25 @@ fn containers(snapshot: &Snapshot, nodes: &[String]) -> Containers {
 /// Checks the containers of the remaining pods. After a stop, all must have restarted. Otherwise at least one must
 /// still run: others may have exited because of the outage, or been restarted by probes.
 fn judge(outage: Outage, before: &Containers, now: &Containers) -> Result<NodeContainers, String> {
-    let mut stayed = 0;
-    let mut run_on = 0;
+    let mut ran_before = 0;
+    let mut still_running = 0;
     for (pod, (uid, ids)) in before {
         let Some((_, ids_now)) = now.get(pod).filter(|(now, _)| now == uid) else { continue };
-        stayed += ids.len();
+        ran_before += ids.len();
         let name = &pod.1;
-        let same = ids.iter().filter(|id| ids_now.contains(id)).count();
-        run_on += same;
+        let kept = ids.iter().filter(|id| ids_now.contains(id)).count();
+        still_running += kept;
         match outage {
-            Outage::Stop if same > 0 => return Err(format!("a container of {name} survived the node stop")),
+            Outage::Stop if kept > 0 => return Err(format!("a container of {name} survived the node stop")),
             Outage::Stop if ids_now.len() < ids.len() => return Err(format!("{name} does not run again yet")),
             _ => {}
         }
     }
     let gone = before.iter().filter(|(pod, (uid, _))| now.get(*pod).is_none_or(|(now, _)| now != uid)).count();
-    if outage != Outage::Stop && stayed > 0 && run_on == 0 {
+    if outage != Outage::Stop && ran_before > 0 && still_running == 0 {
         return Err("no container kept running".to_owned());
     }
-    Ok(NodeContainers { before: stayed, kept: run_on, pods_gone: gone })
+    Ok(NodeContainers { before: ran_before, kept: still_running, pods_gone: gone })
 }
 
 /// Whether a remaining pod has new containers, which only a working node can report.

@@ -34,13 +34,13 @@ findings! {
 }
 
 /// The maximum number of source pods per node.
-const SOURCES: usize = 2;
+const MAX_SOURCES_PER_NODE: usize = 2;
 
 /// The maximum number of target pods per node; policies may block some of them.
-const TARGETS: usize = 8;
+const MAX_TARGETS_PER_NODE: usize = 8;
 
 /// The discard port (RFC 863), which is almost always closed.
-const DISCARD: u16 = 9;
+const DISCARD_PORT: u16 = 9;
 
 /// A connection from a pod to a port of a target.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -96,7 +96,8 @@ pub(crate) fn connections(paths: &[Path]) -> Result<Connections, Finding> {
     Ok(Connections { paths: paths.len(), ..first.connections() })
 }
 
-/// The connections that the fault should disturb: from every pod on one side to every target on the other.
+/// The connections that the fault should disturb: from every pod on one side to every target on the other. Each side is
+/// a list of parties, and a party is a pod, a workload, a node or an address.
 pub(crate) fn paths(snapshot: &Snapshot, fault: &TrafficFault) -> Vec<Path> {
     let mut all = one_way(snapshot, &fault.from, &fault.to, &fault.ports);
     if fault.both_ways {
@@ -111,8 +112,8 @@ fn one_way(snapshot: &Snapshot, from: &[Party], to: &[Party], ports: &[u16]) -> 
     let from_source = |source: &Arc<Pod>| {
         let namespace = source.namespace().unwrap_or_default();
         let pod = source.name_any();
-        let own = Target::Pod { namespace: namespace.clone(), name: pod.clone() };
-        let others = targets.iter().filter(move |(target, _)| *target != own);
+        let source_itself = Target::Pod { namespace: namespace.clone(), name: pod.clone() };
+        let others = targets.iter().filter(move |(target, _)| *target != source_itself);
         others.map(move |(to, port)| Path {
             namespace: namespace.clone(),
             pod: pod.clone(),
@@ -126,7 +127,7 @@ fn one_way(snapshot: &Snapshot, from: &[Party], to: &[Party], ports: &[u16]) -> 
 /// The source pods. If the parties are nodes that run Gauntlet's clients, only those clients: policies admit them where
 /// they block the system's own pods.
 fn sources(snapshot: &Snapshot, from: &[Party]) -> Vec<Arc<Pod>> {
-    let all = || from.iter().flat_map(|party| pods(snapshot, party, SOURCES));
+    let all = || from.iter().flat_map(|party| pods(snapshot, party, MAX_SOURCES_PER_NODE));
     let clients: Vec<Arc<Pod>> = all().filter(|pod| is_client(pod)).collect();
     let are_nodes = from.iter().all(|party| matches!(party, Party::Node { .. }));
     if are_nodes && !clients.is_empty() { clients } else { all().collect() }
@@ -148,8 +149,9 @@ fn pods(snapshot: &Snapshot, party: &Party, at_most: usize) -> Vec<Arc<Pod>> {
     match party {
         Party::Pod { .. } | Party::Workload { .. } => all.filter(|pod| party.names(&identity(pod))).cloned().collect(),
         Party::Node { name: node } => {
-            let here = |pod: &&Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
-            let mut pods: Vec<Arc<Pod>> = all.filter(here).cloned().collect();
+            let is_on_node =
+                |pod: &&Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
+            let mut pods: Vec<Arc<Pod>> = all.filter(is_on_node).cloned().collect();
             pods.sort_by_key(|pod| (!is_client(pod), port_of(pod, &[]).is_none()));
             pods.truncate(at_most);
             pods
@@ -171,10 +173,10 @@ fn targets(snapshot: &Snapshot, party: &Party, ports: &[u16]) -> Vec<(Target, u1
     let target = |pod: Arc<Pod>| {
         let to = Target::Pod { namespace: pod.namespace().unwrap_or_default(), name: pod.name_any() };
         // A running pod refuses connections to a closed port, which also counts as a response.
-        let closed = matches!(party, Party::Node { .. }).then_some(DISCARD);
+        let closed = matches!(party, Party::Node { .. }).then_some(DISCARD_PORT);
         Some((to, port_of(&pod, ports).or(closed)?))
     };
-    pods(snapshot, party, TARGETS).into_iter().filter_map(target).collect()
+    pods(snapshot, party, MAX_TARGETS_PER_NODE).into_iter().filter_map(target).collect()
 }
 
 /// A TCP port of the pod. If `wanted` is not empty, one of those, preferring a port that the pod declares.

@@ -48,7 +48,8 @@ impl PauseProcess {
         Self { target, pod: None, effect: Proof::Missing(NotRecorded.into()) }
     }
 
-    /// Sends the signal, and succeeds if an earlier one has stopped the process.
+    /// Sends SIGSTOP, and succeeds if the process is already stopped by an earlier call. The caller polls this
+    /// function.
     async fn pause(&self, fault_context: &FaultContext) -> Result<Finding, String> {
         let state = self.target.request(fault_context.cluster.as_ref(), ProcessAction::Pause).await;
         match state.map_err(|error| error.message)? {
@@ -83,6 +84,7 @@ impl Fault for PauseProcess {
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
+        // Fail at once if this cluster gives no access to containers.
         fault_context.cluster.containers()?;
         let ProcessPaused { namespace, pod, container, .. } = &self.target;
         self.pod = started(fault_context, namespace, pod, container).await.map(|(pod, _)| pod);

@@ -40,13 +40,13 @@ const SHOWS_WITHIN: Duration = Duration::from_secs(60);
 const ROLLED_OUT_WITHIN: Duration = Duration::from_secs(300);
 
 /// An image that no node can pull: names under `invalid` never resolve (RFC 6761).
-const IMAGE: &str = "gauntlet.invalid/release-without-an-image:1";
+const MISSING_IMAGE: &str = "gauntlet.invalid/release-without-an-image:1";
 
 /// A program that no image has.
-const PROGRAM: &str = "/gauntlet-release-without-a-program";
+const MISSING_PROGRAM: &str = "/gauntlet-release-without-a-program";
 
 /// A ConfigMap that does not exist.
-const SETTINGS: &str = "gauntlet-release-without-settings";
+const MISSING_CONFIG_MAP: &str = "gauntlet-release-without-settings";
 
 /// The environment variable that distinguishes releases of the same program.
 const VARIABLE: &str = "GAUNTLET_RELEASE";
@@ -119,11 +119,11 @@ impl Release {
 
     /// The fields of the container that give it the defect.
     fn change(&self) -> Value {
-        let from_nowhere = json!({"configMapKeyRef": {"name": SETTINGS, "key": "setting"}});
+        let missing_source = json!({"configMapKeyRef": {"name": MISSING_CONFIG_MAP, "key": "setting"}});
         match self.defect {
-            Defect::Image => json!({"image": IMAGE}),
-            Defect::Program => json!({"command": [PROGRAM]}),
-            Defect::Settings => json!({"env": [{"name": VARIABLE, "valueFrom": from_nowhere}]}),
+            Defect::Image => json!({"image": MISSING_IMAGE}),
+            Defect::Program => json!({"command": [MISSING_PROGRAM]}),
+            Defect::Settings => json!({"env": [{"name": VARIABLE, "valueFrom": missing_source}]}),
             Defect::Unnoticed => json!({"env": [{"name": VARIABLE, "value": "bad"}]}),
         }
     }
@@ -145,11 +145,11 @@ impl Release {
     }
 
     /// Whether a pod belongs to the release.
-    fn made(&self, pod: &Pod) -> bool {
+    fn includes_pod(&self, pod: &Pod) -> bool {
         let mut containers = pod.spec.iter().flat_map(|spec| &spec.containers);
         containers.any(|container| match self.defect {
-            Defect::Image => container.image.as_deref() == Some(IMAGE),
-            Defect::Program => container.command.as_ref().is_some_and(|command| *command == [PROGRAM]),
+            Defect::Image => container.image.as_deref() == Some(MISSING_IMAGE),
+            Defect::Program => container.command.as_ref().is_some_and(|command| *command == [MISSING_PROGRAM]),
             Defect::Settings | Defect::Unnoticed => {
                 container.env.iter().flatten().any(|variable| variable.name == VARIABLE)
             }
@@ -162,8 +162,8 @@ impl Release {
             return self.has_taken_over(snapshot);
         }
         let workload = self.workload();
-        let mut pods = workload.pods(snapshot).filter(|pod| self.made(pod));
-        match pods.any(|pod| cannot_run(pod, &self.container)) || self.is_refused(snapshot) {
+        let mut pods = workload.pods(snapshot).filter(|pod| self.includes_pod(pod));
+        match pods.any(|pod| cannot_run(pod, &self.container)) || self.has_replica_failure(snapshot) {
             true => Ok(()),
             false => Err(format!("no pod of {} has failed to start yet", self.deployment)),
         }
@@ -171,13 +171,13 @@ impl Release {
 
     /// Checks that all pods belong to the release and the revision history is trimmed.
     fn has_taken_over(&self, snapshot: &Snapshot) -> Result<(), String> {
-        let deployment = self.found(snapshot).ok_or_else(|| format!("{} is gone", self.deployment))?;
+        let deployment = self.find_deployment(snapshot).ok_or_else(|| format!("{} is gone", self.deployment))?;
         let workload = self.workload();
         let pods: Vec<&Arc<Pod>> = workload.pods(snapshot).collect();
         let wanted = deployment.spec.as_ref().and_then(|spec| spec.replicas).unwrap_or(1);
-        let taken = pods.iter().filter(|pod| self.made(pod) && is_ready(pod)).count();
-        if taken < pods.len() || taken < usize::try_from(wanted).unwrap_or(0) {
-            return Err(format!("{taken} of {wanted} pods of {} run the release", self.deployment));
+        let ready_new_pods = pods.iter().filter(|pod| self.includes_pod(pod) && is_ready(pod)).count();
+        if ready_new_pods < pods.len() || ready_new_pods < usize::try_from(wanted).unwrap_or(0) {
+            return Err(format!("{ready_new_pods} of {wanted} pods of {} run the release", self.deployment));
         }
         match rollout_history::is_trimmed(deployment, snapshot.replica_sets.iter().map(AsRef::as_ref)) {
             true => Ok(()),
@@ -185,13 +185,13 @@ impl Release {
         }
     }
 
-    fn found<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Deployment> {
+    fn find_deployment<'a>(&self, snapshot: &'a Snapshot) -> Option<&'a Deployment> {
         gauntlet_cluster::ready::find(&snapshot.deployments, (&self.namespace, &self.deployment)).map(AsRef::as_ref)
     }
 
     /// Whether the API rejects new pods of the Deployment: an exhausted quota also stops a release.
-    fn is_refused(&self, snapshot: &Snapshot) -> bool {
-        let status = self.found(snapshot).and_then(|workload| workload.status.as_ref());
+    fn has_replica_failure(&self, snapshot: &Snapshot) -> bool {
+        let status = self.find_deployment(snapshot).and_then(|workload| workload.status.as_ref());
         let conditions = status.iter().flat_map(|status| status.conditions.iter().flatten());
         conditions.into_iter().any(|condition| condition.type_ == "ReplicaFailure" && condition.status == "True")
     }
@@ -254,7 +254,7 @@ impl Fault for FailingRelease {
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         let gone = |snapshot: &Snapshot| {
-            let left = self.releases.iter().find(|release| snapshot.pods.iter().any(|pod| release.made(pod)));
+            let left = self.releases.iter().find(|release| snapshot.pods.iter().any(|pod| release.includes_pod(pod)));
             left.map_or(Ok(()), |release| Err(format!("{} still has pods of the release", release.deployment)))
         };
         let shown = ReleaseGone.into();

@@ -124,7 +124,7 @@ impl Fault for RollingRestart {
                 generation.is_some_and(|(now, observed)| now > *before && observed >= now)
             };
             match now.iter().zip(&self.before).position(|pair| !acted_on(pair)) {
-                Some(place) => Err(format!("not yet for {}", self.workloads[place].name)),
+                Some(index) => Err(format!("not yet for {}", self.workloads[index].name)),
                 None => Ok(()),
             }
         };
@@ -226,10 +226,10 @@ impl KillPods {
         if self.hit.is_empty() && !self.pods.is_empty() {
             return Proof::Missing(GoneBefore.into());
         }
-        let unreached = self.hit.iter().filter(|(_, killed)| killed.is_none());
+        let only_deleted = self.hit.iter().filter(|(_, killed)| killed.is_none());
         Proof::Shown(match self.hit.iter().map(|(_, killed)| *killed).sum::<Option<usize>>() {
             Some(containers) => KilledAndGone { pods: self.hit.len(), containers }.into(),
-            None => ForceDeleted { pods: unreached.map(|(pod, _)| pod.clone()).collect() }.into(),
+            None => ForceDeleted { pods: only_deleted.map(|(pod, _)| pod.clone()).collect() }.into(),
         })
     }
 }

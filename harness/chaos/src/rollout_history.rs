@@ -25,19 +25,19 @@ const HASH: &str = "pod-template-hash";
 /// # Errors
 /// An API request failed.
 pub async fn roll_back(access: &Access, namespace: &str, name: &str) -> Result<Option<Finding>, Error> {
-    let doing =
+    let request_error =
         |error: &kube::Error| Error::harness(format!("cannot roll back {namespace}/{name}: {}", error_message(error)));
     let api: Api<Deployment> = Api::namespaced(access.client.clone(), namespace);
-    let deployment = api.get(name).await.map_err(|error| doing(&error))?;
+    let deployment = api.get(name).await.map_err(|error| request_error(&error))?;
     let sets: Api<ReplicaSet> = Api::namespaced(access.client.clone(), namespace);
-    let sets = sets.list(&ListParams::default()).await.map_err(|error| doing(&error))?;
+    let sets = sets.list(&ListParams::default()).await.map_err(|error| request_error(&error))?;
     let template = match template_before(&deployment, &sets.items) {
         Ok(template) => template,
         Err(why) => return Ok(Some(why)),
     };
     let patch = json!([{"op": "replace", "path": "/spec/template", "value": template}]);
     let patch = serde_json::from_value(patch).with_context(|| "cannot build the rollback patch")?;
-    api.patch(name, &PatchParams::default(), &Patch::Json::<()>(patch)).await.map_err(|error| doing(&error))?;
+    api.patch(name, &PatchParams::default(), &Patch::Json::<()>(patch)).await.map_err(|error| request_error(&error))?;
     Ok(None)
 }
 

@@ -35,7 +35,7 @@ findings! {
 /// An offset too small to affect any program, used for a trial run.
 const TRIAL_OFFSET_MS: i64 = 1;
 
-/// How old a reading may be when the node finds it.
+/// The maximum age of a process's clock reading at the time when the node reports it.
 const FOUND_WITHIN_MS: i64 = 5_000;
 
 /// How long the healing waits for a reading. An idle process may not need the time again.
@@ -73,11 +73,11 @@ impl SkewClock {
         let what = format!("a process of {place} to read the shifted time");
         poll_with(Pace::Every(PAUSE), progress.as_ref(), &what, SHOWS_WITHIN, || read(TRIAL_OFFSET_MS)).await?;
         let status = || status_of(view.snapshot().pod(place.namespace, place.pod)?, place.container).cloned();
-        let reader = status().and_then(|status| status.container_id);
-        // The response to this request still contains a clock reading from the trial.
+        let container_id_before = status().and_then(|status| status.container_id);
+        // Ignore the response to this first request, because it still contains a clock reading from the trial.
         self.target.skew(cluster.as_ref(), self.target.offset_ms).await?;
         let look = async || match status() {
-            Some(now) if !is_running(&now) || now.container_id != reader => {
+            Some(now) if !is_running(&now) || now.container_id != container_id_before => {
                 Ok(ExitedAfterSkew { container: place.to_string() }.into())
             }
             _ => read(self.target.offset_ms).await,
@@ -108,6 +108,7 @@ impl Fault for SkewClock {
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
+        // Fail at once if this cluster gives no access to containers.
         fault_context.cluster.containers()?;
         let target = self.target.clone();
         let running = target.container.started(fault_context).await;
@@ -174,9 +175,9 @@ impl Disturbance for ClockSkewed {
     }
 
     fn description(&self) -> String {
-        let by = HumanDuration(Duration::from_millis(self.offset_ms.unsigned_abs()));
+        let offset = HumanDuration(Duration::from_millis(self.offset_ms.unsigned_abs()));
         format!(
-            "set the clock of {} {} by {by}",
+            "set the clock of {} {} by {offset}",
             self.container.place(),
             if self.offset_ms < 0 { "back" } else { "forward" }
         )

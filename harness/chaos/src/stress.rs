@@ -85,8 +85,8 @@ impl Fault for StressContainer {
             Err(error) => Ok(Err(error)),
         };
         let what = format!("the stress in {}", target.container.place());
-        let seen = poll_with(Pace::Every(PAUSE), fault_context.progress.as_ref(), &what, SHOWS_WITHIN, stress).await;
-        self.effect = match seen {
+        let polled = poll_with(Pace::Every(PAUSE), fault_context.progress.as_ref(), &what, SHOWS_WITHIN, stress).await;
+        self.effect = match polled {
             Ok(finding) => Proof::Shown(finding?),
             Err(late) => Proof::Missing(late.into()),
         };

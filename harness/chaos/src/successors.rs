@@ -11,14 +11,14 @@ use kube::ResourceExt;
 /// The party that stands for the workload's future pods. A pod that `other_side` names stays on that side.
 pub fn new_pods(workload: &WorkloadRef, other_side: &[Party], snapshot: &Snapshot) -> Party {
     let running = workload.pods(snapshot).filter(|pod| runs(pod)).filter_map(|pod| pod.uid());
-    let named = other_side.iter().filter_map(|party| match party {
+    let on_other_side = other_side.iter().filter_map(|party| match party {
         Party::Pod { namespace, name } if *namespace == workload.namespace => Some(name.clone()),
         _ => None,
     });
     Party::Workload {
         namespace: workload.namespace.clone(),
         workload: format!("{}/{}", workload.kind, workload.name),
-        except: running.chain(named).collect(),
+        except: running.chain(on_other_side).collect(),
     }
 }
 
@@ -50,12 +50,12 @@ pub fn is_any_deleted(paths: &[Path], before: &Snapshot, now: &Snapshot) -> bool
 fn successor(old: &Pod, before: &Snapshot, now: &Snapshot) -> Option<String> {
     let old = identity(old);
     let staying = now.pods.iter().filter(|pod| runs(pod) && pod.metadata.deletion_timestamp.is_none());
-    let fitting = staying.map(|pod| identity(pod)).filter(|pod| {
+    let matching = staying.map(|pod| identity(pod)).filter(|pod| {
         let is_new = || before.pod(&pod.namespace, &pod.name).is_none_or(|known| !runs(known));
         let is_sibling = pod.workload.is_some() && pod.workload == old.workload;
         pod.namespace == old.namespace && (pod.name == old.name || is_sibling && is_new())
     });
-    fitting.map(|pod| pod.name).min_by_key(|name| (*name != old.name, name.clone()))
+    matching.map(|pod| pod.name).min_by_key(|name| (*name != old.name, name.clone()))
 }
 
 #[cfg(test)]

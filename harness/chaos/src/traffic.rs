@@ -44,7 +44,7 @@ const REPLACED_WITHIN: Duration = Duration::from_secs(120);
 const BOTH_SIDES: &str = "pods to run on both sides of the traffic fault";
 
 /// How many times a path is dialled to generate traffic for the fault to affect.
-const TRIES: usize = 40;
+const MAX_DIALS: usize = 40;
 
 /// A partition, a refusal, a reset, a loss or a delay.
 pub struct DisturbTraffic {
@@ -56,7 +56,7 @@ pub struct DisturbTraffic {
     paths: Vec<Path>,
     /// The state of the cluster before the fault.
     before: Snapshot,
-    /// The workloads whose new pods join the sources, and the destinations.
+    /// Two lists of workloads: those whose new pods join the `from` side, and those whose new pods join the `to` side.
     followed: (Vec<WorkloadRef>, Vec<WorkloadRef>),
 }
 
@@ -123,18 +123,22 @@ impl DisturbTraffic {
         match self.fault.effect {
             Effect::Partition => {
                 dialling::silent(fault_context, paths).await?;
-                Ok(ConnectionsPartitioned { connections, dropped: self.dropping(fault_context).await?.dropped }.into())
+                Ok(ConnectionsPartitioned {
+                    connections,
+                    dropped: self.counters_with_drops(fault_context).await?.dropped,
+                }
+                .into())
             }
             Effect::Refuse | Effect::Reset => {
                 let are_refused = self.fault.effect == Effect::Refuse;
                 if are_refused {
                     dialling::refused(fault_context, paths).await?;
                 }
-                let rejected = self.degrades(fault_context, paths).await?.dropped;
+                let rejected = self.dial_until_dropped(fault_context, paths).await?.dropped;
                 Ok(ConnectionsRejected { connections, are_refused, rejected }.into())
             }
             Effect::Loss { .. } => {
-                let Counters { dropped, seen, .. } = self.degrades(fault_context, paths).await?;
+                let Counters { dropped, seen, .. } = self.dial_until_dropped(fault_context, paths).await?;
                 Ok(PacketsDropped { dropped, of: seen }.into())
             }
             Effect::Delay { ms } => {
@@ -156,12 +160,12 @@ impl DisturbTraffic {
 
     /// Waits until pods run at both ends of some path.
     async fn current_paths(&self, fault_context: &FaultContext) -> Result<Vec<Path>, Finding> {
-        let some = |now: &Snapshot| at_least_one(current_paths(&self.paths, &self.before, now));
+        let find_paths = |now: &Snapshot| at_least_one(current_paths(&self.paths, &self.before, now));
         let progress = fault_context.progress.as_ref();
-        Ok(fault_context.view.wait_for(BOTH_SIDES, REPLACED_WITHIN, progress, some).await?)
+        Ok(fault_context.view.wait_for(BOTH_SIDES, REPLACED_WITHIN, progress, find_paths).await?)
     }
 
-    async fn flows(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
+    async fn prove_recovery(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         connections(&self.paths)?;
         self.current_paths(fault_context).await?;
         let current = |now: &Snapshot| at_least_one(current_paths(&self.paths, &self.before, now));
@@ -170,27 +174,28 @@ impl DisturbTraffic {
     }
 
     /// Generates traffic until packets are dropped.
-    async fn degrades(&self, fault_context: &FaultContext, paths: &[Path]) -> Result<Counters, Finding> {
-        for _ in 0..TRIES {
+    async fn dial_until_dropped(&self, fault_context: &FaultContext, paths: &[Path]) -> Result<Counters, Finding> {
+        for _ in 0..MAX_DIALS {
             dialling::dial_all(fault_context, paths, dialling::ANSWERS_WITHIN).await;
-            if let Ok(counters) = self.dropping(fault_context).await {
+            if let Ok(counters) = self.counters_with_drops(fault_context).await {
                 return Ok(counters);
             }
         }
-        self.dropping(fault_context).await
+        self.counters_with_drops(fault_context).await
     }
 
     /// Checks that no connection is answered in much less than the delay, as measured in its pod.
     /// Returns the number of delayed packets.
-    async fn delays(&self, fault_context: &FaultContext, paths: &[Path], shortest: Duration) -> Result<u64, Finding> {
-        let within = shortest.min(dialling::SILENT_FOR) * 3 / 4;
-        for (path, seen) in paths.iter().zip(dialling::dial_all(fault_context, paths, within).await) {
-            if seen? != DialOutcome::Timeout {
+    async fn delays(&self, fault_context: &FaultContext, paths: &[Path], delay: Duration) -> Result<u64, Finding> {
+        let within = delay.min(dialling::SILENT_FOR) * 3 / 4;
+        for (path, outcome) in paths.iter().zip(dialling::dial_all(fault_context, paths, within).await) {
+            if outcome? != DialOutcome::Timeout {
                 return Err(path.still_answered(Some(within)));
             }
         }
-        // Packets count as delayed once they are released, which is not awaited for a long delay.
-        let is_short = shortest < dialling::ANSWERS_WITHIN;
+        // A packet counts as delayed only once it is released. For a long delay, do not wait for that, and count the
+        // packets that the fault has seen instead.
+        let is_short = delay < dialling::ANSWERS_WITHIN;
         if is_short {
             dialling::dial_all(fault_context, paths, dialling::ANSWERS_WITHIN).await;
         }
@@ -207,7 +212,7 @@ impl DisturbTraffic {
     }
 
     /// The counters, or an error if no packet was dropped.
-    async fn dropping(&self, fault_context: &FaultContext) -> Result<Counters, Finding> {
+    async fn counters_with_drops(&self, fault_context: &FaultContext) -> Result<Counters, Finding> {
         let counters = self.counters(fault_context).await?;
         match counters.dropped {
             0 => Err(PacketsDropped { dropped: 0, of: counters.seen }.into()),
@@ -232,8 +237,9 @@ impl Fault for DisturbTraffic {
         let probed = self.probed();
         // Another fault may have just replaced a party. If no replacement starts, the proof reports that no connection
         // got a response.
-        let some = |now: &Snapshot| at_least_one(paths(now, &probed));
-        let _ = fault_context.view.wait_for(BOTH_SIDES, FLOWS_WITHIN, fault_context.progress.as_ref(), some).await;
+        let find_paths = |now: &Snapshot| at_least_one(paths(now, &probed));
+        let _ =
+            fault_context.view.wait_for(BOTH_SIDES, FLOWS_WITHIN, fault_context.progress.as_ref(), find_paths).await;
         self.before = fault_context.view.snapshot();
         self.paths = dialling::answered(fault_context, paths(&self.before, &probed)).await;
         fault_context.cluster.traffic()?.disturb(&self.id, &fault).await
@@ -244,7 +250,7 @@ impl Fault for DisturbTraffic {
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        self.flows(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
+        self.prove_recovery(fault_context).await.map_or_else(Proof::Missing, Proof::Shown)
     }
 }
 

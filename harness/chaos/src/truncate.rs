@@ -37,7 +37,7 @@ findings! {
 
 /// A file's name, size and digest, as read from the volume.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-pub struct Content {
+pub struct FileDigest {
     pub file: String,
     /// Bytes.
     pub size: u64,
@@ -50,28 +50,28 @@ pub struct TruncateFile {
     /// Relative to the volume root. For a directory, its largest file is damaged.
     path: String,
     damage: Damage,
-    whole: Option<Content>,
+    intact: Option<FileDigest>,
 }
 
 impl TruncateFile {
     pub fn damaged(pvc: Pvc, path: impl Into<String>, damage: Damage) -> Self {
-        Self { pvc, path: path.into(), damage, whole: None }
+        Self { pvc, path: path.into(), damage, intact: None }
     }
 
-    async fn read(&self, fault_context: &FaultContext) -> Result<Content, Error> {
+    async fn read(&self, fault_context: &FaultContext) -> Result<FileDigest, Error> {
         let output =
             self.pvc.run_dataset_command(fault_context.cluster.access(), &["digest", MOUNT, &self.path]).await?;
         serde_json::from_str(&output).with_context(|| format!("cannot parse the digest of {}", self.path))
     }
 
-    async fn shown(
+    async fn prove_with(
         &self,
         fault_context: &FaultContext,
-        judge: fn(&Content, &Content) -> Result<Finding, Finding>,
+        judge: fn(&FileDigest, &FileDigest) -> Result<Finding, Finding>,
     ) -> Proof {
-        let Some(whole) = &self.whole else { return Proof::Missing(NotRecorded.into()) };
+        let Some(intact) = &self.intact else { return Proof::Missing(NotRecorded.into()) };
         let now = self.read(fault_context).await.map_err(Finding::from);
-        now.and_then(|now| judge(whole, &now)).map_or_else(Proof::Missing, Proof::Shown)
+        now.and_then(|now| judge(intact, &now)).map_or_else(Proof::Missing, Proof::Shown)
     }
 }
 
@@ -82,50 +82,50 @@ impl Fault for TruncateFile {
     }
 
     async fn act(&mut self, fault_context: &FaultContext) -> Result<(), Error> {
-        self.whole = Some(self.read(fault_context).await?);
+        self.intact = Some(self.read(fault_context).await?);
         let damage = self.damage.to_string();
-        let words = ["truncate", MOUNT, &self.path, "--damage", &damage];
-        self.pvc.run_dataset_command(fault_context.cluster.access(), &words).await.map(drop)
+        let command = ["truncate", MOUNT, &self.path, "--damage", &damage];
+        self.pvc.run_dataset_command(fault_context.cluster.access(), &command).await.map(drop)
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
         let judge = if self.damage == Damage::LastByte { is_changed } else { is_truncated };
-        self.shown(fault_context, judge).await
+        self.prove_with(fault_context, judge).await
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        self.shown(fault_context, is_whole).await
+        self.prove_with(fault_context, is_restored).await
     }
 }
 
-fn is_truncated(whole: &Content, now: &Content) -> Result<Finding, Finding> {
-    if now.file == whole.file && now.size < whole.size {
-        return Ok(FileTruncated { file: now.file.clone(), size: now.size, of: whole.size }.into());
+fn is_truncated(intact: &FileDigest, now: &FileDigest) -> Result<Finding, Finding> {
+    if now.file == intact.file && now.size < intact.size {
+        return Ok(FileTruncated { file: now.file.clone(), size: now.size, of: intact.size }.into());
     }
-    Err(unexpected(whole, now))
+    Err(unexpected(intact, now))
 }
 
-fn is_changed(whole: &Content, now: &Content) -> Result<Finding, Finding> {
-    if now.file == whole.file && now.size == whole.size && now.digest != whole.digest {
+fn is_changed(intact: &FileDigest, now: &FileDigest) -> Result<Finding, Finding> {
+    if now.file == intact.file && now.size == intact.size && now.digest != intact.digest {
         return Ok(FileCorrupted { file: now.file.clone(), size: now.size }.into());
     }
-    Err(unexpected(whole, now))
+    Err(unexpected(intact, now))
 }
 
-fn is_whole(whole: &Content, now: &Content) -> Result<Finding, Finding> {
-    if now == whole {
+fn is_restored(intact: &FileDigest, now: &FileDigest) -> Result<Finding, Finding> {
+    if now == intact {
         return Ok(FileRestored { file: now.file.clone(), size: now.size }.into());
     }
-    Err(unexpected(whole, now))
+    Err(unexpected(intact, now))
 }
 
-fn unexpected(whole: &Content, now: &Content) -> Finding {
+fn unexpected(intact: &FileDigest, now: &FileDigest) -> Finding {
     Finding::from(FileDiffers {
         file: now.file.clone(),
         size: now.size,
-        original: whole.file.clone(),
-        original_size: whole.size,
-        is_same_content: now.digest == whole.digest,
+        original: intact.file.clone(),
+        original_size: intact.size,
+        is_same_content: now.digest == intact.digest,
     })
 }
 
@@ -167,25 +167,25 @@ impl Disturbance for FileDamaged {
 mod tests {
     use super::*;
 
-    fn content(size: u64, digest: &str) -> Content {
-        Content { file: "f".into(), size, digest: digest.into() }
+    fn content(size: u64, digest: &str) -> FileDigest {
+        FileDigest { file: "f".into(), size, digest: digest.into() }
     }
 
     #[test]
     fn truncation_corruption_and_restoration_are_distinguished() {
-        let whole = content(10, "a");
+        let intact = content(10, "a");
         for (now, truncated, healed) in [
             (content(5, "b"), true, false),
             (content(10, "a"), false, true),
             (content(10, "b"), false, false),
-            (Content { file: "other".into(), ..content(5, "b") }, false, false),
+            (FileDigest { file: "other".into(), ..content(5, "b") }, false, false),
         ] {
             assert_eq!(
-                (is_truncated(&whole, &now).is_ok(), is_whole(&whole, &now).is_ok()),
+                (is_truncated(&intact, &now).is_ok(), is_restored(&intact, &now).is_ok()),
                 (truncated, healed),
                 "{now:?}"
             );
-            assert_eq!(is_changed(&whole, &now).is_ok(), now == content(10, "b"), "{now:?}");
+            assert_eq!(is_changed(&intact, &now).is_ok(), now == content(10, "b"), "{now:?}");
         }
     }
 }

@@ -42,13 +42,13 @@ impl LoseVolumes {
     }
 
     fn pods(&self, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
-        let is_owner =
+        let is_owned =
             |pod: &Pod| pod.owner_references().iter().any(|o| o.kind == "StatefulSet" && o.name == self.stateful_set);
-        let here = |pod: &&Arc<Pod>| pod.namespace().as_deref() == Some(&self.namespace) && is_owner(pod);
-        snapshot.pods.iter().filter(here).cloned().collect()
+        let is_member = |pod: &&Arc<Pod>| pod.namespace().as_deref() == Some(&self.namespace) && is_owned(pod);
+        snapshot.pods.iter().filter(is_member).cloned().collect()
     }
 
-    async fn no_pods(&self, fault_context: &FaultContext) -> Result<(), Error> {
+    async fn await_no_pods(&self, fault_context: &FaultContext) -> Result<(), Error> {
         let what = format!("all pods of {} to be gone", self.stateful_set);
         let gone = |snapshot: &Snapshot| match self.pods(snapshot).len() {
             0 => Ok(()),
@@ -57,39 +57,40 @@ impl LoseVolumes {
         fault_context.view.until(&what, SHOWS_WITHIN, fault_context.progress.as_ref(), gone).await
     }
 
-    /// Waits until `is_so` holds for every deleted PVC, given its old uid and the current PVC of that name.
+    /// Waits until `is_expected` holds for every deleted PVC. Its arguments are the old uid, and the uid and phase of
+    /// the PVC that has the same name now.
     async fn pvcs(
         &self,
         fault_context: &FaultContext,
         what: &str,
-        is_so: fn(&str, Option<&(String, String)>) -> bool,
+        is_expected: fn(&str, Option<&(String, String)>) -> bool,
     ) -> Result<(), Finding> {
-        let look = async || self.are_all(fault_context, is_so).await;
+        let look = async || self.check_pvcs(fault_context, is_expected).await;
         let waited = poll_until(fault_context.progress.as_ref(), what, SHOWS_WITHIN, look).await;
         waited.map_err(Finding::from)
     }
 
-    async fn are_all(
+    async fn check_pvcs(
         &self,
         fault_context: &FaultContext,
-        is_so: fn(&str, Option<&(String, String)>) -> bool,
+        is_expected: fn(&str, Option<&(String, String)>) -> bool,
     ) -> Result<(), String> {
-        let mut not_so = Vec::new();
+        let mut pending = Vec::new();
         for (name, uid) in &self.lost {
             match volumes::pvc(fault_context.cluster.access(), &self.namespace, name).await {
-                Ok(now) if is_so(uid, now.as_ref()) => {}
-                Ok(_) => not_so.push(name.clone()),
-                Err(error) => not_so.push(error.message),
+                Ok(now) if is_expected(uid, now.as_ref()) => {}
+                Ok(_) => pending.push(name.clone()),
+                Err(error) => pending.push(error.message),
             }
         }
-        if not_so.is_empty() { Ok(()) } else { Err(format!("not yet: {}", not_so.join(", "))) }
+        if pending.is_empty() { Ok(()) } else { Err(format!("not yet: {}", pending.join(", "))) }
     }
 }
 
 /// The PVCs that the StatefulSet created for this pod. Other PVCs are not recreated, and may hold backups.
 pub(crate) fn own_pvcs(pod: &Pod) -> Vec<String> {
-    let end = format!("-{}", pod.name_any());
-    volumes::pvcs_of(pod).into_iter().filter(|pvc| pvc.ends_with(&end)).collect()
+    let suffix = format!("-{}", pod.name_any());
+    volumes::pvcs_of(pod).into_iter().filter(|pvc| pvc.ends_with(&suffix)).collect()
 }
 
 #[async_trait]
@@ -111,7 +112,7 @@ impl Fault for LoseVolumes {
             }
         }
         volumes::scale(access, &self.namespace, &self.stateful_set, 0).await?;
-        self.no_pods(fault_context).await?;
+        self.await_no_pods(fault_context).await?;
         for (name, _) in &self.lost {
             volumes::delete_pvc(access, &self.namespace, name).await?;
         }
@@ -141,9 +142,9 @@ impl Fault for LoseVolumes {
         if let Err(late) = fault_context.view.wait_for(&what, SHOWS_WITHIN, progress, run).await {
             return Proof::Missing(late.into());
         }
-        let anew =
+        let is_new_and_bound =
             |uid: &str, now: Option<&(String, String)>| now.is_some_and(|(new, phase)| new != uid && phase == "Bound");
-        match self.pvcs(fault_context, "new PVCs to be bound", anew).await {
+        match self.pvcs(fault_context, "new PVCs to be bound", is_new_and_bound).await {
             Ok(()) => Proof::Shown(NewVolumes { pods: self.replicas }.into()),
             Err(why) => Proof::Missing(why),
         }
