@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::{Map, Value};
 
 /// How much of a value a difference shows.
-const SHOWN_LETTERS: usize = 300;
+const SHOWN_CHARACTERS: usize = 300;
 const SHOWN_LINES: usize = 20;
 
 /// Conditions on one value. All that are given must hold.
@@ -30,6 +30,7 @@ struct Operators {
     not: Option<Value>,
 }
 
+/// Deserializes a present key to `Some`, even if its value is `null`. By default serde would read `null` as `None`.
 fn given<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
     Value::deserialize(deserializer).map(Some)
 }
@@ -51,8 +52,8 @@ impl Operators {
         };
         self.contains.as_ref().is_none_or(is_part)
             && self.matches.as_ref().is_none_or(is_found)
-            && self.at_least.is_none_or(|least| number.is_some_and(|number| number >= least))
-            && self.at_most.is_none_or(|most| number.is_some_and(|number| number <= most))
+            && self.at_least.is_none_or(|minimum| number.is_some_and(|number| number >= minimum))
+            && self.at_most.is_none_or(|maximum| number.is_some_and(|number| number <= maximum))
             && self.not.as_ref().is_none_or(|unwanted| !is_match(unwanted, actual))
     }
 }
@@ -77,8 +78,8 @@ pub fn mistake(expected: &Value) -> Option<String> {
             Ok(Operators { matches: Some(pattern), .. }) if Regex::new(&pattern).is_err() => {
                 Some(format!("`{pattern}` is no regular expression"))
             }
-            Ok(Operators { at_least: Some(least), at_most: Some(most), .. }) if least > most => {
-                Some(format!("no number is at least {least} and at most {most}"))
+            Ok(Operators { at_least: Some(minimum), at_most: Some(maximum), .. }) if minimum > maximum => {
+                Some(format!("no number is at least {minimum} and at most {maximum}"))
             }
             Ok(_) => keys.values().find_map(mistake),
         },
@@ -115,7 +116,7 @@ fn differences_at(path: &str, expected: &Value, actual: &Value) -> Vec<Differenc
         (Value::Array(items), Value::Array(others)) if items.len() == others.len() => {
             let pairs = items.iter().zip(others).enumerate();
             return pairs
-                .flat_map(|(at, (item, other))| differences_at(&format!("{path}[{at}]"), item, other))
+                .flat_map(|(index, (item, other))| differences_at(&format!("{path}[{index}]"), item, other))
                 .collect();
         }
         // A body or an output that is JSON.
@@ -166,8 +167,8 @@ fn same_lines(one: &str, other: &str) -> usize {
 /// The beginning of a value in JSON. A text of several lines is shown line by line, without the first `skipped`.
 fn shown(path: &str, json: &str, skipped: usize) -> Vec<String> {
     let shortened = |line: &str| {
-        let more = if line.chars().count() > SHOWN_LETTERS { " …" } else { "" };
-        line.chars().take(SHOWN_LETTERS).collect::<String>() + more
+        let more = if line.chars().count() > SHOWN_CHARACTERS { " …" } else { "" };
+        line.chars().take(SHOWN_CHARACTERS).collect::<String>() + more
     };
     let Some(text) = serde_json::from_str::<String>(json).ok().filter(|text| text.lines().count() > 1) else {
         return vec![format!("{path}: {}", shortened(json))];

@@ -50,7 +50,7 @@ const STALLED_AFTER: Duration = Duration::from_secs(75);
 const READY_WITHIN: Duration = Duration::from_secs(60);
 
 /// Simulated usage as a multiple of the autoscaler's target; high enough to force a scale-up.
-const TIMES: u32 = 20;
+const LOAD_FACTOR: u32 = 20;
 
 /// The autoscalers that the load can test. Every other autoscaler gets a result that says why not.
 ///
@@ -67,7 +67,7 @@ pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
     for target in targets.iter().filter(|target| target.scale_up.is_null() && target.scale_down.is_null()) {
         ctx.note(format!("{} has no `spec.behavior`: it is tested with the default one", target.autoscaler));
     }
-    let mut busy = Vec::new();
+    let mut testable_targets = Vec::new();
     for target in targets {
         if let Some(limited) = target.unreachable {
             ctx.check_step(&target.check(ctx, SCALES_OUT), Err(UseIsLimited { limited }.into()));
@@ -77,13 +77,13 @@ pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
             ctx.check_step(&target.check(ctx, SCALES_OUT), Err(why));
             continue;
         }
-        busy.push(target);
+        testable_targets.push(target);
     }
-    Ok(busy)
+    Ok(testable_targets)
 }
 
 pub fn fault(target: &Target) -> LoadPods {
-    LoadPods::new(target.scaled.clone(), &target.autoscaler, target.target_utilization * TIMES)
+    LoadPods::new(target.scaled.clone(), &target.autoscaler, target.target_utilization * LOAD_FACTOR)
 }
 
 /// Reports promised autoscalers that are not among the `targets`. Otherwise a tested autoscaler with the same promise
@@ -103,7 +103,7 @@ impl Target {
     pub async fn watch(&self, ctx: &ScenarioContext, history: &ReplicaHistory) {
         let name = &self.scaled.name;
         let workload = self.workload();
-        let loaded = history.now();
+        let loaded_at = history.now();
         let view = ctx.view();
         let progress = ctx.progress();
         let mut growth = Growth::new(self.scaled.replicas);
@@ -118,7 +118,7 @@ impl Target {
         if wanted <= self.scaled.replicas {
             return;
         }
-        pace::check(ctx, self, history, loaded);
+        pace::check(ctx, self, history, loaded_at);
         if wanted < self.maximum {
             let slow = Finding::from(SlowScaleUp { after_us: micros(SCALED_WITHIN), pods: wanted, most: self.maximum });
             return ctx.record(self.check(ctx, MAXIMUM_STARTS).inconclusive(slow));
@@ -134,10 +134,10 @@ impl Target {
         let mut unready = UnreadyPods::default();
         let is_ready = |snapshot: &Snapshot| match workload.shortfall(snapshot) {
             None => Ok(()),
-            Some(seen) => {
+            Some(shortfall) => {
                 unready.observe(workload.pods(snapshot).map(AsRef::as_ref), Instant::now());
-                last_seen.clone_from(&seen);
-                Err(seen)
+                last_seen.clone_from(&shortfall);
+                Err(shortfall)
             }
         };
         let what = format!("all pods of {} to be ready", self.scaled.name);

@@ -46,13 +46,13 @@ findings! {
 }
 
 /// Simulated usage as a multiple of the autoscaler's target: enough to add a few pods.
-const TIMES: u32 = 4;
+const LOAD_FACTOR: u32 = 4;
 
 /// An autoscaler that sees the load adds pods at once, unless its manifest says otherwise.
 const ADDED_WITHIN: Duration = Duration::from_secs(90);
 
 /// The longest wait for a scale-down.
-const LONGEST: Duration = Duration::from_secs(1500);
+const LONGEST_SCALE_DOWN: Duration = Duration::from_secs(1500);
 
 /// The autoscalers that the load can test. Every other autoscaler gets a result that says why not.
 ///
@@ -66,7 +66,7 @@ pub async fn testable(ctx: &ScenarioContext) -> Result<Vec<Target>, Finding> {
     }
     let mut testable = Vec::new();
     for target in targets {
-        testable.extend(Case::prepare(ctx, target).await.map(|case| case.target));
+        testable.extend(ScaleDownTest::prepare(ctx, target).await.map(|case| case.target));
     }
     Ok(testable)
 }
@@ -76,7 +76,7 @@ pub fn fault(target: &Target) -> LoadPods {
     let Target { scaled, autoscaler, target_utilization, minimum, scale_down, .. } = target;
     let minimum = i32::try_from(*minimum).unwrap_or(scaled.replicas);
     let replicas = if is_disabled(scale_down) { scaled.replicas } else { minimum };
-    LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, target_utilization * TIMES)
+    LoadPods::new(Scaled { replicas, ..scaled.clone() }, autoscaler, target_utilization * LOAD_FACTOR)
 }
 
 /// Stops the load once pods were added, and records the scale-down.
@@ -84,19 +84,19 @@ pub fn fault(target: &Target) -> LoadPods {
 /// # Errors
 /// The load could not be removed.
 pub async fn watch(ctx: &ScenarioContext, target: Target) -> Result<(), Error> {
-    let Some(case) = Case::prepare(ctx, target).await else { return Ok(()) };
+    let Some(case) = ScaleDownTest::prepare(ctx, target).await else { return Ok(()) };
     case.watch(ctx).await
 }
 
 /// An autoscaler, and how it has to remove pods.
-struct Case {
+struct ScaleDownTest {
     target: Target,
     /// As in `spec.behavior.scaleDown`.
     rules: Value,
     check: Check,
 }
 
-impl Case {
+impl ScaleDownTest {
     /// Returns `None` if the result is already known without load, or cannot be determined.
     async fn prepare(ctx: &ScenarioContext, target: Target) -> Option<Self> {
         let mut check = target.check(ctx, SCALES_IN).when(SCALED_DOWN);
@@ -114,9 +114,9 @@ impl Case {
             return None;
         }
         let rules = merged(&target.scale_down, promised);
-        let takes = ScaleDown::from_rules(&rules).takes_at_most(target.minimum + 1, target.minimum);
-        if takes > LONGEST {
-            let slow = Finding::from(SlowScaleDown { us: micros(takes) });
+        let scale_down_time = ScaleDown::from_rules(&rules).takes_at_most(target.minimum + 1, target.minimum);
+        if scale_down_time > LONGEST_SCALE_DOWN {
+            let slow = Finding::from(SlowScaleDown { us: micros(scale_down_time) });
             ctx.record(check.inconclusive(slow));
             return None;
         }
@@ -171,7 +171,7 @@ impl Case {
             judged.ok_or_else(|| format!("{wanted} pods, and its minimum is {minimum}"))
         };
         let what = format!("the autoscaler of {} to remove pods", self.target.scaled.name);
-        ctx.view().wait_for(&what, LONGEST, ctx.progress(), judge).await
+        ctx.view().wait_for(&what, LONGEST_SCALE_DOWN, ctx.progress(), judge).await
     }
 }
 
@@ -190,10 +190,10 @@ impl Removals {
         let check = &self.check;
         let minimum = self.minimum;
         let rules = ScaleDown::from_rules(&self.rules);
-        let Some(seen) = rules.judge(&self.steps, minimum, self.now) else {
+        let Some(outcome) = rules.judge(&self.steps, minimum, self.now) else {
             return check.inconclusive(timed_out(self.now, "its number of pods is changing".to_owned()));
         };
-        match seen {
+        match outcome {
             ScaledDown::ToMinimum(after) => check.passed(Finding::took(after, None)),
             ScaledDown::NotAtAll => check.passed(AsExpected),
             ScaledDown::BelowMinimum(pods) => check.failed(BelowMinimum { pods, least: minimum }),

@@ -177,13 +177,13 @@ impl Target {
     /// nor its policies are keeping extra pods.
     pub async fn wants_no_fewer(&self, ctx: &ScenarioContext) -> bool {
         let conditions = self.conditions(ctx).await.unwrap_or_default();
-        let is_content = |condition: &HorizontalPodAutoscalerCondition| match condition.type_.as_str() {
+        let is_settled = |condition: &HorizontalPodAutoscalerCondition| match condition.type_.as_str() {
             "ScalingActive" => condition.status == "True",
             "AbleToScale" => condition.reason.as_deref() == Some("ReadyForNewScale"),
             "ScalingLimited" => condition.status == "False",
             _ => true,
         };
-        !conditions.is_empty() && conditions.iter().all(is_content)
+        !conditions.is_empty() && conditions.iter().all(is_settled)
     }
 
     async fn conditions(&self, ctx: &ScenarioContext) -> Result<Vec<HorizontalPodAutoscalerCondition>, String> {
@@ -206,8 +206,8 @@ pub fn record_absent(ctx: &ScenarioContext, name: CheckKind, expected: &BuiltInC
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let scalers = manifests.iter().filter(|manifest| manifest.kind() == "HorizontalPodAutoscaler");
     let scaled: Vec<&Value> = scalers.map(|scaler| &scaler.object["spec"]["scaleTargetRef"]["name"]).collect();
-    let has_other = manifests.iter().any(|manifest| manifest.kind() == "ScaledObject");
-    if scaled.is_empty() && !has_other && ctx.overlay_contract().expects(expected) {
+    let has_keda_scaler = manifests.iter().any(|manifest| manifest.kind() == "ScaledObject");
+    if scaled.is_empty() && !has_keda_scaler && ctx.overlay_contract().expects(expected) {
         ctx.record_absent(ctx.check(name, expected.id), NoAutoscaler);
     }
     for promised in ctx.overlay_contract().autoscalers() {

@@ -93,11 +93,11 @@ pub async fn observe(ctx: &ScenarioContext, target: &Target) -> Result<(), Error
 /// Waits for the autoscaler's decision at this usage: whether it adds pods.
 async fn await_decision(ctx: &ScenarioContext, target: &Target, step: Step) -> Result<bool, TimedOut<Undecided>> {
     let what = format!("{} to decide at {step}", target.autoscaler);
-    let adds = ctx.poll_until(&what, DECIDES_WITHIN, || look(ctx, target, step)).await?;
+    let adds = ctx.poll_until(&what, DECIDES_WITHIN, || read_decision(ctx, target, step)).await?;
     if adds || !step.adds {
         return Ok(adds);
     }
-    let has_added = async || match look(ctx, target, step).await {
+    let has_added = async || match read_decision(ctx, target, step).await {
         Ok(true) => Ok(()),
         Ok(false) => Err(Undecided::NoneAdded),
         Err(why) => Err(why),
@@ -109,7 +109,7 @@ async fn await_decision(ctx: &ScenarioContext, target: &Target, step: Step) -> R
     }
 }
 
-async fn look(ctx: &ScenarioContext, target: &Target, step: Step) -> Result<bool, Undecided> {
+async fn read_decision(ctx: &ScenarioContext, target: &Target, step: Step) -> Result<bool, Undecided> {
     let status = target.status(ctx).await.map_err(Undecided::Unclear)?;
     let pods = target.workload().counts(&ctx.view().snapshot());
     decision(&status, step, target.scaled.replicas, pods)
@@ -142,23 +142,25 @@ fn decision(
 ) -> Result<bool, Undecided> {
     for (resource, simulated) in [("cpu", step.cpu), ("memory", step.memory)] {
         let metrics = status.current_metrics.iter().flatten().filter_map(|metric| metric.resource.as_ref());
-        let seen =
+        let observed =
             metrics.filter(|metric| metric.name == resource).find_map(|metric| metric.current.average_utilization);
-        match seen {
-            Some(seen) if i64::from(seen).abs_diff(i64::from(simulated)) <= 1 => {}
-            Some(seen) => return Err(Undecided::Unclear(format!("it sees {seen} % of {resource}"))),
+        match observed {
+            Some(observed) if i64::from(observed).abs_diff(i64::from(simulated)) <= 1 => {}
+            Some(observed) => return Err(Undecided::Unclear(format!("it sees {observed} % of {resource}"))),
             None if simulated == 0 => {}
             None => return Err(Undecided::Unclear(format!("it has no utilization of {resource}"))),
         }
     }
-    let has =
+    let has_reason =
         |reason: &str| status.conditions.iter().flatten().any(|condition| condition.reason.as_deref() == Some(reason));
     let desired = status.desired_replicas;
     let current = status.current_replicas.unwrap_or_default();
     match pods {
-        _ if !has("ValidMetricFound") => Err(Undecided::Unclear("it cannot compute the replica count".to_owned())),
+        _ if !has_reason("ValidMetricFound") => {
+            Err(Undecided::Unclear("it cannot compute the replica count".to_owned()))
+        }
         Some((_, wanted)) if desired > before.max(current) && wanted >= desired => Ok(true),
-        _ if has("ScaleUpStabilized") || has("ScaleUpLimit") => Err(Undecided::Delayed),
+        _ if has_reason("ScaleUpStabilized") || has_reason("ScaleUpLimit") => Err(Undecided::Delayed),
         Some((ready, wanted)) if desired <= before && ready == wanted => Ok(false),
         _ => Err(Undecided::Unclear("its pods are changing".to_owned())),
     }
@@ -191,17 +193,17 @@ fn judge(check: &Check, decisions: Vec<(Step, Decision)>) -> CheckResult {
     let added = |adds: bool| if adds { "more" } else { "no more" };
     let mut properties = Vec::new();
     let mut differences = Vec::new();
-    let mut open = Vec::new();
+    let mut undecided_steps = Vec::new();
     for (step, decision) in decisions {
         match decision {
             Ok(adds) if adds == step.adds => properties.push(format!("{} pods at {step}", added(adds))),
             Ok(adds) => {
                 differences.push(PropertyDifference::new(format!("pods at {step}"), added(step.adds), added(adds)));
             }
-            Err(why) => open.push(why),
+            Err(why) => undecided_steps.push(why),
         }
     }
-    match open.into_iter().min_by_key(|undecided| undecided.is_delayed) {
+    match undecided_steps.into_iter().min_by_key(|undecided| undecided.is_delayed) {
         _ if !differences.is_empty() => check.failed(Compared { properties, differences }),
         Some(NoDecision { is_delayed: false, finding: why }) => check.inconclusive(why),
         Some(NoDecision { is_delayed: true, finding: why }) => check.skipped(why),

@@ -52,8 +52,8 @@ impl BuiltIn {
         let text = listed.files.iter().map(|file| index::text(file)).collect::<Vec<_>>().join("---\n");
         let entries = crate::schedule::parse(&listed.name, &text).expect("built-in experiments are valid");
         let entries: Vec<Schedule> = entries.into_iter().map(|entry| Schedule { is_built_in: true, ..entry }).collect();
-        let first = entries.iter().flat_map(Schedule::faults).next().and_then(Fault::needs);
-        let needs: Vec<Capability> = first.into_iter().chain(listed.also_needs.iter().copied()).collect();
+        let first_fault_needs = entries.iter().flat_map(Schedule::faults).next().and_then(Fault::needs);
+        let needs: Vec<Capability> = first_fault_needs.into_iter().chain(listed.also_needs.iter().copied()).collect();
         Self { listed, text, entries, needs: needs.leak() }
     }
 
@@ -68,8 +68,8 @@ impl BuiltIn {
     /// The faults after which pods may end up on other nodes of a shared cluster. After the loss of all stores or of a
     /// zone, pods return to their original nodes, so those faults are left out.
     fn moving_faults(&self) -> impl Iterator<Item = &Fault> {
-        let is_total = self.has(Placeholder::DurableStores) || self.has(Placeholder::BusiestZone);
-        self.entries.iter().flat_map(Schedule::faults).filter(move |_| !is_total)
+        let pods_return_to_their_nodes = self.has(Placeholder::DurableStores) || self.has(Placeholder::BusiestZone);
+        self.entries.iter().flat_map(Schedule::faults).filter(move |_| !pods_return_to_their_nodes)
     }
 
     fn follows_renewals(&self) -> bool {
@@ -111,9 +111,9 @@ impl Scenario for BuiltIn {
 
     /// The scenario that replaces a fixed primary also warns of servers that have no replica at all.
     fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        let is_meant = |store: &Store| self.is_for(store);
+        let applies_to = |store: &Store| self.is_for(store);
         let mut plans: Vec<Plan<'a>> =
-            self.entries.iter().flat_map(|entry| file::plans(deployment, entry, &is_meant)).collect();
+            self.entries.iter().flat_map(|entry| file::plans(deployment, entry, &applies_to)).collect();
         if self.entries.iter().any(|entry| entry.features().contains(&Feature::FixedPrimary)) {
             plans.extend(deployment.stores().filter(|store| self.is_for(store)).flat_map(warnings::plans));
         }
@@ -146,8 +146,8 @@ impl Scenario for BuiltIn {
 
     fn further_needs(&self, deployment: OverlayContract<'_>) -> Vec<Capability> {
         let has_members = self.awaits_answers(deployment) || !replicated_sets(deployment).is_empty();
-        let taken = self.steps().filter(|step| has_members || step.placeholder() != Some(Placeholder::MemberAndNode));
-        taken.flat_map(|step| &step.faults).filter_map(|timed| timed.fault.needs()).collect()
+        let steps = self.steps().filter(|step| has_members || step.placeholder() != Some(Placeholder::MemberAndNode));
+        steps.flat_map(|step| &step.faults).filter_map(|timed| timed.fault.needs()).collect()
     }
 
     fn needs_second_node(&self, _: OverlayContract<'_>) -> bool {

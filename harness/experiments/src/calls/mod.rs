@@ -40,12 +40,12 @@ pub fn may_have_dependencies(deployment: OverlayContract<'_>, built_in_check: &s
     }
 }
 
-/// The promises of the records, which depend on calls and on volumes.
+/// The ids of the promises of the contract's `records`. Faults on calls and on volumes test these promises.
 pub fn of_records(deployment: OverlayContract<'_>) -> Vec<&str> {
     deployment.records().map(|records| deployment.contract.promise_of(records.promise())).collect()
 }
 
-/// Whether the contract has records, or has a promise that has or lists this id.
+/// Whether the contract has `records`, or has a promise that has this id or lists it as a built-in check.
 pub fn is_promised(deployment: OverlayContract<'_>, id: &str) -> bool {
     !deployment.promises_with_id(id).is_empty() || !of_records(deployment).is_empty()
 }
@@ -72,13 +72,13 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     let is_promised = |built_in_check: BuiltInCheck| is_promised(ctx.overlay_contract(), built_in_check.id);
     let is_requested =
         ctx.is_selected || [SURVIVES_DEPENDENCIES, BOUNDS_REQUESTS, HAS_ONE_PRIMARY].into_iter().any(is_promised);
-    let is_made = |edge: &&Edge| {
+    let is_testable = |edge: &&Edge| {
         let callers = manifests.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == edge.from);
         let mut containers = callers.flat_map(|caller| caller.containers());
         (edge.is_observed && is_requested)
             || !containers.any(|container| is_substitute(container, &ctx.overlay_contract().contract.images))
     };
-    let found = edges::dependencies(graph.edges().iter().filter(is_made), &ctx.workloads);
+    let found = edges::dependencies(graph.edges().iter().filter(is_testable), &ctx.workloads);
     Ok(found.into_iter().filter(|dependency| !ports(ctx, dependency).is_empty()).collect())
 }
 

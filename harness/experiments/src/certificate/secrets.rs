@@ -44,7 +44,7 @@ pub async fn renewed(ctx: &ScenarioContext, name: &str) -> Result<Vec<RenewCerti
     files.sort_by_key(|file| (file.namespace.clone(), file.key != "tls.crt", file.key.starts_with("ca")));
     let mut faults = Vec::new();
     for of_namespace in files.chunk_by(|one, other| one.namespace == other.namespace) {
-        let served = of_namespace.iter().enumerate().filter(|(place, file)| *place == 0 || !file.key.starts_with("ca"));
+        let served = of_namespace.iter().enumerate().filter(|(index, file)| *index == 0 || !file.key.starts_with("ca"));
         let mut changed = BTreeMap::new();
         for (_, file) in served.rev() {
             changed.extend(new_files(ctx, file)?);
@@ -68,8 +68,8 @@ fn new_files(ctx: &ScenarioContext, file: &File) -> Result<BTreeMap<String, Stri
     if let Some(files) = ctx.access().signers.renewed(&file.pem)? {
         return Ok(files);
     }
-    let further = first_in(&tls::self_signed("renewed.gauntlet.test")?).unwrap_or_default();
-    Ok([(file.key.clone(), format!("{}\n{further}", file.pem.trim_end()))].into())
+    let extra_certificate = first_in(&tls::self_signed("renewed.gauntlet.test")?).unwrap_or_default();
+    Ok([(file.key.clone(), format!("{}\n{extra_certificate}", file.pem.trim_end()))].into())
 }
 
 /// The certificate files of the Secrets in the workloads' namespaces.

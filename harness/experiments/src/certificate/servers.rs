@@ -19,7 +19,7 @@ const CONCURRENCY: usize = 8;
 pub struct Server {
     pub workload: WorkloadRef,
     pub port: u16,
-    opening: TlsPreamble,
+    preamble: TlsPreamble,
     pub file: File,
     /// The chain that the port presented when it was found.
     pub chain: Chain,
@@ -32,7 +32,7 @@ impl Server {
         let mut behind = Vec::from_iter(pods.is_empty().then(|| self.workload.name.clone()));
         for pod in pods {
             let port = Port { namespace: &self.workload.namespace, pod: &pod, number: self.port };
-            let chain = presented::chain(ctx.access(), port, self.opening, &self.file.host).await;
+            let chain = presented::chain(ctx.access(), port, self.preamble, &self.file.host).await;
             behind.extend((!chain.ok().flatten().is_some_and(|chain| is_new(&chain))).then_some(pod));
         }
         behind
@@ -69,12 +69,12 @@ async fn server(
     let port = Port { namespace: &workload.namespace, pod: &pod, number };
     let found =
         presented::discover(ctx.access(), port, host).await.with_context(|| format!("cannot connect to {port}"))?;
-    let Some((opening, chain)) = found else { return Ok(None) };
-    let fitting = files.iter().filter(|file| file.host == host && file.chain.first() == chain.first());
+    let Some((preamble, chain)) = found else { return Ok(None) };
+    let matching = files.iter().filter(|file| file.host == host && file.chain.first() == chain.first());
     // Several files may match: a certificate may be its own CA, or be copied to its clients' namespaces.
-    let file = fitting
+    let file = matching
         .min_by_key(|file| (file.namespace != workload.namespace, file.key != "tls.crt", file.key.starts_with("ca")));
-    Ok(file.map(|file| Server { workload: workload.clone(), port: number, opening, file: file.clone(), chain }))
+    Ok(file.map(|file| Server { workload: workload.clone(), port: number, preamble, file: file.clone(), chain }))
 }
 
 fn ports(ctx: &ScenarioContext) -> Vec<(&WorkloadRef, u16)> {
@@ -82,11 +82,11 @@ fn ports(ctx: &ScenarioContext) -> Vec<(&WorkloadRef, u16)> {
     let manifests = Manifests::new(&all);
     let mut ports = Vec::new();
     for workload in ctx.workloads.iter().filter(|workload| workload.is_serving()) {
-        let own = manifests
+        let own_manifests = manifests
             .workloads
             .iter()
-            .filter(|candidate| (candidate.namespace, candidate.name) == (&workload.namespace, &workload.name));
-        ports.extend(own.flat_map(|candidate| manifests.ports(candidate)).map(|(_, port)| (workload, port)));
+            .filter(|manifest| (manifest.namespace, manifest.name) == (&workload.namespace, &workload.name));
+        ports.extend(own_manifests.flat_map(|manifest| manifests.ports(manifest)).map(|(_, port)| (workload, port)));
     }
     ports
 }

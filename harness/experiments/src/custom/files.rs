@@ -59,12 +59,12 @@ fn unusable(problem: &Problem) -> Error {
 fn with_objects(mut entry: Schedule) -> Result<Schedule, Error> {
     let directory = Path::new(&entry.file).parent().unwrap_or(Path::new(""));
     for action in entry.steps.iter_mut().flat_map(|step| &mut step.meanwhile) {
-        let place = action.problem(&entry.file, "");
+        let location = action.problem(&entry.file, "");
         let Some((resource, file)) = action.value.source_mut() else { continue };
         let Some(name) = file.take_if(|_| resource.is_null()) else { continue };
         let path = directory.join(&name);
         let text = gauntlet_confinement::text_of(&path);
-        let text = text.map_err(|error| unusable(&Problem { message: error.message, ..place }))?;
+        let text = text.map_err(|error| unusable(&Problem { message: error.message, ..location }))?;
         let objects = gauntlet_core::yaml::parse_all(&path.display().to_string(), &text);
         *resource = objects.map_err(|problem| unusable(&problem))?.into();
     }

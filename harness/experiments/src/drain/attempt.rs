@@ -27,7 +27,7 @@ const READY_AGAIN_WITHIN: Duration = Duration::from_secs(120);
 const COUNTED_WITHIN: Duration = Duration::from_secs(30);
 
 /// How long to retry while the API server is throttling.
-const SERVER_HAS_TIME_WITHIN: Duration = Duration::from_secs(60);
+const THROTTLING_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Evicts pods of a PDB's workload one after the other, without waiting for any to come back, until one is refused
 /// or one more has been granted than the contract allows. Then waits until all are ready again.
@@ -54,16 +54,16 @@ pub async fn exhaust(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<Evictions, E
     // The last member first, as its controller would take them down.
     pods.sort_by_key(|pod| std::cmp::Reverse(pod.name_any()));
     // An autoscaler may have added pods, and a `minAvailable` PDB allows evicting those too.
-    let there = u32::try_from(pods.len()).unwrap_or(u32::MAX);
-    let limit = allowed(pdb.allows, there);
-    if limit >= there {
+    let ready_count = u32::try_from(pods.len()).unwrap_or(u32::MAX);
+    let limit = allowed(pdb.allows, ready_count);
+    if limit >= ready_count {
         ctx.note(format!("{}: the PDB allows evicting all pods, so no refusal is tested", workload.name.value));
     }
     for pod in pods.iter().take(usize::try_from(limit + 1).unwrap_or(usize::MAX)) {
-        let Some(one) = evict(ctx, pod, requested.is_empty()).await? else { continue };
-        let is_refused = one.refused.is_some();
+        let Some(eviction) = evict(ctx, pod, requested.is_empty()).await? else { continue };
+        let is_refused = eviction.refused.is_some();
         evicted.extend((!is_refused).then(|| pod.clone()));
-        requested.push(one);
+        requested.push(eviction);
         if is_refused {
             break;
         }
@@ -71,7 +71,7 @@ pub async fn exhaust(ctx: &ScenarioContext, pdb: Pdb<'_>) -> Result<Evictions, E
     let not_back = await_return(ctx, &workload.name.value, &evicted, |now| all_ready(workload, replicas, now)).await;
     Ok(Evictions {
         check: ctx.check("evictions", promise.as_str()).about(Subject::workload(&workload.name.value)),
-        replicas: there,
+        replicas: ready_count,
         limit,
         requested,
         other_pods: others.iter().map(|pod| pod.name_any()).collect(),
@@ -89,8 +89,8 @@ pub(super) async fn await_return(
     let what = format!("all pods of {name} to be ready again");
     let back = |snapshot: &Snapshot| {
         // The watch reports evictions a moment later.
-        let is_left = |pod: &Pod| evicted.iter().any(|other| other.uid() == pod.uid()) && ready::is_ready(pod);
-        match snapshot.pods.iter().find(|pod| is_left(pod)) {
+        let is_still_ready = |pod: &Pod| evicted.iter().any(|other| other.uid() == pod.uid()) && ready::is_ready(pod);
+        match snapshot.pods.iter().find(|pod| is_still_ready(pod)) {
             Some(pod) => Err(format!("{} has not left yet", pod.name_any())),
             None => are_ready(snapshot),
         }
@@ -119,8 +119,9 @@ pub(super) async fn await_count(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Res
     waited.map_err(|late| late.last_seen)
 }
 
-/// Requests an eviction; `None` if the pod is gone. Only the first eviction may be retried while the API server is
-/// throttling. While a later one was retried, the pods that were already evicted would come back.
+/// Requests an eviction; `None` if the pod is gone. With `may_wait`, the request is retried while the API server is
+/// throttling. Callers allow that only for the first eviction, because pods that are already evicted would come back
+/// during the wait.
 ///
 /// # Errors
 /// The API server kept throttling the request.
@@ -135,19 +136,19 @@ pub(super) async fn evict(
         ctx.action(&Action::Eviction { namespace: namespace.clone(), pod: name.clone(), granted: refused.is_none() });
         Ok(Some(disruption::Eviction { at_us: now_us(), pod: name.clone(), refused }))
     };
-    let until = tokio::time::Instant::now() + if may_wait { SERVER_HAS_TIME_WITHIN } else { Duration::ZERO };
+    let deadline = tokio::time::Instant::now() + if may_wait { THROTTLING_TIMEOUT } else { Duration::ZERO };
     loop {
-        let again = match nodes::evict(ctx.access(), namespace, &name).await? {
+        let retry_after = match nodes::evict(ctx.access(), namespace, &name).await? {
             Eviction::Granted => return answered(None),
             Eviction::Refused { why } => return answered(Some(why)),
             Eviction::Gone => return Ok(None),
-            Eviction::Busy { again } => again,
+            Eviction::Busy { again: retry_after } => retry_after,
         };
-        if tokio::time::Instant::now() + again > until {
+        if tokio::time::Instant::now() + retry_after > deadline {
             return Err(Error::harness(format!("the API server was too busy to evict {namespace}/{name}"))
                 .hint("run again when the cluster is less busy"));
         }
-        tokio::time::sleep(again).await;
+        tokio::time::sleep(retry_after).await;
     }
 }
 
@@ -173,9 +174,9 @@ fn all_counted(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> 
 
 /// Ready pods of other workloads that this workload's PDBs also count.
 fn also_counted(workload: &WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
-    let own = ready::pods_of(workload, snapshot);
-    let pdbs = || snapshot.pdbs.iter().filter(|pdb| own.iter().any(|pod| selects(pdb, pod)));
-    let others = snapshot.pods.iter().filter(|pod| ready::is_ready(pod) && !own.contains(pod));
+    let own_pods = ready::pods_of(workload, snapshot);
+    let pdbs = || snapshot.pdbs.iter().filter(|pdb| own_pods.iter().any(|pod| selects(pdb, pod)));
+    let others = snapshot.pods.iter().filter(|pod| ready::is_ready(pod) && !own_pods.contains(pod));
     others.filter(|pod| pdbs().any(|pdb| selects(pdb, pod))).cloned().collect()
 }
 

@@ -70,11 +70,11 @@ struct Answers {
 pub async fn exhaust_pdbs(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Result<(), Error> {
     let mut promised: Vec<Pdb<'_>> = ctx.overlay_contract().pdbs().collect();
     let snapshot = ctx.view().snapshot();
-    let mut others = own_pdbs(ctx, &snapshot);
-    others.retain(|pdb| !promised.iter().any(|listed| selects_any(pdb, &pods_of(listed.workload, &snapshot))));
-    let mut turns = BTreeSet::new();
+    let mut unpromised = own_pdbs(ctx, &snapshot);
+    unpromised.retain(|pdb| !promised.iter().any(|listed| selects_any(pdb, &pods_of(listed.workload, &snapshot))));
+    let mut handled_floors = BTreeSet::new();
     for floor in &watcher.floors {
-        if !turns.insert(floor.name()) {
+        if !handled_floors.insert(floor.name()) {
             continue;
         }
         watcher.began(Situation::PodsEvicted(floor.name()));
@@ -82,12 +82,12 @@ pub async fn exhaust_pdbs(ctx: &ScenarioContext, watcher: &Watcher<'_>) -> Resul
             exhaust_promised(ctx, promised.remove(index)).await?;
             continue;
         }
-        let pdbs = others.extract_if(.., |pdb| selects_any(pdb, &floor.pods(&snapshot))).collect();
+        let pdbs = unpromised.extract_if(.., |pdb| selects_any(pdb, &floor.pods(&snapshot))).collect();
         let workloads = floor.workloads.iter().copied().map(reference).collect();
         Round { name: floor.name(), workloads, floor: Some(floor), pdbs }.run(ctx).await?;
     }
     let of_promised: Vec<_> = promised.into_iter().map(|pdb| exhaust_promised(ctx, pdb)).collect();
-    let of_others: Vec<_> = others.into_iter().map(|pdb| exhaust_other(ctx, pdb)).collect();
+    let of_others: Vec<_> = unpromised.into_iter().map(|pdb| exhaust_other(ctx, pdb)).collect();
     tokio::try_join!(try_join_all(of_promised), try_join_all(of_others)).map(drop)
 }
 
@@ -180,7 +180,7 @@ impl Round<'_> {
             if self.pdbs.iter().any(|pdb| selects(pdb, &pod) && selects_any(pdb, &answers.refused)) {
                 continue;
             }
-            if self.floor.is_none() && answers.leave_one_of_several(workload, &snapshot) {
+            if self.floor.is_none() && answers.is_one_of_several_left(workload, &snapshot) {
                 match nodes::evict_in_dry_run(ctx.access(), &workload.namespace, &pod.name_any()).await? {
                     Eviction::Granted => answers.unprotected = Some(workload.name.clone()),
                     Eviction::Refused { .. } => answers.refused.push(pod),
@@ -202,10 +202,11 @@ impl Round<'_> {
     /// The order of the evictions: workload by workload, and the last member first, as its controller would take them
     /// down.
     fn queue(&self, snapshot: &Snapshot) -> Vec<(&WorkloadRef, Arc<Pod>)> {
-        let is_meant = |pod: &Pod| self.floor.is_some() || self.pdbs.iter().any(|pdb| selects(pdb, pod));
+        let is_in_round = |pod: &Pod| self.floor.is_some() || self.pdbs.iter().any(|pdb| selects(pdb, pod));
         let mut queue = Vec::new();
         for workload in &self.workloads {
-            let mut pods: Vec<_> = workload.pods(snapshot).filter(|pod| is_evictable(pod) && is_meant(pod)).collect();
+            let mut pods: Vec<_> =
+                workload.pods(snapshot).filter(|pod| is_evictable(pod) && is_in_round(pod)).collect();
             pods.sort_by_key(|pod| Reverse(pod.name_any()));
             queue.extend(pods.into_iter().map(|pod| (workload, pod.clone())));
         }
@@ -214,19 +215,20 @@ impl Round<'_> {
 }
 
 impl Answers {
-    fn leave_one_of_several(&self, workload: &WorkloadRef, before: &Snapshot) -> bool {
+    fn is_one_of_several_left(&self, workload: &WorkloadRef, before: &Snapshot) -> bool {
         let ready = || workload.pods(before).filter(|pod| is_ready(pod));
         let left = ready().filter(|pod| self.granted.iter().all(|other| other.uid() != pod.uid()));
         ready().count() > 1 && left.count() == 1
     }
 
     fn of(&self, check: Check, pdb: &PodDisruptionBudget) -> PdbAnswers {
-        let own = |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(pdb, pod)).map(|pod| pod.name_any()).collect();
+        let selected_names =
+            |pods: &[Arc<Pod>]| pods.iter().filter(|pod| selects(pdb, pod)).map(|pod| pod.name_any()).collect();
         let Self { granted, refused, unprotected, obstacle } = self;
         PdbAnswers {
             check,
-            granted: own(granted),
-            refused: own(refused),
+            granted: selected_names(granted),
+            refused: selected_names(refused),
             unprotected: unprotected.clone(),
             obstacle: obstacle.clone(),
         }
@@ -262,22 +264,23 @@ impl PdbAnswers {
 fn own_pdbs(ctx: &ScenarioContext, snapshot: &Snapshot) -> Vec<Arc<PodDisruptionBudget>> {
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let is_own = |pdb: &&Arc<PodDisruptionBudget>| {
-        let is_beside = ctx.workloads.iter().any(|workload| pdb.namespace().as_ref() == Some(&workload.namespace));
+        let is_in_own_namespace =
+            ctx.workloads.iter().any(|workload| pdb.namespace().as_ref() == Some(&workload.namespace));
         manifests.iter().any(|manifest| declares(manifest, pdb))
             || ctx.workloads.iter().any(|workload| workload.pods(snapshot).any(|pod| selects(pdb, pod)))
-            || (is_beside && !ctx.access().is_shared)
+            || (is_in_own_namespace && !ctx.access().is_shared)
     };
     snapshot.pdbs.iter().filter(is_own).cloned().collect()
 }
 
 /// The deployment's workloads, plus the store pods that an operator runs without a workload.
 fn all_workloads(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
-    let bare = ctx
+    let bare_pods = ctx
         .overlay_contract()
         .workloads()
         .map(reference)
         .filter(|workload| workload.kind == "Pod" && !ctx.workloads.contains(workload));
-    ctx.workloads.iter().filter(|workload| workload.is_serving()).cloned().chain(bare).collect()
+    ctx.workloads.iter().filter(|workload| workload.is_serving()).cloned().chain(bare_pods).collect()
 }
 
 fn reference(workload: &WorkloadEntry) -> WorkloadRef {

@@ -64,11 +64,12 @@ impl<'a> Floor<'a> {
     }
 
     fn from_store(deployment: OverlayContract<'a>, quorum: &Quorum, pods: &[Arc<Pod>]) -> Self {
-        let own = Snapshot { pods: pods.to_vec(), ..Snapshot::default() };
-        let runs_one = |entry: &&WorkloadEntry| entry.kind.is_serving() && !ready::pods_of(entry, &own).is_empty();
+        let member_snapshot = Snapshot { pods: pods.to_vec(), ..Snapshot::default() };
+        let runs_member =
+            |entry: &&WorkloadEntry| entry.kind.is_serving() && !ready::pods_of(entry, &member_snapshot).is_empty();
         let [members, needed] =
             [quorum.pods.len(), quorum.needed].map(|count| u32::try_from(count).unwrap_or(u32::MAX));
-        Self { workloads: deployment.workloads().filter(runs_one).collect(), members, needed, promise: SERVES.id }
+        Self { workloads: deployment.workloads().filter(runs_member).collect(), members, needed, promise: SERVES.id }
     }
 
     /// The names of the floor's workloads, separated by commas.
@@ -110,8 +111,9 @@ pub async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec
         };
         match ctx.poll_until(&format!("{name} to report its quorum"), ANSWERS_WITHIN, ask).await {
             Ok(quorums) => {
-                let demanded = quorums.iter().filter_map(|quorum| demanded(ctx, members.namespace(), quorum));
-                demanded.for_each(|floor| add(&mut floors, floor));
+                let required_floor =
+                    quorums.iter().filter_map(|quorum| required_floor(ctx, members.namespace(), quorum));
+                required_floor.for_each(|floor| add(&mut floors, floor));
             }
             Err(late) => ctx.cannot_test(Subject::store(name), QuorumUnknown { why: late.last_seen }),
         }
@@ -120,7 +122,7 @@ pub async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec
 }
 
 /// The floor of a store's quorum, if losing that quorum should fail the deployment.
-fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> Option<Floor<'a>> {
+fn required_floor<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> Option<Floor<'a>> {
     let mut pods = ctx.view().snapshot().pods.clone();
     pods.retain(|pod| pod.namespace().as_deref() == Some(namespace) && quorum.pods.contains(&pod.name_any()));
     let floor = Floor::from_store(ctx.overlay_contract(), quorum, &pods);
@@ -135,9 +137,9 @@ fn demanded<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> O
         lacks_pdb: !has_pdb && !quorum.needs_pdb,
         beyond_critical: beyond_critical(quorum, &pods, &ctx.view().snapshot()),
     };
-    let is_kept = cover.spare > 0 && !cover.lacks_pdb;
+    let can_be_kept = cover.spare > 0 && !cover.lacks_pdb;
     ctx.check_input(cover);
-    if !is_kept {
+    if !can_be_kept {
         return None;
     }
     ctx.note(format!("{}: {need}{}", floor.name(), if has_pdb { "" } else { "; no PDB selects them" }));
@@ -171,7 +173,8 @@ impl QuorumCover {
     }
 }
 
-/// A PDB counts pods, so it may keep a quorum and still let the wrong members go together.
+/// A warning if the PDB keeps the quorum, but allows enough evictions at once to take a critical set of members, such
+/// as a whole shard. This is possible because a PDB counts pods and does not know their roles.
 fn beyond_critical(quorum: &Quorum, pods: &[Arc<Pod>], snapshot: &Snapshot) -> Option<Finding> {
     let critical = quorum.critical.filter(|pods| *pods > 1)?;
     let pdb = snapshot.pdbs.iter().find(|pdb| pods.iter().all(|pod| selects(pdb, pod)))?;

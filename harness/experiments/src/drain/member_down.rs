@@ -98,14 +98,14 @@ fn groups<'a>(
 /// Each ready member on one of the `workers`, with the first other worker that has a member.
 fn candidates(workloads: &[&WorkloadEntry], workers: &[String], snapshot: &Snapshot) -> Vec<MemberDown> {
     let ready = workloads.iter().flat_map(|workload| pods_of(workload, snapshot)).filter(|pod| is_ready(pod));
-    let place = |pod: Arc<Pod>| {
+    let pod_and_node = |pod: Arc<Pod>| {
         Some((format!("{}/{}", pod.namespace()?, pod.name_any()), pod.spec.as_ref()?.node_name.clone()?))
     };
     let mut placed: Vec<(String, String)> =
-        ready.filter_map(place).filter(|(_, node)| workers.contains(node)).collect();
+        ready.filter_map(pod_and_node).filter(|(_, node)| workers.contains(node)).collect();
     placed.sort();
-    let candidates = placed.iter().filter_map(|(pod, own)| {
-        let (_, node) = placed.iter().find(|(_, node)| node != own)?;
+    let candidates = placed.iter().filter_map(|(pod, own_node)| {
+        let (_, node) = placed.iter().find(|(_, node)| node != own_node)?;
         Some(MemberDown { pod: pod.clone(), node: node.clone() })
     });
     candidates.collect()

@@ -69,8 +69,8 @@ impl<'a> Watcher<'a> {
     }
 
     fn observe(&self, snapshot: &Snapshot) {
-        for (floor, seen) in self.floors.iter().zip(self.seen().iter_mut()) {
-            seen.observe(&floor.pods(snapshot), now_us());
+        for (floor, history) in self.floors.iter().zip(self.seen().iter_mut()) {
+            history.observe(&floor.pods(snapshot), now_us());
         }
     }
 
@@ -82,21 +82,21 @@ impl<'a> Watcher<'a> {
 
     /// Describes a quorum that was lost through an eviction, if there is one.
     pub fn lost_quorum(&self) -> Option<String> {
-        self.floors.iter().zip(self.seen().iter()).find_map(|(floor, seen)| {
-            let left = seen.after_leaving().filter(|left| *left < floor.needed)?;
+        self.floors.iter().zip(self.seen().iter()).find_map(|(floor, history)| {
+            let left = history.after_leaving().filter(|left| *left < floor.needed)?;
             Some(format!("an eviction left {left} of {} ready, {} are a quorum", floor.name(), floor.needed))
         })
     }
 
     /// Checks that each quorum was still ready whenever a member began terminating.
     pub fn check(&self, ctx: &ScenarioContext, kind: CheckKind) {
-        for (floor, seen) in self.floors.iter().zip(self.seen().iter()) {
+        for (floor, history) in self.floors.iter().zip(self.seen().iter()) {
             ctx.check_input(Quorum {
                 check: ctx.check(kind, floor.promise).about(Subject::workload(floor.name())),
                 members: floor.members,
                 quorum: floor.needed,
                 disruptions: self.disruptions.lock().unwrap_or_else(PoisonError::into_inner).clone(),
-                seen: seen.moments.clone(),
+                seen: history.moments.clone(),
             });
         }
     }

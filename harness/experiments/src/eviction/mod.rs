@@ -55,11 +55,11 @@ pub(crate) async fn empty_node(
     Ok(is_empty)
 }
 
-/// The pods that are left on a node, counting only workloads that have all their pods. A PDB with an absolute number
-/// does not count pods that have not been created yet.
+/// The pods that a drain still has to evict from the node. Pods of workloads that lack replicas are left out, because
+/// their PDB may allow evictions once the missing pods exist.
 fn settled_on(ctx: &ScenarioContext, snapshot: &Snapshot, node: &str) -> Vec<Arc<Pod>> {
     let incomplete = || ctx.workloads.iter().filter(|workload| workload.shortfall(snapshot).is_some());
     let mut pods = pods_to_evict(&snapshot.pods, node);
-    pods.retain(|pod| !incomplete().any(|workload| workload.pods(snapshot).any(|own| own == pod)));
+    pods.retain(|pod| !incomplete().any(|workload| workload.pods(snapshot).any(|member| member == pod)));
     pods
 }

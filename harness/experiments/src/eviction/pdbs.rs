@@ -26,10 +26,10 @@ pub fn selects(pdb: &PodDisruptionBudget, pod: &Pod) -> bool {
 
 /// The name of a PDB that permanently blocks the eviction of one of these pods.
 pub fn blocking(snapshot: &Snapshot, pods: &[Arc<Pod>]) -> Option<String> {
-    let holds_one = |pdb: &&Arc<PodDisruptionBudget>| {
+    let selects_one = |pdb: &&Arc<PodDisruptionBudget>| {
         pods.iter().any(|pod| pod.metadata.deletion_timestamp.is_none() && selects(pdb, pod))
     };
-    snapshot.pdbs.iter().filter(holds_one).find(|pdb| allows_none(pdb)).map(|pdb| pdb.name_any())
+    snapshot.pdbs.iter().filter(selects_one).find(|pdb| allows_none(pdb)).map(|pdb| pdb.name_any())
 }
 
 /// The names of the PDBs with which the manifests forbid drains.

@@ -76,13 +76,14 @@ pub(super) fn check_drain(ctx: &ScenarioContext, node: &str, before: &Snapshot) 
     }
 }
 
-/// The workloads that have room for an extra pod only because Gauntlet gave the cluster a spare node.
+/// The workloads that have room for an extra pod only because Gauntlet gave the cluster a spare node. This module calls
+/// such a workload "cramped".
 fn with_spare<'a>(ctx: &ScenarioContext, manifests: &Manifests<'a>) -> Vec<NeedsSpareNode<'a>> {
     if ctx.has_given_nodes || ctx.overlay_contract().overlay.nodes.is_some() || ctx.access().is_shared {
         return vec![];
     }
-    let nodes = ctx.cluster().workers().len() as u64;
-    node_count::cramped(manifests).into_iter().filter(|cramped| cramped.places < nodes).collect()
+    let node_total = ctx.cluster().workers().len() as u64;
+    node_count::cramped(manifests).into_iter().filter(|cramped| cramped.places < node_total).collect()
 }
 
 fn places(cramped: &NeedsSpareNode<'_>) -> String {

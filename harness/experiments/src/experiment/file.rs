@@ -40,12 +40,12 @@ findings! {
     };
 }
 
-/// One plan for each subject of the experiment. A store that the experiment selects gets a plan only if `is_meant` also
-/// accepts it.
+/// One plan for each subject of the experiment. A store that the experiment selects gets a plan only if `accepts_store`
+/// returns true for it.
 pub fn plans<'a>(
     deployment: OverlayContract<'a>,
     entry: &'a Schedule,
-    is_meant: &dyn Fn(&Store) -> bool,
+    accepts_store: &dyn Fn(&Store) -> bool,
 ) -> Vec<Plan<'a>> {
     let plan = |store: Option<&'a Store>| match without_roles(deployment, entry) {
         Some(workload) => Plan::untestable(RolesUnknown { workload: workload.to_owned() }),
@@ -59,7 +59,7 @@ pub fn plans<'a>(
         let promises = deployment.promises_with_id(&entry.promise);
         return vec![plan(None).judges(promises)];
     };
-    let stores = deployment.stores().filter(|store| is_meant(store));
+    let stores = deployment.stores().filter(|store| accepts_store(store));
     let stores = stores.filter(|store| store::is_selected(deployment, store, &subjects.store));
     let plans = stores.map(|store| {
         let plan = store::without_experiment(deployment, store, entry).unwrap_or_else(|| plan(Some(store)));
@@ -166,9 +166,9 @@ fn is_about_quorums(entry: &Schedule) -> bool {
 fn without_optional(ctx: &ScenarioContext, entry: &Schedule, steps: Vec<Step>) -> Vec<(usize, Step)> {
     let is_promised = crate::calls::is_promised(ctx.overlay_contract(), &entry.promise);
     let is_taken = |(_, step): &(usize, Step)| !step.optional || ctx.is_selected || is_promised;
-    let (taken, others): (Vec<_>, Vec<_>) = steps.into_iter().enumerate().partition(is_taken);
-    if !others.is_empty() {
-        ctx.remark(OptionalSteps { experiment: entry.name.value.clone(), steps: others.len() });
+    let (taken, left_out): (Vec<_>, Vec<_>) = steps.into_iter().enumerate().partition(is_taken);
+    if !left_out.is_empty() {
+        ctx.remark(OptionalSteps { experiment: entry.name.value.clone(), steps: left_out.len() });
     }
     taken
 }

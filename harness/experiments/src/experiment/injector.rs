@@ -2,7 +2,7 @@
 
 use super::actions::lacking;
 use super::moments::Times;
-use super::roles::{self, Search};
+use super::roles::{self, VictimSearch};
 use super::running::RunningExperiment;
 use super::step_settings::StepSettings;
 use crate::drain::member_down::await_absence;
@@ -157,8 +157,12 @@ impl<'a> LiveInjector<'a> {
                     && taken.iter().chain(&found).all(|other| other.pod.uid() != victim.pod.uid())
             };
             let seed = ctx.seed.derive(&format!("{} {index} {written}", self.number));
-            let search =
-                Search { experiment: self.experiment, seed, earlier: earlier.unwrap_or_default(), is_free: &is_free };
+            let search = VictimSearch {
+                experiment: self.experiment,
+                seed,
+                earlier: earlier.unwrap_or_default(),
+                is_free: &is_free,
+            };
             let within = ctx.overlay_contract().contract.steady_state.within.0;
             let more = ctx.poll_until(&format!("the target {written}"), within, || search.find(target)).await;
             found.extend(more.map_err(|late| Error::harness(late.to_string()))?);
@@ -170,16 +174,16 @@ impl<'a> LiveInjector<'a> {
     /// the fault needs that.
     fn can_hit(&self, index: usize, victim: &Victim) -> bool {
         let is_on = |nodes: &[String]| victim.node().is_some_and(|node| nodes.contains(node));
-        let own = &self.step.faults[index].fault;
+        let this_fault = &self.step.faults[index].fault;
         let state = self.state();
         let is_taken =
             state.resolved.iter().filter(|(other, _)| !state.healed.contains(other)).any(|(other, resolved)| {
                 let fault = &self.step.faults[*other].fault;
                 let is_hit = resolved.victims.iter().any(|chosen| chosen.pod.uid() == victim.pod.uid());
-                (fault.is_node_outage() && is_on(&resolved.nodes)) || (fault.excludes(own) && is_hit)
+                (fault.is_node_outage() && is_on(&resolved.nodes)) || (fault.excludes(this_fault) && is_hit)
             });
-        let has_process = victim.is_running() || !own.suspends();
-        !is_taken && has_process && (own.nodes().is_none() || is_on(self.experiment.ctx.cluster().workers()))
+        let has_process = victim.is_running() || !this_fault.suspends();
+        !is_taken && has_process && (this_fault.nodes().is_none() || is_on(self.experiment.ctx.cluster().workers()))
     }
 
     fn is_ready(&self, name: &str, snapshot: &Snapshot) -> Result<(), String> {
@@ -265,12 +269,19 @@ impl Injector for LiveInjector<'_> {
 
     async fn complete(&self, index: usize) -> Result<bool, Error> {
         let Some(work) = self.state().work.remove(&index) else { return Ok(true) };
-        let own = self.step.faults[index].timing.id.clone().map(Condition::Stalled);
-        if self.step.faults.iter().flat_map(|timed| timed.conditions()).any(|awaited| Some(awaited) == own.as_ref()) {
+        let stalled_condition = self.step.faults[index].timing.id.clone().map(Condition::Stalled);
+        if self
+            .step
+            .faults
+            .iter()
+            .flat_map(|timed| timed.conditions())
+            .any(|awaited| Some(awaited) == stalled_condition.as_ref())
+        {
             work.until_refused(self.experiment, self.settings).await?;
             self.state().stalled.insert(index);
-            let ending = self.step.faults.iter().position(|timed| timed.timing.until == own);
-            self.await_restart(ending).await;
+            let fault_ended_by_stall =
+                self.step.faults.iter().position(|timed| timed.timing.until == stalled_condition);
+            self.await_restart(fault_ended_by_stall).await;
         }
         work.complete(self.experiment, self.settings, &self.check).await
     }
@@ -308,9 +319,9 @@ impl Injector for LiveInjector<'_> {
         };
         let Err(late) = waited else { return true };
         // If no fault keeps pods down, they have had the full steady-state timeout to become ready.
-        let is_unhindered = at_most.is_none() && self.step.faults.iter().all(|timed| !timed.fault.lasts());
+        let had_full_timeout = at_most.is_none() && self.step.faults.iter().all(|timed| !timed.fault.lasts());
         match condition {
-            Condition::Ready(name) if is_unhindered => {
+            Condition::Ready(name) if had_full_timeout => {
                 ctx.check_step(&self.check.clone().about(Subject::workload(name)), Err(late.finding(None)));
                 self.state().has_failed = true;
             }

@@ -6,6 +6,7 @@ use futures::future::{BoxFuture, join, join_all};
 use gauntlet_core::Error;
 use tokio::sync::watch;
 
+/// A point in a step that checks can wait for.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Moment {
     /// No fault is injected yet.
@@ -46,7 +47,7 @@ impl From<Error> for Stop {
     }
 }
 
-/// A check that runs.
+/// The future of a running check.
 pub type Running<'a> = BoxFuture<'a, Result<(), Stop>>;
 
 #[derive(Default)]
@@ -152,9 +153,9 @@ impl Moments<'_> {
         !self.state.borrow().has_failed
     }
 
-    /// If `is_whole` is false, notes that the system will not recover, so that no further step is taken.
-    pub fn require(self, is_whole: bool) {
-        self.state.send_modify(|state| state.has_failed |= !is_whole);
+    /// If `is_healthy` is false, notes that the system has failed to recover, so that no further step is taken.
+    pub fn require(self, is_healthy: bool) {
+        self.state.send_modify(|state| state.has_failed |= !is_healthy);
     }
 
     /// Asks for another attempt of the step, because the check is still undecided.

@@ -2,7 +2,7 @@
 
 use super::running::RunningExperiment;
 use crate::fault::Target;
-use crate::fault::victims::{Victim, is_named, members, pods, store_of, workload};
+use crate::fault::victims::{Victim, members, pods, refers_to, store_of, workload};
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::Seed;
@@ -22,8 +22,9 @@ pub(super) async fn primaries(
     let ctx = experiment.ctx;
     let store = store_of(ctx, workload);
     // Where nothing changes the roles, the primary stays in the store's first workload.
-    let is_fixed =
-        |store: &Store| replicated::election(ctx.overlay_contract(), store).is_none_or(|by| by == Election::None);
+    let is_fixed = |store: &Store| {
+        replicated::election(ctx.overlay_contract(), store).is_none_or(|election| election == Election::None)
+    };
     let mut eligible = members(ctx, workload);
     eligible.retain(|victim| store.is_none_or(|store| !is_fixed(store) || store.workload.value == victim.name));
     if let [only] = &eligible[..]
@@ -46,16 +47,16 @@ fn question<'a>(experiment: &'a RunningExperiment<'_>, workload: &WorkloadRef) -
 async fn sentinels(experiment: &RunningExperiment<'_>, workload: &WorkloadRef) -> Result<Vec<Victim>, String> {
     let status = question(experiment, workload)?.in_full().status().await;
     let workloads = experiment.ctx.current_workloads();
-    let near = workloads.iter().filter(|other| other.namespace == workload.namespace);
+    let in_namespace = workloads.iter().filter(|other| other.namespace == workload.namespace);
     let with_container = |victim: Victim| {
         let sentinel = status.sentinels.iter().find(|sentinel| sentinel.pod == victim.pod.name_any())?;
         Some(Victim { container: Some(sentinel.container.clone()), ..victim })
     };
-    Ok(near.flat_map(|other| pods(experiment.ctx, other)).filter_map(with_container).collect())
+    Ok(in_namespace.flat_map(|other| pods(experiment.ctx, other)).filter_map(with_container).collect())
 }
 
 /// The search for the victims of one target.
-pub(super) struct Search<'a> {
+pub(super) struct VictimSearch<'a> {
     pub experiment: &'a RunningExperiment<'a>,
     pub seed: Seed,
     /// The victims of the fault that a `same-pod` names.
@@ -64,7 +65,7 @@ pub(super) struct Search<'a> {
     pub is_free: &'a (dyn Fn(&Victim) -> bool + Sync),
 }
 
-impl Search<'_> {
+impl VictimSearch<'_> {
     /// # Errors
     /// No pod has the role now.
     pub async fn find(&self, target: &Target) -> Result<Vec<Victim>, String> {
@@ -84,7 +85,7 @@ impl Search<'_> {
             (Target::Node(_), _) => return Ok(vec![]),
             (Target::SamePod(_), _) => candidates = successors(&self.earlier, candidates),
             (Target::Pod(name), _) => {
-                candidates.retain(|candidate| is_named(name, &candidate.workload.namespace, &candidate.pod.name_any()))
+                candidates.retain(|candidate| refers_to(name, &candidate.workload.namespace, &candidate.pod.name_any()))
             }
             (Target::Primary(_) | Target::Replica(_), Some(workload)) => {
                 let primaries = primaries(self.experiment, workload).await?;
@@ -114,8 +115,8 @@ fn successors(earlier: &[Victim], mut now: Vec<Victim>) -> Vec<Victim> {
             victim.workload == old.workload && victim.pod.creation_timestamp() > old.pod.creation_timestamp()
         };
         let keeps_names = old.workload.kind == "StatefulSet";
-        let place = now.iter().position(is_same).or_else(|| now.iter().position(is_newer).filter(|_| !keeps_names))?;
-        Some(now.remove(place))
+        let index = now.iter().position(is_same).or_else(|| now.iter().position(is_newer).filter(|_| !keeps_names))?;
+        Some(now.remove(index))
     };
     earlier.iter().filter_map(successor).collect()
 }

@@ -37,7 +37,7 @@ pub(super) struct Run<'a, 's> {
     pub store: Option<&'a mut StoreChecks<'s>>,
 }
 
-/// What follows a turn.
+/// What follows a turn: the next step, another attempt of the same step, or the end of the experiment.
 enum Next {
     Step,
     Attempt,
@@ -52,12 +52,13 @@ impl Run<'_, '_> {
     pub async fn take_all(mut self, steps: Vec<Pending>) -> Result<bool, Error> {
         let Self { experiment, entry, .. } = self;
         let announcer = Announcer::default();
-        let hit = steps.iter().flat_map(|pending| &pending.step.faults).flat_map(|timed| timed.fault.workloads());
-        let mut hit: Vec<&str> = hit.map(schedule::without_namespace).collect();
+        let hit_workloads =
+            steps.iter().flat_map(|pending| &pending.step.faults).flat_map(|timed| timed.fault.workloads());
+        let mut hit_workloads: Vec<&str> = hit_workloads.map(schedule::without_namespace).collect();
         if entry.faults().any(|fault| matches!(fault, Fault::Upgrade)) {
-            hit.extend(experiment.ctx.workloads.iter().map(|workload| workload.name.as_str()));
+            hit_workloads.extend(experiment.ctx.workloads.iter().map(|workload| workload.name.as_str()));
         }
-        let follow = |check| announcer.add(|moments| checks::of_experiment(check, experiment, &hit, moments));
+        let follow = |check| announcer.add(|moments| checks::of_experiment(check, experiment, &hit_workloads, moments));
         let running = entry.checks.iter().map(|check| follow(check.value)).collect();
         let take = async {
             announcer.announce(Moment::Before).await?;
@@ -127,7 +128,7 @@ impl Run<'_, '_> {
         }
         let has_passed = actions::take(experiment, action, &steady, self.steady_within()).await?;
         if has_passed && matches!(action.value, Action::AwaitSteady) {
-            return Ok(actions::located(experiment, action, experiment.fleet.has_recovered().await?));
+            return Ok(actions::remark_if_failed(experiment, action, experiment.fleet.has_recovered().await?));
         }
         Ok(has_passed)
     }
@@ -186,7 +187,7 @@ impl Run<'_, '_> {
         let ending = announcer.beside(running, turn.take_with(&announcer).boxed()).await?;
         Ok(Some(match ending {
             None => Next::End { is_steady: false },
-            Some(ending) if !ending.is_fit => {
+            Some(ending) if !ending.is_healthy_again => {
                 // The failure may be an expected one that lets the run pass, so say that the remaining steps were not
                 // run.
                 if has_more {

@@ -74,10 +74,10 @@ impl<'a> RunningExperiment<'a> {
     pub async fn finish(self, recovery: Result<bool, Error>) -> Result<Histories, Error> {
         let ctx = self.ctx;
         let is_steady = if ctx.fault_intervals().is_empty() { recovery.clone()? } else { matches!(recovery, Ok(true)) };
-        let course = (!self.faults().is_empty()).then(|| ExperimentProgress::new(&self.fleet, is_steady));
+        let progress = (!self.faults().is_empty()).then(|| ExperimentProgress::new(&self.fleet, is_steady));
         let histories = Box::pin(self.fleet.finish_after_recovery(is_steady)).await;
-        if let Some(course) = course {
-            Box::pin(self.inventories.judge(&course)).await;
+        if let Some(progress) = progress {
+            Box::pin(self.inventories.judge(&progress)).await;
         }
         let histories = recovery.and(histories)?;
         ctx.phase(Phase::Judge);

@@ -70,7 +70,9 @@ impl StepSettings {
     pub(super) fn keep_to(&mut self, objective: &Drain) {
         if self.situation == DRAINED {
             let allowed = objective.unavailable_at_most.iter();
-            self.limits.extend(allowed.map(|of| StatedLimits::unavailability(&of.of, &objective.promise, of.window.0)));
+            self.limits.extend(
+                allowed.map(|limit| StatedLimits::unavailability(&limit.of, &objective.promise, limit.window.0)),
+            );
         } else if self.situation != MEMBER_DOWN {
             return;
         }

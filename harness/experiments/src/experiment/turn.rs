@@ -20,7 +20,7 @@ use gauntlet_core::event::Phase;
 use gauntlet_core::{Check, CheckKind, Error};
 use std::collections::BTreeMap;
 
-/// A step with real names in place of its placeholder.
+/// One run of a step, with real names in place of the step's placeholder.
 pub struct Turn<'a> {
     pub experiment: &'a RunningExperiment<'a>,
     pub step: &'a Step,
@@ -34,7 +34,7 @@ pub struct Turn<'a> {
 /// The outcome of a step whose faults were proven, or were allowed to be skipped.
 pub struct Ending {
     /// Whether the system has recovered, and is fit for a further step.
-    pub is_fit: bool,
+    pub is_healthy_again: bool,
     /// When each injection began, by the index of the fault. In microseconds since 1970.
     pub injections_us: BTreeMap<usize, u64>,
 }
@@ -106,11 +106,11 @@ impl Turn<'_> {
         if injected.halt == Some(StopReason::Unproven) && !settings.may_skip_faults {
             return Ok(None);
         }
-        let is_fit = self.recover(checks).boxed().await?;
-        if is_fit {
+        let is_healthy_again = self.recover(checks).boxed().await?;
+        if is_healthy_again {
             self.explain_halt(&injected)?;
         }
-        Ok(Some(Ending { is_fit, injections_us: injected.injections_us }))
+        Ok(Some(Ending { is_healthy_again, injections_us: injected.injections_us }))
     }
 
     /// Starts the pods whose connections prove the faults, and returns the one that has to be removed afterwards.

@@ -35,10 +35,12 @@ pub(super) fn partition(
         .following(followed(ctx, &sides.of, &resolved.other_side)?, followed(ctx, &sides.from, &resolved.victims)?))
 }
 
-/// The workloads of the victims, and those of the other members and the managers of their stores.
+/// The workloads of the victims, plus all other workloads of their stores: the other members, and those that manage a
+/// failover, such as Sentinels.
 fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef> {
-    let is_peer = |other: &WorkloadRef, own: &WorkloadRef| {
-        other.namespace == own.namespace && victims::store_of(ctx, own).is_some_and(|store| store.involves(&other.name))
+    let is_peer = |other: &WorkloadRef, victim_workload: &WorkloadRef| {
+        other.namespace == victim_workload.namespace
+            && victims::store_of(ctx, victim_workload).is_some_and(|store| store.involves(&other.name))
     };
     let all = ctx.current_workloads();
     let peers = all
@@ -51,13 +53,13 @@ fn with_peers(ctx: &ScenarioContext, victims: &[Victim]) -> BTreeSet<WorkloadRef
 /// primary's lease.
 pub(super) async fn partition_from_peers(ctx: &ScenarioContext, victims: &[Victim]) -> Result<DisturbTraffic, Error> {
     let dependencies = calls::find(ctx).await?;
-    let own = with_peers(ctx, victims);
-    let outgoing = dependencies
-        .into_iter()
-        .filter(|dependency| own.contains(&dependency.caller) && !own.contains(&dependency.callee));
+    let store_workloads = with_peers(ctx, victims);
+    let outgoing = dependencies.into_iter().filter(|dependency| {
+        store_workloads.contains(&dependency.caller) && !store_workloads.contains(&dependency.callee)
+    });
     let callees: Vec<WorkloadRef> = outgoing.map(|dependency| dependency.callee).collect();
     let partitioned = parties(victims);
-    let pods = own.iter().chain(&callees).flat_map(|workload| parties(&victims::pods(ctx, workload)));
+    let pods = store_workloads.iter().chain(&callees).flat_map(|workload| parties(&victims::pods(ctx, workload)));
     let peers = pods.filter(|pod| !partitioned.contains(pod)).collect();
     Ok(NetworkPartition::between(partitioned, peers).following(vec![], callees))
 }
@@ -69,9 +71,9 @@ pub(super) fn partition_from_clients(site: Site<'_>) -> DisturbTraffic {
     let peers = with_peers(ctx, victims);
     let is_other = |workload: &&WorkloadRef| workload.is_serving() && !peers.contains(*workload);
     let others: Vec<WorkloadRef> = ctx.current_workloads().iter().filter(is_other).cloned().collect();
-    let own = site.fleet.pods().into_iter().map(|(_, pod, namespace)| Party::pod(namespace, pod));
+    let gauntlet_clients = site.fleet.pods().into_iter().map(|(_, pod, namespace)| Party::pod(namespace, pod));
     let running = others.iter().flat_map(|workload| victims::pods(ctx, workload)).filter(Victim::is_running);
-    let clients = own.chain(parties(&running.collect::<Vec<Victim>>())).collect();
+    let clients = gauntlet_clients.chain(parties(&running.collect::<Vec<Victim>>())).collect();
     NetworkPartition::between(parties(victims), clients).following(vec![], others)
 }
 
@@ -89,7 +91,7 @@ fn effect(are: CallsAre) -> Effect {
         CallsAre::Refused => Effect::Refuse,
         CallsAre::Unanswered => Effect::Partition,
         CallsAre::Reset => Effect::Reset,
-        CallsAre::Delayed(by) => Effect::Delay { ms: by.0.as_millis() as u32 },
+        CallsAre::Delayed(delay) => Effect::Delay { ms: delay.0.as_millis() as u32 },
         CallsAre::Lossy(share) => Effect::Loss { percent: share.0.round() as u8 },
     }
 }

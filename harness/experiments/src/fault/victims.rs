@@ -57,8 +57,8 @@ pub fn name_of_store(members: Members<'_>) -> String {
     name_in(members.ctx, members.namespace(), &members.workload.name)
 }
 
-/// Whether `NAME` or `NAMESPACE/NAME` means this object.
-pub fn is_named(written: &str, namespace: &str, name: &str) -> bool {
+/// Whether `written`, which is `NAME` or `NAMESPACE/NAME`, refers to the object with this namespace and name.
+pub fn refers_to(written: &str, namespace: &str, name: &str) -> bool {
     written == name || written.split_once('/') == Some((namespace, name))
 }
 
@@ -68,7 +68,7 @@ pub fn is_named(written: &str, namespace: &str, name: &str) -> bool {
 /// The overlay has no such workload.
 pub fn workload(ctx: &ScenarioContext, name: &str) -> Result<WorkloadRef, Error> {
     let all = ctx.current_workloads();
-    let deployed = all.iter().filter(|workload| is_named(name, &workload.namespace, &workload.name));
+    let deployed = all.iter().filter(|workload| refers_to(name, &workload.namespace, &workload.name));
     let listed = || {
         ctx.overlay_contract()
             .workload(name)

@@ -15,7 +15,7 @@ use std::sync::Arc;
 /// with several replicas, whole workloads with several replicas, volumes that are promised to be bound to their node,
 /// whole stores, and pods of the deployment. On a tie, the first group wins.
 pub fn most_disruptive<'a>(ctx: &ScenarioContext, groups: &'a [Vec<String>]) -> Option<&'a [String]> {
-    Placement::current(ctx).hardest(groups, |_| false)
+    Placement::current(ctx).most_disruptive_group(groups, |_| false)
 }
 
 /// As [`most_disruptive`], but a group without which a store cannot fail over comes first.
@@ -24,7 +24,8 @@ pub fn most_disruptive_with<'a>(
     groups: &'a [Vec<String>],
     stores: &[placement::Placement<'_>],
 ) -> Option<&'a [String]> {
-    Placement::current(ctx).hardest(groups, |group| stores.iter().any(|store| !store.can_fail_over(group)))
+    Placement::current(ctx)
+        .most_disruptive_group(groups, |group| stores.iter().any(|store| !store.can_fail_over(group)))
 }
 
 /// The node of each pod in a set; `None` for an unscheduled pod.
@@ -71,13 +72,23 @@ impl Placement {
         }
     }
 
-    fn hardest<'a>(&self, groups: &'a [Vec<String>], stops_store: impl Fn(&[String]) -> bool) -> Option<&'a [String]> {
+    fn most_disruptive_group<'a>(
+        &self,
+        groups: &'a [Vec<String>],
+        stops_store: impl Fn(&[String]) -> bool,
+    ) -> Option<&'a [String]> {
         let losses = |group: &[String]| {
             let is_lost = |node: &Option<String>| node.as_ref().is_some_and(|node| group.contains(node));
-            let whole =
-                |each: &[Nodes]| each.iter().filter(|nodes| !nodes.is_empty() && nodes.iter().all(is_lost)).count();
+            let count_wholly_lost = |pod_sets: &[Nodes]| {
+                pod_sets.iter().filter(|nodes| !nodes.is_empty() && nodes.iter().all(is_lost)).count()
+            };
             let lost = |pods: &Nodes| pods.iter().filter(|node| is_lost(node)).count();
-            let sets = (whole(&self.services), whole(&self.workloads), lost(&self.bound), whole(&self.stores));
+            let sets = (
+                count_wholly_lost(&self.services),
+                count_wholly_lost(&self.workloads),
+                lost(&self.bound),
+                count_wholly_lost(&self.stores),
+            );
             (stops_store(group), lost(&self.irreplaceable), sets, lost(&self.all))
         };
         let groups = groups.iter().map(|group| (losses(group), group.as_slice()));
@@ -117,17 +128,17 @@ mod tests {
         ] {
             let [services, workloads, stores] = [service, workload, store].map(|pods| vec![nodes(pods)]);
             let placement = Placement { services, workloads, stores, all: nodes(all), ..Placement::default() };
-            let chosen = placement.hardest(&groups, |_| false);
+            let chosen = placement.most_disruptive_group(&groups, |_| false);
             assert_eq!(chosen.map(|group| group[0].as_str()), expected, "{service} {workload} {store} {all}");
         }
         let bound = nodes("c");
         let stores = vec![nodes("a")];
         let placement = Placement { bound, stores, all: nodes("aabc"), ..Placement::default() };
-        assert_eq!(placement.hardest(&groups, |_| false), Some(groups[2].as_slice()));
+        assert_eq!(placement.most_disruptive_group(&groups, |_| false), Some(groups[2].as_slice()));
         let placement = Placement { services: vec![nodes("aa")], all: nodes("aaabbc"), ..Placement::default() };
-        assert_eq!(placement.hardest(&groups, |group| group == ["c"]), Some(groups[2].as_slice()));
+        assert_eq!(placement.most_disruptive_group(&groups, |group| group == ["c"]), Some(groups[2].as_slice()));
         let placement = Placement { irreplaceable: nodes("b"), ..placement };
-        assert_eq!(placement.hardest(&groups, |_| false), Some(groups[1].as_slice()));
+        assert_eq!(placement.most_disruptive_group(&groups, |_| false), Some(groups[1].as_slice()));
     }
 
     #[test]

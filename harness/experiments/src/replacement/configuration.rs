@@ -45,8 +45,8 @@ impl Configuration {
     }
 
     /// The object with this kind, namespace and name, or null if there is none.
-    fn object(&self, place: [&str; 3]) -> &Value {
-        self.0.get(&place.map(str::to_owned)).unwrap_or(&Value::Null)
+    fn object(&self, object_key: [&str; 3]) -> &Value {
+        self.0.get(&object_key.map(str::to_owned)).unwrap_or(&Value::Null)
     }
 
     /// The workload's object, or null if it is gone or its kind has no rollouts.
@@ -55,8 +55,8 @@ impl Configuration {
     }
 
     /// The keys of a ConfigMap or Secret that are `now` changed, new or gone.
-    pub fn changed_keys(&self, now: &Self, place: [&str; 3]) -> Vec<String> {
-        changed_data(self.object(place), now.object(place))
+    pub fn changed_keys(&self, now: &Self, object_key: [&str; 3]) -> Vec<String> {
+        changed_data(self.object(object_key), now.object(object_key))
     }
 
     /// The Secrets that `now` have other data, each as `Secret db (password)`.

@@ -37,17 +37,17 @@ pub fn explained(refusal: &Refusal, before: &[Value], after: &[Value]) -> Option
 }
 
 fn refused_fields(message: &str, old: &Value, new: &Value) -> Vec<String> {
-    if !WORDINGS.iter().any(|words| message.contains(words)) {
+    if !WORDINGS.iter().any(|wording| message.contains(wording)) {
         return vec![];
     }
     let is_within = |field: &str, outer: &str| {
         field.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
     };
-    let named = || message.split(' ').filter_map(|word| word.trim_start_matches('[').strip_suffix(':'));
+    let fields_in_message = || message.split(' ').filter_map(|word| word.trim_start_matches('[').strip_suffix(':'));
     let mutable = || MUTABLE.iter().filter(|(kind, _)| new["kind"] == *kind).flat_map(|(_, fields)| fields.iter());
     let mut fields = changed_fields("", &comparable(old), &comparable(new));
     fields.retain(|field| {
-        named().any(|outer| is_within(field, outer)) && !mutable().any(|outer| is_within(field, outer))
+        fields_in_message().any(|outer| is_within(field, outer)) && !mutable().any(|outer| is_within(field, outer))
     });
     fields
 }

@@ -64,7 +64,7 @@ struct Use<'a> {
 
 impl Use<'_> {
     fn reads(&self, key: &str) -> bool {
-        self.key.is_none_or(|own| own == key) && !self.overridden.contains(&key)
+        self.key.is_none_or(|used_key| used_key == key) && !self.overridden.contains(&key)
     }
 }
 
@@ -148,11 +148,11 @@ fn reloader(workload: &Value) -> Option<String> {
 fn uses(spec: &Value) -> Vec<Use<'_>> {
     let mut uses = Vec::new();
     for container in list(spec, "initContainers").chain(list(spec, "containers")) {
-        for (kind, one, all) in
+        for (kind, key_ref, object_ref) in
             [("ConfigMap", "configMapKeyRef", "configMapRef"), ("Secret", "secretKeyRef", "secretRef")]
         {
-            let single = list(container, "env").map(|variable| (&variable["valueFrom"][one], vec![]));
-            let whole = list(container, "envFrom").map(|import| (&import[all], overridden(container, import)));
+            let single = list(container, "env").map(|variable| (&variable["valueFrom"][key_ref], vec![]));
+            let whole = list(container, "envFrom").map(|import| (&import[object_ref], overridden(container, import)));
             for (source, overridden) in single.chain(whole) {
                 let key = source["key"].as_str();
                 let through = KeyUse::Variable;
@@ -178,26 +178,28 @@ fn uses(spec: &Value) -> Vec<Use<'_>> {
 fn overridden<'a>(container: &'a Value, import: &Value) -> Vec<&'a str> {
     let values = || list(container, "env").filter_map(|variable| variable["value"].as_str());
     let names = list(container, "env").filter_map(|variable| variable["name"].as_str());
-    let replaced = names.filter(|name| !values().any(|value| value.contains(&format!("$({name})"))));
-    replaced.filter_map(|name| name.strip_prefix(import["prefix"].as_str().unwrap_or_default())).collect()
+    let overriding_names = names.filter(|name| !values().any(|value| value.contains(&format!("$({name})"))));
+    overriding_names.filter_map(|name| name.strip_prefix(import["prefix"].as_str().unwrap_or_default())).collect()
 }
 
 /// The mounts of a volume that may miss a change, each with its `subPath`.
 fn mounts<'a>(spec: &'a Value, volume: &Value) -> Vec<(KeyUse, Option<&'a str>)> {
     let mut found = Vec::new();
-    let mut running = 0;
+    let mut running_readers = 0;
     let mut is_read_at_start = false;
-    let initial = list(spec, "initContainers").map(|container| (container, container["restartPolicy"] == "Always"));
-    for (container, keeps_running) in initial.chain(list(spec, "containers").map(|container| (container, true))) {
+    let init_containers =
+        list(spec, "initContainers").map(|container| (container, container["restartPolicy"] == "Always"));
+    for (container, keeps_running) in init_containers.chain(list(spec, "containers").map(|container| (container, true)))
+    {
         for mount in list(container, "volumeMounts").filter(|mount| mount["name"] == volume["name"]) {
             match mount["subPath"].as_str() {
                 Some(path) => found.push((KeyUse::SubPath, Some(path))),
-                None if keeps_running => running += 1,
+                None if keeps_running => running_readers += 1,
                 None => is_read_at_start = true,
             }
         }
     }
-    match running {
+    match running_readers {
         0 if is_read_at_start => found.push((KeyUse::InitContainer, None)),
         1 => found.push((KeyUse::Volume, None)),
         // A second container usually watches the files and makes the first reload them.

@@ -281,7 +281,7 @@ impl Action {
         }
     }
 
-    pub fn patience(&self) -> RetryLimits {
+    pub fn retry_limits(&self) -> RetryLimits {
         let (timeout, retry, throughout) = match self {
             Self::Apply(change) | Self::Patch(change) | Self::Delete(change) => (change.timeout, None, None),
             Self::Assert(assertion) | Self::Error(assertion) => (assertion.timeout, None, assertion.throughout),

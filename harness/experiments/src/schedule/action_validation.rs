@@ -13,32 +13,32 @@ pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(1800);
 
 /// Why the action cannot be taken, whatever the deployment is.
 pub(super) fn problem(action: &Action) -> Option<String> {
-    let own = match action {
-        Action::Apply(change) | Action::Patch(change) | Action::Delete(change) => in_change(action, change),
-        Action::Assert(assertion) | Action::Error(assertion) => in_assertion(action, assertion),
-        Action::Exec(exec) => in_exec(exec),
-        Action::Run(Run { command, expect, .. }) => in_command(command, &json!(expect)),
-        Action::Http(http) => in_request(http),
+    let specific_problem = match action {
+        Action::Apply(change) | Action::Patch(change) | Action::Delete(change) => change_problem(action, change),
+        Action::Assert(assertion) | Action::Error(assertion) => assertion_problem(action, assertion),
+        Action::Exec(exec) => exec_problem(exec),
+        Action::Run(Run { command, expect, .. }) => command_problem(command, &json!(expect)),
+        Action::Http(http) => request_problem(http),
         Action::AwaitReady { workload, .. } | Action::Scale { workload, .. } => is_placeholder(workload)
             .then(|| "this step needs the name of a workload; `await-steady` waits for all".to_owned()),
         Action::Wait(_) | Action::AwaitSteady => None,
     };
-    own.or_else(|| in_times(action).map(str::to_owned))
+    specific_problem.or_else(|| times_problem(action).map(str::to_owned))
 }
 
-fn in_times(action: &Action) -> Option<&'static str> {
-    let patience = action.patience();
-    let mut times = patience.throughout.into_iter().chain([patience.timeout]);
+fn times_problem(action: &Action) -> Option<&'static str> {
+    let retry_limits = action.retry_limits();
+    let mut times = retry_limits.throughout.into_iter().chain([retry_limits.timeout]);
     if times.any(|time| time.is_zero() || time > LONGEST_WAIT) {
         Some("a time is above 0 and at most 30m")
-    } else if patience.retries && patience.throughout.is_some() {
+    } else if retry_limits.retries && retry_limits.throughout.is_some() {
         Some("a step has `retry` or `throughout`: write two steps to wait for something and then to watch it")
     } else {
         None
     }
 }
 
-fn in_change(action: &Action, change: &Change) -> Option<String> {
+fn change_problem(action: &Action, change: &Change) -> Option<String> {
     let is_unnamed = |object: &Value| !object["metadata"]["name"].is_string();
     let selects_all = |object: &Value| {
         is_unnamed(object) && object["metadata"]["labels"].as_object().is_none_or(serde_json::Map::is_empty)
@@ -48,7 +48,7 @@ fn in_change(action: &Action, change: &Change) -> Option<String> {
         let mut keys = object.as_object().into_iter().flat_map(|fields| fields.keys());
         is_unnamed(object) && keys.any(|key| !["apiVersion", "kind", "metadata"].contains(&key.as_str()))
     };
-    in_objects(action, change.file.is_some()).or_else(|| match action {
+    objects_problem(action, change.file.is_some()).or_else(|| match action {
         Action::Apply(_) if action.objects().iter().any(is_unnamed) => Some("`apply` needs `metadata.name`".to_owned()),
         Action::Delete(_) if action.objects().iter().any(has_other_fields) => {
             Some("`delete` selects by `metadata.name` or `metadata.labels`, and by no other field".to_owned())
@@ -60,14 +60,14 @@ fn in_change(action: &Action, change: &Change) -> Option<String> {
     })
 }
 
-fn in_assertion(action: &Action, assertion: &Assertion) -> Option<String> {
+fn assertion_problem(action: &Action, assertion: &Assertion) -> Option<String> {
     if assertion.timeout.is_some() && assertion.throughout.is_some() {
         return Some("an assertion has `timeout` or `throughout`: write two steps to have both".to_owned());
     }
-    in_objects(action, assertion.file.is_some()).or_else(|| matching::mistake(&assertion.resource))
+    objects_problem(action, assertion.file.is_some()).or_else(|| matching::mistake(&assertion.resource))
 }
 
-fn in_objects(action: &Action, has_file: bool) -> Option<String> {
+fn objects_problem(action: &Action, has_file: bool) -> Option<String> {
     if action.objects().is_empty() != has_file {
         return Some("this step needs either `resource` or `file`".to_owned());
     }
@@ -87,32 +87,32 @@ fn in_objects(action: &Action, has_file: bool) -> Option<String> {
     })
 }
 
-fn in_exec(exec: &Exec) -> Option<String> {
+fn exec_problem(exec: &Exec) -> Option<String> {
     let is_role = |target: &Target| {
         matches!(target, Target::One(_) | Target::All(_) | Target::Primary(_) | Target::Replica(_) | Target::Pod(_))
     };
     if !exec.pods.0.iter().all(|target| is_role(target) && !is_placeholder(target.name())) {
         return Some("`in` is the name of a workload, or has `all`, `primary`, `replica` or `pod`".to_owned());
     }
-    in_command(&exec.command, &json!(exec.expect))
+    command_problem(&exec.command, &json!(exec.expect))
 }
 
-fn in_command(command: &[String], expected: &Value) -> Option<String> {
+fn command_problem(command: &[String], expected: &Value) -> Option<String> {
     if command.first().is_none_or(|program| program.is_empty() || program.contains(' ')) {
         return Some("`command` lists a program and its arguments; for a script write [sh, -c, SCRIPT]".to_owned());
     }
-    beyond(&expected["exitCode"], "exitCode", 0..=255).or_else(|| matching::mistake(expected))
+    range_problem(&expected["exitCode"], "exitCode", 0..=255).or_else(|| matching::mistake(expected))
 }
 
 /// An error message if a step expects a number outside the `possible` range.
-fn beyond(expected: &Value, key: &str, possible: RangeInclusive<u64>) -> Option<String> {
+fn range_problem(expected: &Value, key: &str, possible: RangeInclusive<u64>) -> Option<String> {
     let number = expected.as_u64().or_else(|| expected.as_str()?.parse().ok());
     let is_possible = expected.is_null() || expected.is_object() || number.is_some_and(|n| possible.contains(&n));
     let bounds = format!("from {} to {}", possible.start(), possible.end());
     (!is_possible).then(|| format!("`{key}` is a number {bounds}, or has operators such as `$atLeast`"))
 }
 
-fn in_request(http: &Http) -> Option<String> {
+fn request_problem(http: &Http) -> Option<String> {
     let expect = http.expect.clone().unwrap_or_default();
     let has_host = |url: http::Uri| matches!(url.scheme_str(), Some("http" | "https")) && url.host().is_some();
     if !http.url.parse().is_ok_and(has_host) {
@@ -128,7 +128,7 @@ fn in_request(http: &Http) -> Option<String> {
     if expect.error.is_some() && (expect.status.is_some() || expect.headers.is_some() || expect.body.is_some()) {
         return Some("a request that ends with an `error` has no status, headers or body".to_owned());
     }
-    beyond(&json!(expect.status), "status", 100..=599).or_else(|| matching::mistake(&json!(expect)))
+    range_problem(&json!(expect.status), "status", 100..=599).or_else(|| matching::mistake(&json!(expect)))
 }
 
 #[cfg(test)]

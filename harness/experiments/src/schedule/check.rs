@@ -142,14 +142,14 @@ impl Precondition {
     }
 
     /// Why the check does not apply to stores with these features.
-    pub(super) fn problem_with(self, has: &[Feature]) -> Option<String> {
+    pub(super) fn problem_with(self, features: &[Feature]) -> Option<String> {
         let needed: Features = match self {
             Self::ReplicasInSync | Self::OnePrimary | Self::CommitsConfirmed | Self::SettingsAsPromised => WITH_PRIMARY,
             Self::SentinelQuorum => &[Feature::Sentinels],
             Self::MembersAgree | Self::StreamReplicas => &[Feature::Voters],
             Self::ReleaseAccepted | Self::SpreadOverZones | Self::HelmTestsPass => &[],
         };
-        lacking(&name(self), needed, has)
+        missing_feature_problem(&name(self), needed, features)
     }
 }
 
@@ -178,7 +178,7 @@ impl StepCheck {
     }
 
     /// Why the check does not apply to this loss, or to stores with these features.
-    pub(super) fn problem_with(self, has: &[Feature], loss: Loss) -> Option<String> {
+    pub(super) fn problem_with(self, features: &[Feature], loss: Loss) -> Option<String> {
         use Loss::{Freeze, FromClients, FromPeers, Member, Quorum, Replacement, Sentinels, SilentNodes, StoppedNodes};
         let of_members = &[Member, Quorum, Replacement, FromPeers, FromClients, Freeze];
         let (needed, losses): (Features, &[Loss]) = match self {
@@ -207,14 +207,15 @@ impl StepCheck {
             return Some(format!("`{}` needs one of these faults: {}", name(self), faults.join("; ")));
         }
         let needs_voters = loss.is_partition() && needed == [Feature::Streams];
-        let as_voters = needs_voters.then(|| lacking(&name(self), &[Feature::Voters], has)).flatten();
-        lacking(&name(self), needed, has).or(as_voters)
+        let as_voters =
+            needs_voters.then(|| missing_feature_problem(&name(self), &[Feature::Voters], features)).flatten();
+        missing_feature_problem(&name(self), needed, features).or(as_voters)
     }
 }
 
-fn lacking(check: &str, needed: Features, has: &[Feature]) -> Option<String> {
+fn missing_feature_problem(check: &str, needed: Features, features: &[Feature]) -> Option<String> {
     let names: Vec<String> = needed.iter().map(|feature| format!("`{}`", name(feature))).collect();
-    let is_met = needed.is_empty() || needed.iter().any(|feature| has.contains(feature));
+    let is_met = needed.is_empty() || needed.iter().any(|feature| features.contains(feature));
     (!is_met).then(|| format!("`{check}` needs {} under `forEach.store.has`", names.join(" or ")))
 }
 

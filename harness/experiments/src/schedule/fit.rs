@@ -18,10 +18,10 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
         check.problem_with(entry.features()).into_iter().for_each(|problem| validation.add(check, problem));
     }
     for check in &entry.checks {
-        in_experiment(entry, check.value).into_iter().for_each(|problem| validation.add(check, problem));
+        experiment_check_problem(entry, check.value).into_iter().for_each(|problem| validation.add(check, problem));
     }
-    let is_accepted = entry.before.iter().find(|check| check.value == Precondition::ReleaseAccepted);
-    if let Some(check) = is_accepted.filter(|_| !entry.faults().any(|fault| matches!(fault, Fault::Upgrade))) {
+    let release_accepted = entry.before.iter().find(|check| check.value == Precondition::ReleaseAccepted);
+    if let Some(check) = release_accepted.filter(|_| !entry.faults().any(|fault| matches!(fault, Fault::Upgrade))) {
         validation.add(check, "`release-accepted` needs a step with `upgrade`");
     }
     let faults = entry.steps.iter().flat_map(|step| &step.faults);
@@ -35,10 +35,10 @@ pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
             validation.add(name, NEEDS_FOR_EACH);
         }
         for timed in &step.faults {
-            in_placeholders(entry, timed).into_iter().for_each(|problem| validation.add(timed, problem));
+            placeholder_problem(entry, timed).into_iter().for_each(|problem| validation.add(timed, problem));
         }
         for check in &step.checks {
-            in_check(entry, step, check.value).into_iter().for_each(|problem| validation.add(check, problem));
+            step_check_problem(entry, step, check.value).into_iter().for_each(|problem| validation.add(check, problem));
         }
     }
 }
@@ -51,7 +51,7 @@ fn is_contradictory(filter: &StoreFilter) -> bool {
     has(&filter.lacks) || kinds.into_iter().filter(|is_wanted| *is_wanted).count() > 1
 }
 
-fn in_placeholders(entry: &Schedule, timed: &TimedFault) -> Option<&'static str> {
+fn placeholder_problem(entry: &Schedule, timed: &TimedFault) -> Option<&'static str> {
     let workloads = timed.workloads();
     let of_sentinels = Target::MostSentinels(STORE.to_owned());
     let is_stray = |target: &Target| target.workload().is_none() && target.name() == STORE;
@@ -69,7 +69,7 @@ fn in_placeholders(entry: &Schedule, timed: &TimedFault) -> Option<&'static str>
 }
 
 /// Why an experiment-wide check does not fit: the experiment has none of the faults that the check is about.
-fn in_experiment(entry: &Schedule, check: ExperimentCheck) -> Option<String> {
+fn experiment_check_problem(entry: &Schedule, check: ExperimentCheck) -> Option<String> {
     let keys: &[&str] = match check {
         ExperimentCheck::QuorumKept => &["exhaust-pdbs", "drain-node-of"],
         ExperimentCheck::DrainObjective => {
@@ -88,12 +88,12 @@ fn in_experiment(entry: &Schedule, check: ExperimentCheck) -> Option<String> {
     (!has_one).then(|| format!("`{}` needs a step with one of these faults: {}", name(check), keys.join(", ")))
 }
 
-fn in_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<String> {
+fn step_check_problem(entry: &Schedule, step: &Step, check: StepCheck) -> Option<String> {
     if let Some(keys) = check.faults() {
         if !keys.contains(&step.faults.first()?.fault.key().as_str()) {
             return Some(format!("`{}` needs one of these faults first in its step: {}", name(check), keys.join(", ")));
         }
-        return in_own_check(entry, step, check).map(|problem| format!("`{}` {problem}", name(check)));
+        return check_requirement_problem(entry, step, check).map(|problem| format!("`{}` {problem}", name(check)));
     }
     let [timed] = &step.faults[..] else { return Some("a step with this check has one fault".to_owned()) };
     let Some(loss) = step.loss() else {
@@ -111,7 +111,7 @@ fn in_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<String> {
 }
 
 /// Why a check does not fit its step, given that the step begins with the right kind of fault.
-fn in_own_check(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&'static str> {
+fn check_requirement_problem(entry: &Schedule, step: &Step, check: StepCheck) -> Option<&'static str> {
     let has_kill = step.faults.iter().any(|timed| matches!(timed.fault, Fault::Kill(_)));
     let hits_all = step.faults[0].fault.targets().all(|target| matches!(target, Target::All(_)));
     match check {

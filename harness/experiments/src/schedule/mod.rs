@@ -221,10 +221,12 @@ impl Entry for Schedule {
             for timed in &step.faults {
                 names.extend(timed.workloads().into_iter().map(|name| workload_name(name, timed)));
                 if let Fault::Partition(partition) = &timed.fault {
-                    names.extend(partition.only_workload().map(|name| ManifestName::Replicated(placed(name, timed))));
+                    names.extend(
+                        partition.only_workload().map(|name| ManifestName::Replicated(located_name(name, timed))),
+                    );
                 }
                 for target in timed.fault.targets() {
-                    let name = target.workload().map(|name| placed(name, timed));
+                    let name = target.workload().map(|name| located_name(name, timed));
                     if matches!(target, Target::Replica(_)) || timed.fault.is_damage() {
                         names.extend(name.clone().map(ManifestName::Replicated));
                     }
@@ -238,7 +240,7 @@ impl Entry for Schedule {
             names.extend(action.workload().map(|name| workload_name(name, name)));
             let kinds = action.objects().iter().filter(|object| !is_custom(object));
             let kinds = kinds.filter_map(|object| object["kind"].as_str());
-            names.extend(kinds.map(|kind| ManifestName::Kind(placed(kind, action))));
+            names.extend(kinds.map(|kind| ManifestName::Kind(located_name(kind, action))));
             names.extend(action.targets().iter().filter_map(Target::workload).map(|name| workload_name(name, action)));
         }
         names.extend(self.limits().map(|limits| ManifestName::Endpoint(limits.name.clone())));
@@ -256,7 +258,9 @@ impl Entry for Schedule {
         for name in self.needs.images.iter().filter(|name| images.iter().all(|image| image.name.value != **name)) {
             validation.add(&self.name, format!("`needs` names the image {name}, which is not in `images`"));
         }
-        for limits in self.limits().filter(|own| own.errors_at_most.is_none() && own.unavailable_at_most.is_none()) {
+        for limits in
+            self.limits().filter(|service| service.errors_at_most.is_none() && service.unavailable_at_most.is_none())
+        {
             validation.add(&limits.name, "the Service needs `errorsAtMost` or `unavailableAtMost`");
         }
         if self.clients.pause.is_some_and(|pause| !(10..=500).contains(&pause.0.as_millis())) {
@@ -298,10 +302,10 @@ fn is_custom(object: &Value) -> bool {
 }
 
 fn workload_name<T>(written: &str, place: &Located<T>) -> ManifestName {
-    ManifestName::Workload(placed(written, place))
+    ManifestName::Workload(located_name(written, place))
 }
 
-fn placed<T>(written: &str, place: &Located<T>) -> Ref {
+fn located_name<T>(written: &str, place: &Located<T>) -> Ref {
     Located { value: without_namespace(written).to_owned(), line: place.line, column: place.column }
 }
 

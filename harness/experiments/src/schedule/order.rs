@@ -32,12 +32,12 @@ impl Step {
 
     /// Whether `later` cannot happen before `earlier`.
     pub(super) fn precedes(&self, earlier: Moment, later: Moment) -> bool {
-        let mut seen = BTreeSet::new();
-        let mut open = vec![later];
-        while let Some(moment) = open.pop() {
-            open.extend(self.awaited_by(moment).into_iter().filter(|awaited| seen.insert(*awaited)));
+        let mut visited = BTreeSet::new();
+        let mut to_visit = vec![later];
+        while let Some(moment) = to_visit.pop() {
+            to_visit.extend(self.awaited_by(moment).into_iter().filter(|awaited| visited.insert(*awaited)));
         }
-        seen.contains(&earlier)
+        visited.contains(&earlier)
     }
 
     fn awaited_by(&self, moment: Moment) -> Vec<Moment> {

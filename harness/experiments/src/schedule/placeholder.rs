@@ -53,14 +53,16 @@ impl Placeholder {
     /// The fault has a placeholder that is not valid for it.
     pub(super) fn of(fault: &Fault) -> Result<Option<Self>, String> {
         let targets: Vec<&Target> = fault.targets().collect();
-        let is_open = |target: &&Target| matches!(target, Target::Each(_)) || is_placeholder(target.name());
+        let is_unresolved = |target: &&Target| matches!(target, Target::Each(_)) || is_placeholder(target.name());
         let found = match (fault, &targets[..]) {
             (Fault::RenewCertificate(secret), _) if secret == "$all" => Some(Self::Certificates),
             (Fault::Calls(Calls { from, to, ports, .. }), _) if from == "$all" && to == "$each" && ports.is_empty() => {
                 Some(Self::Dependencies)
             }
             (_, [target]) => Self::of_target(fault, target),
-            _ if targets.iter().any(is_open) => return Err("a placeholder is the only target of its fault".to_owned()),
+            _ if targets.iter().any(is_unresolved) => {
+                return Err("a placeholder is the only target of its fault".to_owned());
+            }
             _ => None,
         };
         let secret = if let Fault::RenewCertificate(secret) = fault { Some(secret.as_str()) } else { None };

@@ -70,9 +70,9 @@ impl Schedule {
 pub fn check(entry: &Schedule, validation: &mut Validation<'_>) {
     let overlays = validation.overlay_names(&entry.overlays);
     let earlier = validation.contract.entries::<Schedule>().iter().take_while(|other| !std::ptr::eq(*other, entry));
-    let beside =
+    let in_same_overlay =
         earlier.filter(|entry| validation.overlay_names(&entry.overlays).iter().any(|name| overlays.contains(name)));
-    let mut needed: Vec<SetUp> = beside.flat_map(Schedule::set_ups).collect();
+    let mut needed: Vec<SetUp> = in_same_overlay.flat_map(Schedule::set_ups).collect();
     for set_up in entry.set_ups() {
         if let Some(conflict) = needed.iter().find_map(|earlier| set_up.conflict_with(*earlier)) {
             let hint = "they share one cluster: move one to a file of its own";

@@ -163,7 +163,8 @@ impl<'a> Timeline<'a> {
         injected.filter(|_| self.step.faults[earlier].fault.lasts() && !awaits_workload)
     }
 
-    /// Returns when the fault was injected, if it has had its effect.
+    /// Injects the fault and proves its effect. Returns the time of the injection, or `None` if the fault found no
+    /// target or had no proven effect.
     async fn begin(&self, index: usize) -> Result<Option<Instant>, Error> {
         if !self.injector.resolve_targets(index).await? {
             self.halt(StopReason::NoTarget(index));
@@ -242,6 +243,7 @@ impl<'a> Timeline<'a> {
     async fn unless_halted<T>(&self, wait: impl Future<Output = T>) -> Option<T> {
         tokio::select! {
             biased;
+            // This condition never holds, so the wait ends only when the step is halted.
             _ = self.await_state(|_| false) => None,
             value = wait => Some(value),
         }

@@ -30,9 +30,9 @@ impl Step {
     /// Why the fault with this index cannot be injected, whatever the deployment is.
     pub fn problem(&self, index: usize) -> Option<String> {
         let timed = &self.faults[index];
-        let problem = in_settings(&timed.fault).or_else(|| in_timing(timed)).map(str::to_owned);
-        let problem = problem.or_else(|| in_placeholders(self, timed));
-        problem.or_else(|| in_references(self, index)).or_else(|| conflict(self, index))
+        let problem = settings_problem(&timed.fault).or_else(|| timing_problem(timed)).map(str::to_owned);
+        let problem = problem.or_else(|| placeholder_problem(self, timed));
+        problem.or_else(|| reference_problem(self, index)).or_else(|| conflict(self, index))
     }
 
     /// Whether none of the step's faults has a [`Self::problem`].
@@ -41,13 +41,15 @@ impl Step {
     }
 }
 
-fn in_settings(fault: &Fault) -> Option<&'static str> {
+fn settings_problem(fault: &Fault) -> Option<&'static str> {
     let has_role = fault.targets().any(|target| !matches!(target, Target::One(_) | Target::All(_)));
     let has_node = fault.targets().any(|target| matches!(target, Target::Node(_)));
     let is_fixed = |target: &Target| matches!(target, Target::All(_) | Target::Pod(_) | Target::SamePod(_));
     match fault {
         Fault::Calls(Calls { are, .. }) => match are {
-            CallsAre::Delayed(by) if by.0.is_zero() || by.0 > LONGEST_DELAY => Some("a delay is from 1ms to 10m"),
+            CallsAre::Delayed(delay) if delay.0.is_zero() || delay.0 > LONGEST_DELAY => {
+                Some("a delay is from 1ms to 10m")
+            }
             CallsAre::Lossy(share) if share.0 < 1.0 => Some("a loss is from 1% to 100%"),
             _ => None,
         },
@@ -86,7 +88,7 @@ fn is_end_of_path(pattern: &str) -> bool {
     pattern.split('/').all(|name| !["", ".", ".."].contains(&name) && !name.contains('[') && !name.contains("**"))
 }
 
-fn in_timing(timed: &TimedFault) -> Option<&'static str> {
+fn timing_problem(timed: &TimedFault) -> Option<&'static str> {
     let timing = &timed.timing;
     if timed.has_own_end() && !timed.fault.lasts() {
         Some("this fault has nothing to heal, so it takes neither `for` nor `until`")
@@ -103,11 +105,13 @@ fn in_timing(timed: &TimedFault) -> Option<&'static str> {
     }
 }
 
-fn in_placeholders(step: &Step, timed: &TimedFault) -> Option<String> {
+fn placeholder_problem(step: &Step, timed: &TimedFault) -> Option<String> {
     let has_placeholder = |other: &&Located<TimedFault>| matches!(Placeholder::of(&other.fault), Ok(Some(_)));
     match Placeholder::of(&timed.fault) {
         Err(problem) => Some(problem),
-        Ok(Some(own)) if step.placeholder().as_ref() != Some(&own) => Some("a step has one placeholder".to_owned()),
+        Ok(Some(placeholder)) if step.placeholder().as_ref() != Some(&placeholder) => {
+            Some("a step has one placeholder".to_owned())
+        }
         Ok(Some(Placeholder::Dependencies | Placeholder::Certificates))
             if timed.timing.id.is_some() || step.faults.iter().filter(has_placeholder).count() > 1 =>
         {
@@ -134,7 +138,7 @@ fn same_pods(fault: &Fault) -> impl Iterator<Item = &String> {
     fault.targets().filter_map(|target| if let Target::SamePod(id) = target { Some(id) } else { None })
 }
 
-fn in_references(step: &Step, index: usize) -> Option<String> {
+fn reference_problem(step: &Step, index: usize) -> Option<String> {
     let timed = &step.faults[index];
     if let Some(id) = timed.timing.id.as_ref().filter(|id| step.position(id) != Some(index)) {
         return Some(format!("two faults of the step have the id `{id}`"));
@@ -219,20 +223,20 @@ fn shares_pods(earlier: &TimedFault, later: &Fault) -> bool {
         Target::Pod(_) | Target::Node(_) => first == second,
         _ => false,
     };
-    let is_named = same_pods(later).any(|id| earlier.timing.id.as_ref() == Some(id));
+    let is_referenced = same_pods(later).any(|id| earlier.timing.id.as_ref() == Some(id));
     let is_covered = earlier.fault.targets().any(|first| later.targets().any(|second| covers(first, second)));
-    is_named || (is_covered && later.pods().is_some())
+    is_referenced || (is_covered && later.pods().is_some())
 }
 
 /// Whether the step does anything but wait during the `outage`.
 fn needs_api(step: &Step, outage: usize) -> bool {
-    let is_apart = |other: usize| {
+    let does_not_overlap = |other: usize| {
         let is_brief = matches!(step.faults[other].fault, Fault::Kill(_) | Fault::Stop(_) | Fault::Restart(_));
         let done = if is_brief { Began(other) } else { Ended(other) };
         other == outage || step.precedes(done, Began(outage)) || step.precedes(Ended(outage), Began(other))
     };
     step.faults[outage].timing.until.is_some()
-        || !(0..step.faults.len()).all(is_apart)
+        || !(0..step.faults.len()).all(does_not_overlap)
         || step.meanwhile.iter().any(|action| !matches!(action.value, Action::Wait(_)))
 }
 

@@ -16,7 +16,7 @@ use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 /// After so many rounds in a row without a proven fault, the search gives up.
-const MOST_BARREN_ROUNDS: usize = 3;
+const MAX_ROUNDS_WITHOUT_FAULT: usize = 3;
 
 /// What a trial does.
 #[derive(Debug, Clone)]
@@ -39,11 +39,12 @@ pub struct Campaign {
     space: SearchSpace,
     rounds: usize,
     /// The number of rounds since the last conclusive round with a proven fault.
-    barren_rounds: usize,
+    rounds_without_fault: usize,
     /// The open inquiries. The first one is in progress.
     inquiries: VecDeque<Inquiry>,
-    /// The symptoms of the findings that were already reported. The next field has their causes.
+    /// The symptoms of the findings that were already reported.
     known: BTreeSet<Symptom>,
+    /// The severity and the cause of each finding so far.
     causes: Vec<(SymptomSeverity, Cause)>,
     /// Suspected symptoms that did not recur. They are reported at the end, unless another schedule confirms them.
     unconfirmed: Vec<Inquiry>,
@@ -57,7 +58,7 @@ impl Campaign {
             generator: Generator::default(),
             space: SearchSpace::default(),
             rounds: 0,
-            barren_rounds: 0,
+            rounds_without_fault: 0,
             inquiries: VecDeque::new(),
             known: BTreeSet::new(),
             causes: Vec::new(),
@@ -75,7 +76,7 @@ impl Campaign {
             return Some(Task::Replay(inquiry.symptom.clone(), inquiry.replay()?));
         }
         let has_time = self.rounds == 0 || now < self.settings.length;
-        (has_time && self.barren_rounds < MOST_BARREN_ROUNDS).then_some(Task::Round(self.rounds + 1))
+        (has_time && self.rounds_without_fault < MAX_ROUNDS_WITHOUT_FAULT).then_some(Task::Round(self.rounds + 1))
     }
 
     pub fn status(&self, now: Duration) -> Status {
@@ -84,7 +85,7 @@ impl Campaign {
             .inquiries
             .iter()
             .chain(unconfirmed)
-            .filter(|inquiry| inquiry.symptom.gravity != SymptomSeverity::Undecided);
+            .filter(|inquiry| inquiry.symptom.severity != SymptomSeverity::Undecided);
         Status {
             left_ms: micros(self.settings.length.saturating_sub(now)) / 1000,
             faults: self.tally.searched.faults,
@@ -100,19 +101,19 @@ impl Campaign {
     }
 
     /// Takes the result of the latest [`Self::task`].
-    pub fn learn(&mut self, tried: TrialResult, now: Duration) -> Vec<Decision> {
+    pub fn learn(&mut self, trial_result: TrialResult, now: Duration) -> Vec<Decision> {
         let is_undecided =
-            self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.gravity == SymptomSeverity::Undecided);
-        if is_undecided && tried.is_judged() {
+            self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.severity == SymptomSeverity::Undecided);
+        if is_undecided && trial_result.is_judged() {
             // The replay counts in place of the inconclusive round.
-            self.count(&tried);
+            self.count(&trial_result);
         }
         let mut decisions = Vec::from_iter(match self.inquiries.front_mut() {
             Some(inquiry) => {
-                let spare = inquiry.learn(tried, now, self.settings);
-                self.inquire(spare)
+                let unneeded_trial = inquiry.learn(trial_result, now, self.settings);
+                self.inquire(unneeded_trial)
             }
-            None => self.learn_from_round(tried),
+            None => self.learn_from_round(trial_result),
         });
         while let Some(inquiry) = self.inquiries.front()
             && (inquiry.replay().is_none() || self.known.contains(&inquiry.symptom))
@@ -124,7 +125,7 @@ impl Campaign {
 
     fn learn_from_round(&mut self, round: TrialResult) -> Option<Decision> {
         self.rounds += 1;
-        self.barren_rounds += 1;
+        self.rounds_without_fault += 1;
         if round.is_judged() {
             self.count(&round);
         } else {
@@ -135,22 +136,22 @@ impl Campaign {
 
     fn count(&mut self, round: &TrialResult) {
         if self.tally.add_round(round, &self.space) > 0 {
-            self.barren_rounds = 0;
+            self.rounds_without_fault = 0;
         }
     }
 
     /// Opens an inquiry if the trial has a new symptom. A symptom that appears together with the symptom of an open
     /// inquiry is assumed to have the same cause.
-    fn inquire(&mut self, tried: TrialResult) -> Option<Decision> {
-        let mut symptoms = tried.symptoms();
+    fn inquire(&mut self, trial_result: TrialResult) -> Option<Decision> {
+        let mut symptoms = trial_result.symptoms();
         // An inconclusive replay of a failure is not a new symptom. It has merely not reproduced the failure.
         let is_of_failure =
-            self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.gravity != SymptomSeverity::Undecided);
-        symptoms.retain(|symptom| !(is_of_failure && symptom.gravity == SymptomSeverity::Undecided));
-        let is_open = self.inquiries.iter().any(|inquiry| symptoms.contains(&inquiry.symptom));
-        match tried.gravest(symptoms.difference(&self.known)).filter(|_| !is_open) {
-            Some(symptom) => self.inquiries.push_back(Inquiry::new(symptom.clone(), tried)),
-            None => return Some(Decision::Discard(tried.trial.name)),
+            self.inquiries.front().is_some_and(|inquiry| inquiry.symptom.severity != SymptomSeverity::Undecided);
+        symptoms.retain(|symptom| !(is_of_failure && symptom.severity == SymptomSeverity::Undecided));
+        let has_open_inquiry = self.inquiries.iter().any(|inquiry| symptoms.contains(&inquiry.symptom));
+        match trial_result.most_severe(symptoms.difference(&self.known)).filter(|_| !has_open_inquiry) {
+            Some(symptom) => self.inquiries.push_back(Inquiry::new(symptom.clone(), trial_result)),
+            None => return Some(Decision::Discard(trial_result.trial.name)),
         }
         None
     }
@@ -158,16 +159,16 @@ impl Campaign {
     /// Decides what to do with a finished inquiry. Returns `None` if the decision is postponed.
     fn close(&mut self, inquiry: Inquiry) -> Option<Decision> {
         let is_first = self.unconfirmed.iter().all(|earlier| earlier.symptom != inquiry.symptom);
-        if inquiry.is_unconfirmed() && inquiry.symptom.gravity == SymptomSeverity::Suspected && is_first {
+        if inquiry.is_unconfirmed() && inquiry.symptom.severity == SymptomSeverity::Suspected && is_first {
             self.unconfirmed.push(inquiry);
             return None;
         }
-        let is_news = !inquiry.is_unconfirmed() && self.is_news(&inquiry);
-        Some(self.decide(inquiry, is_news))
+        let is_new_finding = !inquiry.is_unconfirmed() && self.is_new_finding(&inquiry);
+        Some(self.decide(inquiry, is_new_finding))
     }
 
-    fn decide(&mut self, inquiry: Inquiry, is_news: bool) -> Decision {
-        if !is_news {
+    fn decide(&mut self, inquiry: Inquiry, is_new_finding: bool) -> Decision {
+        if !is_new_finding {
             return Decision::Discard(inquiry.best.trial.name);
         }
         let (trial, schedule) = inquiry.report(&self.file_name());
@@ -176,15 +177,15 @@ impl Campaign {
     }
 
     /// Whether the inquiry has found something that no earlier inquiry has. If so, the finding is remembered.
-    fn is_news(&mut self, inquiry: &Inquiry) -> bool {
-        let gravity = inquiry.symptom.gravity;
+    fn is_new_finding(&mut self, inquiry: &Inquiry) -> bool {
+        let severity = inquiry.symptom.severity;
         if self.known.contains(&inquiry.symptom) {
             return false;
         }
         self.known.extend(inquiry.best.symptoms());
-        let cause = cause(&inquiry.best.course.steps);
-        let is_explained = self.causes.iter().any(|(earlier, known)| *earlier <= gravity && *known == cause);
-        self.causes.push((gravity, cause));
+        let cause = cause(&inquiry.best.log.steps);
+        let is_explained = self.causes.iter().any(|(earlier, known)| *earlier <= severity && *known == cause);
+        self.causes.push((severity, cause));
         !is_explained
     }
 
@@ -201,12 +202,13 @@ impl Campaign {
             decisions.extend(self.close(inquiry));
         }
         for inquiry in std::mem::take(&mut self.unconfirmed) {
-            let is_news = self.is_news(&inquiry);
-            decisions.push(self.decide(inquiry, is_news));
+            let is_new_finding = self.is_new_finding(&inquiry);
+            decisions.push(self.decide(inquiry, is_new_finding));
         }
-        let is_barren = self.barren_rounds >= MOST_BARREN_ROUNDS;
-        let barren = is_barren.then(|| format!("{MOST_BARREN_ROUNDS} rounds in a row had no fault that counts"));
-        let (verdict, observations) = self.tally.verdict(error.or(barren));
+        let has_given_up = self.rounds_without_fault >= MAX_ROUNDS_WITHOUT_FAULT;
+        let give_up_reason =
+            has_given_up.then(|| format!("{MAX_ROUNDS_WITHOUT_FAULT} rounds in a row had no fault that counts"));
+        let (verdict, observations) = self.tally.verdict(error.or(give_up_reason));
         (decisions, verdict, observations)
     }
 }

@@ -38,13 +38,13 @@ pub fn possible(space: &SearchSpace) -> Exposures {
 }
 
 /// The proven faults of a trial, step by step. The records of a fault are those between its injection and the next.
-pub fn proven<'a>(tried: &'a TrialResult, space: &'a SearchSpace) -> Vec<Vec<Proven<'a>>> {
-    let course = &tried.course;
-    let begins_us = || course.injections_us.iter().flat_map(BTreeMap::values).copied();
+pub fn proven<'a>(trial_result: &'a TrialResult, space: &'a SearchSpace) -> Vec<Vec<Proven<'a>>> {
+    let log = &trial_result.log;
+    let begins_us = || log.injections_us.iter().flat_map(BTreeMap::values).copied();
     let of_fault = |step: &'a Step, index: usize, from_us: u64| {
         let next_us = begins_us().filter(|at| *at > from_us).min().unwrap_or(u64::MAX);
         let fault = &step.faults[index].fault;
-        let records = tried.trial.observations.faults.iter().filter_map(|record| times_us(fault, record));
+        let records = trial_result.trial.observations.faults.iter().filter_map(|record| times_us(fault, record));
         let to_us =
             records.filter(|record| (from_us..next_us).contains(&record.start)).map(|record| record.end).max()?;
         Some(Proven { fault, workloads: targets_of(space, step, index), time_us: from_us..to_us })
@@ -52,7 +52,7 @@ pub fn proven<'a>(tried: &'a TrialResult, space: &'a SearchSpace) -> Vec<Vec<Pro
     let of_step = |(step, begins): (&'a Step, &BTreeMap<usize, u64>)| {
         begins.iter().filter_map(|(index, from_us)| of_fault(step, *index, *from_us)).collect()
     };
-    course.steps.iter().zip(&course.injections_us).map(of_step).collect()
+    log.steps.iter().zip(&log.injections_us).map(of_step).collect()
 }
 
 /// The time during which a fault had an effect. An instantaneous fault has nothing to heal, so its record is closed
@@ -73,14 +73,15 @@ fn targets_of<'a>(space: &'a SearchSpace, step: &'a Step, index: usize) -> Vec<&
 
 /// Counts the faults of one step.
 pub fn add(all: &mut Exposures, step: &[Proven<'_>]) {
-    for (index, own) in step.iter().enumerate() {
-        let overlaps =
-            |proven: &Proven<'_>| proven.time_us.start < own.time_us.end && own.time_us.start < proven.time_us.end;
+    for (index, current) in step.iter().enumerate() {
+        let overlaps = |proven: &Proven<'_>| {
+            proven.time_us.start < current.time_us.end && current.time_us.start < proven.time_us.end
+        };
         let others = || step.iter().enumerate().filter(|(other, proven)| *other != index && overlaps(proven));
-        for workload in &own.workloads {
+        for workload in &current.workloads {
             let exposure = all.entry((*workload).to_owned()).or_default();
-            *exposure.kinds.entry(own.fault.key()).or_default() += 1;
-            let pairs = exposure.pairs.entry(own.fault.key()).or_default();
+            *exposure.kinds.entry(current.fault.key()).or_default() += 1;
+            let pairs = exposure.pairs.entry(current.fault.key()).or_default();
             others().for_each(|(_, other)| *pairs.entry(other.fault.key()).or_default() += 1);
         }
     }

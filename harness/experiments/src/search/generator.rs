@@ -16,14 +16,15 @@ use std::time::Duration;
 
 /// A round gets further steps until their faults take this long. Longer rounds would be slow to replay.
 const ROUND: Duration = Duration::from_secs(45);
-const MOST_STEPS: usize = 3;
+const MAX_STEPS: usize = 3;
 
 /// The possible numbers of faults in a step, with their weights. Short chains are preferred, since a later fault may
 /// repair what an earlier pair has broken.
 const SIZES: [(usize, f64); 3] = [(2, 5.0), (3, 3.5), (4, 1.5)];
 
-/// A container that has restarted so often is not crashed again: its back-off would take most of a round.
-const MOST_RESTARTS: usize = 2;
+/// A container that has restarted this many times is not crashed again, because its back-off would take most of a
+/// round.
+const MAX_RESTARTS: usize = 2;
 
 /// What has been drawn so far.
 #[derive(Debug, Default)]
@@ -41,7 +42,7 @@ impl Generator {
     pub fn round(&mut self, space: &SearchSpace, seed: Seed) -> Vec<Step> {
         let mut draw = Draw { generator: self, faults: space.faults(), space: space.clone(), rng: seed.rng() };
         let mut steps = Vec::new();
-        for _ in 0..MOST_STEPS {
+        for _ in 0..MAX_STEPS {
             if steps.iter().map(timing::length).sum::<Duration>() < ROUND {
                 steps.extend(draw.step());
             }
@@ -87,15 +88,16 @@ impl Draw<'_> {
 
     /// The sites that have a fault that can follow the chain.
     fn sites_after(&self, chain: &[Link]) -> Vec<Site> {
-        let fitting = self.faults.iter().filter(|(_, faults)| faults.iter().any(|fault| self.can_follow(chain, fault)));
-        fitting.map(|(site, _)| site.clone()).collect()
+        let possible =
+            self.faults.iter().filter(|(_, faults)| faults.iter().any(|fault| self.can_follow(chain, fault)));
+        possible.map(|(site, _)| site.clone()).collect()
     }
 
     fn choose<T: Clone>(&mut self, weighted: Vec<(T, f64)>) -> Option<T> {
         weighted.choose_weighted(&mut self.rng, |(_, weight)| *weight).ok().map(|(item, _)| item.clone())
     }
 
-    fn tried(&self, first: &Site, second: &Site) -> u32 {
+    fn times_tried(&self, first: &Site, second: &Site) -> u32 {
         self.generator.pairs.get(&(first.clone(), second.clone())).copied().unwrap_or(0)
     }
 
@@ -105,14 +107,14 @@ impl Draw<'_> {
         // Most defects need a process that starts or ends at a bad moment.
         let mix = if [first.effect, second.effect] == [Effect::Outage; 2] { 0.6 } else { 1.0 };
         let likelihood = harshness(first) * harshness(second) * mix * closeness(&self.space, first, second);
-        likelihood.powi(2) / f64::from(1 + self.tried(first, second)).powi(3)
+        likelihood.powi(2) / f64::from(1 + self.times_tried(first, second)).powi(3)
     }
 
     /// Adds one of the site's faults, if any can follow the chain. Those that were drawn least come first.
     fn extend(&mut self, chain: &mut Vec<Link>, site: Site) {
         let uses = |fault: &Fault| self.generator.uses.get(&json!(fault).to_string()).copied().unwrap_or(0);
-        let fitting = self.faults[&site].iter().filter(|fault| self.can_follow(chain, fault));
-        let weighted = fitting.map(|fault| (fault.clone(), speed(fault) / f64::from(1 + uses(fault))));
+        let possible = self.faults[&site].iter().filter(|fault| self.can_follow(chain, fault));
+        let weighted = possible.map(|fault| (fault.clone(), speed_weight(fault) / f64::from(1 + uses(fault))));
         let Some(fault) = self.choose(weighted.collect()) else { return };
         *self.generator.uses.entry(json!(fault).to_string()).or_default() += 1;
         if let Some(crashed) = site.workload.as_ref().filter(|_| matches!(fault, Fault::Crash(_))) {
@@ -122,13 +124,13 @@ impl Draw<'_> {
     }
 
     fn can_follow(&self, chain: &[Link], fault: &Fault) -> bool {
-        let own = fault.workloads();
-        let is_worn =
-            |name: &&str| self.space.workloads.get(*name).is_some_and(|workload| workload.restarts >= MOST_RESTARTS);
-        let is_hit = |name: &str| own.iter().any(|peer| self.space.are_peers(peer, name));
+        let fault_workloads = fault.workloads();
+        let has_restarted_too_often =
+            |name: &&str| self.space.workloads.get(*name).is_some_and(|workload| workload.restarts >= MAX_RESTARTS);
+        let is_hit = |name: &str| fault_workloads.iter().any(|peer| self.space.are_peers(peer, name));
         let meets_hit_pods = chain.iter().any(|link| link.fault.workloads().into_iter().any(is_hit));
         let is_possible = match fault {
-            Fault::Crash(_) => !own.iter().any(is_worn),
+            Fault::Crash(_) => !fault_workloads.iter().any(has_restarted_too_often),
             // The proof of these faults needs connections that got a response just before, so the pods must not have
             // been hit already.
             Fault::Calls(_) | Fault::PartitionFromPeers(_) => !meets_hit_pods,
@@ -142,7 +144,7 @@ impl Draw<'_> {
         let mut faults: Vec<TimedFault> = chain.iter().map(|link| self.with_target(link).into()).collect();
         for (index, pair) in chain.windows(2).enumerate() {
             let [first, second] = [&pair[0].site, &pair[1].site];
-            let is_new = self.tried(first, second) == 0;
+            let is_new = self.times_tried(first, second) == 0;
             let is_last = index + 2 == chain.len();
             *self.generator.pairs.entry((first.clone(), second.clone())).or_default() += 1 + u32::from(is_last);
             let workload = first.workload.as_ref().and_then(|name| self.space.workloads.get(name));
@@ -163,16 +165,16 @@ impl Draw<'_> {
         let Some(name) = link.site.workload.clone() else { return fault };
         let Some(workload) = self.space.workloads.get(&name).filter(|workload| workload.pods > 1) else { return fault };
         let is_power_loss = fault.is_node_outage() && workload.store.is_some();
-        let is_of_one = fault.nodes().is_some() || link.site.effect == Effect::Partition;
-        let may_hit_several = is_power_loss || !is_of_one;
-        let when = |applies: bool, weight: f64| if applies { weight } else { 0.0 };
+        let needs_single_pod = fault.nodes().is_some() || link.site.effect == Effect::Partition;
+        let may_hit_several = is_power_loss || !needs_single_pod;
+        let weight_if = |applies: bool, weight: f64| if applies { weight } else { 0.0 };
         let roles = vec![
-            (Target::One(name.clone()), when(!workload.fails_over, 7.0)),
-            (Target::Primary(name.clone()), when(workload.fails_over, 6.0)),
-            (Target::Replica(name.clone()), when(workload.fails_over, 2.0)),
-            (Target::Majority(name.clone()), when(may_hit_several && workload.fails_over, 1.5)),
+            (Target::One(name.clone()), weight_if(!workload.fails_over, 7.0)),
+            (Target::Primary(name.clone()), weight_if(workload.fails_over, 6.0)),
+            (Target::Replica(name.clone()), weight_if(workload.fails_over, 2.0)),
+            (Target::Majority(name.clone()), weight_if(may_hit_several && workload.fails_over, 1.5)),
             // Prefer all members for a power loss: only then does no other member still have an unsynced write.
-            (Target::All(name), if is_power_loss { 12.0 } else { when(may_hit_several, 1.5) }),
+            (Target::All(name), if is_power_loss { 12.0 } else { weight_if(may_hit_several, 1.5) }),
         ];
         let key = |role: &Target| (fault.key(), json!(role).to_string());
         let uses = |role: &Target| self.generator.roles.get(&key(role)).copied().unwrap_or(0);
@@ -261,6 +263,6 @@ fn closeness(space: &SearchSpace, first: &Site, second: &Site) -> f64 {
 }
 
 /// A weight that makes slow faults rarer. Proving that a node has lost power takes as long as two usual steps.
-fn speed(fault: &Fault) -> f64 {
+fn speed_weight(fault: &Fault) -> f64 {
     if fault.is_node_outage() { 0.25 } else { 1.0 }
 }

@@ -23,7 +23,7 @@ findings! {
 const REPLAYS: usize = 3;
 
 /// An inconclusive replay does not count and is repeated, up to this many times.
-const MOST_UNDECIDED: usize = 2;
+const MAX_UNDECIDED_REPLAYS: usize = 2;
 
 /// A schedule to run.
 #[derive(Debug, Clone)]
@@ -74,10 +74,10 @@ pub struct Inquiry {
 impl Inquiry {
     pub fn new(symptom: Symptom, first: TrialResult) -> Self {
         let mut shrinker = Shrinker::new();
-        let stage = match symptom.gravity {
+        let stage = match symptom.severity {
             SymptomSeverity::Final | SymptomSeverity::ExpectedFailure => Stage::Done,
-            SymptomSeverity::Proven | SymptomSeverity::Suspected if first.course.steps.len() > 1 => {
-                let alone = shrinker.next(&first.course.steps, first.suspect(&symptom));
+            SymptomSeverity::Proven | SymptomSeverity::Suspected if first.log.steps.len() > 1 => {
+                let alone = shrinker.next(&first.log.steps, first.suspect(&symptom));
                 alone.map_or(Stage::Confirm, |candidate| Stage::Guess(candidate.steps))
             }
             _ => Stage::Confirm,
@@ -101,54 +101,55 @@ impl Inquiry {
     pub fn replay(&self) -> Option<Replay> {
         match &self.stage {
             Stage::Guess(steps) => Some(Replay { steps: steps.clone(), is_fresh: true }),
-            Stage::Confirm | Stage::Count => Some(Replay { steps: self.best.course.steps.clone(), is_fresh: true }),
+            Stage::Confirm | Stage::Count => Some(Replay { steps: self.best.log.steps.clone(), is_fresh: true }),
             Stage::Shrink { candidate, .. } => Some(Replay { steps: candidate.steps.clone(), is_fresh: false }),
             Stage::Done => None,
         }
     }
 
-    /// Takes the result of [`Self::replay`], and returns the trial that is no longer needed: either `tried` or the
-    /// previous best. `now` is the time since the search began.
-    pub fn learn(&mut self, tried: TrialResult, now: Duration, settings: Settings) -> TrialResult {
-        let is_telling = tried.trial.verdict == Verdict::Failed || self.symptom.gravity == SymptomSeverity::Undecided;
-        let shows = is_telling && tried.symptoms().contains(&self.symptom);
-        self.has_recurred |= shows;
+    /// Takes the result of [`Self::replay`], and returns the trial that is no longer needed: either `trial_result` or
+    /// the previous best. `now` is the time since the search began.
+    pub fn learn(&mut self, trial_result: TrialResult, now: Duration, settings: Settings) -> TrialResult {
+        let can_show_symptom =
+            trial_result.trial.verdict == Verdict::Failed || self.symptom.severity == SymptomSeverity::Undecided;
+        let shows_symptom = can_show_symptom && trial_result.symptoms().contains(&self.symptom);
+        self.has_recurred |= shows_symptom;
         let is_best = match &mut self.stage {
             Stage::Shrink { candidate, shown, .. } => {
-                *shown += usize::from(shows);
-                if shows && *shown < candidate.showings {
-                    return tried;
+                *shown += usize::from(shows_symptom);
+                if shows_symptom && *shown < candidate.required_reproductions {
+                    return trial_result;
                 }
-                if shows {
+                if shows_symptom {
                     self.replays = *shown;
                     self.shown = *shown;
                 }
-                shows
+                shows_symptom
             }
-            Stage::Guess(_) if !shows => false,
-            _ if !shows && !tried.is_judged() => {
+            Stage::Guess(_) if !shows_symptom => false,
+            _ if !shows_symptom && !trial_result.is_judged() => {
                 self.undecided += 1;
                 false
             }
             _ => {
                 self.replays += 1;
-                self.shown += usize::from(shows);
-                shows
+                self.shown += usize::from(shows_symptom);
+                shows_symptom
             }
         };
-        let spare = if is_best { std::mem::replace(&mut self.best, tried) } else { tried };
+        let unneeded_trial = if is_best { std::mem::replace(&mut self.best, trial_result) } else { trial_result };
         self.stage = self.next_stage(now, settings);
-        spare
+        unneeded_trial
     }
 
     fn next_stage(&mut self, now: Duration, settings: Settings) -> Stage {
         // A proven symptom fails the search whatever further replays show, so none are needed once the time is up.
-        let is_late = self.symptom.gravity == SymptomSeverity::Proven && now >= settings.length;
-        let tries = self.replays + self.undecided.saturating_sub(MOST_UNDECIDED);
-        let may_replay = if is_late { self.replays + self.undecided == 0 } else { tries < REPLAYS };
+        let is_out_of_time = self.symptom.severity == SymptomSeverity::Proven && now >= settings.length;
+        let tries = self.replays + self.undecided.saturating_sub(MAX_UNDECIDED_REPLAYS);
+        let may_replay = if is_out_of_time { self.replays + self.undecided == 0 } else { tries < REPLAYS };
         let after_shrinking = if tries < REPLAYS { Stage::Count } else { Stage::Done };
         let until = match self.stage {
-            _ if self.symptom.gravity == SymptomSeverity::Undecided => return Stage::Done,
+            _ if self.symptom.severity == SymptomSeverity::Undecided => return Stage::Done,
             Stage::Guess(_) | Stage::Confirm if !self.has_recurred && may_replay => return Stage::Confirm,
             Stage::Guess(_) | Stage::Confirm => match settings.shrink_for.filter(|_| self.has_recurred) {
                 Some(limit) => now + limit,
@@ -157,7 +158,7 @@ impl Inquiry {
             Stage::Shrink { until, .. } => until,
             Stage::Count | Stage::Done => return after_shrinking,
         };
-        let candidate = self.shrinker.next(&self.best.course.steps, self.best.suspect(&self.symptom));
+        let candidate = self.shrinker.next(&self.best.log.steps, self.best.suspect(&self.symptom));
         self.has_candidates = candidate.is_some();
         match candidate {
             Some(candidate) if now < until => Stage::Shrink { candidate, shown: 0, until },
@@ -167,14 +168,14 @@ impl Inquiry {
 
     /// Whether the symptom counts only if it recurs, and has not recurred yet.
     pub fn is_unconfirmed(&self) -> bool {
-        matches!(self.symptom.gravity, SymptomSeverity::Suspected | SymptomSeverity::Undecided) && !self.has_recurred
+        matches!(self.symptom.severity, SymptomSeverity::Suspected | SymptomSeverity::Undecided) && !self.has_recurred
     }
 
     /// The best trial as it is reported, and the text of the file `NAME.yaml` if faults have caused the symptom.
     pub fn report(self, name: &str) -> (Trial, Option<String>) {
-        let steps = &self.best.course.steps;
+        let steps = &self.best.log.steps;
         if steps.is_empty()
-            || (self.symptom.gravity == SymptomSeverity::Final && self.best.failure(&self.symptom).is_some())
+            || (self.symptom.severity == SymptomSeverity::Final && self.best.failure(&self.symptom).is_some())
         {
             return (self.best.trial, None);
         }
@@ -194,8 +195,8 @@ impl Inquiry {
         let mut trial = self.best.trial;
         trial.observations.found = Some(Box::new(found));
         if is_unconfirmed && trial.verdict == Verdict::Failed {
-            let is_late = |result: &CheckResult| result.is_failed() && is_time_limit(&result.check);
-            for result in trial.observations.checks.iter_mut().filter(|result| is_late(result)) {
+            let missed_time_limit = |result: &CheckResult| result.is_failed() && is_time_limit(&result.check);
+            for result in trial.observations.checks.iter_mut().filter(|result| missed_time_limit(result)) {
                 *result = result
                     .clone()
                     .inconclusive_because(NotRecurring { replays: self.replays, undecided: self.undecided });

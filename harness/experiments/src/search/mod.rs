@@ -43,7 +43,7 @@ use gauntlet_engine::trials::{Decision, Trial, Trials};
 use gauntlet_engine::{Plan, Scenario, ScenarioContext};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
-use trial_result::{TrialObservation, TrialResult};
+use trial_result::{TrialLog, TrialResult};
 
 findings! {
     AvailabilityNotJudged = "availability-not-judged"
@@ -73,12 +73,12 @@ struct State {
     campaign: Campaign,
     /// The task of the current trial.
     task: Option<Task>,
-    course: TrialObservation,
+    log: TrialLog,
 }
 
 impl Search {
     pub fn new(settings: Settings) -> Self {
-        let state = State { campaign: Campaign::new(settings), task: None, course: TrialObservation::default() };
+        let state = State { campaign: Campaign::new(settings), task: None, log: TrialLog::default() };
         Self { settings, began: OnceLock::new(), state: Mutex::new(state) }
     }
 
@@ -111,7 +111,7 @@ impl Search {
         experiment.finish(recovery).await.map(drop)
     }
 
-    /// Runs the steps of a trial, records its [`TrialObservation`], and returns whether the system has recovered. The
+    /// Runs the steps of a trial, records its [`TrialLog`], and returns whether the system has recovered. The
     /// first step always runs; no other step begins after `until`.
     async fn take_steps(
         &self,
@@ -122,7 +122,7 @@ impl Search {
         let ctx = experiment.ctx;
         for (number, step) in steps.iter().enumerate().take_while(|(number, _)| *number == 0 || self.now() < until) {
             ctx.note(format!("step {}: {}", number + 1, wording::step(step)));
-            self.state().course.steps.push(step.clone());
+            self.state().log.steps.push(step.clone());
             experiment::save(ctx, &Schedule::new(&ctx.slug(), steps[..=number].to_vec()))?;
             let settings =
                 StepSettings::new(ctx.overlay_contract(), step, built_in_check::REPLACES.id, situation(number));
@@ -137,10 +137,10 @@ impl Search {
             let snapshot = ctx.view().snapshot();
             let workloads = ctx.long_running_workloads();
             let unready = workloads.iter().filter(|workload| workload.shortfall(&snapshot).is_some());
-            let course = &mut self.state().course;
-            course.unready = unready.map(|workload| name_of(ctx, workload)).collect();
-            course.injections_us.push(ending.injections_us);
-            if !ending.is_fit {
+            let log = &mut self.state().log;
+            log.unready = unready.map(|workload| name_of(ctx, workload)).collect();
+            log.injections_us.push(ending.injections_us);
+            if !ending.is_healthy_again {
                 return Ok(false);
             }
         }
@@ -206,8 +206,8 @@ impl Trials for Search {
 
     fn learn(&self, trial: Trial) -> Vec<Decision> {
         let mut state = self.state();
-        let tried = TrialResult::new(trial, std::mem::take(&mut state.course));
-        state.campaign.learn(tried, self.now())
+        let trial_result = TrialResult::new(trial, std::mem::take(&mut state.log));
+        state.campaign.learn(trial_result, self.now())
     }
 
     fn conclude(&self, error: Option<String>) -> (Vec<Decision>, Verdict, Observations) {

@@ -22,7 +22,7 @@ pub struct Candidate {
     pub steps: Vec<Step>,
     /// How many times in a row the candidate must reproduce the failure. With a single try, durations would shrink
     /// until the failure shows only by luck.
-    pub showings: usize,
+    pub required_reproductions: usize,
 }
 
 /// What has been proposed so far.
@@ -45,7 +45,7 @@ impl Shrinker {
             let mut candidates =
                 candidates(*pass, best, suspect).into_iter().filter(|candidate| candidate.iter().all(Step::can_run));
             if let Some(steps) = candidates.find(|steps| self.proposed.insert(json!(steps).to_string())) {
-                return Some(Candidate { steps, showings: if *pass == Pass::Times { 2 } else { 1 } });
+                return Some(Candidate { steps, required_reproductions: if *pass == Pass::Times { 2 } else { 1 } });
             }
             self.pass += 1;
         }
@@ -60,9 +60,9 @@ fn candidates(pass: Pass, steps: &[Step], suspect: usize) -> Vec<Vec<Step>> {
         Pass::Targets => fewer_targets,
         Pass::Times => shorter_times,
     };
-    let replaced = |(index, step): (usize, Step)| [&steps[..index], &[step], &steps[index + 1..]].concat();
+    let with_step_replaced = |(index, step): (usize, Step)| [&steps[..index], &[step], &steps[index + 1..]].concat();
     let changes = steps.iter().enumerate().flat_map(|(index, step)| std::iter::repeat(index).zip(smaller(step)));
-    changes.map(replaced).collect()
+    changes.map(with_step_replaced).collect()
 }
 
 /// Candidates with fewer steps: the suspect step alone, then each pair of consecutive steps, then all steps but one.
@@ -91,15 +91,15 @@ fn without_fault(step: &Step, index: usize) -> Step {
         timing.after.clone_from(&removed.timing.after);
     }
     for other in &mut step.faults {
-        let Some((targets, own)) = other.value.fault.pods_mut().zip(removed.fault.pods()) else { continue };
+        let Some((targets, removed_targets)) = other.value.fault.pods_mut().zip(removed.fault.pods()) else { continue };
         if removed.timing.id.clone().is_some_and(|id| targets.0 == [Target::SamePod(id)]) {
-            targets.clone_from(own);
+            targets.clone_from(removed_targets);
         }
     }
-    without_idle_ids(step)
+    without_unused_ids(step)
 }
 
-fn without_idle_ids(mut step: Step) -> Step {
+fn without_unused_ids(mut step: Step) -> Step {
     let used: BTreeSet<String> = step.faults.iter().flat_map(|timed| references(timed)).cloned().collect();
     for timed in &mut step.faults {
         timed.value.timing.id.take_if(|id| !used.contains(id));
@@ -129,12 +129,12 @@ fn fewer_targets(step: &Step) -> Vec<Step> {
 /// Halves all times of the step, and then each alone.
 fn shorter_times(step: &Step) -> Vec<Step> {
     let count = 2 * step.faults.len();
-    let halved = |is_meant: &dyn Fn(usize) -> bool| {
+    let halved = |is_selected: &dyn Fn(usize) -> bool| {
         let mut shorter = step.clone();
         let timings = shorter.faults.iter_mut().map(|timed| &mut timed.value.timing);
         let times = timings.flat_map(|timing| [&mut timing.plus, &mut timing.length]).enumerate();
         let mut is_shorter = false;
-        for time in times.filter(|(place, _)| is_meant(*place)).filter_map(|(_, time)| time.as_mut()) {
+        for time in times.filter(|(index, _)| is_selected(*index)).filter_map(|(_, time)| time.as_mut()) {
             // Short times are not halved, since proofs take longer than the second or so that this would save.
             if time.0.as_secs() >= 4 {
                 *time = HumanDuration::from_secs(time.0.as_secs().div_ceil(2));
@@ -143,7 +143,7 @@ fn shorter_times(step: &Step) -> Vec<Step> {
         }
         is_shorter.then_some(shorter)
     };
-    let each = (0..count).filter_map(|own| halved(&|place| place == own));
+    let each = (0..count).filter_map(|selected| halved(&|index| index == selected));
     halved(&|_| true).into_iter().chain(each).collect()
 }
 

@@ -31,15 +31,16 @@ impl Tally {
         self.searched.rounds += 1;
         self.searched.faults += proven;
         self.searched.skipped_faults += round.size() - proven;
-        let seen = &round.trial.observations;
-        self.seen.faults.extend(seen.faults.iter().filter(|fault| fault.healed.is_shown()).cloned());
-        self.seen.coverage = coverage::merged(self.seen.coverage.iter().chain(&seen.coverage));
-        self.seen.metrics = check::metrics(&[], &[self.seen.metrics.as_slice(), &seen.metrics].concat());
-        let is_open =
+        let round_observations = &round.trial.observations;
+        self.seen.faults.extend(round_observations.faults.iter().filter(|fault| fault.healed.is_shown()).cloned());
+        self.seen.coverage = coverage::merged(self.seen.coverage.iter().chain(&round_observations.coverage));
+        self.seen.metrics = check::metrics(&[], &[self.seen.metrics.as_slice(), &round_observations.metrics].concat());
+        let is_undecided =
             |result: &CheckResult| result.outcome == Outcome::Inconclusive && !coverage::is_untested(&result.check);
-        seen.checks
+        round_observations
+            .checks
             .iter()
-            .filter(|check| !check.is_failed() && !is_open(check))
+            .filter(|check| !check.is_failed() && !is_undecided(check))
             .for_each(|result| self.add_result(result));
         proven
     }
@@ -76,11 +77,11 @@ impl Tally {
 
     /// A search passes only if it has proven and healed a fault, and has no finding. `error` is why it ended early.
     pub fn verdict(&self, error: Option<String>) -> (Verdict, Observations) {
-        let mut seen = Observations { searched: Some(Box::new(self.searched.clone())), ..self.seen.clone() };
+        let mut observations = Observations { searched: Some(Box::new(self.searched.clone())), ..self.seen.clone() };
         if self.has_failed {
-            seen.errors.clear();
+            observations.errors.clear();
         }
-        seen.errors.extend(error);
-        (if self.has_failed { Verdict::Failed } else { seen.judge() }, seen)
+        observations.errors.extend(error);
+        (if self.has_failed { Verdict::Failed } else { observations.judge() }, observations)
     }
 }

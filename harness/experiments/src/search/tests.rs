@@ -4,7 +4,7 @@ use super::campaign::{Campaign, Task};
 use super::generator::Generator;
 use super::settings::Settings;
 use super::space::{SearchSpace, Workload};
-use super::trial_result::{TrialObservation, TrialResult};
+use super::trial_result::{TrialLog, TrialResult};
 use super::{USES, timing};
 use crate::schedule::{Calls, Fault, Schedule, Step, Target};
 use gauntlet_core::check::Moment;
@@ -91,13 +91,13 @@ impl Fake {
         self.trials += 1;
         self.now += Duration::from_secs(15);
         let mut seen = Observations::default();
-        let mut course = TrialObservation::default();
+        let mut log = TrialLog::default();
         for step in steps {
             assert!(step.can_run(), "{}", json!(step));
             let reaction = react(self.trials, &step);
-            course.injections_us.push(self.record_faults(&step, reaction, &mut seen));
+            log.injections_us.push(self.record_faults(&step, reaction, &mut seen));
             self.now += timing::length(&step) + Duration::from_secs(8);
-            course.steps.push(step);
+            log.steps.push(step);
             let (kind, outcome) = match reaction {
                 Reaction::LosesData | Reaction::SeemsToLoseData => (ACKNOWLEDGED_WRITES, Outcome::Failed),
                 Reaction::LosesRecords => (RECORDS_CURRENT, Outcome::Failed),
@@ -120,16 +120,13 @@ impl Fake {
                 seen.checks.push(lost.at_moment(Moment { loss: Some(loss), ..Moment::default() }));
             }
             if reaction == Reaction::StaysDown {
-                course.unready = vec!["web".into()];
+                log.unready = vec!["web".into()];
                 break;
             }
         }
         let name = format!("trial-{}", self.trials);
         self.kept.insert(name.clone());
-        TrialResult::new(
-            Trial { name, verdict: seen.judge(), observations: seen, took_ms: 0, diagnostics: None },
-            course,
-        )
+        TrialResult::new(Trial { name, verdict: seen.judge(), observations: seen, took_ms: 0, diagnostics: None }, log)
     }
 
     fn record_faults(&self, step: &Step, reaction: Reaction, seen: &mut Observations) -> BTreeMap<usize, u64> {

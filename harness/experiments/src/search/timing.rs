@@ -8,7 +8,7 @@ use rand::rngs::StdRng;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// Outages of this many seconds make most clients only wait or retry.
+/// During an outage of this many seconds, most clients only wait or retry.
 const SHORT: RangeInclusive<u64> = 0..=3;
 /// After this many seconds, most clients have noticed an outage and act on it.
 const MEDIUM: RangeInclusive<u64> = 7..=13;

@@ -23,12 +23,12 @@ pub fn is_time_limit(check: &Check) -> bool {
     TIME_LIMITS.iter().any(|kind| check.is(*kind))
 }
 
-/// What an observer has seen of a trial.
+/// What the search itself records while it runs a trial.
 #[derive(Debug, Clone, Default)]
-pub struct TrialObservation {
+pub struct TrialLog {
     /// The steps that were begun.
     pub steps: Vec<Step>,
-    /// As in [`Record`](crate::experiment::Record); empty if an error has ended the trial.
+    /// For each completed step, when each injection began, by the index of the fault. In microseconds since 1970.
     pub injections_us: Vec<BTreeMap<usize, u64>>,
     /// The workloads that lacked pods when the system did not recover.
     pub unready: Vec<String>,
@@ -38,7 +38,7 @@ pub struct TrialObservation {
 #[derive(Debug, Clone)]
 pub struct TrialResult {
     pub trial: Trial,
-    pub course: TrialObservation,
+    pub log: TrialLog,
 }
 
 /// How a symptom is handled, from the most to the least severe.
@@ -60,19 +60,19 @@ pub enum SymptomSeverity {
 /// What went wrong, without the details that differ between replays.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Symptom {
-    pub gravity: SymptomSeverity,
+    pub severity: SymptomSeverity,
     /// The name of a check, or a word for what else has gone wrong.
     what: String,
     subject: Option<Subject>,
 }
 
 impl Symptom {
-    fn of_check(gravity: SymptomSeverity, check: &Check) -> Self {
-        Self { gravity, what: check.id.name().to_owned(), subject: check.subject.as_ref().map(Subject::role) }
+    fn of_check(severity: SymptomSeverity, check: &Check) -> Self {
+        Self { severity, what: check.id.name().to_owned(), subject: check.subject.as_ref().map(Subject::role) }
     }
 
-    fn other(gravity: SymptomSeverity, what: &str) -> Self {
-        Self { gravity, what: what.to_owned(), subject: None }
+    fn other(severity: SymptomSeverity, what: &str) -> Self {
+        Self { severity, what: what.to_owned(), subject: None }
     }
 }
 
@@ -86,7 +86,7 @@ impl fmt::Display for Symptom {
 }
 
 impl TrialResult {
-    pub fn new(mut trial: Trial, course: TrialObservation) -> Self {
+    pub fn new(mut trial: Trial, log: TrialLog) -> Self {
         let faults = &mut trial.observations.faults;
         let all = faults.len();
         faults.retain(|fault| fault.effect.is_shown());
@@ -94,11 +94,11 @@ impl TrialResult {
         if faults.len() < all && trial.verdict.errors().is_empty() {
             trial.verdict = trial.observations.judge();
         }
-        Self { trial, course }
+        Self { trial, log }
     }
 
     pub fn symptoms(&self) -> BTreeSet<Symptom> {
-        let seen = &self.trial.observations;
+        let observations = &self.trial.observations;
         let mut symptoms: BTreeSet<Symptom> = match &self.trial.verdict {
             Verdict::Inconclusive { reasons } => reasons.iter().filter_map(of_reason).chain(self.doubtful()).collect(),
             Verdict::Failed | Verdict::Passed(_) => {
@@ -106,7 +106,7 @@ impl TrialResult {
             }
             Verdict::Skipped { .. } => BTreeSet::new(),
         };
-        if seen.faults.iter().any(|fault| !fault.healed.is_shown()) {
+        if observations.faults.iter().any(|fault| !fault.healed.is_shown()) {
             symptoms.insert(Symptom::other(SymptomSeverity::Final, "healing"));
         }
         symptoms
@@ -114,46 +114,47 @@ impl TrialResult {
 
     /// The symptom to investigate. Lost writes come first: other symptoms, such as stale reads, mostly follow from them
     /// and need a longer schedule to reproduce.
-    pub fn gravest<'a>(&self, symptoms: impl Iterator<Item = &'a Symptom>) -> Option<&'a Symptom> {
+    pub fn most_severe<'a>(&self, symptoms: impl Iterator<Item = &'a Symptom>) -> Option<&'a Symptom> {
         let loss = |symptom| self.failure(symptom)?.moment.as_ref()?.loss.as_ref();
-        symptoms.min_by_key(|symptom| (symptom.gravity, loss(symptom).is_none()))
+        symptoms.min_by_key(|symptom| (symptom.severity, loss(symptom).is_none()))
     }
 
-    /// Checks that seem to fail where a proof or a clean control is missing. A replay must not explain them away.
+    /// The symptoms of failed checks in a trial that is inconclusive, for example because its control had errors. They
+    /// count as suspected, so that they are reported even if a replay does not reproduce them.
     fn doubtful(&self) -> impl Iterator<Item = Symptom> {
         let failed = self.trial.observations.checks.iter().filter(|result| result.is_failed());
         failed
             .flat_map(|result| self.of_failure(result))
-            .map(|symptom| Symptom { gravity: SymptomSeverity::Suspected, ..symptom })
+            .map(|symptom| Symptom { severity: SymptomSeverity::Suspected, ..symptom })
     }
 
     /// Whether the trial's verdict says something about the deployment.
     pub fn is_judged(&self) -> bool {
         self.trial.verdict == Verdict::Failed
-            || self.symptoms().iter().all(|symptom| symptom.gravity == SymptomSeverity::ExpectedFailure)
+            || self.symptoms().iter().all(|symptom| symptom.severity == SymptomSeverity::ExpectedFailure)
     }
 
     /// The failed checks, including expected failures.
     fn failures(&self) -> impl Iterator<Item = &CheckResult> {
-        let seen = &self.trial.observations;
-        let counts = |result: &CheckResult| result.is_failed() && !seen.is_in_doubt(result);
-        seen.checks.iter().filter(move |result| counts(result) || result.outcome == Outcome::ExpectedFailure)
+        let observations = &self.trial.observations;
+        let counts = |result: &CheckResult| result.is_failed() && !observations.is_in_doubt(result);
+        observations.checks.iter().filter(move |result| counts(result) || result.outcome == Outcome::ExpectedFailure)
     }
 
     fn of_failure(&self, result: &CheckResult) -> Vec<Symptom> {
         let check = &result.check;
-        let gravity = match is_time_limit(check) {
+        let severity = match is_time_limit(check) {
             _ if result.outcome == Outcome::ExpectedFailure => SymptomSeverity::ExpectedFailure,
-            _ if check.situation == Some(Situation::NoFault) || self.course.steps.is_empty() => SymptomSeverity::Final,
+            _ if check.situation == Some(Situation::NoFault) || self.log.steps.is_empty() => SymptomSeverity::Final,
             true => SymptomSeverity::Suspected,
             false => SymptomSeverity::Proven,
         };
-        let symptom = Symptom::of_check(gravity, check);
-        if !check.is(STEADY_STATE) || self.course.unready.is_empty() {
+        let symptom = Symptom::of_check(severity, check);
+        if !check.is(STEADY_STATE) || self.log.unready.is_empty() {
             return vec![symptom];
         }
         let of_workload = |name: &String| Symptom { subject: Some(Subject::workload(name)), ..symptom.clone() };
-        self.course.unready.iter().map(of_workload).collect()
+        self.log.unready.iter().map(of_workload).collect()
     }
 
     /// The failed result that has this symptom.
@@ -165,17 +166,18 @@ impl TrialResult {
     /// records. Defaults to the last step.
     pub fn suspect(&self, symptom: &Symptom) -> usize {
         let Some(moment) = self.failure(symptom).and_then(|result| result.moment.as_ref()) else {
-            return self.course.steps.len().saturating_sub(1);
+            return self.log.steps.len().saturating_sub(1);
         };
-        // Writes are lost by a fault that comes after them, often right after the last.
+        // Writes are lost to a fault that comes after them, often just after the last lost write, so look a little
+        // later.
         let at_us = moment.loss.as_ref().map_or(moment.at_ms, |loss| loss.to_ms + LAST_WRITE_MS) * 1000;
         let is_before = |step: &BTreeMap<usize, u64>| step.values().any(|begin| *begin <= at_us);
-        self.course.injections_us.iter().rposition(is_before).unwrap_or(0)
+        self.log.injections_us.iter().rposition(is_before).unwrap_or(0)
     }
 
     /// The number of faults in the trial's schedule.
     pub fn size(&self) -> usize {
-        self.course.steps.iter().map(|step| step.faults.len()).sum()
+        self.log.steps.iter().map(|step| step.faults.len()).sum()
     }
 }
 

@@ -1,6 +1,6 @@
 //! The `assert` and `error` actions. Both watch the objects, so that `throughout` sees every version of each object.
 
-use super::attempts::Ending;
+use super::attempts::ActionResult;
 use super::objects::{Selection, description};
 use crate::matching::{self, Difference};
 use crate::schedule::{Action, RetryLimits};
@@ -28,57 +28,58 @@ const LISTED_WITHIN: Duration = Duration::from_secs(30);
 type Objects = BTreeMap<String, Value>;
 
 /// Watches for all objects of the action at once.
-pub(super) async fn check(ctx: &ScenarioContext, action: &Action) -> Result<Ending, Error> {
-    let is_wanted = matches!(action, Action::Assert(_));
+pub(super) async fn check(ctx: &ScenarioContext, action: &Action) -> Result<ActionResult, Error> {
+    let must_match = matches!(action, Action::Assert(_));
     let mut selections = Vec::new();
     for written in action.objects() {
         let selection = Selection::new(ctx, written).await?;
-        if !is_wanted {
+        if !must_match {
             selection.ensure_namespace(ctx).await?;
         }
         selections.push(selection);
     }
     let watches: Vec<_> =
-        selections.iter().map(|selection| watch(ctx, selection, is_wanted, action.patience())).collect();
+        selections.iter().map(|selection| watch(ctx, selection, must_match, action.retry_limits())).collect();
     Ok(try_join_all(watches).await?.into_iter().collect())
 }
 
 async fn watch(
     ctx: &ScenarioContext,
     selection: &Selection,
-    is_wanted: bool,
-    patience: RetryLimits,
-) -> Result<Ending, Error> {
+    must_match: bool,
+    retry_limits: RetryLimits,
+) -> Result<ActionResult, Error> {
     let ListParams { label_selector, field_selector, .. } = selection.parameters();
     let config = watcher::Config { label_selector, field_selector, ..watches() };
     let mut events = watcher::watcher(selection.api.clone(), config).default_backoff().boxed();
-    let time = patience.throughout.unwrap_or(patience.timeout);
+    let watch_for = retry_limits.throughout.unwrap_or(retry_limits.timeout);
     let mut objects = Objects::new();
     let mut is_complete = false;
     let mut began = None;
-    let mut last = Err("the API does not answer".to_owned());
+    let mut last_result = Err("the API does not answer".to_owned());
     let first_deadline = Instant::now() + LISTED_WITHIN;
-    while let Ok(Some(event)) = timeout_at(began.map_or(first_deadline, |began| began + time), events.next()).await {
+    while let Ok(Some(event)) = timeout_at(began.map_or(first_deadline, |began| began + watch_for), events.next()).await
+    {
         match event {
             Ok(event) => is_complete = update(&mut objects, event),
-            Err(error) => last = Err(error.to_string()),
+            Err(error) => last_result = Err(error.to_string()),
         }
         if !std::mem::take(&mut is_complete) {
             continue;
         }
         let after = began.get_or_insert_with(Instant::now).elapsed();
-        match (judge(&selection.object, &objects, is_wanted, &ctx.redactor), patience.throughout) {
+        match (judge(&selection.object, &objects, must_match, &ctx.redactor), retry_limits.throughout) {
             (Ok(()), None) => return Ok(Ok(())),
             (Err(why), Some(_)) => return Ok(Err(format!("after {:.1} s, {why}", after.as_secs_f64()))),
-            (ending, _) => last = Ok(ending.map_err(|why| format!("after {}, {why}", HumanDuration(time)))),
+            (ending, _) => last_result = Ok(ending.map_err(|why| format!("after {}, {why}", HumanDuration(watch_for)))),
         }
     }
-    if began.is_some() && last.is_err() {
+    if began.is_some() && last_result.is_err() {
         // List the objects again: a watch that has resumed gives no sign of that until its next event.
         let now = selection.list().await?.iter().map(entry).collect();
-        return Ok(judge(&selection.object, &now, is_wanted, &ctx.redactor));
+        return Ok(judge(&selection.object, &now, must_match, &ctx.redactor));
     }
-    last.map_err(|why| Error::harness(format!("cannot watch {}: {why}", description(&selection.object))))
+    last_result.map_err(|why| Error::harness(format!("cannot watch {}: {why}", description(&selection.object))))
 }
 
 /// Applies a watch event. Returns whether `objects` is complete, which it is not during a list.
@@ -96,19 +97,19 @@ fn entry(object: &DynamicObject) -> (String, Value) {
     (object.name_any(), json!(object))
 }
 
-/// Checks that some object matches or, if `is_wanted` is false, that none does. A failure shows the closest object.
-fn judge(expected: &Value, objects: &Objects, is_wanted: bool, redactor: &Redactor) -> Ending {
+/// Checks that some object matches or, if `must_match` is false, that none does. A failure shows the closest object.
+fn judge(expected: &Value, objects: &Objects, must_match: bool, redactor: &Redactor) -> ActionResult {
     let kind = expected["kind"].as_str().unwrap_or_default();
     let mut fields = expected.clone();
     // The items of a list response have neither `kind` nor `apiVersion`.
     fields.as_object_mut().into_iter().for_each(|keys| keys.retain(|key, _| key != "kind" && key != "apiVersion"));
     let compared = objects.iter().map(|(name, object)| (name, matching::differences(&fields, object)));
     match compared.min_by_key(|(_, differences)| differences.len()) {
-        None if is_wanted => Err(format!("there is no {}", description(expected))),
-        Some((name, differences)) if differences.is_empty() && !is_wanted => {
+        None if must_match => Err(format!("there is no {}", description(expected))),
+        Some((name, differences)) if differences.is_empty() && !must_match => {
             Err(format!("{kind} {name} matches, and no object may"))
         }
-        Some((name, differences)) if !differences.is_empty() && is_wanted => {
+        Some((name, differences)) if !differences.is_empty() && must_match => {
             let diff = diff(kind, &differences, redactor);
             Err(match objects.len() {
                 1 => format!("{kind} {name} does not match\n{diff}"),

@@ -10,28 +10,28 @@ use serde_json::Value;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// Why an action has failed, if it has.
-pub(super) type Ending = Result<(), String>;
+/// Whether an action has passed. The error says why it has failed.
+pub(super) type ActionResult = Result<(), String>;
 
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// Runs the attempts. Each attempt gets the whole `timeout`, so that the last one shows what is wrong and not only that
 /// time ran out.
 pub(super) async fn repeat<'a>(
-    patience: RetryLimits,
-    attempt: impl Fn() -> BoxFuture<'a, Result<Ending, Error>>,
-) -> Result<Ending, Error> {
+    retry_limits: RetryLimits,
+    attempt: impl Fn() -> BoxFuture<'a, Result<ActionResult, Error>>,
+) -> Result<ActionResult, Error> {
     let began = Instant::now();
     let mut count = 0;
     loop {
         let ending = attempt().await?;
         count += 1;
         let after = HumanDuration(Duration::from_secs(began.elapsed().as_secs()));
-        match (ending, patience.throughout) {
+        match (ending, retry_limits.throughout) {
             (Ok(()), Some(time)) if began.elapsed() < time => {}
             (Err(why), Some(_)) => return Ok(Err(format!("attempt {count} failed after {after}: {why}"))),
-            (Err(_), None) if patience.retries && began.elapsed() + PAUSE < patience.timeout => {}
-            (Err(why), None) if patience.retries => {
+            (Err(_), None) if retry_limits.retries && began.elapsed() + PAUSE < retry_limits.timeout => {}
+            (Err(why), None) if retry_limits.retries => {
                 return Ok(Err(format!("{} failed within {after}; the last: {why}", plural(count, "attempt"))));
             }
             (ending, _) => return Ok(ending),
@@ -40,8 +40,9 @@ pub(super) async fn repeat<'a>(
     }
 }
 
-/// The diff, unless `actual` matches. Keys of `expected` without a value are those that the file leaves out.
-pub(super) fn compare(mut expected: Value, actual: &Value, redactor: &Redactor) -> Ending {
+/// Checks that `actual` matches `expected`, and returns the diff as the error. Top-level keys of `expected` that are
+/// null are ignored, because the test file did not set them.
+pub(super) fn compare(mut expected: Value, actual: &Value, redactor: &Redactor) -> ActionResult {
     expected.as_object_mut().into_iter().for_each(|keys| keys.retain(|_, value| !value.is_null()));
     let differences = matching::differences(&expected, actual);
     let diff = || matching::diff(&differences, |_, value| redactor.text(&value.to_string()));

@@ -1,6 +1,6 @@
 //! The `apply`, `patch`, `scale` and `delete` actions. Each records how to revert its change.
 
-use super::attempts::{Ending, compare};
+use super::attempts::{ActionResult, compare};
 use super::objects::{Selection, description};
 use crate::experiment::reversals::{Reversal, await_seen};
 use crate::experiment::running::RunningExperiment;
@@ -24,7 +24,7 @@ pub(super) async fn change(
     experiment: &RunningExperiment<'_>,
     action: &Action,
     change: &Change,
-) -> Result<Ending, Error> {
+) -> Result<ActionResult, Error> {
     for written in action.objects() {
         let selection = Selection::new(experiment.ctx, written).await?;
         let what = description(&selection.object);
@@ -37,7 +37,7 @@ pub(super) async fn change(
         };
         let ending = match (refusal, &change.refused) {
             (None, None) if matches!(action, Action::Delete(_)) => {
-                await_gone(experiment, &selection, &found, action.patience().timeout).await
+                await_gone(experiment, &selection, &found, action.retry_limits().timeout).await
             }
             (None, None) => Ok(()),
             (None, Some(_)) => Err(format!("the API has accepted the change of {what}")),
@@ -54,7 +54,11 @@ pub(super) async fn change(
     Ok(Ok(()))
 }
 
-pub(super) async fn scale(experiment: &RunningExperiment<'_>, workload: &str, replicas: u16) -> Result<Ending, Error> {
+pub(super) async fn scale(
+    experiment: &RunningExperiment<'_>,
+    workload: &str,
+    replicas: u16,
+) -> Result<ActionResult, Error> {
     let workload = victims::workload(experiment.ctx, workload)?;
     if !["Deployment", "StatefulSet", "ReplicaSet", "ReplicationController"].contains(&workload.kind.as_str()) {
         return Err(Error::input(format!("cannot scale {}, which is a {}", workload.name, workload.kind)));
@@ -135,7 +139,7 @@ async fn await_gone(
     selection: &Selection,
     deleted: &[DynamicObject],
     within: Duration,
-) -> Ending {
+) -> ActionResult {
     let are_gone = async || {
         let now = selection.list().await.map_err(|error| error.message)?;
         let left = now.iter().find(|object| deleted.iter().any(|before| before.uid() == object.uid()));

@@ -1,10 +1,10 @@
 //! The `exec` action, which runs a command in a pod, and the `run` action, which runs one on this machine.
 
-use super::attempts::{Ending, compare, repeat};
+use super::attempts::{ActionResult, compare, repeat};
 use super::objects::default_namespace;
-use crate::experiment::roles::Search;
+use crate::experiment::roles::VictimSearch;
 use crate::experiment::running::RunningExperiment;
-use crate::fault::victims::{self, Victim, is_named};
+use crate::fault::victims::{self, Victim, refers_to};
 use crate::fault::{Target, main_container};
 use crate::schedule::{Exec, ExpectedOutput, RetryLimits};
 use futures::stream::select_all;
@@ -35,37 +35,37 @@ const LOG: &str = "commands.log";
 
 /// How many of the last lines of a command's output appear in the result.
 const SHOWN_LINES: usize = 20;
-const SHOWN_LETTERS: usize = 400;
+const MAX_SHOWN_LINE_LENGTH: usize = 400;
 
 pub(super) async fn exec(
     experiment: &RunningExperiment<'_>,
     exec: &Exec,
-    patience: RetryLimits,
-) -> Result<Ending, Error> {
+    retry_limits: RetryLimits,
+) -> Result<ActionResult, Error> {
     let attempt = async || {
         for target in &exec.pods.0 {
             let look = || pods(experiment, target);
-            let found = match experiment.ctx.poll_until("a pod for the command", patience.timeout, look).await {
+            let found = match experiment.ctx.poll_until("a pod for the command", retry_limits.timeout, look).await {
                 Ok(found) => found,
                 Err(late) => return Ok(Err(why_none_runs(experiment.ctx, target, late.last_seen))),
             };
             for victim in &found {
-                if let Err(why) = exec_in(experiment, exec, victim, patience.timeout).await? {
+                if let Err(why) = exec_in(experiment, exec, victim, retry_limits.timeout).await? {
                     return Ok(Err(format!("in {}, {why}", victim.pod.name_any())));
                 }
             }
         }
         Ok(Ok(()))
     };
-    repeat(patience, || attempt().boxed()).await
+    repeat(retry_limits, || attempt().boxed()).await
 }
 
 fn why_none_runs(ctx: &ScenarioContext, target: &Target, last_seen: String) -> String {
     let snapshot = ctx.view().snapshot();
-    let mut meant: Vec<_> = snapshot.pods.iter().filter(|pod| pod.name_any() == target.name()).collect();
+    let mut targeted_pods: Vec<_> = snapshot.pods.iter().filter(|pod| pod.name_any() == target.name()).collect();
     let workload = target.workload().and_then(|name| victims::workload(ctx, name).ok());
-    meant.extend(workload.iter().flat_map(|workload| workload.pods(&snapshot)));
-    let why = meant.into_iter().find_map(|pod| pod_problem(pod)).unwrap_or(last_seen);
+    targeted_pods.extend(workload.iter().flat_map(|workload| workload.pods(&snapshot)));
+    let why = targeted_pods.into_iter().find_map(|pod| pod_problem(pod)).unwrap_or(last_seen);
     format!("no pod of {} runs: {why}", target.name())
 }
 
@@ -76,14 +76,14 @@ async fn pods(experiment: &RunningExperiment<'_>, target: &Target) -> Result<Vec
         // With `all`, a pod in which the command cannot run must not be silently left out.
         let is_free = |victim: &Victim| victim.is_running() || matches!(target, Target::All(_));
         let seed = ctx.seed.derive(target.name());
-        return Search { experiment, seed, earlier: vec![], is_free: &is_free }.find(target).await;
+        return VictimSearch { experiment, seed, earlier: vec![], is_free: &is_free }.find(target).await;
     };
     let namespaces = ownership::namespaces(ctx.deployed_objects());
     let is_reachable = |namespace: &str| !ctx.access().is_shared || namespaces.contains(namespace);
     let named = ctx.view().snapshot().pods.into_iter().filter_map(|pod| {
         let namespace = pod.namespace().filter(|namespace| is_reachable(namespace))?;
         let workload = WorkloadRef::new("Pod", namespace.as_str(), pod.name_any().as_str());
-        is_named(name, &namespace, &pod.name_any()).then_some(Victim { workload, pod, container: None })
+        refers_to(name, &namespace, &pod.name_any()).then_some(Victim { workload, pod, container: None })
     });
     let running: Vec<Victim> = named.filter(Victim::is_running).collect();
     if running.is_empty() { Err("it does not exist, or no container of it runs".to_owned()) } else { Ok(running) }
@@ -94,19 +94,19 @@ async fn exec_in(
     exec: &Exec,
     victim: &Victim,
     within: Duration,
-) -> Result<Ending, Error> {
+) -> Result<ActionResult, Error> {
     let container = exec.container.clone().unwrap_or_else(|| main_container(experiment.ctx, victim));
-    let own =
+    let container_names =
         victim.pod.spec.iter().flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
-    let own: Vec<&str> = own.map(|container| container.name.as_str()).collect();
-    if !own.contains(&container.as_str()) {
+    let container_names: Vec<&str> = container_names.map(|container| container.name.as_str()).collect();
+    if !container_names.contains(&container.as_str()) {
         let error = Error::input(format!("{} has no container {container}", victim.pod.name_any()));
-        return Err(suggest::sentence(&container, own).into_iter().fold(error, Error::hint));
+        return Err(suggest::sentence(&container, container_names).into_iter().fold(error, Error::hint));
     }
-    let place =
+    let container_ref =
         ContainerRef { namespace: &victim.workload.namespace, pod: &victim.pod.name_any(), container: &container };
-    let words: Vec<&str> = exec.command.iter().map(String::as_str).collect();
-    match exec::exec(experiment.ctx.access(), place, &words, within).await {
+    let argv: Vec<&str> = exec.command.iter().map(String::as_str).collect();
+    match exec::exec(experiment.ctx.access(), container_ref, &argv, within).await {
         // Without an exit code, an expectation such as `{$not: 0}` would pass for a program that the image lacks.
         Ok(output) if output.code == -1 => Ok(Err(format!("the command did not start{}", tail(&output)))),
         Ok(output) => {
@@ -119,12 +119,12 @@ async fn exec_in(
 
 pub(super) async fn run(
     experiment: &RunningExperiment<'_>,
-    words: &[String],
+    argv: &[String],
     expected: Option<&ExpectedOutput>,
-    patience: RetryLimits,
-) -> Result<Ending, Error> {
+    retry_limits: RetryLimits,
+) -> Result<ActionResult, Error> {
     let ctx = experiment.ctx;
-    let (program, arguments) = words.split_first().ok_or_else(|| Error::input("the command is empty"))?;
+    let (program, arguments) = argv.split_first().ok_or_else(|| Error::input("the command is empty"))?;
     let file = std::path::absolute(&experiment.file).with_context(|| "cannot find the directory of the test")?;
     let namespaces = namespaces(ctx);
     let directory = file.parent().unwrap_or(Path::new("/"));
@@ -132,12 +132,12 @@ pub(super) async fn run(
     let manifests = std::path::absolute(ctx.manifests_path()).with_context(|| "cannot find the manifests")?;
     let command = HostCommand { access: ctx.access(), run: &ctx.run, namespaces, namespace, directory, manifests };
     let attempt = async || {
-        let Ended { output, is_late } = command.run(program, arguments, patience.timeout).await?;
-        log(experiment, words, &output).await?;
+        let Ended { output, is_late } = command.run(program, arguments, retry_limits.timeout).await?;
+        log(experiment, argv, &output).await?;
         if is_late {
             return Ok(Err(format!(
                 "the command did not end within {}{}",
-                HumanDuration(patience.timeout),
+                HumanDuration(retry_limits.timeout),
                 tail(&output)
             )));
         }
@@ -146,7 +146,7 @@ pub(super) async fn run(
     tokio::select! {
         biased;
         never = learn_new_secrets(ctx) => match never {},
-        ending = repeat(patience, || attempt().boxed()) => ending,
+        ending = repeat(retry_limits, || attempt().boxed()) => ending,
     }
 }
 
@@ -173,7 +173,7 @@ fn namespaces(ctx: &ScenarioContext) -> BTreeSet<String> {
     namespaces
 }
 
-fn judge(expected: Option<&ExpectedOutput>, output: &Output, redactor: &Redactor) -> Ending {
+fn judge(expected: Option<&ExpectedOutput>, output: &Output, redactor: &Redactor) -> ActionResult {
     let mut expected = expected.cloned().unwrap_or_default();
     expected.exit_code.get_or_insert(json!(0));
     // A block scalar of YAML ends with a line break.
@@ -198,7 +198,7 @@ fn tail(output: &Output) -> String {
     let section = |(name, text): (&str, &String)| {
         let lines: Vec<&str> = text.trim_end().lines().collect();
         let shown = lines[lines.len().saturating_sub(SHOWN_LINES)..].iter();
-        let shown: Vec<&str> = shown.map(|line| if line.len() > SHOWN_LETTERS { "…" } else { line }).collect();
+        let shown: Vec<&str> = shown.map(|line| if line.len() > MAX_SHOWN_LINE_LENGTH { "…" } else { line }).collect();
         let part = if shown.len() < lines.len() { format!(" (the rest is in {LOG})") } else { String::new() };
         (!lines.is_empty()).then(|| format!("\n{name}{part}:\n  {}", shown.join("\n  ")))
     };

@@ -13,7 +13,7 @@ mod requests;
 use super::running::RunningExperiment;
 use crate::fault::victims;
 use crate::schedule::Action;
-use attempts::Ending;
+use attempts::ActionResult;
 use futures::FutureExt;
 use gauntlet_clients::SERVED;
 use gauntlet_cluster::ready::is_ready;
@@ -35,7 +35,7 @@ findings! {
 }
 
 /// The longest description of an action.
-const DESCRIBED_LETTERS: usize = 80;
+const MAX_DESCRIPTION_LENGTH: usize = 80;
 
 /// Performs one action, and returns whether it passed. `steady` is the steady-state check for this situation.
 ///
@@ -48,7 +48,7 @@ pub(super) async fn take(
     steady_within: Duration,
 ) -> Result<bool, Error> {
     let ctx = experiment.ctx;
-    let patience = action.patience();
+    let retry_limits = action.retry_limits();
     let description = description(action);
     let attempt = match &action.value {
         Action::Wait(time) => return Ok(tokio::time::sleep(time.0).map(|()| true).await),
@@ -57,26 +57,27 @@ pub(super) async fn take(
             let unmet = |snapshot: &Snapshot| Vec::from_iter(lacking(&workload, snapshot));
             let check = steady.named(PODS_READY).about(Subject::workload(name.as_str()));
             let what = format!("pods of {} to be ready", name.value);
-            return Ok(located(experiment, action, ctx.check_until(check, &what, within.0, unmet).await));
+            return Ok(remark_if_failed(experiment, action, ctx.check_until(check, &what, within.0, unmet).await));
         }
         Action::AwaitSteady => {
             let is_steady = ctx.check_rollout(steady, steady_within).await;
             if is_steady {
                 experiment.fleet.await_services(SERVED).await?;
             }
-            return Ok(located(experiment, action, is_steady));
+            return Ok(remark_if_failed(experiment, action, is_steady));
         }
         Action::Apply(change) | Action::Patch(change) | Action::Delete(change) => {
             changes::change(experiment, action, change).boxed()
         }
         Action::Scale { workload, replicas } => changes::scale(experiment, workload, *replicas).boxed(),
         Action::Assert(_) | Action::Error(_) => assertions::check(ctx, action).boxed(),
-        Action::Exec(exec) => commands::exec(experiment, exec, patience).boxed(),
-        Action::Run(run) => commands::run(experiment, &run.command, run.expect.as_ref(), patience).boxed(),
-        Action::Http(http) => requests::send(ctx, http, patience).boxed(),
+        Action::Exec(exec) => commands::exec(experiment, exec, retry_limits).boxed(),
+        Action::Run(run) => commands::run(experiment, &run.command, run.expect.as_ref(), retry_limits).boxed(),
+        Action::Http(http) => requests::send(ctx, http, retry_limits).boxed(),
     };
     ctx.note(format!("line {}: {description}", action.line));
-    let ending: Ending = attempt.await.map_err(|error| error.doing(format!("{}:{}", experiment.file, action.line)))?;
+    let ending: ActionResult =
+        attempt.await.map_err(|error| error.doing(format!("{}:{}", experiment.file, action.line)))?;
     let failure = |why| ActionFailed { file: experiment.file.clone(), line: action.line, why }.into();
     let check = steady.named(STEP_PASSES).about(Subject::entry(&description));
     Ok(ctx.check_step(&check, ending.map_err(failure)))
@@ -84,7 +85,7 @@ pub(super) async fn take(
 
 /// Adds a remark that names the step if a wait in a user's file has failed. The wait's own results name only pods and
 /// clients.
-pub(super) fn located(experiment: &RunningExperiment<'_>, action: &Located<Action>, has_passed: bool) -> bool {
+pub(super) fn remark_if_failed(experiment: &RunningExperiment<'_>, action: &Located<Action>, has_passed: bool) -> bool {
     if !has_passed && !experiment.is_built_in {
         experiment.ctx.remark(WaitFailed { file: experiment.file.clone(), line: action.line });
     }
@@ -94,7 +95,7 @@ pub(super) fn located(experiment: &RunningExperiment<'_>, action: &Located<Actio
 /// A short description of the action, such as `assert Deployment web`.
 fn description(action: &Action) -> String {
     let objects = || action.objects().iter().map(objects::description).collect::<Vec<_>>().join(", ");
-    let whole = match action {
+    let full_text = match action {
         Action::Apply(_) => format!("apply {}", objects()),
         Action::Patch(_) => format!("patch {}", objects()),
         Action::Delete(_) => format!("delete {}", objects()),
@@ -107,13 +108,13 @@ fn description(action: &Action) -> String {
         Action::Wait(_) | Action::AwaitReady { .. } | Action::AwaitSteady => "wait".to_owned(),
     };
     // Only whole words are kept: the redactor would not recognise a part of a secret.
-    let mut letters = 0;
+    let mut length = 0;
     let has_room = |word: &&str| {
-        letters += word.len() + 1;
-        letters <= DESCRIBED_LETTERS
+        length += word.len() + 1;
+        length <= MAX_DESCRIPTION_LENGTH
     };
-    let words: Vec<&str> = whole.split_whitespace().take_while(has_room).collect();
-    words.join(" ") + if letters > DESCRIBED_LETTERS { " …" } else { "" }
+    let words: Vec<&str> = full_text.split_whitespace().take_while(has_room).collect();
+    words.join(" ") + if length > MAX_DESCRIPTION_LENGTH { " …" } else { "" }
 }
 
 /// Describes what is missing, or returns `None` if all pods of the workload's current template are ready.

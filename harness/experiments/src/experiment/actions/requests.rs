@@ -1,6 +1,6 @@
 //! The `http` action. The request is sent from the pod of Gauntlet's clients, so it goes through the Service.
 
-use super::attempts::{Ending, compare, repeat};
+use super::attempts::{ActionResult, compare, repeat};
 use super::objects::default_namespace;
 use crate::schedule::{Http, HttpToken, RetryLimits};
 use futures::FutureExt;
@@ -22,8 +22,9 @@ const OVERHEAD: Duration = Duration::from_secs(20);
 /// An attempt that is repeated waits at most this long, so that one lost packet does not use up the `timeout`.
 const ONE_OF_SEVERAL_WITHIN: Duration = Duration::from_secs(10);
 
-pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: RetryLimits) -> Result<Ending, Error> {
-    let within = if patience.retries { patience.timeout.min(ONE_OF_SEVERAL_WITHIN) } else { patience.timeout };
+pub(super) async fn send(ctx: &ScenarioContext, http: &Http, retry_limits: RetryLimits) -> Result<ActionResult, Error> {
+    let within =
+        if retry_limits.retries { retry_limits.timeout.min(ONE_OF_SEVERAL_WITHIN) } else { retry_limits.timeout };
     let namespace_of = |name: &str| {
         let is_named_service = |object: &&Value| object["kind"] == "Service" && object["metadata"]["name"] == name;
         let service = ctx.deployed_objects().iter().find(is_named_service);
@@ -43,7 +44,7 @@ pub(super) async fn send(ctx: &ScenarioContext, http: &Http, patience: RetryLimi
         let outcome = serde_json::from_str(&printed).with_context(|| "cannot read the response")?;
         Ok(judge(http, &outcome, &ctx.redactor))
     };
-    repeat(patience, || attempt().boxed()).await
+    repeat(retry_limits, || attempt().boxed()).await
 }
 
 /// The value of the header that carries the token.
@@ -77,7 +78,7 @@ fn request<'a>(http: &Http, namespace_of: impl Fn(&str) -> &'a str, within: Dura
     Request { method: http.method(), url, headers, body, timeout_ms: within.as_millis() as u64 }
 }
 
-fn judge(http: &Http, outcome: &Outcome, redactor: &Redactor) -> Ending {
+fn judge(http: &Http, outcome: &Outcome, redactor: &Redactor) -> ActionResult {
     let mut expected = http.expect.clone().unwrap_or_default();
     let mut actual = json!(outcome);
     match outcome {

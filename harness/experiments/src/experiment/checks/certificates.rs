@@ -81,9 +81,10 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
     moments.injected().await?;
     let began = Instant::now();
     if let Some(procedure) = procedure
-        && !(follow(ctx, procedure, &check).await?
+        && !(run_procedure(ctx, procedure, &check).await?
             && ctx.check_steady_state(&check, turn.settings.recovers_within).await)
     {
+        // The procedure has failed, so no further step is taken.
         moments.require(false);
         return Ok(());
     }
@@ -100,7 +101,7 @@ pub(super) async fn new_certificate_served(turn: &Turn<'_>, moments: Moments<'_>
 }
 
 /// Runs the commands of a renewal procedure, and returns whether all of them succeeded.
-async fn follow(ctx: &ScenarioContext, procedure: &Renewal, check: &Check) -> Result<bool, Error> {
+async fn run_procedure(ctx: &ScenarioContext, procedure: &Renewal, check: &Check) -> Result<bool, Error> {
     let kubectl =
         Kubectl { access: ctx.access(), run: &ctx.run, namespaces: ownership::namespaces(ctx.deployed_objects()) };
     for printed in &procedure.commands {

@@ -51,11 +51,12 @@ pub async fn stores_have_one_primary(turn: &Turn<'_>, moments: Moments<'_>) -> R
     moments.healed().await?;
     let healed = Instant::now();
     // If the recovery has failed, the time that it took counts against the wait for a primary.
-    let spent = if moments.recovered().await? { Duration::ZERO } else { healed.elapsed() };
+    let time_spent = if moments.recovered().await? { Duration::ZERO } else { healed.elapsed() };
     for store in replicated::stores(ctx.overlay_contract(), |election| election != Election::ByMembers) {
         let question = Question::new(Members::new(ctx, store)?);
         let check = question.check(ONE_PRIMARY, HAS_ONE_PRIMARY.id).when(turn.settings.situation.clone());
-        let expected = expect(check, Condition::OnePrimary { throughout: false }, IN_SYNC_WITHIN.saturating_sub(spent));
+        let expected =
+            expect(check, Condition::OnePrimary { throughout: false }, IN_SYNC_WITHIN.saturating_sub(time_spent));
         moments.require(question.judge(expected).await);
     }
     Ok(())

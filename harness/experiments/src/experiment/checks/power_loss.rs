@@ -45,22 +45,23 @@ findings! {
 const MARGIN: Duration = Duration::from_secs(2);
 
 /// How many operations every client completes before a power loss.
-const WRITTEN: u64 = 200;
+const OPERATIONS_BEFORE_LOSS: u64 = 200;
 const WRITTEN_WITHIN: Duration = Duration::from_secs(60);
 
 /// Successes that show that a store serves again.
 const MIN_SUCCESSES: u64 = 30;
 
-/// The name of the pod and PVC that measure lost unsynced data, and of the note with the result.
+/// The name of the pod and the PVC that measure how much unsynced data is lost.
 const UNSYNCED: &str = "unsynced";
-const LOST: &str = "lost";
+/// The name of the note in which that pod reports the loss.
+const LOSS_NOTE: &str = "lost";
 
 /// Time for the measuring pod's node to restart.
 const REPORTED_WITHIN: Duration = Duration::from_secs(90);
 
 /// The workloads of the stores that must persist their writes and have persistent volumes.
 pub(in crate::experiment) fn workloads(ctx: &ScenarioContext) -> Result<Result<Vec<String>, Finding>, Error> {
-    let stores = on_disks(ctx.overlay_contract(), &ctx.view().snapshot());
+    let stores = stores_on_disk(ctx.overlay_contract(), &ctx.view().snapshot());
     record_absent_volumes(ctx);
     if let Some(node) =
         stores.iter().flat_map(|store| &store.nodes).find(|node| !ctx.cluster().workers().contains(node))
@@ -74,33 +75,33 @@ pub(in crate::experiment) fn workloads(ctx: &ScenarioContext) -> Result<Result<V
 
 pub(super) async fn synced_writes_kept(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
     let ctx = turn.experiment.ctx;
-    let hit = turn.workloads()?;
-    let mut stores = on_disks(ctx.overlay_contract(), &ctx.view().snapshot());
-    stores.retain(|store| hit.iter().any(|workload| store.store.runs_in(&workload.name)));
+    let hit_workloads = turn.workloads()?;
+    let mut stores = stores_on_disk(ctx.overlay_contract(), &ctx.view().snapshot());
+    stores.retain(|store| hit_workloads.iter().any(|workload| store.store.runs_in(&workload.name)));
     if stores.is_empty() {
         ctx.record(turn.check(ACKNOWLEDGED_WRITES).inconclusive(NoDurableStoreVolumes));
         return Ok(());
     }
-    let own = OwnVolumes::begin(ctx).await?;
-    let followed = follow(turn, moments, &own, &stores).await;
-    let removed = own.remove().await;
+    let volumes = OwnVolumes::begin(ctx).await?;
+    let followed = follow(turn, moments, &volumes, &stores).await;
+    let removed = volumes.remove().await;
     followed.and(removed.map_err(Stop::from))
 }
 
 async fn follow(
     turn: &Turn<'_>,
     moments: Moments<'_>,
-    own: &OwnVolumes<'_>,
+    volumes: &OwnVolumes<'_>,
     stores: &[StoreOnDisk<'_>],
 ) -> Result<(), Stop> {
     let ctx = turn.experiment.ctx;
     let fleet = &turn.experiment.fleet;
     let is_store = |client: &str| stores.iter().any(|store| store.name() == client);
-    watch_disk(own, &stores[0]).await?;
+    watch_disk(volumes, &stores[0]).await?;
     let writing = tokio::time::sleep(writing_time(stores.iter().map(|store| store.may_lose)));
-    tokio::join!(fleet.progress_of(is_store, WRITTEN, WRITTEN_WITHIN), writing).0?;
+    tokio::join!(fleet.progress_of(is_store, OPERATIONS_BEFORE_LOSS, WRITTEN_WITHIN), writing).0?;
     let times = moments.healed().await?;
-    let loss = read_power_loss(ctx, own).await?;
+    let loss = read_power_loss(ctx, volumes).await?;
     ctx.note(format!("a disk lost the unsynced writes of the last {} ms", loss.lost_us / 1000));
     let loss = loss.before(times.injected_us);
     if !moments.recovered().await? {
@@ -141,7 +142,7 @@ impl StoreOnDisk<'_> {
 }
 
 /// The stores that have to write to disk and whose members have persistent volumes.
-fn on_disks<'a>(deployment: OverlayContract<'a>, snapshot: &Snapshot) -> Vec<StoreOnDisk<'a>> {
+fn stores_on_disk<'a>(deployment: OverlayContract<'a>, snapshot: &Snapshot) -> Vec<StoreOnDisk<'a>> {
     let on_disk = |store: &'a Store| {
         let workloads = deployment.workloads_of(store).into_iter();
         let pods: Vec<Arc<Pod>> = workloads.flat_map(|workload| ready::pods_of(workload, snapshot)).collect();
@@ -189,14 +190,14 @@ fn writing_time(may_lose: impl Iterator<Item = Duration>) -> Duration {
 }
 
 /// Starts the pod that measures data loss on a disk like the store's, on the node of one of its members.
-async fn watch_disk(own: &OwnVolumes<'_>, store: &StoreOnDisk<'_>) -> Result<(), Error> {
+async fn watch_disk(volumes: &OwnVolumes<'_>, store: &StoreOnDisk<'_>) -> Result<(), Error> {
     let (namespace, name) = &store.pvc;
-    let pvcs: Api<PersistentVolumeClaim> = Api::namespaced(own.ctx.access().client.clone(), namespace);
-    let like = pvcs.get(name).await.with_context(|| format!("cannot get the PVC {namespace}/{name}"))?;
+    let pvcs: Api<PersistentVolumeClaim> = Api::namespaced(volumes.ctx.access().client.clone(), namespace);
+    let store_pvc = pvcs.get(name).await.with_context(|| format!("cannot get the PVC {namespace}/{name}"))?;
     let node = store.nodes.first().ok_or_else(|| Error::harness("no member of the store has a node"))?;
-    own.pvc(UNSYNCED, &like).await?;
-    own.unsynced(UNSYNCED, UNSYNCED, node).await?;
-    own.runs(UNSYNCED).await.map_err(|late| Error::harness(late.to_string()))
+    volumes.pvc(UNSYNCED, &store_pvc).await?;
+    volumes.unsynced(UNSYNCED, UNSYNCED, node).await?;
+    volumes.runs(UNSYNCED).await.map_err(|late| Error::harness(late.to_string()))
 }
 
 /// A power loss, as measured on a disk.
@@ -230,9 +231,9 @@ impl PowerLoss {
 }
 
 /// Waits until the pod that measures the loss has restarted, and has written its note.
-async fn read_power_loss(ctx: &ScenarioContext, own: &OwnVolumes<'_>) -> Result<PowerLoss, Error> {
+async fn read_power_loss(ctx: &ScenarioContext, volumes: &OwnVolumes<'_>) -> Result<PowerLoss, Error> {
     let look = async || {
-        let note = own.read(UNSYNCED, LOST).await.map_err(|error| error.message)?;
+        let note = volumes.read(UNSYNCED, LOSS_NOTE).await.map_err(|error| error.message)?;
         note.as_deref().and_then(PowerLoss::parse).ok_or_else(|| "its pod has not restarted".to_owned())
     };
     let reported = ctx.poll_until("a report of the disk's lost writes", REPORTED_WITHIN, look).await;
@@ -245,7 +246,8 @@ fn judge(turn: &Turn<'_>, store: &StoreOnDisk<'_>, loss: PowerLoss, (window, lim
     let client = store.name().to_owned();
     let check = ctx.check(SERVED_AFTER_FAULT, store.promise());
     let check = check.when(turn.settings.situation.clone()).about(Subject::client(&client));
-    // Such a store may lose all that its client wrote before the power loss, however often it is repeated.
+    // Such a store may lose everything that its client wrote before the power loss. No repetition could be conclusive,
+    // so its check is skipped.
     let may_lose_all = store.may_lose >= WRITTEN_BACK;
     if may_lose_all || !loss.is_conclusive(store.may_lose) {
         let finding = DisksLostLittle { lost_us: loss.lost_us, allowed_us: micros(store.may_lose) };
@@ -304,7 +306,7 @@ mod tests {
             pod("cordum-redis-0", "redis", "cordum-redis", empty),
         ];
         let snapshot = Snapshot { pods, ..Snapshot::default() };
-        let found = on_disks(deployment, &snapshot);
+        let found = stores_on_disk(deployment, &snapshot);
         let found: Vec<(&str, u64)> = found.iter().map(|store| (store.name(), store.may_lose.as_secs())).collect();
         assert_eq!(found, [("nats", 2)]);
     }

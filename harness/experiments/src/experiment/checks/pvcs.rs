@@ -30,9 +30,9 @@ const SCRATCH_EXTENSIONS: [&str; 3] = ["conf", "lock", "pid"];
 
 pub async fn pvc_used(ctx: &ScenarioContext, moments: Moments<'_>) -> Result<(), Stop> {
     let mut pvcs = Pvcs::default();
-    pvcs.look(ctx).await;
+    pvcs.inspect(ctx).await;
     moments.recovered().await?;
-    pvcs.look(ctx).await;
+    pvcs.inspect(ctx).await;
     for ((_, name), usage) in pvcs.0 {
         ctx.check_input(PvcUsage { check: check(ctx, &name), usage });
     }
@@ -57,7 +57,7 @@ struct Pvcs(BTreeMap<(String, String), Usage>);
 
 impl Pvcs {
     /// Adds the files that ready pods have now.
-    async fn look(&mut self, ctx: &ScenarioContext) {
+    async fn inspect(&mut self, ctx: &ScenarioContext) {
         let snapshot = ctx.view().snapshot();
         let workloads =
             ctx.workloads.iter().filter(|workload| workload.is_serving() && !has_driver(ctx, &workload.name));
@@ -91,10 +91,10 @@ fn check(ctx: &ScenarioContext, workload: &str) -> Check {
 /// Whether the workload belongs to a store that has a driver. An untestable store whose gap is listed as expected
 /// counts as having no driver.
 fn has_driver(ctx: &ScenarioContext, workload: &str) -> bool {
-    let open = ctx.unusable_stores().iter().filter(|(store, why)| {
+    let untestable = ctx.unusable_stores().iter().filter(|(store, why)| {
         matches!(why, Unusable::Untestable(_)) && !ctx.is_expected_untested(Subject::store(&store.name.value))
     });
-    ctx.overlay_contract().stores().chain(open.map(|(store, _)| store)).any(|store| store.involves(workload))
+    ctx.overlay_contract().stores().chain(untestable.map(|(store, _)| store)).any(|store| store.involves(workload))
 }
 
 /// Where a container of this pod may write to PVCs.

@@ -51,9 +51,14 @@ pub async fn release_in_effect(turn: &Turn<'_>, moments: Moments<'_>) -> Result<
         turn.experiment.fleet.await_services(SERVED).await?;
     }
     moments.recovered().await?;
-    let mut old = workloads(previous);
-    old.retain(|workload| !workloads(&release.objects).contains(workload));
-    ctx.check_input(Answering::new(turn.check(SERVED_BY_RELEASE), &old, &release.objects, &ctx.view().snapshot()));
+    let mut removed_workloads = workloads(previous);
+    removed_workloads.retain(|workload| !workloads(&release.objects).contains(workload));
+    ctx.check_input(Answering::new(
+        turn.check(SERVED_BY_RELEASE),
+        &removed_workloads,
+        &release.objects,
+        &ctx.view().snapshot(),
+    ));
     if !is_up {
         return Ok(check_immutable_fields(turn, previous).await?);
     }

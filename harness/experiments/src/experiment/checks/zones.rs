@@ -148,11 +148,11 @@ fn spreads(
 ) -> Vec<(String, Result<(), String>)> {
     let spread = |workload: &WorkloadRef| {
         let pods: Vec<&Arc<Pod>> = workload.pods(snapshot).collect();
-        let asks = pods.len() > 1 && pods.iter().any(|pod| wants_zones(pod));
+        let wants_spread = pods.len() > 1 && pods.iter().any(|pod| wants_zones(pod));
         let node = |pod: &&Arc<Pod>| zones.get(pod.spec.as_ref()?.node_name.as_ref()?);
-        let places: BTreeSet<&String> = pods.iter().filter_map(node).collect();
-        asks.then(|| match places.first() {
-            Some(zone) if places.len() == 1 => (workload.name.clone(), Err((*zone).clone())),
+        let used_zones: BTreeSet<&String> = pods.iter().filter_map(node).collect();
+        wants_spread.then(|| match used_zones.first() {
+            Some(zone) if used_zones.len() == 1 => (workload.name.clone(), Err((*zone).clone())),
             _ => (workload.name.clone(), Ok(())),
         })
     };
@@ -163,15 +163,15 @@ fn spreads(
 fn wants_zones(pod: &Pod) -> bool {
     let Some(spec) = &pod.spec else { return false };
     let mut constraints = spec.topology_spread_constraints.iter().flatten();
-    let apart = spec.affinity.as_ref().and_then(|affinity| affinity.pod_anti_affinity.as_ref());
-    let firmly = apart
+    let pod_anti_affinity = spec.affinity.as_ref().and_then(|affinity| affinity.pod_anti_affinity.as_ref());
+    let required = pod_anti_affinity
         .iter()
         .flat_map(|anti_affinity| anti_affinity.required_during_scheduling_ignored_during_execution.iter().flatten());
-    let rather = apart
+    let preferred = pod_anti_affinity
         .iter()
         .flat_map(|anti_affinity| anti_affinity.preferred_during_scheduling_ignored_during_execution.iter().flatten());
-    let mut settings = firmly.chain(rather.map(|weighted| &weighted.pod_affinity_term));
-    constraints.any(|constraint| constraint.topology_key == ZONE) || settings.any(|term| term.topology_key == ZONE)
+    let mut terms = required.chain(preferred.map(|weighted| &weighted.pod_affinity_term));
+    constraints.any(|constraint| constraint.topology_key == ZONE) || terms.any(|term| term.topology_key == ZONE)
 }
 
 #[cfg(test)]

@@ -26,7 +26,7 @@ use std::time::Duration;
 const NOTICED_AFTER: Duration = Duration::from_secs(40);
 
 /// Time for endpoint changes to reach other nodes and for in-flight requests to time out, in microseconds.
-const LEARNT_AFTER_US: u64 = 5_000_000;
+const PROPAGATION_US: u64 = 5_000_000;
 
 /// Responses to await from each Service after detection: 15 s worth.
 const ANSWERS: u64 = 300;
@@ -52,9 +52,9 @@ pub struct AfterNotice {
 impl AfterNotice {
     /// Keeps the load running for a while, if there is a Service to which the check applies.
     pub async fn observe(ctx: &ScenarioContext, fleet: &Fleet<'_>, nodes: &[String]) -> Self {
-        let from_us = now_us() + LEARNT_AFTER_US;
-        let mut endpoints = spread(fleet.endpoints(), ctx.deployed_objects(), &ctx.view().snapshot(), nodes);
-        // DNS may still name the lost pods.
+        let from_us = now_us() + PROPAGATION_US;
+        let mut endpoints = spread_endpoints(fleet.endpoints(), ctx.deployed_objects(), &ctx.view().snapshot(), nodes);
+        // Leave out headless Services, because DNS may still return the lost pods.
         endpoints.retain(|endpoint| !endpoint.is_headless);
         if !endpoints.is_empty()
             && let Err(error) = fleet.progress_of(|name| name == SERVICES, ANSWERS, ANSWERS_WITHIN).await
@@ -71,10 +71,10 @@ impl AfterNotice {
             |endpoint| ctx.longest_without_pods(endpoint, self.window).is_some_and(|gap| gap.to_us == gap.from_us);
         for endpoint in self.endpoints.iter().filter(|endpoint| kept_a_pod(endpoint)) {
             let objective = ctx.overlay_contract().serving(endpoint);
-            let may_be_away = objective
+            let may_be_unavailable = objective
                 .and_then(|objective| objective.unavailable_at_most)
                 .is_some_and(|limit| limit.0 >= NOTICED_AFTER);
-            if may_be_away {
+            if may_be_unavailable {
                 continue;
             }
             let promise = objective
@@ -109,11 +109,11 @@ impl LostPodsAvoided {
         let finding =
             Finding::from(FailedRequests { failed, of, limit_percent: FAILED_PERCENT as f64, in_short_bursts: false });
         let median_failure = attempts.iter().filter(|attempt| !attempt.is_ok()).nth(failed as usize / 2);
-        let amid_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
+        let median_failure_us = median_failure.map_or(0, |attempt| attempt.invoked.wall_us);
         let example = typical_failure(attempts.iter().copied());
         Some(match why_late(attempts, self.rate).filter(|_| is_too_much) {
             Some(slowness) => self.check.inconclusive(slowness),
-            None if is_too_much => self.check.failed(finding.example(example)).at(amid_us / 1000),
+            None if is_too_much => self.check.failed(finding.example(example)).at(median_failure_us / 1000),
             None => self.check.passed(finding),
         })
     }
@@ -137,7 +137,7 @@ fn is_too_much(failed: u64, of: u64) -> Option<bool> {
 
 /// The Services with pods on these nodes and ready ones elsewhere. Excludes headless Services, whose clients pick pods
 /// from possibly cached DNS answers, and external endpoints, which have their own proxy.
-fn spread(endpoints: &[Endpoint], objects: &[Value], snapshot: &Snapshot, nodes: &[String]) -> Vec<Endpoint> {
+fn spread_endpoints(endpoints: &[Endpoint], objects: &[Value], snapshot: &Snapshot, nodes: &[String]) -> Vec<Endpoint> {
     let is_lost = |pod: &Pod| node_of(pod).is_some_and(|node| nodes.contains(node));
     let is_headless = |endpoint: &Endpoint| {
         let mut services = objects.iter().filter(|object| object["kind"] == "Service");
@@ -212,7 +212,8 @@ mod tests {
             (&of_service, "10.0.0.1", &[("n1", "False"), ("n2", "False")], false),
         ] {
             let snapshot = Snapshot { pods: pods.iter().map(pod).collect(), ..Snapshot::default() };
-            let found = spread(std::slice::from_ref(endpoint), &[service(address)], &snapshot, &["n1".to_owned()]);
+            let found =
+                spread_endpoints(std::slice::from_ref(endpoint), &[service(address)], &snapshot, &["n1".to_owned()]);
             assert_eq!(!found.is_empty(), expected, "{} {address} {pods:?}", endpoint.url);
         }
     }

@@ -116,7 +116,9 @@ impl<'a> NodeChecks<'a> {
 fn is_zone(ctx: &ScenarioContext, nodes: &[String]) -> bool {
     let zones = node_loss::zones(&ctx.view().snapshot(), ctx.cluster().workers());
     let zone = nodes.first().and_then(|node| zones.get(node));
-    nodes.len() > 1 && zone.is_some() && zones.iter().all(|(node, own)| nodes.contains(node) == (Some(own) == zone))
+    nodes.len() > 1
+        && zone.is_some()
+        && zones.iter().all(|(node, node_zone)| nodes.contains(node) == (Some(node_zone) == zone))
 }
 
 async fn await_noticed(ctx: &ScenarioContext, nodes: &[String]) -> Result<(), Error> {

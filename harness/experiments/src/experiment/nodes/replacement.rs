@@ -27,9 +27,9 @@ pub async fn replace_elsewhere(
     within: Duration,
 ) -> Result<(), Error> {
     let pods = on_nodes(&ctx.workloads, &ctx.view().snapshot(), nodes);
-    let given_up: Vec<Arc<Pod>> = pods.iter().filter(|pod| node_loss::is_given_up(pod)).cloned().collect();
+    let pods_to_evict: Vec<Arc<Pod>> = pods.iter().filter(|pod| node_loss::is_given_up(pod)).cloned().collect();
     let movable = movable(&ctx.workloads, &ctx.view().snapshot(), nodes);
-    node_loss::give_up(ctx.access(), &given_up).await?;
+    node_loss::give_up(ctx.access(), &pods_to_evict).await?;
     let unmet = |snapshot: &Snapshot| unplaced(&movable, snapshot, nodes);
     ctx.check_until(check, "replacements for evicted pods", within, unmet).await;
     Ok(())

@@ -22,14 +22,14 @@ const ENDPOINTS_PER_CPU: usize = 5;
 pub(super) fn split(
     ctx: &ScenarioContext,
     workloads: Vec<WorkloadRef>,
-    starts: impl Fn(&WorkloadRef) -> usize,
+    pods_started: impl Fn(&WorkloadRef) -> usize,
 ) -> Vec<Vec<WorkloadRef>> {
     let room = match ctx.cluster().capabilities().contains(&Capability::MeasureProcessors) {
         true => room(std::thread::available_parallelism().map_or(1, NonZeroUsize::get), ctx.endpoints.len()),
         false => usize::MAX,
     };
     let count = workloads.len();
-    let batches = packed(workloads, starts, room);
+    let batches = packed(workloads, pods_started, room);
     if batches.len() > 1 {
         ctx.remark(InBatches { workloads: count, batches: batches.len() });
     }
@@ -38,8 +38,8 @@ pub(super) fn split(
 
 /// How many pods may start at once.
 fn room(cpus: usize, endpoints: usize) -> usize {
-    let borne = ENDPOINTS_PER_CPU * cpus;
-    STARTS_PER_CPU * cpus * borne / endpoints.max(borne)
+    let endpoint_capacity = ENDPOINTS_PER_CPU * cpus;
+    STARTS_PER_CPU * cpus * endpoint_capacity / endpoints.max(endpoint_capacity)
 }
 
 fn packed<T>(items: Vec<T>, size: impl Fn(&T) -> usize, room: usize) -> Vec<Vec<T>> {

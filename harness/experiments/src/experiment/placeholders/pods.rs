@@ -28,8 +28,8 @@ pub async fn each(experiment: &RunningExperiment<'_>, step: &Step, name: &str) -
     if pods.is_empty() {
         return Err(Error::harness(format!("{name} has no pod")));
     }
-    let rank = |place: &usize| ctx.seed.derive(&place.to_string()).0;
-    pods.sort_by_key(|(place, victim)| (!primaries.contains(&victim.pod.name_any()), rank(place)));
+    let rank = |index: &usize| ctx.seed.derive(&index.to_string()).0;
+    pods.sort_by_key(|(index, victim)| (!primaries.contains(&victim.pod.name_any()), rank(index)));
     Ok(pods.iter().map(|(_, victim)| step.with_targets(|_| vec![victim.target()])).collect())
 }
 

@@ -33,16 +33,21 @@ findings! {
 }
 
 /// A turn for each group of workloads that is not empty.
-fn turns(ctx: &ScenarioContext, step: &Step, groups: Vec<Vec<WorkloadRef>>, none: impl Into<Finding>) -> Turns {
+fn turns(
+    ctx: &ScenarioContext,
+    step: &Step,
+    groups: Vec<Vec<WorkloadRef>>,
+    reason_if_empty: impl Into<Finding>,
+) -> Turns {
     let names = |group: &Vec<WorkloadRef>| group.iter().map(|workload| name_of(ctx, workload)).collect::<Vec<_>>();
     let groups = groups.iter().filter(|group| !group.is_empty());
     let turns: Vec<Step> = groups.map(|group| step.with_workloads(&names(group))).collect();
-    if turns.is_empty() { Err(none.into()) } else { Ok(turns) }
+    if turns.is_empty() { Err(reason_if_empty.into()) } else { Ok(turns) }
 }
 
 /// The long-running workloads that have a ready pod. Workloads with a single replica come last, since an outage of
 /// their callers is then tolerated.
-fn up(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
+fn ready_workloads(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
     let snapshot = ctx.view().snapshot();
     let is_up = |workload: &&WorkloadRef| workload.is_serving() && workload.pods(&snapshot).any(|pod| is_ready(pod));
     let mut workloads: Vec<WorkloadRef> = ctx.workloads.iter().filter(is_up).cloned().collect();
@@ -53,9 +58,10 @@ fn up(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
 /// The turns for killing pods of all workloads. A store loses one member at a time, however many workloads it has.
 pub fn serving(ctx: &ScenarioContext, step: &Step) -> Turns {
     let mut rounds: BTreeMap<usize, Vec<WorkloadRef>> = BTreeMap::new();
-    for workload in up(ctx) {
-        let place = store_of(ctx, &workload).and_then(|store| store.workloads().position(|name| name == workload.name));
-        rounds.entry(place.unwrap_or(0)).or_default().push(workload);
+    for workload in ready_workloads(ctx) {
+        let index_in_store =
+            store_of(ctx, &workload).and_then(|store| store.workloads().position(|name| name == workload.name));
+        rounds.entry(index_in_store.unwrap_or(0)).or_default().push(workload);
     }
     let groups = rounds.into_values().flat_map(|round| batches::split(ctx, round, |_| 1));
     turns(ctx, step, groups.collect(), NoReadyWorkload)
@@ -73,7 +79,12 @@ pub fn applications(ctx: &ScenarioContext, step: &Step) -> Turns {
             && deployment.stores().all(|store| !store.involves(&workload.name))
             && !containers.any(|container| is_substitute(&json!(container), &deployment.contract.images))
     };
-    turns(ctx, step, up(ctx).into_iter().filter(does_work).map(|workload| vec![workload]).collect(), NoApplication)
+    turns(
+        ctx,
+        step,
+        ready_workloads(ctx).into_iter().filter(does_work).map(|workload| vec![workload]).collect(),
+        NoApplication,
+    )
 }
 
 /// The turns for rolling restarts. If the experiment `reapplies` the release, all workloads restart at once, since a
@@ -146,7 +157,7 @@ pub async fn deployments(ctx: &ScenarioContext, step: &Step) -> Result<Turns, Er
 /// is tested even if there is no such Deployment.
 pub fn replicated(ctx: &ScenarioContext, step: &Step) -> Turns {
     let snapshot = ctx.view().snapshot();
-    let mut candidates = up(ctx);
+    let mut candidates = ready_workloads(ctx);
     candidates.retain(|workload| {
         workload.kind == "Deployment" && workload.pods(&snapshot).filter(|pod| is_ready(pod)).count() > 1
     });

@@ -1,6 +1,6 @@
 //! The checks of a store's status during the fault of a step, and after it.
 
-use super::{StoreChecks, Turn};
+use super::{StoreChecks, StoreTurn};
 use crate::experiment::running::RunningExperiment;
 use crate::schedule::{Loss, StepCheck};
 use gauntlet_cluster::view::Snapshot;
@@ -36,7 +36,7 @@ const BEYOND_LIMIT: Duration = Duration::from_secs(5);
 
 impl StoreChecks<'_> {
     /// The checks of the status while the fault is in place.
-    pub(super) async fn watch_members(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) {
+    pub(super) async fn watch_members(&self, experiment: &RunningExperiment<'_>, turn: &mut StoreTurn<'_>) {
         let began = Instant::now();
         if turn.has(StepCheck::ReplicaTakeover) {
             self.check_takeover(experiment, turn).await;
@@ -51,10 +51,10 @@ impl StoreChecks<'_> {
 
     /// The checks of the status once the fault is healed. Returns whether they passed. Without a new primary, the old
     /// one has nothing to rejoin.
-    pub(super) async fn check_return(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) -> bool {
-        let mut is_whole = true;
+    pub(super) async fn check_return(&self, experiment: &RunningExperiment<'_>, turn: &mut StoreTurn<'_>) -> bool {
+        let mut have_passed = true;
         for check in turn.checks.clone() {
-            is_whole &= match check {
+            have_passed &= match check {
                 StepCheck::PrimaryRejoins if !turn.lacks_successor => self.check_rejoins(experiment, turn).await,
                 StepCheck::OnePrimary if turn.targets.loss != Loss::Member => {
                     self.check_one_primary(experiment, turn).await
@@ -65,33 +65,33 @@ impl StoreChecks<'_> {
                 _ => true,
             };
         }
-        is_whole
+        have_passed
     }
 
     /// Checks the status after the recovery. Returns whether the checks passed and the store has recovered.
     pub(super) async fn check_end(
         &self,
         experiment: &RunningExperiment<'_>,
-        turn: &Turn<'_>,
+        turn: &StoreTurn<'_>,
         has_recovered: bool,
     ) -> bool {
         let is_due = turn.has(StepCheck::OnePrimary) && turn.targets.loss == Loss::Member;
         let has_one_primary = !is_due || self.check_one_primary(experiment, turn).await;
         let expected = expect(self.check(REPLICAS_IN_SYNC, turn), Condition::WritesArrive, IN_SYNC_WITHIN);
-        let is_fit = has_recovered && has_one_primary;
-        is_fit && (!turn.has(StepCheck::ReplicasInSync) || self.question(experiment).judge(expected).await)
+        let is_healthy_again = has_recovered && has_one_primary;
+        is_healthy_again && (!turn.has(StepCheck::ReplicasInSync) || self.question(experiment).judge(expected).await)
     }
 
     /// Samples the status until the future is dropped, if the samples can show that two primaries have overlapped.
     pub(super) async fn sample_primaries(
         &self,
         experiment: &RunningExperiment<'_>,
-        turn: &Turn<'_>,
+        turn: &StoreTurn<'_>,
         samples: &mut Vec<Sample>,
     ) -> Infallible {
-        let can_show =
+        let can_show_overlap =
             turn.targets.before.loaded().flat_map(|group| &group.members).any(|member| member.started.is_some());
-        while can_show && turn.has(StepCheck::OnePrimary) {
+        while can_show_overlap && turn.has(StepCheck::OnePrimary) {
             samples.push(self.question(experiment).without(turn.targets.silent()).sample().await);
             tokio::time::sleep(SAMPLE_INTERVAL).await;
         }
@@ -99,7 +99,7 @@ impl StoreChecks<'_> {
     }
 
     /// A check that is about the pod that the step hits.
-    fn of_victim(&self, kind: CheckKind, turn: &Turn<'_>) -> Check {
+    fn of_victim(&self, kind: CheckKind, turn: &StoreTurn<'_>) -> Check {
         self.check(kind, turn).about(Subject::pod(turn.targets.victims.join(", ")))
     }
 
@@ -107,8 +107,8 @@ impl StoreChecks<'_> {
     async fn await_successor(
         &self,
         experiment: &RunningExperiment<'_>,
-        turn: &mut Turn<'_>,
-        patience: Duration,
+        turn: &mut StoreTurn<'_>,
+        wait_limit: Duration,
     ) -> StatusCheck {
         let lost = turn.targets.lost.clone();
         let is_hit = |group: &&Group| group.primaries().iter().any(|primary| lost.contains(primary));
@@ -116,14 +116,14 @@ impl StoreChecks<'_> {
         let condition = Condition::Takeover { groups, lost };
         let expected = expect(self.of_victim(REPLICA_TAKEOVER, turn), condition, self.budget.resume);
         let expected = StatusCheck { from_us: turn.times.injected_us, ..expected };
-        let sampled = self.question(experiment).without(turn.targets.silent()).wait(expected, patience).await;
+        let sampled = self.question(experiment).without(turn.targets.silent()).wait(expected, wait_limit).await;
         turn.samples.extend(sampled.samples.clone());
         turn.lacks_successor = sampled.decide().state != State::Met;
         sampled
     }
 
     /// Checks that a replica takes over. The wait exceeds the time limit, to tell a late takeover from none at all.
-    async fn check_takeover(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) {
+    async fn check_takeover(&self, experiment: &RunningExperiment<'_>, turn: &mut StoreTurn<'_>) {
         watch::record(self.ctx(), self.await_successor(experiment, turn, self.budget.resume * 2).await);
         if turn.targets.before.slots.is_some() {
             let condition = Condition::SlotsServed { lost: turn.targets.lost.clone(), obstacle: None };
@@ -134,7 +134,12 @@ impl StoreChecks<'_> {
 
     /// Keeps the fault in place until a new primary exists and the old primary's settings should have stopped it from
     /// accepting writes. If no setting does that, two primaries are only a warning.
-    async fn provoke_second_primary(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>, began: Instant) {
+    async fn provoke_second_primary(
+        &self,
+        experiment: &RunningExperiment<'_>,
+        turn: &mut StoreTurn<'_>,
+        began: Instant,
+    ) {
         let store = &self.members.store.name.value;
         if !turn.has(StepCheck::ReplicaTakeover) {
             self.await_successor(experiment, turn, FAILS_OVER_WITHIN).await;
@@ -152,7 +157,7 @@ impl StoreChecks<'_> {
         }
     }
 
-    async fn check_rejoins(&self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'_>) -> bool {
+    async fn check_rejoins(&self, experiment: &RunningExperiment<'_>, turn: &mut StoreTurn<'_>) -> bool {
         let within = replicated::rejoins_within(self.ctx().overlay_contract(), self.members.store);
         let condition = Condition::Rejoined(turn.targets.victims.join(", "));
         let expected = expect(self.of_victim(PRIMARY_REJOINS, turn), condition, within);
@@ -163,7 +168,7 @@ impl StoreChecks<'_> {
 
     /// Checks that the store has one primary. A primary that was partitioned or frozen cannot know at once that it was
     /// replaced.
-    async fn check_one_primary(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
+    async fn check_one_primary(&self, experiment: &RunningExperiment<'_>, turn: &StoreTurn<'_>) -> bool {
         let condition = Condition::OnePrimary { throughout: turn.targets.loss == Loss::Member };
         let expected = expect(self.check(ONE_PRIMARY, turn), condition, IN_SYNC_WITHIN);
         self.question(experiment).judge(StatusCheck { samples: turn.samples.clone(), ..expected }).await
@@ -171,7 +176,7 @@ impl StoreChecks<'_> {
 
     /// Waits until the store has a primary, which may be a pod with another name. The histories show whether it has
     /// kept the data.
-    async fn await_primary(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
+    async fn await_primary(&self, experiment: &RunningExperiment<'_>, turn: &StoreTurn<'_>) -> bool {
         let ctx = self.ctx();
         ctx.remark(NoManager { store: self.members.store.name.value.clone() });
         let within = ctx.overlay_contract().contract.steady_state.within.0;
@@ -186,13 +191,18 @@ impl StoreChecks<'_> {
         self.question(experiment).judge(expect(check, Condition::PrimaryAnswers, within)).await
     }
 
-    async fn check_sentinels(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>, condition: Condition) -> bool {
+    async fn check_sentinels(
+        &self,
+        experiment: &RunningExperiment<'_>,
+        turn: &StoreTurn<'_>,
+        condition: Condition,
+    ) -> bool {
         let surveyed = experiment.fleet.surveyed(&self.members.store.name);
         let within = surveyed.map_or(IN_SYNC_WITHIN, watch::sentinels_within);
         self.question(experiment).in_full().judge(expect(self.check(SENTINEL_QUORUM, turn), condition, within)).await
     }
 
-    async fn check_catch_up(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> bool {
+    async fn check_catch_up(&self, experiment: &RunningExperiment<'_>, turn: &StoreTurn<'_>) -> bool {
         let has_streams = turn.targets.before.groups.iter().any(|group| group.holds == Holds::TestStream);
         let check = self.check(if has_streams { REPLICAS_CURRENT } else { MEMBERS_CATCH_UP }, turn);
         let within = replicated::rejoins_within(self.ctx().overlay_contract(), self.members.store);

@@ -40,13 +40,14 @@ pub(super) struct StoreChecks<'a> {
     budget: Budget,
     /// The replicas were shown to have the writes until this time, in microseconds since 1970.
     replicated_us: u64,
-    /// The step that is about to begin. The next field has the steps whose faults are healed.
-    current: Option<Turn<'a>>,
-    taken: Vec<Turn<'a>>,
+    /// The step that is about to begin.
+    current: Option<StoreTurn<'a>>,
+    /// The steps whose faults are healed.
+    taken: Vec<StoreTurn<'a>>,
 }
 
 /// What is known of one step with checks.
-struct Turn<'a> {
+struct StoreTurn<'a> {
     checks: Vec<StepCheck>,
     targets: TargetMembers,
     survivors: Survivors<'a>,
@@ -59,7 +60,7 @@ struct Turn<'a> {
     served_us: u64,
 }
 
-impl Turn<'_> {
+impl StoreTurn<'_> {
     fn has(&self, check: StepCheck) -> bool {
         self.checks.contains(&check)
     }
@@ -90,7 +91,7 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// A check of the store in the situation of a step.
-    fn check(&self, kind: CheckKind, turn: &Turn<'_>) -> Check {
+    fn check(&self, kind: CheckKind, turn: &StoreTurn<'_>) -> Check {
         Question::new(self.members).check(kind, self.promise).when(turn.targets.situation.clone())
     }
 
@@ -122,8 +123,15 @@ impl<'a> StoreChecks<'a> {
         let survivors = Survivors::new(self.members, targets.killed());
         let checks = step.1.checks.iter().map(|check| check.value).collect();
         let times = Times::default();
-        self.current =
-            Some(Turn { checks, targets, survivors, samples: vec![], lacks_successor: false, times, served_us: 0 });
+        self.current = Some(StoreTurn {
+            checks,
+            targets,
+            survivors,
+            samples: vec![],
+            lacks_successor: false,
+            times,
+            served_us: 0,
+        });
         Ok(true)
     }
 
@@ -150,7 +158,7 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Keeps the fault in place until its checks are decided.
-    async fn under_fault(&mut self, experiment: &RunningExperiment<'_>, turn: &mut Turn<'a>) -> Result<(), Error> {
+    async fn under_fault(&mut self, experiment: &RunningExperiment<'_>, turn: &mut StoreTurn<'a>) -> Result<(), Error> {
         turn.times.injected_us = self.ctx().fault_intervals().last().map_or_else(now_us, |fault| fault.window.from_us);
         self.watch_members(experiment, turn).await;
         let mut samples = Vec::new();

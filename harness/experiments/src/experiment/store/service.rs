@@ -1,6 +1,6 @@
 //! The checks of what the clients of a store have seen in a step: who had to be served, and who had to be refused.
 
-use super::{StoreChecks, Turn};
+use super::{StoreChecks, StoreTurn};
 use crate::experiment::running::RunningExperiment;
 use crate::schedule::{Loss, StepCheck};
 use gauntlet_clients::checks::{self, SERVED_AFTER_FAULT, Served};
@@ -25,8 +25,8 @@ check_kinds! {
     SHARD_SERVED = "shard-served-again", "clients of the lost shard are served again in time";
 }
 
-/// The successes of every client that show that it is served again.
-const SUCCESSES: u64 = 30;
+/// How many operations of a client must succeed to show that the client is served again.
+const MIN_SUCCESSES: u64 = 30;
 
 /// How long clients are watched beyond their limit, so that one that is late is noticed.
 const MARGIN: Duration = Duration::from_secs(10);
@@ -47,25 +47,30 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// How long to wait for clients with this limit.
-    fn patience(&self, limit: Duration) -> Duration {
+    fn wait_limit(&self, limit: Duration) -> Duration {
         self.dependents().into_iter().map(|(_, limit)| limit).fold(limit, Duration::max) + MARGIN
     }
 
     /// Keeps the fault in place until the histories show whether clients are served under it.
-    pub(super) async fn await_service(&self, experiment: &RunningExperiment<'_>, turn: &Turn<'_>) -> Result<(), Error> {
+    pub(super) async fn await_service(
+        &self,
+        experiment: &RunningExperiment<'_>,
+        turn: &StoreTurn<'_>,
+    ) -> Result<(), Error> {
         let fleet = &experiment.fleet;
-        let patience = self.patience(self.budget.resume);
+        let wait_limit = self.wait_limit(self.budget.resume);
         let is_judged = turn.has(StepCheck::NothingAcknowledged) || turn.has(StepCheck::MajorityServed);
         match turn.targets.loss {
             Loss::Member | Loss::Freeze if turn.has(StepCheck::ServedAgain) && !turn.lacks_successor => {
-                fleet.await_writers(SUCCESSES, patience).await?;
+                fleet.await_writers(MIN_SUCCESSES, wait_limit).await?;
                 fleet.await_application().await;
             }
             Loss::FromClients => {
                 let pod = turn.targets.victims.join(", ");
-                let others = fleet.await_service_of(|client| client != pod && client != SERVICES, SUCCESSES, patience);
+                let others =
+                    fleet.await_service_of(|client| client != pod && client != SERVICES, MIN_SUCCESSES, wait_limit);
                 // The client that is pinned to the member waits long for each response.
-                tokio::join!(others, fleet.await_publishes(&pod, REFUSALS_NEEDED, patience)).0?;
+                tokio::join!(others, fleet.await_publishes(&pod, REFUSALS_NEEDED, wait_limit)).0?;
             }
             // Nothing signals that a leader has noticed the loss of its quorum, so wait for a fixed time. With
             // `survivors-keep-running`, that check already waits longer.
@@ -81,15 +86,15 @@ impl<'a> StoreChecks<'a> {
     pub(super) async fn await_restoration(
         &self,
         experiment: &RunningExperiment<'_>,
-        turn: &Turn<'_>,
+        turn: &StoreTurn<'_>,
     ) -> Result<(), Error> {
         if !turn.lacks_quorum() || !turn.has(StepCheck::ServedAgain) {
             return Ok(());
         }
-        experiment.fleet.await_writers(SUCCESSES, self.patience(self.budget.restore)).await
+        experiment.fleet.await_writers(MIN_SUCCESSES, self.wait_limit(self.budget.restore)).await
     }
 
-    pub(super) fn check_service(&self, histories: &Histories, turn: &Turn<'_>) {
+    pub(super) fn check_service(&self, histories: &Histories, turn: &StoreTurn<'_>) {
         for check in &turn.checks {
             match check {
                 StepCheck::NothingAcknowledged => self.check_refusals(histories, turn),
@@ -101,7 +106,7 @@ impl<'a> StoreChecks<'a> {
         }
     }
 
-    fn check_refusals(&self, histories: &Histories, turn: &Turn<'_>) {
+    fn check_refusals(&self, histories: &Histories, turn: &StoreTurn<'_>) {
         let ctx = self.ctx();
         let driver = driver::for_store(self.members.store);
         let window = in_effect(turn);
@@ -119,7 +124,7 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// Checks that the majority side keeps serving. Each pinned client is named after the pod of its server.
-    fn check_majority(&self, histories: &Histories, turn: &Turn<'_>) {
+    fn check_majority(&self, histories: &Histories, turn: &StoreTurn<'_>) {
         let store = self.members.store;
         let pinned = store.endpoints.iter().map(|endpoint| Client::Pinned(store, endpoint).name());
         for client in pinned.filter(|client| turn.targets.victims.iter().all(|victim| victim != client)) {
@@ -135,7 +140,7 @@ impl<'a> StoreChecks<'a> {
     }
 
     /// When clients had to be served, and the longest unavailability that is allowed then.
-    fn demanded(&self, turn: &Turn<'_>) -> (TimeWindow, Duration) {
+    fn required_service(&self, turn: &StoreTurn<'_>) -> (TimeWindow, Duration) {
         let times = turn.times;
         match turn.targets.loss {
             // The first member that returns restores the quorum.
@@ -150,14 +155,14 @@ impl<'a> StoreChecks<'a> {
         }
     }
 
-    fn check_served_again(&self, histories: &Histories, turn: &Turn<'_>) {
-        let (window, limit) = self.demanded(turn);
+    fn check_served_again(&self, histories: &Histories, turn: &StoreTurn<'_>) {
+        let (window, limit) = self.required_service(turn);
         let is_failover = turn.has(StepCheck::ReplicaTakeover);
         let metric = Some(if is_failover { names::FAILOVER_TIME } else { names::LONGEST_UNAVAILABILITY });
         let check = self.check(SERVED_AFTER_FAULT, turn);
         let client = self.client();
         let shards = lost_shards(histories, client, turn);
-        let own = match driver::for_store(self.members.store).model() {
+        let store_checks = match driver::for_store(self.members.store).model() {
             Model::Messages => vec![
                 (
                     check.clone().about(Subject::Publishers),
@@ -173,7 +178,7 @@ impl<'a> StoreChecks<'a> {
             }
             _ => vec![(check.clone().about(Subject::client(client)), None)],
         };
-        for (check, groups) in own {
+        for (check, groups) in store_checks {
             checks::served(self.ctx(), histories, check, Served { client, groups, window, limit, metric });
         }
         for (client, limit) in self.dependents() {
@@ -182,7 +187,7 @@ impl<'a> StoreChecks<'a> {
         }
     }
 
-    fn check_returned(&self, histories: &Histories, turn: &Turn<'_>) {
+    fn check_returned(&self, histories: &Histories, turn: &StoreTurn<'_>) {
         let input = Returned {
             check: self.check(PRIMARY_RETURNS, turn),
             client: self.client().to_owned(),
@@ -194,13 +199,13 @@ impl<'a> StoreChecks<'a> {
 }
 
 /// The time in which the fault was proven to be in place.
-fn in_effect(turn: &Turn<'_>) -> TimeWindow {
+fn in_effect(turn: &StoreTurn<'_>) -> TimeWindow {
     TimeWindow { from_us: turn.times.effective_us, to_us: turn.times.observed_us }
 }
 
 /// The operations on the shards whose primary was lost; `None` if there are none. A client knows a shard by the
 /// `host:port` of its first primary.
-fn lost_shards(histories: &Histories, client: &str, turn: &Turn<'_>) -> Option<Vec<OperationGroup>> {
+fn lost_shards(histories: &Histories, client: &str, turn: &StoreTurn<'_>) -> Option<Vec<OperationGroup>> {
     let hit = turn
         .targets
         .before
@@ -209,8 +214,9 @@ fn lost_shards(histories: &Histories, client: &str, turn: &Turn<'_>) -> Option<V
         .filter(|group| group.primaries().iter().any(|pod| turn.targets.lost.contains(pod)));
     let hosts = hit.flat_map(|group| if let Holds::Shard { hosts, .. } = &group.holds { &hosts[..] } else { &[] });
     let hosts: Vec<&String> = hosts.collect();
-    let is_lost =
-        |address: &str| hosts.iter().any(|host| address.rsplit_once(':').is_some_and(|(own, _)| own == *host));
+    let is_lost = |address: &str| {
+        hosts.iter().any(|host| address.rsplit_once(':').is_some_and(|(shard_host, _)| shard_host == *host))
+    };
     let groups = histories.groups(client, |group| matches!(group, OperationGroup::Shard(first) if is_lost(first)));
     Some(groups).filter(|groups| !groups.is_empty())
 }

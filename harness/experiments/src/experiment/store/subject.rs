@@ -94,8 +94,8 @@ pub fn bound_steps(members: Members<'_>, entry: &Schedule) -> Result<Vec<Step>, 
     let deployment = ctx.overlay_contract();
     let has_objective = deployment.failover(&store.name).is_some() || deployment.consensus(&store.name).is_some();
     let is_objective_time = has_objective && is_about_members(entry) && !entry.promise.is_written();
-    let usual = is_objective_time.then(|| HumanDuration(replicated::rejoins_within(deployment, store)));
-    steps.iter_mut().for_each(|step| step.recovers_within = step.recovers_within.or(usual));
+    let default_limit = is_objective_time.then(|| HumanDuration(replicated::rejoins_within(deployment, store)));
+    steps.iter_mut().for_each(|step| step.recovers_within = step.recovers_within.or(default_limit));
     Ok(steps)
 }
 

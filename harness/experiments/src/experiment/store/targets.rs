@@ -1,7 +1,7 @@
 //! Chooses the members that the fault of a step hits. This happens before the fault begins, because results are named
 //! after those members.
 
-use crate::experiment::roles::Search;
+use crate::experiment::roles::VictimSearch;
 use crate::experiment::running::RunningExperiment;
 use crate::fault::victims::Victim;
 use crate::schedule::{Fault, Loss, Step, Target};
@@ -64,7 +64,7 @@ impl TargetMembers {
             }
         };
         let is_free = |victim: &Victim| eligible.as_ref().is_none_or(|pods| pods.contains(&victim.pod.name_any()));
-        let search = Search {
+        let search = VictimSearch {
             experiment,
             seed: ctx.seed.derive(&format!("victim {number}")),
             earlier: vec![],
@@ -95,8 +95,9 @@ impl TargetMembers {
     }
 }
 
-/// The primaries whose node the fault may take down; `None` for another kind of fault or target. Primaries come first
-/// if the store can fail over without their node, since an earlier step may have put most primaries on one node.
+/// The primaries whose node the fault may take down; `None` for another kind of fault or target. In a sharded store,
+/// prefers the primaries without whose node the store can fail over, since an earlier step may have put most primaries
+/// on one node.
 ///
 /// # Errors
 /// Why the fault cannot be injected.

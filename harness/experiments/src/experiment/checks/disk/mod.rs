@@ -32,7 +32,7 @@ findings! {
 const FAIL_WITHIN: Duration = Duration::from_secs(45);
 
 /// How many failed writes of a client are enough to show how its writes fail.
-const ERRORS: usize = 10;
+const ENOUGH_FAILURES: usize = 10;
 
 /// How many writes of a client may time out for reasons other than the full volume.
 const STRAY_TIMEOUTS: usize = 2;
@@ -59,7 +59,13 @@ pub async fn writes_fail_with_error(turn: &Turn<'_>, moments: Moments<'_>) -> Re
             Ok::<Vec<Failures>, Error>(clients.iter().filter_map(of_client).collect())
         };
         let look = async || match failures().await {
-            Ok(all) if all.iter().any(|of| of.errors + of.timeouts < ERRORS) => Err("a client has few failures"),
+            Ok(all)
+                if all
+                    .iter()
+                    .any(|client_failures| client_failures.errors + client_failures.timeouts < ENOUGH_FAILURES) =>
+            {
+                Err("a client has few failures")
+            }
             _ => Ok(()),
         };
         // A timeout is not an error: the check uses whatever writes have failed by then.
@@ -84,14 +90,23 @@ pub struct FailedWrites {
 
 impl FailedWrites {
     pub fn check(&self) -> CheckResult {
-        let finding =
-            |of: &Failures| WritesFailed { errors: of.errors, timeouts: of.timeouts, example: of.example.clone() };
-        if let Some(hanging) =
-            self.clients.iter().find(|of| of.errors < ERRORS && of.timeouts > of.errors.max(STRAY_TIMEOUTS))
-        {
+        let finding = |client_failures: &Failures| WritesFailed {
+            errors: client_failures.errors,
+            timeouts: client_failures.timeouts,
+            example: client_failures.example.clone(),
+        };
+        if let Some(hanging) = self.clients.iter().find(|client_failures| {
+            client_failures.errors < ENOUGH_FAILURES
+                && client_failures.timeouts > client_failures.errors.max(STRAY_TIMEOUTS)
+        }) {
             return self.check.failed(finding(hanging));
         }
-        match self.clients.iter().filter(|of| of.errors > 0).max_by_key(|of| of.errors) {
+        match self
+            .clients
+            .iter()
+            .filter(|client_failures| client_failures.errors > 0)
+            .max_by_key(|client_failures| client_failures.errors)
+        {
             Some(failing) => self.check.passed(finding(failing)),
             None if self.is_store => self.check.inconclusive(NoWriteFailed),
             None => self.check.skipped(NoWriteFailed),

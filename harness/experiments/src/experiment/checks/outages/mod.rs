@@ -44,8 +44,8 @@ findings! {
 
 /// The shortest and the longest outage. The shortest outlasts common timeouts, and is long enough for every pooled
 /// connection to be used.
-const SHORTEST: Duration = Duration::from_secs(10);
-const LONGEST: Duration = Duration::from_secs(300);
+const SHORTEST_OUTAGE: Duration = Duration::from_secs(10);
+const LONGEST_OUTAGE: Duration = Duration::from_secs(300);
 
 /// The longest wait for the connections that a silent outage has stalled.
 const RESUME_WITHIN: Duration = Duration::from_secs(30);
@@ -68,7 +68,8 @@ pub async fn caller_not_restarted(turn: &Turn<'_>, moments: Moments<'_>) -> Resu
         let restarts = restarts::history(ctx, &workload).await?;
         callers.push(Caller { calls, workload, tolerated: tolerated.unwrap_or_default(), restarts });
     }
-    let length = callers.iter().map(|caller| caller.tolerated).max().unwrap_or_default().clamp(SHORTEST, LONGEST);
+    let length =
+        callers.iter().map(|caller| caller.tolerated).max().unwrap_or_default().clamp(SHORTEST_OUTAGE, LONGEST_OUTAGE);
     ctx.note(format!("the outage lasts {}", seconds(micros(length))));
     moments.injected().await?;
     tokio::time::sleep(length).await;
@@ -129,7 +130,7 @@ impl Restarts {
         let us = micros(self.length);
         if !killed.is_empty() {
             self.check.failed(KilledForDependency { containers: killed, dependency: self.dependency.clone() })
-        } else if self.tolerated > LONGEST {
+        } else if self.tolerated > LONGEST_OUTAGE {
             self.check.skipped(ProbesOutlastFault { us, tolerated_us: micros(self.tolerated) })
         } else {
             self.check.passed(NotKilled { us, exited })

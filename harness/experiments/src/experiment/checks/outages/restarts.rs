@@ -70,10 +70,11 @@ pub async fn history(ctx: &ScenarioContext, workload: &WorkloadRef) -> Result<Hi
 }
 
 fn pod_history(pod: &Pod, events: &[Event]) -> History {
-    let count = |start: &str| {
-        let own = events.iter().filter(|event| event.involved_object.uid == pod.uid());
-        let fitting = own.filter(|event| event.message.as_ref().is_some_and(|message| message.starts_with(start)));
-        fitting.map(|event| event.count.unwrap_or(1)).sum()
+    let count = |prefix: &str| {
+        let pod_events = events.iter().filter(|event| event.involved_object.uid == pod.uid());
+        let matching =
+            pod_events.filter(|event| event.message.as_ref().is_some_and(|message| message.starts_with(prefix)));
+        matching.map(|event| event.count.unwrap_or(1)).sum()
     };
     let container_ends = |container: &Container| {
         let end = terminations(pod, &container.name).next().filter(|end| end.reason.as_deref() != Some("OOMKilled"));

@@ -41,7 +41,7 @@ findings! {
 }
 
 /// The length of a sample.
-const SAMPLED: Duration = Duration::from_secs(4);
+const SAMPLE_LENGTH: Duration = Duration::from_secs(4);
 
 /// The time for queues to drain once the pods are ready.
 const RETURNS_WITHIN: Duration = Duration::from_secs(60);
@@ -60,7 +60,7 @@ async fn sampled(
 }
 
 fn sample_until(to_us: u64) -> TimeWindow {
-    TimeWindow { from_us: to_us - micros(SAMPLED), to_us }
+    TimeWindow { from_us: to_us - micros(SAMPLE_LENGTH), to_us }
 }
 
 pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), Stop> {
@@ -68,7 +68,7 @@ pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), 
     // Before the first fault, let the clients run for one sample, so that the control has the same load as the later
     // samples.
     if turn.number == 0 {
-        tokio::time::sleep(SAMPLED).await;
+        tokio::time::sleep(SAMPLE_LENGTH).await;
     }
     let undisturbed_us = turn.experiment.faults().first().map_or_else(now_us, |fault| fault.from_us);
     let control = sampled(turn.experiment, sample_until(undisturbed_us)).await?;
@@ -91,7 +91,7 @@ pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), 
         };
         let mut speeds = speeds.lock().unwrap_or_else(PoisonError::into_inner);
         speeds.last = Some(last.into_iter().collect());
-        speeds.unlike().map_or(Ok(Ok(())), Err)
+        speeds.difference_from_control().map_or(Ok(Ok(())), Err)
     };
     // The last sample shows what was still missing.
     let returned = ctx.poll_until("requests to be as in the control", RETURNS_WITHIN, look).await;
@@ -110,16 +110,17 @@ pub struct Speeds {
 }
 
 impl Speeds {
-    fn unlike(&self) -> Option<String> {
+    fn difference_from_control(&self) -> Option<String> {
         let Some(last) = &self.last else { return Some("the sample is not complete".to_owned()) };
         last.iter().find_map(|(group, now)| {
-            let (_, control) = self.control.iter().find(|(own, control)| own == group && !now.is_like(control))?;
+            let (_, control) =
+                self.control.iter().find(|(control_group, control)| control_group == group && !now.is_like(control))?;
             Some(format!("{}: {now}; in the control {control}", group.title()))
         })
     }
 
     pub fn check(&self) -> CheckResult {
-        match self.unlike() {
+        match self.difference_from_control() {
             None if self.control.iter().all(|(_, sample)| sample.times.is_empty()) => self.check.skipped(NoRequests),
             None => self.check.passed(Finding::took(self.after, Some(RETURNS_WITHIN))),
             last_seen => self.check.failed(TimedOut { after_us: micros(self.after), limit_us: None, last_seen }),

@@ -41,7 +41,7 @@ pub(super) async fn graceful_shutdown(ctx: &ScenarioContext, moments: Moments<'_
     let mut changes = pod_changes(ctx.access());
     let follow = async {
         while let Some(pod) = changes.next().await {
-            sender.send_modify(|seen| seen.observe(pod, now_us()));
+            sender.send_modify(|observed| observed.observe(pod, now_us()));
         }
     };
     let before = ctx.view().snapshot();
@@ -125,21 +125,21 @@ async fn check_requests(
 async fn check_ends(ctx: &ScenarioContext, before: &Snapshot, mut terminations: watch::Receiver<Terminations>) {
     let is_real = |container: &Container| !is_substitute(&json!(container), &ctx.overlay_contract().contract.images);
     let has_program = |pod: &Pod| pod.spec.iter().flat_map(|spec| &spec.containers).any(is_real);
-    let workload_ends = |workload: &WorkloadRef, seen: &Terminations| -> Vec<Termination> {
-        workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| seen.for_pod(pod).cloned()).collect()
+    let workload_ends = |workload: &WorkloadRef, observed: &Terminations| -> Vec<Termination> {
+        workload.pods(before).filter(|pod| has_program(pod)).filter_map(|pod| observed.for_pod(pod).cloned()).collect()
     };
     let workloads: Vec<&WorkloadRef> = ctx.workloads.iter().filter(|workload| workload.is_serving()).collect();
-    let are_decided = |seen: &Terminations| {
+    let are_decided = |observed: &Terminations| {
         workloads
             .iter()
-            .map(|workload| workload_ends(workload, seen))
+            .map(|workload| workload_ends(workload, observed))
             .all(|pods| pods.is_empty() || pods.iter().any(Termination::has_ended))
     };
     // Pods that still run after the timeout are reported without a pass or a failure.
     drop(tokio::time::timeout(GONE_WITHIN, terminations.wait_for(are_decided)).await);
     for workload in &workloads {
         let check = ctx.check(STOPS_IN_TIME, built_in_check::STOPS.id).about(Subject::workload(&workload.name));
-        let seen = workload_ends(workload, &terminations.borrow());
-        ctx.check_input(Shutdowns::new(check.when(Situation::Restarted), seen, is_real));
+        let observed = workload_ends(workload, &terminations.borrow());
+        ctx.check_input(Shutdowns::new(check.when(Situation::Restarted), observed, is_real));
     }
 }

@@ -96,12 +96,13 @@ pub struct Shutdowns {
 }
 
 impl Shutdowns {
-    /// Keeps only each pod's status and the names of the containers for which `counts` is true, because a pod's spec
+    /// Keeps only each pod's status and the names of the containers for which `is_judged` is true, because a pod's spec
     /// may contain secrets.
-    pub fn new(check: Check, mut pods: Vec<Termination>, counts: impl Fn(&Container) -> bool) -> Self {
+    pub fn new(check: Check, mut pods: Vec<Termination>, is_judged: impl Fn(&Container) -> bool) -> Self {
         for Termination { pod, .. } in &mut pods {
-            let counted = pod.spec.iter().flat_map(|spec| &spec.containers).filter(|container| counts(container));
-            let containers = counted.map(|own| Container { name: own.name.clone(), ..Container::default() }).collect();
+            let counted = pod.spec.iter().flat_map(|spec| &spec.containers).filter(|container| is_judged(container));
+            let containers =
+                counted.map(|kept| Container { name: kept.name.clone(), ..Container::default() }).collect();
             pod.spec = Some(PodSpec { containers, ..PodSpec::default() });
             pod.metadata = ObjectMeta { name: pod.metadata.name.take(), ..ObjectMeta::default() };
         }
@@ -115,12 +116,18 @@ impl Shutdowns {
 
 /// `None` if no pod has begun to terminate.
 fn judge(check: &Check, pods: &[Termination]) -> Option<CheckResult> {
-    let killed = pods.iter().find_map(|ending| {
-        let container = ending.pod.spec.as_ref()?.containers.iter().find(|own| ending.was_killed(own))?;
+    let killed = pods.iter().find_map(|termination| {
+        let container = termination
+            .pod
+            .spec
+            .as_ref()?
+            .containers
+            .iter()
+            .find(|each_container| termination.was_killed(each_container))?;
         Some(KilledAfterGrace {
-            pod: ending.pod.name_any(),
+            pod: termination.pod.name_any(),
             container: container.name.clone(),
-            seconds: ending.grace_seconds,
+            seconds: termination.grace_seconds,
         })
     });
     Some(match killed {
