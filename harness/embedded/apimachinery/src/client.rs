@@ -45,7 +45,7 @@ impl Client {
         self.send(Method::GET, "/readyz", None).await.is_ok()
     }
 
-    /// Keeps a resource in `store` current, for as long as this runs. `listed` is sent after the first list.
+    /// Watches a resource and keeps it current in `store`. Never returns. `listed` is sent after the first list.
     pub async fn reflect(&self, resource: GroupResource, store: &Store, listed: oneshot::Sender<()>) {
         let kind = GroupVersionKind::gvk(resource.group, "v1", resource.kind);
         let served = ApiResource::from_gvk_with_plural(&kind, resource.resource);
@@ -53,7 +53,7 @@ impl Client {
         let mut events = std::pin::pin!(watcher::watcher(api, watcher::Config::default()));
         let mut list = Vec::new();
         let mut listed = Some(listed);
-        // The items of a list have no type.
+        // The items of a list lack `apiVersion` and `kind`, so add them.
         let typed = |object: DynamicObject| {
             let mut object = json!(object);
             (object["apiVersion"], object["kind"]) = (json!(served.api_version), json!(served.kind));

@@ -71,7 +71,7 @@ impl Delay {
 /// By namespace and name of the pod.
 type ByPod = BTreeMap<(String, String), Vec<Delay>>;
 
-/// The delays that affected each pod. Cheap to clone: clones share the same data.
+/// The simulated delays that each pod has *met*, that is, had to wait for. Clones share the same data.
 #[derive(Clone, Debug, Default)]
 pub struct MetDelays {
     by_pod: Arc<Mutex<ByPod>>,

@@ -12,18 +12,18 @@ use crate::quantity::Quantity;
 /// The pod's effective limit of a resource, its overhead included. The pod has a limit even if one of its containers
 /// has none.
 pub fn limit(pod: &Value, resource: &str) -> Option<Quantity> {
-    let stated = |holder: &Value| Quantity::from_json(&holder["resources"]["limits"][resource]);
+    let limit_of = |holder: &Value| Quantity::from_json(&holder["resources"]["limits"][resource]);
     let mut sidecars = None;
-    let mut starting = None;
+    let mut init_peak = None;
     for container in list_at(pod, "/spec/initContainers") {
-        let peak = sum(sidecars, stated(container));
-        starting = larger(starting, peak);
+        let peak = sum(sidecars, limit_of(container));
+        init_peak = larger(init_peak, peak);
         if str_at(container, "/restartPolicy") == "Always" {
             sidecars = peak;
         }
     }
-    let running = list_at(pod, "/spec/containers").iter().map(stated).fold(sidecars, sum);
-    let limit = stated(&pod["spec"]).or(larger(running, starting))?;
+    let running = list_at(pod, "/spec/containers").iter().map(limit_of).fold(sidecars, sum);
+    let limit = limit_of(&pod["spec"]).or(larger(running, init_peak))?;
     sum(Some(limit), Quantity::from_json(&pod["spec"]["overhead"][resource]))
 }
 

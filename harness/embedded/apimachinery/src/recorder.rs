@@ -13,7 +13,7 @@ use crate::resource::CORE_EVENTS;
 use crate::timestamp;
 
 /// How many distinct Events are cached to detect repeats.
-const MEMORY: usize = 4096;
+const CACHE_SIZE: usize = 4096;
 
 /// How many Events wait to be written. Further ones are dropped, as in client-go.
 const BACKLOG: usize = 1000;
@@ -80,7 +80,7 @@ async fn write(api: Arc<dyn Api>, mut events: mpsc::Receiver<Value>) {
         if stored.is_none() {
             stored = api.create(&CORE_EVENTS, &event).await.ok();
         }
-        if written.len() >= MEMORY {
+        if written.len() >= CACHE_SIZE {
             written.clear();
         }
         written.extend(stored.map(|stored| (content, stored)));

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A resource: its API group (empty for the core group) and plural name.
+/// A resource: its API group (empty for the core group), its plural name and its kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct GroupResource {
     pub group: &'static str,

@@ -97,7 +97,8 @@ impl Store {
         }
     }
 
-    /// Takes a complete list, after a watch was interrupted. Only differences count as changes.
+    /// Replaces all objects of a resource with a fresh list, as after an interrupted watch. Only differences count as
+    /// changes.
     pub fn replace(&self, resource: &GroupResource, objects: Vec<Value>) {
         let listed: HashSet<ObjectKey> = objects.iter().map(ObjectKey::from_object).collect();
         let known = self.list(resource, None).into_iter().map(|known| ObjectKey::from_object(&known));
