@@ -14,7 +14,7 @@ use crate::source::{AvailableImage, Blob, Source, engine, registry};
 use crate::{Failure, Image, Origin, Policy, Settings};
 
 /// How many layers are downloaded and unpacked at once.
-const AT_ONCE: usize = 6;
+const PARALLEL_LAYERS: usize = 6;
 
 /// Pulls images. The layers of the images that it has returned stay in the cache until it is dropped.
 pub struct Puller {
@@ -22,7 +22,7 @@ pub struct Puller {
     cache: Cache,
     archives: Vec<Archive>,
     leases: Mutex<Vec<Lease>>,
-    turns: Semaphore,
+    download_permits: Semaphore,
     /// Bytes of layers that were not in the cache: read so far, and in all.
     read: AtomicU64,
     wanted: AtomicU64,
@@ -41,7 +41,16 @@ impl Puller {
         let names: Vec<Reference> = names.iter().filter_map(|name| name.parse().ok()).collect();
         archives.iter_mut().for_each(|archive| archive.complete_names(&names));
         let (leases, read, wanted) = Default::default();
-        Ok(Self { settings, cache, archives, leases, turns: Semaphore::new(AT_ONCE), read, wanted, notify: drop })
+        Ok(Self {
+            settings,
+            cache,
+            archives,
+            leases,
+            download_permits: Semaphore::new(PARALLEL_LAYERS),
+            read,
+            wanted,
+            notify: drop,
+        })
     }
 
     /// Sets the function that tells the user when a request is retried.
@@ -50,7 +59,7 @@ impl Puller {
         Self { notify, ..self }
     }
 
-    /// The bytes that have been read, and how many there are as far as is known.
+    /// The bytes of layers that have been read, and the total of the layers that are known so far.
     pub fn progress(&self) -> (u64, u64) {
         (self.read.load(Ordering::Relaxed), self.wanted.load(Ordering::Relaxed))
     }
@@ -127,8 +136,8 @@ impl Puller {
     async fn download(&self, reference: &Reference, secrets: &[String]) -> Result<Image, Failure> {
         let any_unusable = |all: &[Failure]| all.iter().any(|failure| matches!(failure, Failure::Unusable(_)));
         let mut failures = Vec::new();
-        for place in registry::places(reference, &self.settings) {
-            let stored = match registry::find(&place, &self.settings, secrets, self.notify).await {
+        for location in registry::places(reference, &self.settings) {
+            let stored = match registry::find(&location, &self.settings, secrets, self.notify).await {
                 Ok((repository, offer)) => self.store(&repository, offer).await,
                 Err(failure) => Err(failure),
             };
@@ -139,7 +148,7 @@ impl Puller {
                         .map_err(Failure::unusable("cannot write to the cache"))?;
                     return Ok(image);
                 }
-                Err(missing @ Failure::Missing(_)) if place == *reference && !any_unusable(&failures) => {
+                Err(missing @ Failure::Missing(_)) if location == *reference && !any_unusable(&failures) => {
                     return Err(missing);
                 }
                 Err(failure) => failures.push(failure),
@@ -169,7 +178,7 @@ impl Puller {
                 )));
             }
             self.wanted.fetch_add(blob.size, Ordering::Relaxed);
-            let _turn = self.turns.acquire().await;
+            let _permit = self.download_permits.acquire().await;
             let advance = |bytes| _ = self.read.fetch_add(bytes, Ordering::Relaxed);
             self.cache.fill(&slot, blob, source.open(&blob.location).await?, limit, advance).await?;
         }

@@ -56,11 +56,11 @@ pub async fn forward_requests(
 ) {
     let (answers, mut to_service) = service.split();
     let mut answers = BufReader::new(answers).lines();
-    let mut open = Vec::new();
+    let mut pending = Vec::new();
     loop {
         tokio::select! {
             Some(request) = requests.recv() => {
-                open.push(request.name.clone());
+                pending.push(request.name.clone());
                 // A closed connection also ends the answers.
                 let _ = send(&mut to_service, &request).await;
             }
@@ -69,7 +69,7 @@ pub async fn forward_requests(
                 else {
                     break;
                 };
-                open.retain(|name| *name != answer.0);
+                pending.retain(|name| *name != answer.0);
                 answered(answer);
             }
         }
@@ -77,7 +77,7 @@ pub async fn forward_requests(
     let fail = |name| {
         answered((name, Err(Failure::Unusable("the process that pulls images for this cluster has ended".to_owned()))))
     };
-    open.into_iter().for_each(&fail);
+    pending.into_iter().for_each(&fail);
     while let Some(request) = requests.recv().await {
         fail(request.name);
     }

@@ -1,5 +1,5 @@
-//! The entries of a tar stream. The library decodes each header, but its own reader refuses layers that Docker loads:
-//! it ends an extended record at a line break, needs the last padding, and believes the size of a link.
+//! The entries of a tar stream. The library decodes each header, but its reader rejects layers that Docker loads: it
+//! ends an extended record at a line break, requires the final padding, and trusts the size in a link's header.
 //!
 //! Rule: POSIX, "pax Interchange Format".
 

@@ -74,7 +74,7 @@ impl Cache {
         self.directory.join("index")
     }
 
-    /// How large a layer may be: no more than `limit`, and than the disk can spare.
+    /// The largest size that a layer may have: `limit`, or less if the disk cannot spare that much.
     pub(crate) fn room(&self, limit: u64) -> u64 {
         let disk = nix::sys::statvfs::statvfs(&self.directory);
         disk.map_or(limit, |disk| (disk.blocks_available() * disk.fragment_size()).saturating_sub(RESERVE).min(limit))
@@ -89,7 +89,7 @@ impl Cache {
             let open = |path: &Path| File::options().read(true).append(true).create(true).open(path);
             let lock = open(&path)?;
             lock.lock_shared()?;
-            // Otherwise it was removed while this process was waiting.
+            // A lock file without links was removed while this process waited for it. The loop then creates a new one.
             if lock.metadata()?.nlink() > 0 {
                 lock.set_modified(SystemTime::now())?;
                 let size = open(&path.with_extension("size"))?;
@@ -211,7 +211,7 @@ impl Slot {
         self.size.metadata().is_ok_and(|found| found.len() > 0)
     }
 
-    /// Lets others look at the layer again.
+    /// Gives up the write lock, and keeps the lease.
     pub fn release(self) -> Lease {
         // A process that another thread is starting may still have a copy of the descriptor.
         let _ = self.size.unlock();

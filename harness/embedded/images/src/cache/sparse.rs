@@ -45,12 +45,12 @@ fn in_headers(header: &GnuHeader, stream: &mut impl BufRead) -> io::Result<Vec<u
         parts.iter().filter(|part| !part.is_empty()).flat_map(|part| [part.offset(), part.length()]).collect()
     };
     let mut numbers = listed(&header.sparse)?;
-    let mut goes_on = header.is_extended();
-    while goes_on {
+    let mut has_more = header.is_extended();
+    while has_more {
         let mut further = GnuExtSparseHeader::new();
         stream.read_exact(further.as_mut_bytes())?;
         numbers.extend(listed(further.sparse())?);
-        goes_on = further.is_extended();
+        has_more = further.is_extended();
     }
     Ok(numbers)
 }

@@ -27,8 +27,8 @@ pub fn unpack(layer: impl Read, limit: u64) -> io::Result<u64> {
     let mut stream = BufReader::with_capacity(BUFFER, layer);
     let mut size = 0;
     while let Some(entry) = Entry::read(&mut stream)? {
-        let named = |error| io::Error::other(format!("entry {:.200?}: {error}", entry.path().to_string_lossy()));
-        size = add(&entry, &mut stream, size, limit).map_err(named)?;
+        let name_entry = |error| io::Error::other(format!("entry {:.200?}: {error}", entry.path().to_string_lossy()));
+        size = add(&entry, &mut stream, size, limit).map_err(name_entry)?;
     }
     Ok(size)
 }
@@ -53,7 +53,7 @@ fn add(entry: &Entry, stream: &mut impl BufRead, size: u64, limit: u64) -> io::R
     skip_padding(stream, announced).map(|()| size)
 }
 
-/// `..` undoes the name before it, even that of a link.
+/// Makes a path absolute and resolves `..` by dropping the name before it, even if that is a link.
 fn below_root(name: &Path) -> io::Result<PathBuf> {
     let mut path = PathBuf::from("/");
     for part in name.components() {
@@ -68,7 +68,7 @@ fn below_root(name: &Path) -> io::Result<PathBuf> {
 
 fn write(entry: &Entry, path: &Path, write_file: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<()> {
     let kind = entry.kind();
-    // The root of a container is that of its writable layer.
+    // Skip the entry for `/`: a container's root directory comes from its writable layer.
     let Some(parent) = path.parent() else { return Ok(()) };
     let no_parent =
         |error| io::Error::other(format!("its parent is a file, or a link that leads out of the layer: {error}"));
@@ -145,7 +145,8 @@ fn write_file(layout: &Layout, content: &mut impl Read, path: &Path) -> io::Resu
     if layout.stored() < layout.size { file.set_len(layout.size) } else { Ok(()) }
 }
 
-/// In this order, since a change of the owner clears set-user-id bits and capabilities.
+/// Sets owner, mode, extended attributes and times. The owner comes first, since changing it clears set-user-id bits
+/// and capabilities.
 fn set_attributes(entry: &Entry, path: &Path) -> io::Result<()> {
     let header = &entry.header;
     // Some builders leave fields empty.

@@ -19,7 +19,7 @@ use crate::compression::{Decompressed, decompressed};
 use crate::{Failure, Origin, digest};
 
 /// The annotations of an index that name an image: containerd's, and the specification's, which may be a tag alone.
-const NAMING: [&str; 2] = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
+const NAME_ANNOTATIONS: [&str; 2] = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
 
 const BUFFER: usize = 256 << 10;
 
@@ -60,11 +60,11 @@ impl Archive {
     /// Reads which images are at `path`. A compressed file is first expanded in the directory `scratch`, to `limit`
     /// bytes.
     pub async fn at(path: &Path, scratch: &Path, limit: u64) -> Result<Self, Failure> {
-        let own = path.to_owned();
+        let owned_path = path.to_owned();
         let scratch = scratch.to_owned();
-        let files = move || match own.is_dir() {
-            true => Ok(Files::Directory(own)),
-            false => Files::from_tar(uncompressed(File::open(own)?, &scratch, limit)?),
+        let files = move || match owned_path.is_dir() {
+            true => Ok(Files::Directory(owned_path)),
+            false => Files::from_tar(uncompressed(File::open(owned_path)?, &scratch, limit)?),
         };
         let files = tokio::task::spawn_blocking(files).await.map_err(io::Error::other).and_then(|files| files);
         let doing = format!("cannot read the image archive {}", path.display());
@@ -83,7 +83,8 @@ impl Archive {
             let index = serde_json::from_slice::<OciImageIndex>(&read(&archive, "index.json").await?);
             for entry in index.map_err(Failure::unusable("index.json is invalid"))?.manifests {
                 let annotations = entry.annotations.unwrap_or_default();
-                let names = NAMING.iter().find_map(|key| annotations.get(*key)).cloned().into_iter().collect();
+                let names =
+                    NAME_ANNOTATIONS.iter().find_map(|key| annotations.get(*key)).cloned().into_iter().collect();
                 archive.images.push(Listed { names, parts: Parts::Manifest(entry.digest) });
             }
         }
@@ -184,7 +185,7 @@ impl Source for Archive {
 impl Files {
     fn from_tar(mut file: File) -> io::Result<Self> {
         file.rewind()?;
-        let mut places = HashMap::new();
+        let mut file_ranges = HashMap::new();
         let mut links = Vec::new();
         for entry in tar::Archive::new(&file).entries_with_seek()? {
             // The library's error quotes the bytes that it has read.
@@ -200,13 +201,13 @@ impl Files {
                     links.push((plain(&path.with_file_name(&*target)), path));
                 }
                 Some(target) => links.push((plain(&target), path)),
-                None => drop(places.insert(path, (entry.raw_file_position(), entry.size()))),
+                None => drop(file_ranges.insert(path, (entry.raw_file_position(), entry.size()))),
             }
         }
         for (target, path) in links {
-            places.extend(places.get(&target).copied().map(|place| (path, place)));
+            file_ranges.extend(file_ranges.get(&target).copied().map(|file_range| (path, file_range)));
         }
-        Ok(Self::Tar(file, places))
+        Ok(Self::Tar(file, file_ranges))
     }
 
     /// A file at the start of this content, and the content's size.
@@ -220,8 +221,8 @@ impl Files {
                 }
                 Ok((File::open(&real)?, real.metadata()?.len()))
             }
-            Self::Tar(file, places) => {
-                let (offset, size) = places.get(&path).ok_or(io::ErrorKind::NotFound)?;
+            Self::Tar(file, file_ranges) => {
+                let (offset, size) = file_ranges.get(&path).ok_or(io::ErrorKind::NotFound)?;
                 // Reopen the file: a duplicated descriptor would share its position with the original.
                 let mut file = File::open(format!("/proc/self/fd/{}", file.as_raw_fd()))?;
                 file.seek(SeekFrom::Start(*offset))?;

@@ -55,8 +55,8 @@ fn secret_credentials(host: &str, secret: &str) -> Vec<RegistryAuth> {
     let Ok(config) = serde_json::from_str::<Value>(secret) else { return vec![] };
     let entries = config.get("auths").unwrap_or(&config).as_object().into_iter().flatten();
     let read = |(_, entry): (&String, &Value)| {
-        let alone = json!({"auths": {"registry": entry}}).to_string();
-        docker_credential::get_credential_from_reader(alone.as_bytes(), "registry").ok().map(credentials)
+        let single_entry = json!({"auths": {"registry": entry}}).to_string();
+        docker_credential::get_credential_from_reader(single_entry.as_bytes(), "registry").ok().map(credentials)
     };
     entries.filter(|(key, _)| is_for(key, host)).filter_map(read).collect()
 }

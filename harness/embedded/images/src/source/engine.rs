@@ -49,10 +49,10 @@ struct Root {
 pub async fn find(name: &str) -> Result<Option<Local>, Failure> {
     for program in PROGRAMS {
         let doing = format!("`{program} image inspect {name}` gave no usable answer");
-        let asked =
+        let inspection =
             Command::new(program).args(["image", "inspect", name]).stdin(Stdio::null()).kill_on_drop(true).output();
-        let asked = tokio::time::timeout(ANSWERS_WITHIN, asked).await.map_err(Failure::unusable(&doing))?;
-        let Some(output) = asked.ok().filter(|output| output.status.success()) else { continue };
+        let inspection = tokio::time::timeout(ANSWERS_WITHIN, inspection).await.map_err(Failure::unusable(&doing))?;
+        let Some(output) = inspection.ok().filter(|output| output.status.success()) else { continue };
         let all: Vec<Inspected> = serde_json::from_slice(&output.stdout).map_err(Failure::unusable(&doing))?;
         if let Some(found) = all.into_iter().find(|image| is_this_machine(&image.os, &image.architecture)) {
             let image = Image {

@@ -1,4 +1,4 @@
-//! Sources of images, and the way from a manifest to the layers for this machine.
+//! Sources of images, and how a manifest is resolved to the layers for this machine.
 //!
 //! - [`archive`]: files of `docker save`, and OCI layouts
 //! - [`engine`]: the local Docker or Podman

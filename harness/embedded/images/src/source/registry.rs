@@ -36,7 +36,7 @@ pub struct Repository {
 }
 
 /// An answer without the manifest that was asked for.
-struct Denial {
+struct ErrorResponse {
     status: u16,
     errors: Vec<OciError>,
 }
@@ -63,17 +63,17 @@ pub async fn find(
     let scheme = if settings.insecure.iter().any(|insecure| insecure == host) { "http" } else { "https" };
     let api = format!("{scheme}://{}/v2/", reference.resolve_registry());
     let client = client(host, &settings.authorities, notify).await?;
-    let greeting = client.repeat(host, || client.get(&api, |request| request)).await.map_err(failed(host))?;
-    let challenge = Challenge::from_response(&api, &greeting);
-    let candidates = credentials::find(host, secrets).await;
+    let first_response = client.repeat(host, || client.get(&api, |request| request)).await.map_err(failed(host))?;
+    let challenge = Challenge::from_response(&api, &first_response);
+    let found_credentials = credentials::find(host, secrets).await;
     let token = format!("the token for {reference}");
-    let mut refusal = None;
-    for credentials in &candidates.all {
+    let mut access_error = None;
+    for credentials in &found_credentials.all {
         let session = Session::new(client.clone(), &api, reference.repository(), credentials.clone());
         if let Some(challenge) = &challenge
             && !client.repeat(&token, || session.log_in(challenge)).await.map_err(failed(host))?
         {
-            refusal.get_or_insert_with(|| "its token service gave no token".to_owned());
+            access_error.get_or_insert_with(|| "its token service gave no token".to_owned());
             continue;
         }
         let repository = Repository { session: Arc::new(session), reference: reference.clone() };
@@ -82,21 +82,25 @@ pub async fn find(
                 let offer = resolve(&repository, Origin::Registry(host.to_owned()), document).await?;
                 return Ok((repository, offer));
             }
-            Err(denial) if denial.is_refusal() => drop(refusal.get_or_insert(denial.words(credentials))),
+            Err(error_response) if error_response.is_access_denied() => {
+                drop(access_error.get_or_insert(error_response.description(credentials)))
+            }
             // Report the earlier refusal: a registry may hide from anonymous users an image that valid credentials
             // would show.
-            Err(_) if refusal.is_some() => break,
-            Err(denial) => return Err(repository.failure(&denial)),
+            Err(_) if access_error.is_some() => break,
+            Err(error_response) => return Err(repository.failure(&error_response)),
         }
     }
-    let tried = if candidates.all.len() > 1 {
+    let tried = if found_credentials.all.len() > 1 {
         "refuses the credentials"
     } else {
         "wants credentials, or has no such repository"
     };
-    let problem =
-        candidates.problem.map(|problem| format!(" (the credentials of this user: {problem})")).unwrap_or_default();
-    Err(Failure::Unavailable(format!("{host} {tried}: {}{problem}", refusal.unwrap_or_default())))
+    let problem = found_credentials
+        .problem
+        .map(|problem| format!(" (the credentials of this user: {problem})"))
+        .unwrap_or_default();
+    Err(Failure::Unavailable(format!("{host} {tried}: {}{problem}", access_error.unwrap_or_default())))
 }
 
 /// For `map_err`. A transient error is never `Unavailable`, since it must not change which program a run tests.
@@ -130,39 +134,39 @@ async fn client(host: &str, authorities: &[PathBuf], notify: Notify) -> Result<C
     built.map_err(Failure::unusable(doing))?.map_err(Failure::unusable(doing))
 }
 
-impl Denial {
+impl ErrorResponse {
     fn has_any(&self, codes: &[OciErrorCode]) -> bool {
         self.errors.iter().any(|error| codes.contains(&error.code))
     }
 
-    fn is_refusal(&self) -> bool {
+    fn is_access_denied(&self) -> bool {
         matches!(self.status, 401 | 403) || self.has_any(&[OciErrorCode::Unauthorized, OciErrorCode::Denied])
     }
 
     /// Whether the registry says that the image does not exist. Only an error of the distribution protocol counts: a
     /// proxy or another web server answers 404 too.
-    fn is_absence(&self) -> bool {
+    fn is_not_found(&self) -> bool {
         self.has_any(&[OciErrorCode::ManifestUnknown, OciErrorCode::NameUnknown, OciErrorCode::NotFound])
     }
 
     /// The registry's message on one line, without the password.
-    fn words(&self, credentials: &RegistryAuth) -> String {
+    fn description(&self, credentials: &RegistryAuth) -> String {
         // Refused credentials may be quoted in any form.
         if self.errors.is_empty() || self.status == 401 {
             return format!("HTTP status {}", self.status);
         }
-        let words = self.errors.iter().map(|error| error.message.as_str()).collect::<Vec<_>>().join("; ");
-        let words = match credentials {
-            RegistryAuth::Basic(_, password) if !password.is_empty() => words.replace(password, "…"),
-            _ => words,
+        let description = self.errors.iter().map(|error| error.message.as_str()).collect::<Vec<_>>().join("; ");
+        let description = match credentials {
+            RegistryAuth::Basic(_, password) if !password.is_empty() => description.replace(password, "…"),
+            _ => description,
         };
-        words.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(300).collect()
+        description.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(300).collect()
     }
 }
 
 impl Repository {
     /// `version` is a tag or a digest. The manifest must have that digest, or else the one that the registry states.
-    async fn read_manifest(&self, version: &str) -> Result<Result<Vec<u8>, Denial>, Failure> {
+    async fn read_manifest(&self, version: &str) -> Result<Result<Vec<u8>, ErrorResponse>, Failure> {
         let host = self.reference.registry();
         let accepted = HeaderValue::try_from(MEDIA_TYPES.join(", ")).map_err(Failure::unusable("invalid header"))?;
         let headers = HeaderMap::from_iter([(ACCEPT, accepted)]);
@@ -175,7 +179,7 @@ impl Repository {
         let (status, stated, document) = self.session.client.repeat(&what, attempt).await.map_err(failed(host))?;
         if status != 200 {
             let errors = serde_json::from_slice::<OciEnvelope>(&document).map_or(vec![], |envelope| envelope.errors);
-            return Ok(Err(Denial { status, errors }));
+            return Ok(Err(ErrorResponse { status, errors }));
         }
         let stated =
             stated.as_ref().and_then(|header| header.to_str().ok()).filter(|stated| digest::digits(stated).is_ok());
@@ -186,12 +190,12 @@ impl Repository {
         Ok(Ok(document))
     }
 
-    fn failure(&self, denial: &Denial) -> Failure {
+    fn failure(&self, error_response: &ErrorResponse) -> Failure {
         let host = self.reference.registry();
-        let words = denial.words(&self.session.credentials);
-        match denial.is_absence() {
-            true => Failure::Missing(format!("{host} says: {words}")),
-            false => Failure::Unavailable(format!("{host} does not serve it: {words}")),
+        let description = error_response.description(&self.session.credentials);
+        match error_response.is_not_found() {
+            true => Failure::Missing(format!("{host} says: {description}")),
+            false => Failure::Unavailable(format!("{host} does not serve it: {description}")),
         }
     }
 }
@@ -200,7 +204,7 @@ impl Repository {
 impl Source for Repository {
     async fn manifest(&self, digest: &str) -> Result<Vec<u8>, Failure> {
         digest::digits(digest)?;
-        self.read_manifest(digest).await?.map_err(|denial| self.failure(&denial))
+        self.read_manifest(digest).await?.map_err(|error_response| self.failure(&error_response))
     }
 
     async fn open(&self, location: &str) -> Result<Content, Failure> {

@@ -25,7 +25,8 @@ impl Challenge {
         let headers =
             response.headers().get_all(WWW_AUTHENTICATE).into_iter().filter_map(|header| header.to_str().ok());
         let headers: Vec<&str> = headers.collect();
-        // Otherwise a registry could name a cloud's metadata service, and would be sent the token in its answer.
+        // An HTTPS registry must name an HTTPS token service. Otherwise it could name a cloud's metadata service, and
+        // would then receive the token that this service returns.
         let is_as_secure = |service: &Url| service.scheme() == "https" || response.url().scheme() == "http";
         let service = headers.iter().copied().find_map(token_service).filter(is_as_secure);
         (!headers.is_empty()).then(|| service.map_or(Self::Password, Self::Token))
