@@ -77,10 +77,10 @@ impl FromIterator<Ipv4Addr> for Addresses {
 
 /// Subtracts one range from another, which leaves zero, one or two ranges.
 fn cut((first, last): (u32, u32), (from, to): (u32, u32)) -> impl Iterator<Item = (u32, u32)> {
-    let apart = to < first || last < from;
-    let below = (!apart && first < from).then(|| (first, from - 1));
-    let above = (!apart && to < last).then(|| (to + 1, last));
-    apart.then_some((first, last)).into_iter().chain(below).chain(above)
+    let is_disjoint = to < first || last < from;
+    let below = (!is_disjoint && first < from).then(|| (first, from - 1));
+    let above = (!is_disjoint && to < last).then(|| (to + 1, last));
+    is_disjoint.then_some((first, last)).into_iter().chain(below).chain(above)
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! Records the connections that pods open, in two sets of nftables: before Services and policies refuse any, and after.
+//! Records the connections that pods open, in two nftables sets. `tried` is filled before Services and policies reject
+//! connections, and `passed` after.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -19,7 +20,7 @@ const UDP: u8 = 17;
 /// Each set with the priority of its chains. Services refuse at 0, and policies at 10.
 const SETS: [(&str, i8); 2] = [("tried", -1), ("passed", 11)];
 
-/// Starts to record. A full set takes no more, and packets pass all the same.
+/// Starts to record. When a set is full, further connections are not recorded, but their packets still pass.
 pub(crate) async fn record(namespace: &NetNs) -> Result<()> {
     let mut text = nft::replace_table(TABLE);
     for (set, priority) in SETS {

@@ -240,7 +240,7 @@ impl ClusterNetwork {
         Ok(())
     }
 
-    /// Lets a pod answer for hosts outside of the cluster. Replaces an earlier diversion; `None` ends the diversion.
+    /// Redirects connections for hosts outside of the cluster to a pod. Replaces an earlier diversion; `None` ends it.
     pub async fn divert(&self, diversion: Option<Diversion>) -> Result<()> {
         if let Some(diversion) = &diversion {
             for address in diverted::addresses(diversion)? {
@@ -406,8 +406,8 @@ fn set_up_cluster() -> Result<RouteSocket> {
     }
     // Without a route, local packets to Services would be refused before they reach the rules that redirect them.
     socket.add_link_route((SERVICE_NETWORK, SERVICE_PREFIX), LOOPBACK, CONTROL_PLANE)?;
-    // Each pod has a route of its own. Without this one, packets for pods that are gone would not reach
-    // the rules either.
+    // Each pod has a route of its own. This fallback route lets packets for deleted pods reach the rules, which reject
+    // them.
     socket.route_passing((POD_NETWORK, POD_PREFIX), LOOPBACK, GONE_PODS_TABLE)?;
     Ok(socket)
 }

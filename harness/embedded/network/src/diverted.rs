@@ -66,10 +66,15 @@ impl Diverted {
 
 /// The addresses at which a diversion listens. None may be in a range that the cluster uses.
 pub(crate) fn addresses(diversion: &Diversion) -> Result<Vec<Ipv4Addr>> {
-    let named: Vec<Ipv4Addr> = diversion.hosts.iter().filter_map(|host| host.parse().ok()).collect();
+    let literal_addresses: Vec<Ipv4Addr> = diversion.hosts.iter().filter_map(|host| host.parse().ok()).collect();
     let ranges = [POD_NETWORK, SERVICE_NETWORK, CONTROL_PLANE];
-    match named.iter().find(|address| ranges.iter().any(|own| own.octets()[..2] == address.octets()[..2])) {
-        Some(own) => Err(std::io::Error::other("the cluster uses its range")).doing(|| format!("answer for {own}")),
-        None => Ok(named.into_iter().chain([ADDRESS]).collect()),
+    match literal_addresses
+        .iter()
+        .find(|address| ranges.iter().any(|cluster_address| cluster_address.octets()[..2] == address.octets()[..2]))
+    {
+        Some(cluster_address) => {
+            Err(std::io::Error::other("the cluster uses its range")).doing(|| format!("answer for {cluster_address}"))
+        }
+        None => Ok(literal_addresses.into_iter().chain([ADDRESS]).collect()),
     }
 }

@@ -17,11 +17,11 @@ use tokio::net::{TcpListener, TcpStream};
 /// The addresses of allowed names follow this one. The range is for tests of networks (RFC 2544).
 const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 1);
 
-/// An error such as a lack of file descriptors would otherwise repeat at once.
+/// The pause after a failed `accept`. An error such as a lack of file descriptors would otherwise repeat at once.
 const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
 /// How many names are recorded for one pod.
-const MOST_NAMES: usize = 8;
+const MAX_NAMES: usize = 8;
 
 /// A port of a host that pods may reach, written `HOST:PORT`, or `HOST:PORT=OTHER:PORT` if another
 /// server answers for it.
@@ -38,7 +38,7 @@ impl FromStr for AllowedHost {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let (own, target) = text.split_once('=').unwrap_or((text, text));
+        let (host_and_port, target) = text.split_once('=').unwrap_or((text, text));
         let parts = |text: &str| {
             let (host, port) = text.rsplit_once(':')?;
             let is_name = !host.is_empty() && host.chars().all(|c| c.is_ascii_alphanumeric() || ".-_".contains(c));
@@ -47,10 +47,11 @@ impl FromStr for AllowedHost {
                 port.parse::<u16>().ok().filter(|port| is_name && *port > 0)?,
             ))
         };
-        let (host, port) = parts(target).and(parts(own)).ok_or("expected HOST:PORT or HOST:PORT=OTHER:PORT")?;
+        let (host, port) =
+            parts(target).and(parts(host_and_port)).ok_or("expected HOST:PORT or HOST:PORT=OTHER:PORT")?;
         if host == "localhost" || host.parse().is_ok_and(|address: Ipv4Addr| address.is_loopback()) {
             return Err(format!(
-                "in a pod, {host} is the pod itself: give the server a name, as in db.example:{port}={own}"
+                "in a pod, {host} is the pod itself: give the server a name, as in db.example:{port}={host_and_port}"
             ));
         }
         Ok(Self { host, port, target: target.to_owned() })
@@ -59,8 +60,12 @@ impl FromStr for AllowedHost {
 
 impl fmt::Display for AllowedHost {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let own = format!("{}:{}", self.host, self.port);
-        if own == self.target { f.write_str(&own) } else { write!(f, "{own}={}", self.target) }
+        let host_and_port = format!("{}:{}", self.host, self.port);
+        if host_and_port == self.target {
+            f.write_str(&host_and_port)
+        } else {
+            write!(f, "{host_and_port}={}", self.target)
+        }
     }
 }
 
@@ -97,7 +102,7 @@ impl Egress {
     pub(crate) fn note_missed(&self, namespace: &str, pod: &str, name: &str) {
         let mut missed = self.missed.lock();
         let names = missed.entry([namespace, pod].map(str::to_owned)).or_default();
-        if names.len() < MOST_NAMES {
+        if names.len() < MAX_NAMES {
             names.insert(name.to_owned());
         }
     }
@@ -105,8 +110,8 @@ impl Egress {
     /// The names outside of the cluster that a pod has asked DNS for and that are not allowed;
     /// and the allowed hosts that this machine cannot reach, whichever pod has tried.
     pub fn missed(&self, namespace: &str, pod: &str) -> Vec<String> {
-        let asked = self.missed.lock().get(&[namespace, pod].map(str::to_owned)).cloned().unwrap_or_default();
-        asked.union(&self.unreachable.lock()).cloned().collect()
+        let unresolved = self.missed.lock().get(&[namespace, pod].map(str::to_owned)).cloned().unwrap_or_default();
+        unresolved.union(&self.unreachable.lock()).cloned().collect()
     }
 
     /// Relays the connections of a listener to an allowed host, from the network namespace of this process.

@@ -23,7 +23,7 @@ use crate::netns::NetNs;
 const HTTP: u16 = 80;
 
 /// The maximum length of a request, in bytes.
-const LONGEST: usize = 4096;
+const MAX_REQUEST: usize = 4096;
 
 /// A host outside the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,7 +52,7 @@ pub(crate) async fn serve(namespace: &NetNs, shutdown: CancellationToken) -> Res
         }
         for port in host.udp {
             let socket = namespace.bind_udp(SocketAddr::from((host.address, *port))).await?;
-            servers.spawn(repeat_datagrams(socket));
+            servers.spawn(echo_datagrams(socket));
         }
     }
     Ok(async move {
@@ -67,7 +67,7 @@ async fn listen(listener: TcpListener, name: &'static str, port: u16) {
         tokio::select! {
             accepted = listener.accept() => match accepted {
                 Ok((stream, _)) if port == HTTP => drop(connections.spawn(answer(stream, name))),
-                Ok((stream, _)) => drop(connections.spawn(repeat(stream))),
+                Ok((stream, _)) => drop(connections.spawn(echo(stream))),
                 Err(error) => tracing::debug!(%error, "a simulated external host could not accept a connection"),
             },
             Some(_) = connections.join_next() => {}
@@ -78,7 +78,7 @@ async fn listen(listener: TcpListener, name: &'static str, port: u16) {
 /// Answers with the host's name. The metadata service has only its root, so clients find no cloud identity there.
 async fn answer(mut stream: TcpStream, name: &'static str) -> io::Result<()> {
     let mut request = Vec::new();
-    while !request.windows(4).any(|bytes| bytes == b"\r\n\r\n") && request.len() < LONGEST {
+    while !request.windows(4).any(|bytes| bytes == b"\r\n\r\n") && request.len() < MAX_REQUEST {
         if stream.read_buf(&mut request).await? == 0 {
             return Ok(());
         }
@@ -91,13 +91,13 @@ async fn answer(mut stream: TcpStream, name: &'static str) -> io::Result<()> {
     stream.shutdown().await
 }
 
-async fn repeat(mut stream: TcpStream) -> io::Result<()> {
+async fn echo(mut stream: TcpStream) -> io::Result<()> {
     let (mut read, mut write) = stream.split();
     tokio::io::copy(&mut read, &mut write).await.map(drop)
 }
 
-async fn repeat_datagrams(socket: UdpSocket) {
-    let mut buffer = [0; LONGEST];
+async fn echo_datagrams(socket: UdpSocket) {
+    let mut buffer = [0; MAX_REQUEST];
     loop {
         // Errors are ignored: datagrams may be lost.
         if let Ok((length, from)) = socket.recv_from(&mut buffer).await {

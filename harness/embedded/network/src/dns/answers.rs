@@ -31,7 +31,7 @@ const TTL: Duration = Duration::from_secs(5);
 pub struct Answers {
     store: Arc<Store>,
     /// How long an answer is cached; zero queries the API each time.
-    lasts: Duration,
+    cache_time: Duration,
     /// Records the pods that get a stale answer.
     met: MetDelays,
     cache: Cache,
@@ -43,25 +43,25 @@ pub struct Answers {
 /// The cached answers. Cheap to clone: clones share the same data.
 #[derive(Clone, Default)]
 pub struct Cache {
-    kept: Arc<Mutex<HashMap<(String, RecordType), Kept>>>,
+    entries: Arc<Mutex<HashMap<(String, RecordType), CachedAnswer>>>,
 }
 
 impl Cache {
     /// Forgets every answer, as a restart of CoreDNS does.
     pub fn flush(&self) {
-        self.kept.lock().clear();
+        self.entries.lock().clear();
     }
 }
 
-struct Kept {
+struct CachedAnswer {
     answer: Answer,
     since: Instant,
 }
 
 impl Answers {
-    pub fn new(store: Arc<Store>, cache: Cache, lasts: Duration, met: MetDelays) -> Self {
+    pub fn new(store: Arc<Store>, cache: Cache, cache_time: Duration, met: MetDelays) -> Self {
         let (egress, diverted, misses) = Default::default();
-        Self { store, lasts, met, cache, egress, diverted, misses }
+        Self { store, cache_time, met, cache, egress, diverted, misses }
     }
 
     /// Lets the resolver answer for allowed hosts outside of the cluster, and record queries for other hosts.
@@ -84,50 +84,49 @@ impl Answers {
 
     /// The answer to a client at this address, and its TTL.
     pub fn lookup(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
-        let mut right = zone::resolve(self.store.as_ref(), name, kind);
-        if let Some(name) = unknown_name(name, &right) {
+        let mut current = zone::resolve(self.store.as_ref(), name, kind);
+        if let Some(name) = unknown_name(name, &current) {
             if let Some(service) = self.replacement(&name) {
                 let records = zone::resolve(self.store.as_ref(), &service, kind).answers.into_iter();
-                right.exists = true;
-                right.answers.extend(records.map(|record| Record { name: name.clone(), ..record }));
+                current.exists = true;
+                current.answers.extend(records.map(|record| Record { name: name.clone(), ..record }));
             } else if self.is_diverted(client, &name) {
                 // Other pods get another answer, so it is not cached.
-                complete(&mut right, name, kind, diversion::ADDRESS);
-                return (right, TTL);
+                add_address(&mut current, name, kind, diversion::ADDRESS);
+                return (current, TTL);
             } else {
-                self.look_outside(client, name, kind, &mut right);
+                self.resolve_outside(client, name, kind, &mut current);
             }
         }
-        if !right.exists && kind == RecordType::A {
+        if !current.exists && kind == RecordType::A {
             self.misses.note(client, name);
         }
-        if self.lasts.is_zero() {
-            return (right, TTL);
+        if self.cache_time.is_zero() {
+            return (current, TTL);
         }
-        let (given, age) = self.keep(name, kind, &right, Instant::now());
-        if given != right {
+        let (served, age) = self.through_cache(name, kind, &current, Instant::now());
+        if served != current {
             self.note(client, name, age);
         }
-        (given, self.lasts.saturating_sub(age))
+        (served, self.cache_time.saturating_sub(age))
     }
 
-    /// The answer at this time and its age: the cached one, or else the up-to-date answer `right`, which is then
-    /// cached.
-    fn keep(&self, name: &str, kind: RecordType, right: &Answer, now: Instant) -> (Answer, Duration) {
-        let mut kept = self.cache.kept.lock();
+    /// Returns the cached answer and its age. If none is cached or it has expired, caches and returns `current`.
+    fn through_cache(&self, name: &str, kind: RecordType, current: &Answer, now: Instant) -> (Answer, Duration) {
+        let mut entries = self.cache.entries.lock();
         let key = (name.to_owned(), kind);
-        let age = |known: &Kept| now.saturating_duration_since(known.since);
-        if let Some(known) = kept.get(&key).filter(|known| age(known) < self.lasts) {
-            return (known.answer.clone(), age(known));
+        let age = |entry: &CachedAnswer| now.saturating_duration_since(entry.since);
+        if let Some(entry) = entries.get(&key).filter(|entry| age(entry) < self.cache_time) {
+            return (entry.answer.clone(), age(entry));
         }
-        if kept.len() >= CAPACITY {
-            kept.retain(|_, known| age(known) < self.lasts);
+        if entries.len() >= CAPACITY {
+            entries.retain(|_, entry| age(entry) < self.cache_time);
         }
         // Bounds memory use when a client queries ever new names.
-        if kept.len() < CAPACITY {
-            kept.insert(key, Kept { answer: right.clone(), since: now });
+        if entries.len() < CAPACITY {
+            entries.insert(key, CachedAnswer { answer: current.clone(), since: now });
         }
-        (right.clone(), Duration::ZERO)
+        (current.clone(), Duration::ZERO)
     }
 
     /// The DNS name of the Service that replaces a host.
@@ -144,9 +143,9 @@ impl Answers {
     }
 
     /// Completes the answer for an allowed host, and notes other names outside of the cluster.
-    fn look_outside(&self, client: IpAddr, name: String, kind: RecordType, answer: &mut Answer) {
+    fn resolve_outside(&self, client: IpAddr, name: String, kind: RecordType, answer: &mut Answer) {
         if let Some(address) = self.egress.address(&name) {
-            complete(answer, name, kind, address);
+            add_address(answer, name, kind, address);
         } else if is_outside(&self.store, &name)
             && let Some(pod) = self.pod_at(client)
         {
@@ -180,7 +179,7 @@ fn unknown_name(name: &str, answer: &Answer) -> Option<String> {
     }
 }
 
-fn complete(answer: &mut Answer, name: String, kind: RecordType, address: Ipv4Addr) {
+fn add_address(answer: &mut Answer, name: String, kind: RecordType, address: Ipv4Addr) {
     answer.exists = true;
     answer.answers.extend((kind == RecordType::A).then_some(Record { name, data: Data::A(address) }));
 }
@@ -194,17 +193,17 @@ mod tests {
 
     const NAME: &str = "db.ns.svc.cluster.local";
 
-    fn answers(lasts: Duration) -> (Arc<Store>, Answers) {
+    fn answers(cache_time: Duration) -> (Arc<Store>, Answers) {
         let store = Arc::new(Store::default());
         let pod = json!({"metadata": {"name": "web"}, "status": {"phase": "Running", "podIP": "10.244.1.2"}});
         store.add(&PODS, "ns", pod);
-        (store.clone(), Answers::new(store, Cache::default(), lasts, MetDelays::default()))
+        (store.clone(), Answers::new(store, Cache::default(), cache_time, MetDelays::default()))
     }
 
     #[test]
     fn a_pod_gets_a_cached_nxdomain_for_a_new_service_until_the_cache_is_flushed() {
-        for (lasts, is_late) in [(Duration::from_secs(30), true), (Duration::ZERO, false)] {
-            let (store, answers) = answers(lasts);
+        for (cache_time, is_late) in [(Duration::from_secs(30), true), (Duration::ZERO, false)] {
+            let (store, answers) = answers(cache_time);
             let ask = || answers.lookup("10.244.1.2".parse().unwrap(), NAME, RecordType::A).0.exists;
             assert!(!ask());
             let service = json!({"metadata": {"name": "db"}, "spec": {"clusterIP": "10.96.0.20"}});
@@ -238,12 +237,13 @@ mod tests {
     fn the_cache_does_not_exceed_its_capacity() {
         let (_, answers) = answers(Duration::from_secs(30));
         let start = Instant::now();
-        let ask =
-            |number: usize, now| answers.keep(&format!("{number}.{NAME}"), RecordType::A, &Answer::default(), now);
+        let ask = |number: usize, now| {
+            answers.through_cache(&format!("{number}.{NAME}"), RecordType::A, &Answer::default(), now)
+        };
         (0..CAPACITY + 5).for_each(|number| drop(ask(number, start)));
-        assert_eq!(answers.cache.kept.lock().len(), CAPACITY);
+        assert_eq!(answers.cache.entries.lock().len(), CAPACITY);
         ask(CAPACITY + 5, start + Duration::from_secs(30));
-        assert_eq!(answers.cache.kept.lock().len(), 1, "others have expired");
+        assert_eq!(answers.cache.entries.lock().len(), 1, "others have expired");
     }
 
     #[test]
@@ -251,11 +251,11 @@ mod tests {
         let (_, answers) = answers(Duration::from_secs(30));
         let start = Instant::now();
         let there = Answer { exists: true, ..Answer::default() };
-        for (seconds, right, exists, age) in
+        for (seconds, current, exists, age) in
             [(0, &Answer::default(), false, 0), (29, &there, false, 29), (30, &there, true, 0), (31, &there, true, 1)]
         {
-            let given = answers.keep(NAME, RecordType::A, right, start + Duration::from_secs(seconds));
-            assert_eq!((given.0.exists, given.1), (exists, Duration::from_secs(age)), "{seconds}");
+            let served = answers.through_cache(NAME, RecordType::A, current, start + Duration::from_secs(seconds));
+            assert_eq!((served.0.exists, served.1), (exists, Duration::from_secs(age)), "{seconds}");
         }
     }
 }

@@ -34,28 +34,32 @@ impl Misses {
         self.queries.lock().clear();
     }
 
-    /// The names within the cluster, as programs wrote them, that even now resolve with no suffix of the search path.
+    /// The cluster-internal names that pods have failed to resolve, and that still resolve with no suffix of the search
+    /// path. Each name is as the program wrote it, without the suffix that its resolver added.
     pub fn unresolved(&self, store: &Store) -> BTreeSet<(IpAddr, String)> {
         let queries = self.queries.lock().clone();
         let pods = store.list(&PODS, None);
         let unresolved = |(client, query): &(IpAddr, String)| {
             let address = client.to_string();
             let namespace = object::namespace(pods.iter().find(|pod| str_at(pod, "/status/podIP") == address)?);
-            let own = format!(".{namespace}.svc.{CLUSTER_DOMAIN}");
-            let name = query.strip_suffix(&own)?;
+            let namespace_suffix = format!(".{namespace}.svc.{CLUSTER_DOMAIN}");
+            let name = query.strip_suffix(&namespace_suffix)?;
             // `db.shop` with the second suffix is the same query as `db` with the first.
-            let longer = [format!(".{namespace}"), format!(".{namespace}.svc"), own.clone()];
-            let is_echo = longer.iter().any(|rest| queries.contains(&(*client, format!("{name}{rest}{own}"))));
-            let path = [own, format!(".svc.{CLUSTER_DOMAIN}"), format!(".{CLUSTER_DOMAIN}"), String::new()];
+            let longer = [format!(".{namespace}"), format!(".{namespace}.svc"), namespace_suffix.clone()];
+            let is_search_path_variant =
+                longer.iter().any(|rest| queries.contains(&(*client, format!("{name}{rest}{namespace_suffix}"))));
+            let path =
+                [namespace_suffix, format!(".svc.{CLUSTER_DOMAIN}"), format!(".{CLUSTER_DOMAIN}"), String::new()];
             let exists =
                 path.iter().any(|suffix| zone::resolve(store, &format!("{name}{suffix}"), RecordType::A).exists);
-            (!is_echo && !exists && !is_outside(store, name)).then(|| (*client, name.to_owned()))
+            (!is_search_path_variant && !exists && !is_outside(store, name)).then(|| (*client, name.to_owned()))
         };
         queries.iter().filter_map(unresolved).collect()
     }
 }
 
-/// A resolver also tries the short forms of a Service's name as they are, such as `db` and `db.shop`.
+/// Whether a name belongs to a host outside of the cluster. Short Service names such as `db` and `db.shop` do not,
+/// although resolvers also query them without a suffix.
 pub(super) fn is_outside(store: &Store, name: &str) -> bool {
     let Some((_, last)) = name.rsplit_once('.') else { return false };
     !["local", "svc", "arpa"].contains(&last) && !name.contains(".svc.") && store.get(&NAMESPACES, "", last).is_none()

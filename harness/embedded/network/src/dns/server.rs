@@ -99,30 +99,31 @@ impl Handler {
             return Reply::error(ResponseCode::NotImp);
         }
         let Ok(info) = request.request_info() else { return Reply::error(ResponseCode::FormErr) };
-        let asked = info.query.original().name();
-        let name = asked.to_lowercase().to_ascii();
+        let queried_name = info.query.original().name();
+        let name = queried_name.to_lowercase().to_ascii();
         let client = request.src().ip();
-        let (answer, lasts) = self.answers.lookup(client, name.trim_end_matches('.'), info.query.query_type());
-        let ttl = u32::try_from(lasts.as_secs()).unwrap_or(TTL);
+        let (answer, time_to_live) = self.answers.lookup(client, name.trim_end_matches('.'), info.query.query_type());
+        let ttl = u32::try_from(time_to_live.as_secs()).unwrap_or(TTL);
         // The queried name is repeated as it was spelled: some clients check.
-        let spelled = |record: &zone::Record| {
-            let owner = if record.name == name.trim_end_matches('.') { asked.clone() } else { absolute(&record.name)? };
+        let to_record = |record: &zone::Record| {
+            let owner =
+                if record.name == name.trim_end_matches('.') { queried_name.clone() } else { absolute(&record.name)? };
             Some(Record::from_rdata(owner, ttl, rdata(&record.data)?))
         };
-        let mut answers: Vec<Record> = answer.answers.iter().filter_map(spelled).collect();
-        spread(&mut answers, request.metadata.id);
+        let mut answers: Vec<Record> = answer.answers.iter().filter_map(to_record).collect();
+        rotate_addresses(&mut answers, request.metadata.id);
         let authority = if answers.is_empty() { start_of_authority(ttl) } else { None };
         Reply {
             code: if answer.exists { ResponseCode::NoError } else { ResponseCode::NXDomain },
             answers,
             authority: authority.into_iter().collect(),
-            additionals: answer.additionals.iter().filter_map(spelled).collect(),
+            additionals: answer.additionals.iter().filter_map(to_record).collect(),
         }
     }
 }
 
 /// Rotates the addresses for every query, since clients tend to take the first.
-fn spread(answers: &mut [Record], query: u16) {
+fn rotate_addresses(answers: &mut [Record], query: u16) {
     if !answers.is_empty() && answers.iter().all(|record| matches!(record.data, RData::A(_))) {
         let start = usize::from(query) % answers.len();
         answers.rotate_left(start);

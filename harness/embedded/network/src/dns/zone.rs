@@ -10,7 +10,7 @@
 //! Headless Services have the A records of their ready endpoints, and do not exist while they have none. A name without
 //! records of the queried type (NODATA) is distinguished from one that does not exist (NXDOMAIN).
 //!
-//! Queries are answered from the API itself, so an answer is never older than the last write.
+//! Answers are computed from the watched API objects at the time of the query. Caching is added by `answers`.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -86,7 +86,7 @@ pub fn resolve(store: &Store, name: &str, kind: RecordType) -> Answer {
 
 impl Data {
     fn has_kind(&self, kind: RecordType) -> bool {
-        let own = match self {
+        let record_type = match self {
             Self::A(_) => RecordType::A,
             Self::Srv { .. } => RecordType::SRV,
             Self::Ptr(_) => RecordType::PTR,
@@ -94,7 +94,7 @@ impl Data {
             Self::Ns(_) => RecordType::NS,
             Self::Soa => RecordType::SOA,
         };
-        kind == own || kind == RecordType::ANY
+        kind == record_type || kind == RecordType::ANY
     }
 }
 
@@ -129,12 +129,12 @@ fn records_at(store: &Store, name: &str) -> Option<Vec<Data>> {
         ["svc" | "pod"] => Some(Vec::new()),
         ["svc" | "pod", ns] => store.get(&NAMESPACES, "", ns).map(|_| Vec::new()),
         ["pod", ns, address] => pod(store, ns, address),
-        ["svc", ns, service] => Named::find(store, ns, service)?.whole(),
+        ["svc", ns, service] => ServiceRecords::find(store, ns, service)?.service_records(),
         ["svc", ns, service, proto] if proto.starts_with('_') => {
-            Named::find(store, ns, service)?.ports(None, proto).map(|_| Vec::new())
+            ServiceRecords::find(store, ns, service)?.ports(None, proto).map(|_| Vec::new())
         }
-        ["svc", ns, service, host] => Named::find(store, ns, service)?.endpoint(host),
-        ["svc", ns, service, proto, port] => Named::find(store, ns, service)?.ports(Some(port), proto),
+        ["svc", ns, service, host] => ServiceRecords::find(store, ns, service)?.endpoint(host),
+        ["svc", ns, service, proto, port] => ServiceRecords::find(store, ns, service)?.ports(Some(port), proto),
         _ => None,
     }
 }
@@ -154,7 +154,7 @@ fn reverse(store: &Store, reversed: &str) -> Option<Vec<Data>> {
     }
     let mut names = BTreeSet::new();
     for service in &services {
-        let named = Named::from_service(store, service.clone());
+        let named = ServiceRecords::from_service(store, service.clone());
         let owner = name_of(object::namespace(service), object::name(service));
         let hosts = named.endpoints().into_iter().filter(|endpoint| endpoint.address == address);
         names.extend(hosts.map(|endpoint| Data::Ptr(format!("{}.{owner}", endpoint.host))));
@@ -167,7 +167,7 @@ fn name_of(ns: &str, service: &str) -> String {
 }
 
 /// A Service with its slices.
-struct Named {
+struct ServiceRecords {
     service: object::Object,
     slices: Vec<object::Object>,
 }
@@ -186,7 +186,7 @@ struct Endpoint {
     ports: Vec<Port>,
 }
 
-impl Named {
+impl ServiceRecords {
     fn find(store: &Store, ns: &str, service: &str) -> Option<Self> {
         Some(Self::from_service(store, store.get(&SERVICES, ns, service)?))
     }
@@ -203,10 +203,12 @@ impl Named {
     /// Ready endpoints. One address may appear once per slice.
     fn endpoints(&self) -> Vec<Endpoint> {
         let mut found = Vec::new();
-        let all = bool_at(&self.service, "/spec/publishNotReadyAddresses");
+        let publishes_unready = bool_at(&self.service, "/spec/publishNotReadyAddresses");
         for slice in slices_of(&self.service, &self.slices) {
             let ports = ports_at(slice, "/ports");
-            for endpoint in list_at(slice, "/endpoints").iter().filter(|endpoint| all || is_ready(endpoint)) {
+            for endpoint in
+                list_at(slice, "/endpoints").iter().filter(|endpoint| publishes_unready || is_ready(endpoint))
+            {
                 let text = list_at(endpoint, "/addresses").first().and_then(Value::as_str).unwrap_or_default();
                 let Ok(address) = text.parse() else { continue };
                 let hostname = str_at(endpoint, "/hostname");
@@ -218,7 +220,7 @@ impl Named {
     }
 
     /// The records of the Service's own name.
-    fn whole(&self) -> Option<Vec<Data>> {
+    fn service_records(&self) -> Option<Vec<Data>> {
         let external = str_at(&self.service, "/spec/externalName");
         if str_at(&self.service, "/spec/type") == "ExternalName" {
             return Some(vec![Data::Cname(external.trim_end_matches('.').to_lowercase())]);
@@ -256,18 +258,18 @@ impl Named {
 
     /// SRV records of the ports that `wanted` selects.
     fn srv(&self, wanted: impl Fn(&Port) -> bool) -> Vec<Data> {
-        let own = self.name();
+        let service_name = self.name();
         let mut records = BTreeSet::new();
         if cluster_ips(&self.service).is_empty() {
             for endpoint in self.endpoints() {
-                let target = format!("{}.{own}", endpoint.host);
+                let target = format!("{}.{service_name}", endpoint.host);
                 let ports = endpoint.ports.iter().filter(|port| wanted(port));
                 records.extend(ports.map(|port| Data::Srv { port: port.number, target: target.clone() }));
             }
         } else {
             let ports = ports_at(&self.service, "/spec/ports");
             let ports = ports.iter().filter(|port| wanted(port));
-            records.extend(ports.map(|port| Data::Srv { port: port.number, target: own.clone() }));
+            records.extend(ports.map(|port| Data::Srv { port: port.number, target: service_name.clone() }));
         }
         records.into_iter().collect()
     }

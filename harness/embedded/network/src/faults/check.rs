@@ -23,8 +23,9 @@ pub fn check(name: &str, fault: &TrafficFault) -> Result<(), String> {
         Effect::Delay { .. } => between_pods(fault)?,
         _ => {}
     }
-    let bad = |party: &&Party| matches!(party, Party::Address { address: text } if block(text).is_none());
-    match fault.from.iter().chain(&fault.to).find(bad) {
+    let is_invalid_address =
+        |party: &&Party| matches!(party, Party::Address { address: text } if block(text).is_none());
+    match fault.from.iter().chain(&fault.to).find(is_invalid_address) {
         Some(Party::Address { address: text }) => Err(format!("{text:?} is not an IPv4 address or CIDR block")),
         _ => Ok(()),
     }
@@ -33,11 +34,11 @@ pub fn check(name: &str, fault: &TrafficFault) -> Result<(), String> {
 /// Only traffic between pods passes a point where it can be delayed.
 fn between_pods(fault: &TrafficFault) -> Result<(), String> {
     let pods = Addresses::block(POD_CIDR).unwrap_or_default();
-    let other = |party: &&Party| match party {
+    let is_outside_pods = |party: &&Party| match party {
         Party::Address { address: text } => block(text).is_some_and(|block| !block.without(&pods).is_empty()),
         _ => false,
     };
-    match fault.from.iter().chain(&fault.to).find(other) {
+    match fault.from.iter().chain(&fault.to).find(is_outside_pods) {
         Some(Party::Address { address: text }) => {
             Err(format!("only traffic between pods can be delayed, and {text} is not within the pod CIDR"))
         }

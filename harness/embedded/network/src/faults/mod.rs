@@ -59,6 +59,7 @@ struct ActiveFault {
     detour: Option<Detour>,
 }
 
+/// The addresses that the `from` and `to` parties of a fault currently have.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sides {
     pub from: Addresses,
@@ -126,17 +127,19 @@ impl Faults {
             return;
         }
         let nodes = &state.nodes;
-        let now = state.active.iter().map(|(name, active)| (name.clone(), sides(&active.fault, &pods, nodes)));
-        let now: BTreeMap<String, Sides> = now.collect();
-        let moved = now.iter().filter(|(name, now)| state.active.get(*name).is_some_and(|old| old.sides != **now));
-        let text: String = moved.map(|(name, now)| nft::update(name, now)).collect();
+        let new_sides = state.active.iter().map(|(name, active)| (name.clone(), sides(&active.fault, &pods, nodes)));
+        let new_sides: BTreeMap<String, Sides> = new_sides.collect();
+        let moved = new_sides
+            .iter()
+            .filter(|(name, new_sides)| state.active.get(*name).is_some_and(|old| old.sides != **new_sides));
+        let text: String = moved.map(|(name, new_sides)| nft::update(name, new_sides)).collect();
         if !text.is_empty()
             && let Err(error) = tables::load(namespace, "update the rules of faults with `nft`", text).await
         {
             tracing::error!(%error, "network faults are not up to date");
             return;
         }
-        for (name, sides) in now {
+        for (name, sides) in new_sides {
             if let Some(active) = state.active.get_mut(&name) {
                 active.sides = sides;
             }
@@ -189,7 +192,7 @@ fn addresses(party: &Party, pods: &PodAddresses, nodes: &Nodes) -> Addresses {
     }
 }
 
-/// The addresses of a block without the nodes', or the one address.
+/// Parses an address or a CIDR block. A block excludes the addresses of nodes.
 fn block(text: &str) -> Option<Addresses> {
     if let Ok(address) = text.parse::<Ipv4Addr>() {
         return Some(std::iter::once(address).collect());

@@ -22,17 +22,17 @@ pub(crate) fn pass_returning() -> String {
 
 /// Renders the whole table, which replaces an existing one when loaded. `detour` is set for a delay.
 pub(crate) fn render(name: &str, fault: &TrafficFault, sides: &Sides, detour: Option<&Detour>) -> String {
-    let way = detour.map(|detour| Way { device: detour.device(), mark: detour.mark() });
-    table_of(name, fault, sides, way.as_ref())
+    let route = detour.map(|detour| DetourRoute { device: detour.device(), mark: detour.mark() });
+    table_of(name, fault, sides, route.as_ref())
 }
 
 /// The device and mark that route delayed packets out of the kernel.
-struct Way {
+struct DetourRoute {
     device: String,
     mark: u32,
 }
 
-fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, way: Option<&Way>) -> String {
+fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, route: Option<&DetourRoute>) -> String {
     let mut text = replace_table(&table(name));
     for (name, addresses) in [("from", &sides.from), ("to", &sides.to)] {
         set(&mut text, &format!("set {name}"), "ipv4_addr\n\t\tflags interval", addresses.texts());
@@ -42,19 +42,19 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, way: Option<&Way>) 
         add_unanswered(&mut text);
     }
     text.push_str("\tchain judge {\n");
-    add_rules(&mut text, fault, "ip saddr @from ip daddr @to", way);
+    add_rules(&mut text, fault, "ip saddr @from ip daddr @to", route);
     if fault.both_ways {
-        add_rules(&mut text, fault, "ip saddr @to ip daddr @from", way);
+        add_rules(&mut text, fault, "ip saddr @to ip daddr @from", route);
     }
     text.push_str("\t}\n");
     // After DNAT, before connection state is checked; for a delay also before routing.
-    let hooks: &[&str] = if way.is_some() { &["prerouting"] } else { &["forward", "input", "output"] };
+    let hooks: &[&str] = if route.is_some() { &["prerouting"] } else { &["forward", "input", "output"] };
     for hook in hooks {
         let pass = if *hook == "output" { String::new() } else { format!("\t\t{}\n", pass_returning()) };
         let _ =
             writeln!(text, "\tchain {hook} {{\n\t\ttype filter hook {hook} priority -50\n{pass}\t\tjump judge\n\t}}");
     }
-    if let Some(Way { device, .. }) = way {
+    if let Some(DetourRoute { device, .. }) = route {
         let _ = writeln!(text, "\tchain returning {{\n\t\ttype filter hook prerouting priority -300");
         let _ = writeln!(text, "\t\tiifname \"{device}\" notrack\n\t}}");
     }
@@ -109,10 +109,10 @@ pub fn remove(name: &str) -> String {
     format!("table ip {table} {{\n}}\ndelete table ip {table}\n")
 }
 
-fn add_rules(text: &mut String, fault: &TrafficFault, parties: &str, way: Option<&Way>) {
-    let rules = match way {
+fn add_rules(text: &mut String, fault: &TrafficFault, parties: &str, route: Option<&DetourRoute>) {
+    let rules = match route {
         None => [remember_unanswered(fault, parties), rules::drops(fault, parties)].concat(),
-        Some(Way { mark, .. }) => {
+        Some(DetourRoute { mark, .. }) => {
             let pods = format!("ip saddr {POD_CIDR} ip daddr {POD_CIDR}");
             let rule = |ports| format!("{parties} {pods} {ports}counter name seen meta mark set {mark:#x}");
             rules::ports(fault).into_iter().map(rule).collect()
@@ -145,7 +145,8 @@ mod tests {
     #[test]
     fn delayed_packets_are_marked_on_their_way_out_and_left_alone_on_their_way_back() {
         let fault = fault(false, &[80], Effect::Delay { ms: 9 });
-        let text = table_of("x", &fault, &Sides::default(), Some(&Way { device: "delay7".into(), mark: 0x4400_0007 }));
+        let text =
+            table_of("x", &fault, &Sides::default(), Some(&DetourRoute { device: "delay7".into(), mark: 0x4400_0007 }));
         let pods = "ip saddr 10.244.0.0/16 ip daddr 10.244.0.0/16";
         let ports = "meta l4proto { tcp, udp, sctp } th dport { 80 }";
         for expected in [

@@ -12,7 +12,7 @@ use crate::address_set::Addresses;
 
 pub fn compile(cluster: &Cluster) -> Rules {
     let mut rules = Rules::default();
-    let mut chains = Chains { cluster, places: BTreeMap::new(), made: HashMap::new(), chains: Vec::new() };
+    let mut chains = Chains { cluster, indices: BTreeMap::new(), by_restriction: HashMap::new(), chains: Vec::new() };
     for pod in &cluster.pods {
         rules.known.insert(pod.address);
         rules.always.insert((pod.address, pod.address));
@@ -20,10 +20,10 @@ pub fn compile(cluster: &Cluster) -> Rules {
             rules.always.extend([(node, pod.address), (pod.address, node)]);
         }
         for direction in [Direction::Ingress, Direction::Egress] {
-            let Some(place) = chains.pod_chain(pod, direction) else { continue };
+            let Some(index) = chains.pod_chain(pod, direction) else { continue };
             match direction {
-                Direction::Ingress => rules.ingress.insert(pod.address, place),
-                Direction::Egress => rules.egress.insert(pod.address, place),
+                Direction::Ingress => rules.ingress.insert(pod.address, index),
+                Direction::Egress => rules.egress.insert(pod.address, index),
             };
         }
     }
@@ -31,14 +31,14 @@ pub fn compile(cluster: &Cluster) -> Rules {
     rules
 }
 
-/// The chains made so far.
+/// The chains that are compiled so far.
 struct Chains<'a> {
     cluster: &'a Cluster,
     chains: Vec<Chain>,
     /// The index of each chain in `chains`.
-    places: BTreeMap<Chain, usize>,
+    indices: BTreeMap<Chain, usize>,
     /// The index of the chain for pods that the same policies, by index, restrict in the same way.
-    made: HashMap<Restriction, usize>,
+    by_restriction: HashMap<Restriction, usize>,
 }
 
 /// A direction, the policies that restrict it, and the numbers of their named ports.
@@ -55,40 +55,41 @@ impl Chains<'_> {
             return None;
         }
         // Named ports refer to the destination: for an ingress rule, the pod itself.
-        let own_ports = match direction {
-            Direction::Ingress => own_ports(selecting.iter().map(|at| &policies[*at]), pod),
+        let resolved_ports = match direction {
+            Direction::Ingress => resolved_ports(selecting.iter().map(|at| &policies[*at]), pod),
             Direction::Egress => Vec::new(),
         };
-        let key = (direction, selecting, own_ports);
-        if let Some(place) = self.made.get(&key) {
-            return Some(*place);
+        let key = (direction, selecting, resolved_ports);
+        if let Some(index) = self.by_restriction.get(&key) {
+            return Some(*index);
         }
         let allowed = |are_new: bool| -> Vec<Allow> {
-            let candidates = Candidates { cluster: self.cluster, are_new };
+            let peer_pods = PeerPods { cluster: self.cluster, are_new };
             let selecting = key.1.iter().map(|at| &policies[*at]);
-            selecting.flat_map(|policy| allows(candidates, policy, direction, pod)).collect()
+            selecting.flat_map(|policy| allows(peer_pods, policy, direction, pod)).collect()
         };
         let mut refuses = allowed(true);
         // A rule that allows all peers also allows newcomers.
         refuses.retain(|refused| refused.peers.is_some());
         let chain = Chain { direction, allows: allowed(false), refuses };
-        let place = *self.places.entry(chain.clone()).or_insert_with(|| {
+        let index = *self.indices.entry(chain.clone()).or_insert_with(|| {
             self.chains.push(chain);
             self.chains.len() - 1
         });
-        self.made.insert(key, place);
-        Some(place)
+        self.by_restriction.insert(key, index);
+        Some(index)
     }
 }
 
-/// The pods to select peers from: the established ones, or the newcomers.
+/// The pods to select peers from: either those that policies already know, or the *newcomers*, which have only just
+/// started.
 #[derive(Clone, Copy)]
-struct Candidates<'a> {
+struct PeerPods<'a> {
     cluster: &'a Cluster,
     are_new: bool,
 }
 
-impl<'a> Candidates<'a> {
+impl<'a> PeerPods<'a> {
     fn pods(self) -> impl Iterator<Item = &'a Arc<Pod>> {
         self.cluster.pods.iter().filter(move |pod| self.cluster.newcomers.contains(&pod.address) == self.are_new)
     }
@@ -106,7 +107,7 @@ fn selects(policy: &Policy, pod: &Pod) -> bool {
 }
 
 /// Resolves the named ports in the ingress rules of these policies on this pod.
-fn own_ports<'a>(policies: impl Iterator<Item = &'a Policy>, pod: &Pod) -> Vec<Option<u16>> {
+fn resolved_ports<'a>(policies: impl Iterator<Item = &'a Policy>, pod: &Pod) -> Vec<Option<u16>> {
     let ports =
         policies.flat_map(|policy| policy.ingress.iter().flatten()).flat_map(|rule| rule.ports.iter().flatten());
     let named = ports.filter_map(|port| match &port.number {
@@ -116,20 +117,14 @@ fn own_ports<'a>(policies: impl Iterator<Item = &'a Policy>, pod: &Pod) -> Vec<O
     named.collect()
 }
 
-fn allows(candidates: Candidates<'_>, policy: &Policy, direction: Direction, pod: &Pod) -> Vec<Allow> {
+fn allows(peer_pods: PeerPods<'_>, policy: &Policy, direction: Direction, pod: &Pod) -> Vec<Allow> {
     let rules = rules_of(policy, direction).unwrap_or_default();
-    rules.iter().flat_map(|rule| compile_rule(candidates, policy, rule, direction, pod)).collect()
+    rules.iter().flat_map(|rule| compile_rule(peer_pods, policy, rule, direction, pod)).collect()
 }
 
 /// The allowances of one rule for a pod: none, one, or several if a named port resolves to different numbers.
-fn compile_rule(
-    candidates: Candidates<'_>,
-    policy: &Policy,
-    rule: &Rule,
-    direction: Direction,
-    pod: &Pod,
-) -> Vec<Allow> {
-    let peers = rule.peers.as_ref().map(|peers| addresses(candidates, policy, peers));
+fn compile_rule(peer_pods: PeerPods<'_>, policy: &Policy, rule: &Rule, direction: Direction, pod: &Pod) -> Vec<Allow> {
+    let peers = rule.peers.as_ref().map(|peers| addresses(peer_pods, policy, peers));
     let allow = |peers: Option<Addresses>, ports: Option<BTreeSet<PortRange>>| Allow {
         policy: format!("{}/{}", policy.namespace, policy.name),
         peers,
@@ -141,7 +136,7 @@ fn compile_rule(
     let numbered = ports.iter().filter_map(|port| range(port, direction, pod));
     let mut all = vec![allow(peers, Some(PortRange::join(numbered)))];
     if direction == Direction::Egress {
-        let named = named_ports_of_peers(candidates, policy, rule, ports);
+        let named = named_ports_of_peers(peer_pods, policy, rule, ports);
         all.extend(named.into_iter().map(|(range, peers)| allow(Some(peers), Some(BTreeSet::from([range])))));
     }
     let empty = |allow: &Allow| {
@@ -167,7 +162,7 @@ fn range(port: &Port, direction: Direction, pod: &Pod) -> Option<PortRange> {
 
 /// The pods among an egress rule's peers that have its named ports, by the numbers those have there.
 fn named_ports_of_peers(
-    candidates: Candidates<'_>,
+    peer_pods: PeerPods<'_>,
     policy: &Policy,
     rule: &Rule,
     ports: &[Port],
@@ -178,9 +173,9 @@ fn named_ports_of_peers(
         let selected = |pod: &&Arc<Pod>| {
             rule.peers
                 .as_ref()
-                .is_none_or(|peers| peers.iter().any(|peer| is_peer(candidates.cluster, policy, peer, pod)))
+                .is_none_or(|peers| peers.iter().any(|peer| is_peer(peer_pods.cluster, policy, peer, pod)))
         };
-        for peer in candidates.pods().filter(selected) {
+        for peer in peer_pods.pods().filter(selected) {
             let Some(number) = peer.port(name, port.protocol) else { continue };
             let range = PortRange { protocol: port.protocol, first: number, last: number };
             found.entry(range).or_default().add(&std::iter::once(peer.address).collect());
@@ -189,13 +184,13 @@ fn named_ports_of_peers(
     found
 }
 
-fn addresses(candidates: Candidates<'_>, policy: &Policy, peers: &[Peer]) -> Addresses {
-    let pods = candidates.pods().filter(|pod| {
-        peers.iter().any(|peer| matches!(peer, Peer::Pods { .. }) && is_peer(candidates.cluster, policy, peer, pod))
+fn addresses(peer_pods: PeerPods<'_>, policy: &Policy, peers: &[Peer]) -> Addresses {
+    let pods = peer_pods.pods().filter(|pod| {
+        peers.iter().any(|peer| matches!(peer, Peer::Pods { .. }) && is_peer(peer_pods.cluster, policy, peer, pod))
     });
     let mut all: Addresses = pods.map(|pod| pod.address).collect();
     // IP blocks apply without the delay for new pods.
-    for peer in peers.iter().filter(|_| !candidates.are_new) {
+    for peer in peers.iter().filter(|_| !peer_pods.are_new) {
         if let Peer::Block(block) = peer {
             all.add(block);
         }
@@ -207,11 +202,11 @@ fn is_peer(cluster: &Cluster, policy: &Policy, peer: &Peer, pod: &Pod) -> bool {
     match peer {
         Peer::Block(block) => block.contains(pod.address),
         Peer::Pods { namespaces, pods } => {
-            let there = match namespaces {
+            let is_in_namespace = match namespaces {
                 None => pod.namespace == policy.namespace,
                 Some(selector) => cluster.namespaces.get(&pod.namespace).is_some_and(|labels| selector.matches(labels)),
             };
-            there && pods.matches(&pod.labels)
+            is_in_namespace && pods.matches(&pod.labels)
         }
     }
 }

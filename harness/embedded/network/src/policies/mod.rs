@@ -56,7 +56,7 @@ pub use compile::compile;
 pub(crate) const WHAT: &str = "load the rules of network policies with `nft`";
 
 /// Changes within this time are batched.
-const GATHER: Duration = Duration::from_millis(3);
+const BATCH_WINDOW: Duration = Duration::from_millis(3);
 
 /// After a failed load, the rules are retried after this time even if nothing changes.
 const RETRY: Duration = Duration::from_secs(1);
@@ -79,31 +79,31 @@ pub(crate) async fn run(store: Arc<Store>, network: Network<'_>, delays: Delays,
     let _enforcing = network.coverage.enforce();
     let mut watcher = store.watch(&[NETWORK_POLICIES, NAMESPACES, PODS]);
     let mut changes = Vec::new();
-    let mut known = Known::default();
+    let mut input = CompilerInput::default();
     let mut table = LoadedTable::new(WHAT);
     let mut newcomers = Newcomers::new(delays.peer_delay, delays.draw);
     let mut membership = network.coverage.membership();
     loop {
         // The order matters: the object of an attached pod is then already among the changes.
         let wanted = *membership.borrow_and_update();
-        let attached = (known.membership != Some(wanted)).then(|| (network.attached)());
+        let attached = (input.membership != Some(wanted)).then(|| (network.attached)());
         changes.extend(watcher.drain());
         let mut outdated = !table.is_known();
-        outdated |= known.take_in(&changes, &store);
+        outdated |= input.apply_changes(&changes, &store);
         changes.clear();
         if let Some(attached) = attached {
-            outdated |= known.pods.set_attached(attached);
-            known.membership = Some(wanted);
+            outdated |= input.pods.set_attached(attached);
+            input.membership = Some(wanted);
         }
         let now = Instant::now();
-        outdated |= newcomers.update(known.pods.starts(), now);
-        note_delays(&known.pods, &newcomers, network.met_delays);
+        outdated |= newcomers.update(input.pods.starts(), now);
+        note_delays(&input.pods, &newcomers, network.met_delays);
         let mut wait = newcomers.next_within(now);
         if outdated {
-            known.cluster.newcomers.clone_from(newcomers.addresses());
-            known.cluster.pods = known.pods.all().cloned().chain([dns()]).collect();
-            network.faults.follow(network.namespace, known.pods.addresses()).await;
-            if let Err(error) = table.load(network.namespace, nft::table(&compile(&known.cluster))).await {
+            input.cluster.newcomers.clone_from(newcomers.addresses());
+            input.cluster.pods = input.pods.all().cloned().chain([dns()]).collect();
+            network.faults.follow(network.namespace, input.pods.addresses()).await;
+            if let Err(error) = table.load(network.namespace, nft::table(&compile(&input.cluster))).await {
                 tracing::error!(%error, "network policies are not up to date");
                 wait = wait.min(RETRY);
             }
@@ -116,7 +116,7 @@ pub(crate) async fn run(store: Arc<Store>, network: Network<'_>, delays: Delays,
                 change = watcher.next() => changes.push(change),
                 _ = membership.changed() => {}
             }
-            tokio::time::sleep(GATHER).await;
+            tokio::time::sleep(BATCH_WINDOW).await;
         };
         tokio::select! {
             () = shutdown.cancelled() => return,
@@ -137,16 +137,16 @@ fn note_delays(pods: &AttachedPods, newcomers: &Newcomers, met: &MetDelays) {
 
 /// The cached input of the compiler. Most pod changes do not affect it, and need no scan of the other pods.
 #[derive(Default)]
-struct Known {
+struct CompilerInput {
     cluster: Cluster,
     pods: AttachedPods,
     /// The version of the set of attached pods that `pods` reflects.
     membership: Option<u64>,
 }
 
-impl Known {
-    /// Whether rules may depend on one of these changes. `store` has them already.
-    fn take_in(&mut self, changes: &[Change], store: &Store) -> bool {
+impl CompilerInput {
+    /// Updates the input from these changes, which `store` already contains. Returns whether the rules may be affected.
+    fn apply_changes(&mut self, changes: &[Change], store: &Store) -> bool {
         let differs = |change: &Change, pointer: &str| {
             let part = |object: &Option<_>| {
                 object.as_ref().map(|object: &embedded_apimachinery::Object| object.pointer(pointer).cloned())

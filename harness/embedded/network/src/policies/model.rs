@@ -162,12 +162,12 @@ impl Policy {
 
 impl Rule {
     fn from_json(rule: &Value, peers: &str) -> Self {
-        let all_if_empty = |list: &'_ [Value]| !list.is_empty();
+        let is_restricted = |list: &'_ [Value]| !list.is_empty();
         let peers = list_at(rule, peers);
         let ports = list_at(rule, "/ports");
         Self {
-            peers: all_if_empty(peers).then(|| peers.iter().filter_map(Peer::from_json).collect()),
-            ports: all_if_empty(ports).then(|| ports.iter().filter_map(Port::from_json).collect()),
+            peers: is_restricted(peers).then(|| peers.iter().filter_map(Peer::from_json).collect()),
+            ports: is_restricted(ports).then(|| ports.iter().filter_map(Port::from_json).collect()),
         }
     }
 }

@@ -66,10 +66,10 @@ impl AttachedPods {
         let uid = object::uid(object);
         self.objects.insert(uid.to_owned(), object.clone());
         let Some(pod) = self.attached.get_mut(uid) else { return false };
-        let now = Pod::from_object(object, pod.address, pod.node);
-        let changed = **pod != now;
+        let updated = Pod::from_object(object, pod.address, pod.node);
+        let changed = **pod != updated;
         if changed {
-            *pod = Arc::new(now);
+            *pod = Arc::new(updated);
         }
         changed
     }

@@ -1,7 +1,7 @@
 //! Compiled policies: which chain filters the packets of which pod, and what each chain allows.
 //!
-//! A packet between two addresses passes when it belongs to a connection's answers, or when it is in `always`, or when
-//! the source's egress chain and the destination's ingress chain, as far as there are any, both let it pass.
+//! A packet between two addresses passes when it is a reply within a connection, or when it is in `always`, or when the
+//! source's egress chain and the destination's ingress chain, where they exist, both let it pass.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;

@@ -29,7 +29,7 @@ use late::LateUpdates;
 pub(crate) const WHAT: &str = "load the rules of Services with `nft`";
 
 /// Changes within this time are batched.
-const GATHER: Duration = Duration::from_millis(3);
+const BATCH_WINDOW: Duration = Duration::from_millis(3);
 
 /// After a failed load, the rules are retried after this time even if nothing changes.
 const RETRY: Duration = Duration::from_secs(1);
@@ -39,8 +39,8 @@ const RETRY: Duration = Duration::from_secs(1);
 pub async fn run(store: Arc<Store>, namespace: NetNs, delays: Delays, late: LateUpdates, shutdown: CancellationToken) {
     let mut watcher = store.watch(&[SERVICES, ENDPOINT_SLICES]);
     let mut table = LoadedTable::new(WHAT);
-    let shortest = GATHER.max(delays.sync_latency / 4);
-    // When the oldest change was seen that the rules do not follow yet.
+    let shortest = BATCH_WINDOW.max(delays.sync_latency / 4);
+    // The time of the oldest change that the rules do not reflect yet.
     let mut pending_since = None;
     for update in 0_u64.. {
         watcher.drain();

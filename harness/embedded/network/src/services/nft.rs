@@ -3,9 +3,10 @@
 //! New connections to a cluster address and port, or to a node port on a node's address, go through a verdict map to
 //! the chain of their Service, which picks an endpoint at random, or by the client's address where the Service is
 //! sticky. A pod that reaches itself through a Service gets its node's address as source, so that its answer passes
-//! here again. What is left for the service network after that is refused if the address is a Service's (a port
-//! without endpoints, or no port of the Service), and dropped otherwise, as kube-proxy does. Addresses of pods that are
-//! gone are unreachable, and clients get an ICMP error at once: rules name such a pod until they are updated.
+//! here again. What is left for the service network after that is refused if the address is a Service's (a port without
+//! endpoints, or no port of the Service), and dropped otherwise, as kube-proxy does. Addresses of pods that are gone
+//! are unreachable, and clients get an ICMP error at once: this happens while outdated rules still route to a deleted
+//! pod.
 
 use std::net::Ipv4Addr;
 
