@@ -23,15 +23,15 @@ use crate::runtime::ContainerRuntime;
 const BACKLOG: usize = 16;
 
 impl NodeAgent {
-    /// A pod that a node may run.
+    /// Looks up a pod in the cache of API objects.
     pub(crate) fn pod(&self, namespace: &str, name: &str) -> Result<Object, Status> {
         self.machine.store.get(&PODS, namespace, name).ok_or_else(|| Status::not_found(&PODS, name))
     }
 
     pub async fn logs(&self, pod: &Value, options: LogOptions) -> Result<LogStream, Status> {
-        self.answers(pod, "containerLogs")?;
+        self.check_reachable(pod, "containerLogs")?;
         let slot = self.slot(pod, &options.container)?;
-        let run = run_of(pod, &slot, options.previous)?;
+        let run = run_number(pod, &slot, options.previous)?;
         let node = self.nodes.get(object::str_at(pod, "/spec/nodeName"));
         let node = node.ok_or_else(|| Status::internal("the pod's node is not here"))?;
         let path = launch::log_path(node, object::uid(pod), &slot.name, run);
@@ -39,7 +39,7 @@ impl NodeAgent {
     }
 
     pub async fn exec(&self, pod: &Value, options: ExecOptions) -> Result<ExecSession, Status> {
-        self.answers(pod, "exec")?;
+        self.check_reachable(pod, "exec")?;
         let slot = self.slot(pod, &options.container)?;
         let Some(running) = slot.running() else {
             return Err(Status::internal(format!("container {} is not running", slot.name)));
@@ -50,11 +50,12 @@ impl NodeAgent {
     /// Attaches to a running container's output, and to its stdin if it has one. Dropping the session leaves the
     /// container running. Fails if the container has exited.
     pub async fn attach(&self, pod: &Value, options: ExecOptions) -> Result<ExecSession, Status> {
-        self.answers(pod, "attach")?;
+        self.check_reachable(pod, "attach")?;
         let slot = self.slot(pod, &options.container)?;
         let Some(running) = slot.running() else { return Err(not_attachable(pod, &slot.name)) };
-        let asks = |what| slot::container(pod, &slot.name).is_some_and(|container| object::bool_at(container, what));
-        if asks("/stdin") || asks("/tty") {
+        let is_enabled =
+            |pointer| slot::container(pod, &slot.name).is_some_and(|container| object::bool_at(container, pointer));
+        if is_enabled("/stdin") || is_enabled("/tty") {
             let attached = self.machine.runtime.attach(&running.id, &options);
             return attached.map_err(|_| not_attachable(pod, &slot.name));
         }
@@ -63,10 +64,10 @@ impl NodeAgent {
         let log = self.logs(pod, new_lines).await?;
         // The log of a container that ended meanwhile has nothing new.
         let has_ended = running.exit.borrow().is_some();
-        if has_ended { Err(not_attachable(pod, &slot.name)) } else { Ok(listen(log)) }
+        if has_ended { Err(not_attachable(pod, &slot.name)) } else { Ok(session_from_log(log)) }
     }
 
-    /// The files in the places to which a running container may write.
+    /// Lists the files in the writable layer and the writable volumes of a running container.
     pub async fn written(&self, namespace: &str, pod: &str, container: &str) -> Result<Vec<WrittenFile>, Status> {
         let pod = self.pod(namespace, pod)?;
         let slot = self.slot(&pod, container)?;
@@ -77,7 +78,7 @@ impl NodeAgent {
 
     /// A connection to `port` inside the pod's network namespace.
     pub async fn port_forward(&self, pod: &Value, port: u16) -> Result<TcpStream, Status> {
-        self.answers(pod, "portForward")?;
+        self.check_reachable(pod, "portForward")?;
         let to = SocketAddr::from(([127, 0, 0, 1], port));
         let network = &self.machine.network;
         let connected = match object::bool_at(pod, "/spec/hostNetwork") {
@@ -88,29 +89,29 @@ impl NodeAgent {
         connected.map_err(|error| Status::internal(failed(error)))
     }
 
-    /// Checks that the pod's kubelet responds. All nodes share one network with the API server, so that a request can
-    /// reach a disconnected one; it gets the error of a timeout.
-    fn answers(&self, pod: &Value, what: &str) -> Result<(), Status> {
+    /// Fails with a timeout error if the pod's node is not on and connected. The error has to be simulated: all nodes
+    /// share one network with the API server, so requests reach even a disconnected node.
+    fn check_reachable(&self, pod: &Value, endpoint: &str) -> Result<(), Status> {
         let node = self.nodes.get(object::str_at(pod, "/spec/nodeName"));
         let Some(node) = node.filter(|node| node.power.phase() != Phase::On) else { return Ok(()) };
         let namespace = object::namespace(pod);
         let name = object::name(pod);
         let at = SocketAddr::new(node.address, port::PORT);
-        let text = format!("Get \"https://{at}/{what}/{namespace}/{name}\": dial tcp {at}: i/o timeout");
+        let text = format!("Get \"https://{at}/{endpoint}/{namespace}/{name}\": dial tcp {at}: i/o timeout");
         Err(Status::internal(text))
     }
 
-    /// A container by name; without one, the only or first.
+    /// The state of the named container, or of the pod's first container if the name is empty.
     fn slot(&self, pod: &Value, container: &str) -> Result<Slot, Status> {
         let first = object::str_at(pod, "/spec/containers/0/name");
         let name = if container.is_empty() { first } else { container };
         let directory = self.directory(pod)?;
         let slot = directory.lock().get(name).cloned();
-        slot.ok_or_else(|| Status::bad_request(waiting(pod, name, "ContainerCreating")))
+        slot.ok_or_else(|| Status::bad_request(waiting_message(pod, name, "ContainerCreating")))
     }
 }
 
-fn waiting(pod: &Value, container: &str, reason: &str) -> String {
+fn waiting_message(pod: &Value, container: &str, reason: &str) -> String {
     format!("container \"{container}\" in pod \"{}\" is waiting to start: {reason}", object::name(pod))
 }
 
@@ -121,7 +122,7 @@ fn not_attachable(pod: &Value, container: &str) -> Status {
 }
 
 /// Streams the output of a container without stdin, until it exits or the client disconnects.
-fn listen(mut log: LogStream) -> ExecSession {
+fn session_from_log(mut log: LogStream) -> ExecSession {
     let (sender, output) = mpsc::channel(BACKLOG);
     let (ended, exit) = oneshot::channel();
     tokio::spawn(async move {
@@ -141,8 +142,8 @@ fn listen(mut log: LogStream) -> ExecSession {
     ExecSession { stdin: None, output, resize: None, exit }
 }
 
-/// Which run of a container is meant.
-fn run_of(pod: &Value, slot: &Slot, previous: bool) -> Result<u32, Status> {
+/// The number of the container's current run, or of its previous run if `previous` is set. The first run is 0.
+fn run_number(pod: &Value, slot: &Slot, previous: bool) -> Result<u32, Status> {
     if previous {
         let before = match &slot.state {
             // While a container waits for a restart, the previous run is the one that has just ended.
@@ -160,7 +161,7 @@ fn run_of(pod: &Value, slot: &Slot, previous: bool) -> Result<u32, Status> {
     }
     match &slot.state {
         State::Waiting { reason, .. } if slot.last.is_none() => {
-            Err(Status::bad_request(waiting(pod, &slot.name, reason)))
+            Err(Status::bad_request(waiting_message(pod, &slot.name, reason)))
         }
         _ => Ok(slot.restarts),
     }

@@ -10,6 +10,7 @@ const FORGET_AFTER: Duration = Duration::from_secs(600);
 /// The first restart is immediate; the next waits 10 s, and each further one twice as long, up to 5 minutes.
 #[derive(Clone, Debug, Default)]
 pub struct Backoff {
+    /// The current wait, and the time of the last retry. `None` before the first retry.
     entry: Option<(Duration, Instant)>,
 }
 
@@ -24,7 +25,7 @@ impl Backoff {
         (!remaining.is_zero()).then_some((remaining, wait))
     }
 
-    /// The remaining wait since the last recorded failure.
+    /// The remaining wait since the last call of [`Self::advance`]. `None` if the wait is over.
     pub fn pending(&self, now: Instant) -> Option<Duration> {
         let (wait, updated) = self.entry?;
         let remaining = (updated + wait).saturating_duration_since(now);
@@ -47,7 +48,7 @@ impl Backoff {
     }
 }
 
-/// `10s`, `1m20s`, `5m0s`: as Go prints durations.
+/// Formats a duration as Go does: `10s`, `1m20s`, `5m0s`.
 pub fn text(wait: Duration) -> String {
     match (wait.as_secs() / 60, wait.as_secs() % 60) {
         (0, seconds) => format!("{seconds}s"),

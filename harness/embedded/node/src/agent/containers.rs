@@ -16,18 +16,18 @@ use super::slot::Running;
 use crate::runtime::standstill::Container;
 
 impl NodeAgent {
-    /// Kills a container's process and keeps it from being restarted. Done when the process is dead.
+    /// Kills a container's process and keeps it from being restarted. Returns when the process has exited.
     pub async fn crash(&self, namespace: &str, pod: &str, container: &str) -> Result<(), String> {
         let message = |done| Message::Crash { container: container.to_owned(), done };
         self.request(namespace, pod, message).await
     }
 
-    /// Lets a crashed container be restarted: at once, or when its node is back. The fault ends with its pod anyway.
+    /// Lets a crashed container restart: at once, or when its node is back. Does nothing if the pod no longer exists.
     pub async fn release(&self, namespace: &str, pod: &str, container: &str) {
         let Some(found) = self.machine.store.get(&PODS, namespace, pod) else { return };
         let Some(node) = self.nodes.get(object::str_at(&found, "/spec/nodeName")) else { return };
         let _switching = node.switching.lock().await;
-        if let Some(directory) = node.remains.lock().get(object::uid(&found))
+        if let Some(directory) = node.saved_pods.lock().get(object::uid(&found))
             && let Some(slot) = directory.lock().get_mut(container)
         {
             slot.kept_down = false;
@@ -86,24 +86,25 @@ impl NodeAgent {
         }
     }
 
+    /// Sends a message to the pod's worker and waits for the reply. Fails at once if the node is frozen.
     async fn request<T>(
         &self,
         namespace: &str,
         pod: &str,
         message: impl FnOnce(oneshot::Sender<Result<T, String>>) -> Message,
     ) -> Result<T, String> {
-        let gone = || format!("no node runs pod {namespace}/{pod}");
-        let frozen = |node: &String| self.nodes.get(node).is_some_and(|node| node.power.phase() == Phase::Frozen);
+        let no_worker = || format!("no node runs pod {namespace}/{pod}");
+        let is_frozen = |node: &String| self.nodes.get(node).is_some_and(|node| node.power.phase() == Phase::Frozen);
         let (done, answer) = oneshot::channel();
         let sent = {
             let pods = self.pods.lock();
-            let entry = pods.get(&ObjectKey::new(namespace, pod)).ok_or_else(gone)?;
-            if frozen(&entry.node) {
+            let entry = pods.get(&ObjectKey::new(namespace, pod)).ok_or_else(no_worker)?;
+            if is_frozen(&entry.node) {
                 return Err(format!("{}, which runs pod {namespace}/{pod}, is frozen", entry.node));
             }
             entry.inbox.send(message(done))
         };
-        sent.map_err(|_| gone())?;
-        answer.await.map_err(|_| gone())?
+        sent.map_err(|_| no_worker())?;
+        answer.await.map_err(|_| no_worker())?
     }
 }

@@ -35,7 +35,7 @@ pub const WATCHED: [GroupResource; 7] =
 /// The machine that all nodes of the cluster share.
 pub struct Machine {
     pub api: Arc<dyn Api>,
-    /// Has the resources of [`WATCHED`].
+    /// Caches the objects of the resources in [`WATCHED`].
     pub store: Arc<Store>,
     pub runtime: Arc<dyn ContainerRuntime>,
     pub network: Arc<dyn PodNetwork>,
@@ -43,10 +43,11 @@ pub struct Machine {
     /// Pods' files: volumes, logs, termination messages.
     pub directory: PathBuf,
     pub host_paths: HostPaths,
+    /// The data that persistent volumes keep when a node loses power.
     pub synced: Arc<SyncedFiles>,
     pub attached: AttachedVolumes,
-    /// What a container writes to a persistent volume would count as its memory,
-    /// so pods with PVCs get no memory limits.
+    /// Whether persistent volumes are stored in memory. Data written to them would count against a container's memory
+    /// limit, so pods with PVCs then get no memory limits.
     pub has_volumes_in_memory: bool,
     pub pulls: Pulls,
     pub speeds: Speeds,
@@ -65,10 +66,10 @@ pub struct Node {
     pub(super) switching: tokio::sync::Mutex<()>,
     /// The workers of the node's pods.
     pub(super) workers: TaskTracker,
-    /// The containers that are paused because the node is frozen, by the runtime's names.
-    pub(super) still: Mutex<BTreeSet<String>>,
-    /// The pod state that a powered-off node keeps on its disk, by uid.
-    pub(super) remains: Mutex<HashMap<String, Directory>>,
+    /// The runtime ids of the containers that are frozen together with the node.
+    pub(super) frozen_containers: Mutex<BTreeSet<String>>,
+    /// The container states of the node's pods, by pod uid, saved while the node is powered off.
+    pub(super) saved_pods: Mutex<HashMap<String, Directory>>,
 }
 
 impl Node {
@@ -83,8 +84,8 @@ impl Node {
             power: Power::default(),
             switching: tokio::sync::Mutex::default(),
             workers: TaskTracker::new(),
-            still: Mutex::default(),
-            remains: Mutex::default(),
+            frozen_containers: Mutex::default(),
+            saved_pods: Mutex::default(),
         }
     }
 
@@ -97,13 +98,13 @@ impl Node {
         Volumes::new(&self.name, pod, machine.host_paths.clone(), machine.synced.clone(), directory, mounts)
     }
 
-    /// An event about a container.
+    /// Records an Event about a container. `kind` is `Normal` or `Warning`.
     pub fn event(&self, kind: &str, pod: &Value, container: &str, reason: &str, message: String) {
-        let list =
+        let is_listed_in =
             |pointer: &str| object::list_at(pod, pointer).iter().any(|c| object::str_at(c, "/name") == container);
-        let field = if list("/spec/initContainers") {
+        let field = if is_listed_in("/spec/initContainers") {
             "initContainers"
-        } else if list("/spec/ephemeralContainers") {
+        } else if is_listed_in("/spec/ephemeralContainers") {
             "ephemeralContainers"
         } else {
             "containers"
@@ -111,7 +112,7 @@ impl Node {
         self.recorder.record(kind, pod, &format!("spec.{field}{{{container}}}"), reason, message);
     }
 
-    /// The files of a pod.
+    /// The directory with a pod's volumes, logs and termination messages.
     pub fn directory_of(&self, pod_uid: &str) -> PathBuf {
         self.machine.directory.join(pod_uid)
     }

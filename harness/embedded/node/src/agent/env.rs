@@ -15,8 +15,8 @@ pub trait Lookup {
     fn services(&self) -> Vec<Object>;
 }
 
-/// The variables of a container: those of Services, then `envFrom`, then `env`, later ones winning.
-/// The error is the text of `CreateContainerConfigError`.
+/// The variables of a container: those of Services, then `envFrom`, then `env`. Later ones override earlier ones. The
+/// error is the text of `CreateContainerConfigError`.
 pub fn resolve(
     pod: &Value,
     container: &Value,
@@ -24,9 +24,9 @@ pub fn resolve(
     lookup: &dyn Lookup,
 ) -> Result<Vec<(String, String)>, String> {
     let mut services = BTreeMap::new();
-    let links = pod.pointer("/spec/enableServiceLinks").and_then(Value::as_bool).unwrap_or(true);
+    let has_service_links = pod.pointer("/spec/enableServiceLinks").and_then(Value::as_bool).unwrap_or(true);
     for service in lookup.services() {
-        if links || object::name(&service) == "kubernetes" {
+        if has_service_links || object::name(&service) == "kubernetes" {
             service_variables(&service, &mut services);
         }
     }
@@ -62,7 +62,7 @@ pub fn resolve(
 }
 
 fn set(env: &mut Vec<(String, String)>, name: String, value: String) {
-    env.retain(|(known, _)| *known != name);
+    env.retain(|(existing, _)| *existing != name);
     env.push((name, value));
 }
 
@@ -83,7 +83,7 @@ fn whole_source(source: &Value, lookup: &dyn Lookup) -> Result<BTreeMap<String, 
     }
 }
 
-/// The value of a `valueFrom`; `None` for an optional one that is not there.
+/// The value of a `valueFrom`. `None` if its source is optional and does not exist.
 fn reference(
     pod: &Value,
     container: &Value,
@@ -142,7 +142,7 @@ impl Kind {
         found.ok_or_else(|| format!("{noun} \"{name}\" not found"))
     }
 
-    /// Keys and contents, binary ones decoded. The API serves those as base64 without line breaks.
+    /// The object's keys and values. Binary values are decoded from base64.
     pub fn data(self, object: &Value) -> Result<BTreeMap<String, Vec<u8>>, String> {
         use base64::Engine;
         let decode = |(key, text): (String, String)| match base64::engine::general_purpose::STANDARD.decode(text) {
@@ -159,9 +159,9 @@ impl Kind {
     }
 }
 
-/// Replaces `$(NAME)` by the value of a variable that is known; `$$` is one `$`; others stay as they are
+/// Replaces `$(NAME)` with the variable's value, and `$$` with `$`. References to unknown variables are left unchanged
 /// (k8s.io/kubernetes/third_party/forked/golang/expansion).
-pub fn expand(text: &str, known: impl Fn(&str) -> Option<String>) -> String {
+pub fn expand(text: &str, value_of: impl Fn(&str) -> Option<String>) -> String {
     let mut expanded = String::with_capacity(text.len());
     let mut rest = text;
     while let Some(at) = rest.find('$') {
@@ -171,7 +171,7 @@ pub fn expand(text: &str, known: impl Fn(&str) -> Option<String>) -> String {
             expanded.push('$');
             rest = after;
         } else if let Some((name, after)) = rest.strip_prefix('(').and_then(|inner| inner.split_once(')')) {
-            expanded.push_str(&known(name).unwrap_or_else(|| format!("$({name})")));
+            expanded.push_str(&value_of(name).unwrap_or_else(|| format!("$({name})")));
             rest = after;
         } else {
             expanded.push('$');
@@ -187,8 +187,8 @@ fn service_variables(service: &Value, variables: &mut BTreeMap<String, String>) 
     if address.is_empty() || address == "None" {
         return;
     }
-    let screaming = |text: &str| text.to_uppercase().replace(['-', '.'], "_");
-    let name = screaming(object::name(service));
+    let to_variable_name = |text: &str| text.to_uppercase().replace(['-', '.'], "_");
+    let name = to_variable_name(object::name(service));
     let ports = object::list_at(service, "/spec/ports");
     variables.insert(format!("{name}_SERVICE_HOST"), address.to_owned());
     for (index, port) in ports.iter().enumerate() {
@@ -204,7 +204,7 @@ fn service_variables(service: &Value, variables: &mut BTreeMap<String, String>) 
         }
         let port_name = object::str_at(port, "/name");
         if !port_name.is_empty() {
-            variables.insert(format!("{name}_SERVICE_PORT_{}", screaming(port_name)), number.to_string());
+            variables.insert(format!("{name}_SERVICE_PORT_{}", to_variable_name(port_name)), number.to_string());
         }
         let prefix = format!("{name}_PORT_{number}_{}", protocol.to_uppercase());
         variables.insert(prefix.clone(), url);

@@ -55,13 +55,14 @@ impl Worker {
         Ok(victims.len())
     }
 
-    /// Freezes a container that was being started while its node was frozen.
-    pub(super) async fn keep_still(&self, id: &str) {
+    /// Freezes a container that has just started, if its node was frozen during the start.
+    pub(super) async fn freeze_with_node(&self, id: &str) {
         if self.node.power.phase() != Phase::Frozen {
             return;
         }
         let runtime = &self.node.machine.runtime;
-        self.node.still.lock().insert(id.to_owned());
+        self.node.frozen_containers.lock().insert(id.to_owned());
+        // The node may be thawed during this call. The container is then thawed again below.
         let mut done = runtime.freeze(id).await;
         if self.node.power.phase() != Phase::Frozen {
             done = runtime.thaw(id).await;
@@ -94,12 +95,13 @@ impl Worker {
                 tracing::warn!("volumes of pod {}: {error}", object::name(&self.pod));
             }
         }
+        // Apply pending releases, or their containers would stay down after the reboot.
         while let Ok(message) = self.inbox.try_recv() {
             if let Message::Release { container } = message {
                 self.release(&container);
             }
         }
         *self.directory.lock() = self.slots.drain(..).map(|slot| (slot.name.clone(), slot)).collect();
-        self.node.remains.lock().insert(object::uid(&self.pod).to_owned(), self.directory);
+        self.node.saved_pods.lock().insert(object::uid(&self.pod).to_owned(), self.directory);
     }
 }

@@ -41,6 +41,7 @@ fn subscript(path: &str) -> Option<(&str, &str)> {
     Some((map, rest.strip_suffix("']")?))
 }
 
+/// Escapes a key for use in a JSON pointer.
 fn escape(key: &str) -> String {
     key.replace('~', "~0").replace('/', "~1")
 }
@@ -51,7 +52,7 @@ fn lines(map: Option<&Value>) -> String {
     lines.join("\n")
 }
 
-/// The value of a `resourceFieldRef` for a container: rounded up to whole divisors.
+/// The value of a container's `resourceFieldRef`: the quantity divided by the divisor, rounded up.
 pub fn resource(container: &Value, reference: &Value, facts: &NodeFacts) -> Option<String> {
     let (group, name) = object::str_at(reference, "/resource").split_once('.')?;
     let amount_in = |group: &str| object::str_at(container, &format!("/resources/{group}/{name}")).to_owned();

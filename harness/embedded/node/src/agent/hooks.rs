@@ -1,4 +1,4 @@
-//! Lifecycle hooks, and the node's side of the network for them and for probes.
+//! Runs lifecycle hooks, and connects from the node to pods for hooks and probes.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -37,7 +37,8 @@ pub async fn run(machine: &Machine, handler: &Value, target: &ProbeTarget) -> Re
     }
 }
 
-/// Runs a container's `postStart`; the container is killed when it fails.
+/// Runs a container's `postStart` hook, and stops the container if the hook fails. The worker keeps handling its
+/// messages while the hook runs.
 pub async fn post_start(worker: &mut Worker, index: usize, container: &Value) {
     let Some(handler) = container.pointer("/lifecycle/postStart") else { return };
     let Some(running) = worker.slots[index].running().cloned() else { return };

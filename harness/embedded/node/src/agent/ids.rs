@@ -19,12 +19,13 @@ pub fn check(user: User) -> Result<User, String> {
     }
 }
 
-/// The error message for an unmapped id; `of` is `user` or `group`.
-pub fn missing(of: &str, id: u32) -> String {
-    format!("this cluster has no {of} id {id}: start it as root, or choose an id below 60000")
+/// The error message for an unmapped id. `kind` is `user` or `group`.
+pub fn missing(kind: &str, id: u32) -> String {
+    format!("this cluster has no {kind} id {id}: start it as root, or choose an id below 60000")
 }
 
-/// Whether an id map in the format of user_namespaces(7) lacks an id. An unreadable map lacks none.
+/// Whether `id` is missing from an id map in the format of user_namespaces(7). `false` for an empty map, which stands
+/// for one that could not be read.
 fn lacks(map: &str, id: u32) -> bool {
     let has = |line: &str| {
         let mut numbers = line.split_whitespace().map(str::parse::<u64>);

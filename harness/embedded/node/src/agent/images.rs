@@ -15,19 +15,20 @@ use super::launch::NotStarted;
 use super::slot::Slot;
 use crate::image::{ImageSpec, Lookup};
 
-/// How often a container that waits for a download looks whether it has ended.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// How often a waiting container checks whether the download of its image has finished.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Has a container's image pulled if it is not there. Returns when to look again, while that is under way.
-pub fn downloading(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, now: Instant) -> Option<Instant> {
+/// Starts the download of a container's image if needed. Returns when to check again, or `None` if no download is in
+/// progress.
+pub fn poll_download(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, now: Instant) -> Option<Instant> {
     let image = object::str_at(container, "/image");
-    if mistake(image).is_some()
+    if name_error(image).is_some()
         || !matches!(node.machine.catalogue.find_or_pull(image, || pull_secrets(node, pod)), Lookup::Pulling)
     {
         return None;
     }
     note_pulling(node, pod, image, slot, now);
-    Some(now + LOOK_EVERY)
+    Some(now + POLL_INTERVAL)
 }
 
 fn note_pulling(node: &Node, pod: &Value, image: &str, slot: &mut Slot, now: Instant) {
@@ -48,16 +49,22 @@ fn pull_secrets(node: &Node, pod: &Value) -> Vec<String> {
 }
 
 /// When the simulated pull of a container's image will finish; `None` if the image is present or will never be pulled.
-pub fn awaited(node: &Node, pod: &Value, container: &Value, slot: &mut Slot, now: Instant) -> Option<Instant> {
+pub fn simulated_pull_end(
+    node: &Node,
+    pod: &Value,
+    container: &Value,
+    slot: &mut Slot,
+    now: Instant,
+) -> Option<Instant> {
     let image = object::str_at(container, "/image");
-    let is_pulled = object::str_at(container, "/imagePullPolicy") != "Never";
-    let recipe = node.machine.catalogue.find(image).filter(|recipe| is_pulled && !recipe.is_on_nodes);
-    let there =
-        recipe.filter(|_| mistake(image).is_none()).and_then(|_| node.machine.pulls.request(&node.name, image, now));
-    if there.is_some() {
+    let may_pull = object::str_at(container, "/imagePullPolicy") != "Never";
+    let recipe = node.machine.catalogue.find(image).filter(|recipe| may_pull && !recipe.is_on_nodes);
+    let finishes_at =
+        recipe.filter(|_| name_error(image).is_none()).and_then(|_| node.machine.pulls.request(&node.name, image, now));
+    if finishes_at.is_some() {
         note_pulling(node, pod, image, slot, now);
     }
-    there
+    finishes_at
 }
 
 /// Records that a pod had to wait for its image, and returns the kubelet's `Pulled` message.
@@ -70,12 +77,12 @@ fn pulled(node: &Node, pod: &Value, image: &str, took: Duration) -> String {
     )
 }
 
-/// A container's image, or the container's waiting reason. Records the events of a pull.
+/// Returns a container's image, or the reason why the container has to wait. Records the Events of a pull.
 pub fn pull(node: &Node, pod: &Value, container: &Value, slot: &mut Slot) -> Result<Arc<ImageSpec>, NotStarted> {
     let image = object::str_at(container, "/image");
     let policy = object::str_at(container, "/imagePullPolicy");
     let event = |kind, reason, message| node.event(kind, pod, &slot.name, reason, message);
-    if let Some(why) = mistake(image) {
+    if let Some(why) = name_error(image) {
         let message =
             format!("Failed to apply default image tag \"{image}\": couldn't parse image name \"{image}\": {why}");
         event("Warning", "InspectFailed", message.clone());
@@ -120,7 +127,7 @@ pub fn pull(node: &Node, pod: &Value, container: &Value, slot: &mut Slot) -> Res
 }
 
 /// The parse error of an image name, worded as in distribution/reference.
-fn mistake(image: &str) -> Option<String> {
+fn name_error(image: &str) -> Option<String> {
     let (name, digest) = image.split_once('@').map_or((image, None), |(name, digest)| (name, Some(digest)));
     let tagged = name.rsplit_once(':').filter(|(_, tag)| !tag.contains('/'));
     let (name, tag) = tagged.map_or((name, None), |(name, tag)| (name, Some(tag)));
@@ -130,9 +137,10 @@ fn mistake(image: &str) -> Option<String> {
     if path != path.to_lowercase() {
         return Some(format!("invalid reference format: repository name ({path}) must be lowercase"));
     }
-    let fits = |part: &str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
-    let is_well = path.split('/').all(fits) && tag.is_none_or(is_tag) && digest.is_none_or(is_digest);
-    (!is_well).then(|| "invalid reference format".to_owned())
+    let is_valid_part =
+        |part: &str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b));
+    let is_valid = path.split('/').all(is_valid_part) && tag.is_none_or(is_tag) && digest.is_none_or(is_digest);
+    (!is_valid).then(|| "invalid reference format".to_owned())
 }
 
 fn is_tag(tag: &str) -> bool {
@@ -173,7 +181,7 @@ mod tests {
             ("web page:1", format()),
             ("shop//web", format()),
         ] {
-            assert_eq!(mistake(image), expected, "{image}");
+            assert_eq!(name_error(image), expected, "{image}");
         }
     }
 }

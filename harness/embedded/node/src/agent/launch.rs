@@ -34,9 +34,9 @@ pub struct Sandbox {
     pub _storage: Option<AbortOnDropHandle<()>>,
 }
 
-/// How many processes and threads a pod may have, so that it cannot use up those of the machine. A kubelet calls it
+/// How many processes and threads a pod may have, so that it cannot exhaust the machine's PIDs. A kubelet calls this
 /// `podPidsLimit`.
-const PROCESSES: u32 = 4096;
+const POD_PIDS_LIMIT: u32 = 4096;
 
 /// Why a container did not start: the reason and message it waits with.
 #[derive(Debug)]
@@ -49,7 +49,8 @@ fn config_error(message: String) -> NotStarted {
     NotStarted { reason: "CreateContainerConfigError", message }
 }
 
-/// Starts a container and records it in its slot: as running, or as terminated when its program cannot be started.
+/// Starts a container and records it in its slot: as running, or as terminated if its program cannot be started.
+/// `target` is the process whose PID namespace an ephemeral container joins.
 pub async fn start(
     node: &Node,
     pod: &Value,
@@ -63,7 +64,7 @@ pub async fn start(
         let message = format!("{program} is not installed on this machine");
         return Err(NotStarted { reason: "CreateContainerError", message });
     }
-    let config = assemble(node, pod, container, image, sandbox, target, slot).map_err(config_error)?;
+    let config = container_config(node, pod, container, image, sandbox, target, slot).map_err(config_error)?;
     let started = match node.machine.runtime.start(&config).await {
         Err(error @ RuntimeError::Io { .. }) => {
             return Err(NotStarted { reason: "CreateContainerError", message: error.to_string() });
@@ -75,8 +76,8 @@ pub async fn start(
         slot.last = Some(ended);
     }
     slot.container_id = format!("containerd://{}", hash(&config.id));
-    let made_up = || format!("sha256:{}", hash(object::str_at(container, "/image")));
-    slot.image_id = image.real.as_ref().map_or_else(made_up, |real| real.digest.clone());
+    let synthetic_digest = || format!("sha256:{}", hash(object::str_at(container, "/image")));
+    slot.image_id = image.real.as_ref().map_or_else(synthetic_digest, |real| real.digest.clone());
     slot.stop_signal = image.stop_signal();
     slot.user = Some(config.user.clone());
     slot.state = match started {
@@ -87,14 +88,14 @@ pub async fn start(
         Err(error) => {
             let message = error.to_string();
             node.event("Warning", pod, &slot.name, "Failed", format!("Error: {message}"));
-            State::Terminated(refused(message, &slot.container_id))
+            State::Terminated(start_error(message, &slot.container_id))
         }
     };
     Ok(())
 }
 
 /// The terminated state of a container whose program the runtime could not start, as containerd reports it.
-fn refused(message: String, container_id: &str) -> Terminated {
+fn start_error(message: String, container_id: &str) -> Terminated {
     Terminated {
         exit_code: 128,
         signal: None,
@@ -107,7 +108,7 @@ fn refused(message: String, container_id: &str) -> Terminated {
     }
 }
 
-fn assemble(
+fn container_config(
     node: &Node,
     pod: &Value,
     container: &Value,
@@ -124,12 +125,13 @@ fn assemble(
     if image.real.is_some() && !user.additional_gids.contains(&user.gid) {
         user.additional_gids.insert(0, user.gid);
     }
-    let known = |name: &str| variables.iter().rev().find(|(key, _)| key == name).map(|(_, value)| value.clone());
-    let args = arguments(container, image, known);
+    let variable_value =
+        |name: &str| variables.iter().rev().find(|(key, _)| key == name).map(|(_, value)| value.clone());
+    let args = arguments(container, image, variable_value);
     if args.is_empty() {
         return Err("failed to generate spec: no command specified".to_owned());
     }
-    let mounts = all_mounts(node, pod, container, image, sandbox, slot, known)?;
+    let mounts = all_mounts(node, pod, container, image, sandbox, slot, variable_value)?;
     let hostname = match object::bool_at(pod, "/spec/hostNetwork") {
         true => node.name.clone(),
         false => mounts::hostname(pod),
@@ -190,10 +192,14 @@ fn needs_syncs(container: &Value, volumes: &Volumes) -> bool {
 }
 
 /// `command` replaces the entrypoint and with it the image's arguments; `args` replaces the arguments.
-fn arguments(container: &Value, image: &ImageSpec, known: impl Fn(&str) -> Option<String> + Copy) -> Vec<String> {
+fn arguments(
+    container: &Value,
+    image: &ImageSpec,
+    variable_value: impl Fn(&str) -> Option<String> + Copy,
+) -> Vec<String> {
     let list = |pointer: &str| -> Vec<String> {
         let texts = object::list_at(container, pointer).iter().filter_map(Value::as_str);
-        texts.map(|text| env::expand(text, known)).collect()
+        texts.map(|text| env::expand(text, variable_value)).collect()
     };
     let command = list("/command");
     let args = list("/args");
@@ -209,12 +215,13 @@ fn all_mounts(
     image: &ImageSpec,
     sandbox: &Sandbox,
     slot: &Slot,
-    known: impl Fn(&str) -> Option<String> + Copy,
+    variable_value: impl Fn(&str) -> Option<String> + Copy,
 ) -> Result<Vec<Mount>, String> {
     let directory = node.directory_of(object::uid(pod));
-    let may_set_node = security::is_privileged(container) && !node.machine.host_paths.are_of_machine();
+    let may_set_sysctls = security::is_privileged(container) && !node.machine.host_paths.are_of_machine();
     let mut all = Vec::new();
-    let additions = image.real.is_none().then(|| busybox::additions(object::str_at(container, "/image"), may_set_node));
+    let additions =
+        image.real.is_none().then(|| busybox::additions(object::str_at(container, "/image"), may_set_sysctls));
     for recipe in std::iter::once(image).chain(&additions) {
         let programs = mounts::for_image(&directory.join("programs"), recipe);
         all.extend(programs.map_err(|error| format!("writing the image's programs: {error}"))?);
@@ -222,8 +229,8 @@ fn all_mounts(
     // A volume hides what the image has there.
     let volumes = object::list_at(container, "/volumeMounts").iter().map(|mount| object::str_at(mount, "/mountPath"));
     all.retain(|mount| !volumes.clone().any(|path| mount.target.starts_with(path)));
-    let own = mounts::for_pod(&directory.join("etc"), pod, sandbox.attachment.address, container);
-    all.extend(own.map_err(|error| format!("writing the pod's files: {error}"))?);
+    let pod_files = mounts::for_pod(&directory.join("etc"), pod, sandbox.attachment.address, container);
+    all.extend(pod_files.map_err(|error| format!("writing the pod's files: {error}"))?);
     let source = termination_path(node, object::uid(pod), &slot.name, slot.restarts);
     let made = source.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(&source, ""));
     made.and_then(|()| fs::set_permissions(&source, fs::Permissions::from_mode(0o666)))
@@ -233,20 +240,20 @@ fn all_mounts(
         path => path,
     };
     all.push(Mount { target: target.into(), kind: MountKind::Bind { source }, read_only: false });
-    all.extend(mounts::for_volumes(container, &sandbox.volumes, |text| env::expand(text, known))?);
+    all.extend(mounts::for_volumes(container, &sandbox.volumes, |text| env::expand(text, variable_value))?);
     Ok(all)
 }
 
-fn limits(container: &Value, has_any_memory: bool) -> Limits {
+fn limits(container: &Value, is_memory_unlimited: bool) -> Limits {
     let amount = |pointer: &str| Quantity::parse(object::str_at(container, pointer));
     let milli = |pointer: &str| amount(pointer).and_then(|quantity| i64::try_from(quantity.milli()).ok());
     Limits {
         memory_bytes: amount("/resources/limits/memory")
-            .filter(|_| !has_any_memory)
+            .filter(|_| !is_memory_unlimited)
             .and_then(|quantity| i64::try_from(quantity.value()).ok()),
         cpu_milli: milli("/resources/limits/cpu"),
         cpu_request_milli: milli("/resources/requests/cpu"),
-        pod_processes: Some(PROCESSES),
+        pod_processes: Some(POD_PIDS_LIMIT),
     }
 }
 
@@ -255,13 +262,13 @@ pub fn log_path(node: &Node, pod_uid: &str, container: &str, run: u32) -> PathBu
     node.directory_of(pod_uid).join("logs").join(container).join(format!("{run}.log"))
 }
 
-/// The termination message file of one run of a container, at the kubelet's path: its mount identifies a process's
-/// container.
+/// The termination message file of one run of a container, at the same path as on a real kubelet. The mount of this
+/// file shows which container a process belongs to.
 pub fn termination_path(node: &Node, pod_uid: &str, container: &str, run: u32) -> PathBuf {
     node.directory_of(pod_uid).join("containers").join(container).join(run.to_string())
 }
 
-/// 64 hexadecimal digits, as digests and container ids have.
+/// The SHA-256 of `text` in hexadecimal, for synthetic digests and container ids.
 fn hash(text: &str) -> String {
     use sha2::{Digest, Sha256};
     Sha256::digest(text).iter().map(|byte| format!("{byte:02x}")).collect()

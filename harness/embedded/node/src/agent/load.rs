@@ -1,5 +1,5 @@
 //! Simulated load: pods' metrics report it and autoscalers really react, but no CPU or memory is used. A machine that
-//! hosts several nodes would not have enough.
+//! hosts several nodes would not have enough for real load.
 
 use std::collections::BTreeMap;
 
@@ -28,12 +28,12 @@ impl Load {
     /// if the container requests none, or the load does not cover it.
     fn usage(&self, pod: &Value, container: &str, resource: &str) -> Option<u128> {
         let labels = object::labels(pod);
-        let is_meant = object::namespace(pod) == self.namespace && selector::carries(&labels, &self.labels);
+        let is_selected = object::namespace(pod) == self.namespace && selector::carries(&labels, &self.labels);
         let percent = if resource == "cpu" { self.percent } else { self.memory_percent? };
         let mut containers = list_at(pod, "/spec/containers").iter().chain(list_at(pod, "/spec/initContainers"));
         let container = containers.find(|spec| str_at(spec, "/name") == container)?;
         let request = Quantity::from_json(container["resources"]["requests"].get(resource)?)?;
-        is_meant.then_some(request.milli().unsigned_abs() * u128::from(percent) / 100)
+        is_selected.then_some(request.milli().unsigned_abs() * u128::from(percent) / 100)
     }
 }
 

@@ -11,38 +11,22 @@ pub enum Message {
     Pod(Object),
     /// The Pod object was deleted: terminate immediately.
     Removed,
-    /// A ConfigMap, a Secret or a PVC that the pod uses has changed.
+    /// A ConfigMap, a Secret or a PVC that the pod uses has changed, or a volume that it waits for may be free.
     Sources,
     /// A container exited. `id` is the runtime's container id.
-    Exited {
-        container: String,
-        id: String,
-    },
-    Probed {
-        container: String,
-        id: String,
-        report: Report,
-    },
+    Exited { container: String, id: String },
+    /// A probe of the container has a result.
+    Probed { container: String, id: String, report: Report },
     /// The pod exceeds a storage limit; the message says which.
     Evict(String),
     /// Kill a container and keep it down.
-    Crash {
-        container: String,
-        done: oneshot::Sender<Result<(), String>>,
-    },
-    Release {
-        container: String,
-    },
+    Crash { container: String, done: oneshot::Sender<Result<(), String>> },
+    /// Let a container restart that `Crash` keeps down.
+    Release { container: String },
     /// A process of the container was paused.
-    Paused {
-        container: String,
-    },
+    Paused { container: String },
     /// Kill all containers if the pod has this uid, and keep them down for a time. The reply is how many were running.
-    Kill {
-        uid: String,
-        down_for: Duration,
-        done: oneshot::Sender<Result<usize, String>>,
-    },
+    Kill { uid: String, down_for: Duration, done: oneshot::Sender<Result<usize, String>> },
 }
 
 impl Message {

@@ -28,7 +28,7 @@ pub struct LatestMetrics {
 const RESOLUTION: Duration = Duration::from_secs(15);
 
 /// The shortest window that gives a meaningful CPU rate.
-const SHORTEST: Duration = Duration::from_secs(1);
+const SHORTEST_WINDOW: Duration = Duration::from_secs(1);
 
 /// A container's usage at one time.
 #[derive(Clone, Copy)]
@@ -55,7 +55,7 @@ impl Rate {
     /// The rate since the previous sample, or since the container's start.
     fn from_samples(now: Sample, before: Option<Sample>, since: DateTime<Utc>) -> Option<Self> {
         let before = before.unwrap_or(Sample { usage: Usage::default(), at: since });
-        let window = (now.at - before.at).to_std().ok().filter(|window| *window >= SHORTEST)?;
+        let window = (now.at - before.at).to_std().ok().filter(|window| *window >= SHORTEST_WINDOW)?;
         let used = now.usage.cpu.saturating_sub(before.usage.cpu);
         Some(Self { cpu: used.as_nanos() * 1_000_000_000 / window.as_nanos(), memory: now.usage.memory })
     }
@@ -74,7 +74,7 @@ impl NodeAgent {
         self.measured.lock().clone()
     }
 
-    /// Measures periodically, for as long as this runs.
+    /// Measures periodically, and whenever a simulated load changes. Never returns.
     pub(super) async fn measure(&self) {
         let mut samples: HashMap<String, Sample> = HashMap::new();
         let mut ticks = tokio::time::interval(RESOLUTION);
@@ -92,8 +92,8 @@ impl NodeAgent {
         let at = Utc::now();
         let samples = usage.into_iter().map(|(id, usage)| (id, Sample { usage, at }));
         let samples: HashMap<String, Sample> = samples.collect();
-        let on = self.nodes.values().filter(|node| node.power.phase() == Phase::On);
-        let mut nodes: BTreeMap<String, Rate> = on.map(|node| (node.name.clone(), Rate::default())).collect();
+        let nodes_on = self.nodes.values().filter(|node| node.power.phase() == Phase::On);
+        let mut nodes: BTreeMap<String, Rate> = nodes_on.map(|node| (node.name.clone(), Rate::default())).collect();
         let mut pods = Vec::new();
         for (key, node, containers) in self.running() {
             let Some(pod) = self.machine.store.get(&PODS, &key.namespace, &key.name) else { continue };
@@ -107,8 +107,8 @@ impl NodeAgent {
             };
             let rates: Vec<(String, Rate)> = containers.iter().filter_map(rate).collect();
             let sum = rates.iter().fold(Rate::default(), |sum, (_, rate)| sum.plus(*rate));
-            let of_node = nodes.entry(node).or_default();
-            *of_node = of_node.plus(sum);
+            let node_total = nodes.entry(node).or_default();
+            *node_total = node_total.plus(sum);
             if rates.is_empty() {
                 continue;
             }
@@ -138,7 +138,7 @@ impl NodeAgent {
     }
 }
 
-/// The metrics of a pod or a node, which have its name and labels.
+/// Builds a `PodMetrics` or `NodeMetrics` object, with the name, namespace and labels of the pod or node `of`.
 fn object(kind: &str, of: &Value, field: &str, usage: Value, at: DateTime<Utc>) -> Value {
     let of = &of["metadata"];
     let at = timestamp::format(at);

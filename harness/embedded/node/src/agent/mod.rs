@@ -75,6 +75,7 @@ pub struct NodeAgent {
     workers: TaskTracker,
     /// Simulated loads, by the ids that callers chose.
     loads: Arc<Mutex<HashMap<String, Load>>>,
+    /// Triggers a measurement of resource usage before the next regular one.
     measure_now: Arc<Notify>,
     measured: Arc<Mutex<LatestMetrics>>,
 }
@@ -129,7 +130,7 @@ impl NodeAgent {
         self.workers.wait().await;
     }
 
-    /// Delivers the changes of all pods, for as long as this runs.
+    /// Passes each change of a pod to the pod's worker. Never returns.
     async fn follow_pods(&self) {
         let mut watcher = self.machine.store.watch(&[PODS]);
         loop {
@@ -151,10 +152,10 @@ impl NodeAgent {
             let change = watcher.next().await;
             let ObjectKey { namespace, name } = ObjectKey::from_object(change.object());
             let reference = (change.resource, name);
-            let concerned = |(key, entry): &(&ObjectKey, &Entry)| {
+            let uses_object = |(key, entry): &(&ObjectKey, &Entry)| {
                 key.namespace == namespace && entry.references.contain(&reference)
             };
-            for (_, entry) in self.pods.lock().iter().filter(concerned) {
+            for (_, entry) in self.pods.lock().iter().filter(uses_object) {
                 let _ = entry.inbox.send(Message::Sources);
             }
         }
@@ -166,7 +167,7 @@ impl NodeAgent {
         let mut watcher = self.machine.store.watch(&[NODES]);
         loop {
             if watcher.next().await.after.is_none_or(|node| !object::condition_is_true(&node, "Ready")) {
-                self.machine.attached.look_again();
+                self.machine.attached.wake_waiting_pods();
             }
         }
     }
@@ -176,6 +177,8 @@ impl NodeAgent {
         self.deliver_to(&mut pods, pod);
     }
 
+    /// Sends a pod to its worker. Starts a worker if the pod is new, and first stops the worker of an earlier pod with
+    /// the same name.
     fn deliver_to(&self, pods: &mut HashMap<ObjectKey, Entry>, pod: Object) {
         let Some(node) = self.nodes.get(object::str_at(&pod, "/spec/nodeName")) else { return };
         let key = ObjectKey::from_object(&pod);
@@ -196,7 +199,7 @@ impl NodeAgent {
         }
         let (inbox, messages) = mpsc::unbounded_channel();
         let uid = object::uid(&pod).to_owned();
-        let directory = node.remains.lock().remove(&uid).unwrap_or_default();
+        let directory = node.saved_pods.lock().remove(&uid).unwrap_or_default();
         let entry = Entry {
             uid,
             node: node.name.clone(),

@@ -35,8 +35,8 @@ pub fn for_volumes(
         let source = match sub_path.as_str() {
             "" => volume.path.clone(),
             path => {
-                let user = format!("{}_{index}", object::str_at(container, "/name"));
-                let found = volumes.sub_path(volume, path, &user);
+                let mount_id = format!("{}_{index}", object::str_at(container, "/name"));
+                let found = volumes.sub_path(volume, path, &mount_id);
                 found.map_err(|error| format!("failed to prepare subPath for volumeMount \"{name}\": {error}"))?
             }
         };
@@ -86,7 +86,7 @@ pub fn for_pod(directory: &Path, pod: &Value, address: IpAddr, container: &Value
     Ok(mounts)
 }
 
-/// The pod's host name: `spec.hostname`, or its name, truncated to what a host name may be.
+/// The pod's host name: `spec.hostname` or else the pod's name, truncated to 63 characters.
 pub fn hostname(pod: &Value) -> String {
     let name = match object::str_at(pod, "/spec/hostname") {
         "" => object::name(pod),

@@ -30,12 +30,12 @@ pub struct Power {
 struct State {
     phase: Phase,
     /// The number of reboots. Work from before a reboot is not resumed.
-    life: u64,
+    reboots: u64,
 }
 
 impl Default for Power {
     fn default() -> Self {
-        Self { state: watch::Sender::new(State { phase: Phase::On, life: 0 }) }
+        Self { state: watch::Sender::new(State { phase: Phase::On, reboots: 0 }) }
     }
 }
 
@@ -47,7 +47,7 @@ impl Power {
     pub fn switch(&self, phase: Phase) {
         self.state.send_if_modified(|state| {
             let changed = state.phase != phase;
-            state.life += u64::from(state.phase == Phase::Off && changed);
+            state.reboots += u64::from(state.phase == Phase::Off && changed);
             state.phase = phase;
             changed
         });
@@ -66,12 +66,12 @@ impl Power {
     /// Waits while the node is frozen. Returns whether it is running afterwards.
     pub async fn awake(&self) -> bool {
         let mut states = self.state.subscribe();
-        // The sender is `self`, so there is always a value to come.
+        // `self` owns the sender, so the channel cannot close.
         let state = states.wait_for(|state| state.phase != Phase::Frozen).await;
         state.is_ok_and(|state| state.phase.runs())
     }
 
-    /// Waits until the node does not run any more.
+    /// Waits until the node is frozen or off.
     pub async fn interrupted(&self) {
         let _ = self.state.subscribe().wait_for(|state| !state.phase.runs()).await;
     }
@@ -87,19 +87,19 @@ impl Power {
         self.drive_while(|phase| phase == Phase::On, work).await
     }
 
-    async fn drive_while<T>(&self, goes_on: fn(Phase) -> bool, work: impl Future<Output = T>) -> Option<T> {
+    async fn drive_while<T>(&self, may_run: fn(Phase) -> bool, work: impl Future<Output = T>) -> Option<T> {
         let mut states = self.state.subscribe();
-        let life = states.borrow().life;
+        let reboots = states.borrow().reboots;
         let mut work = std::pin::pin!(work);
         loop {
             let state = *states.borrow_and_update();
-            if state.phase == Phase::Off || state.life != life {
+            if state.phase == Phase::Off || state.reboots != reboots {
                 return None;
             }
             tokio::select! {
                 biased;
                 _ = states.changed() => {}
-                done = &mut work, if goes_on(state.phase) => return Some(done),
+                done = &mut work, if may_run(state.phase) => return Some(done),
             }
         }
     }

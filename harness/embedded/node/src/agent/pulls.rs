@@ -1,5 +1,5 @@
 //! Simulated image pull times. The first container on a node that needs an image waits for the pull, as do others that
-//! need it meanwhile; afterwards it is present.
+//! need it meanwhile; afterwards the image is present on that node.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -19,12 +19,12 @@ pub struct Pulls {
     /// Records the pods that waited.
     pub met: MetDelays,
     /// When each pull finishes, by node and image.
-    there: Mutex<HashMap<(String, String), Instant>>,
+    finish_times: Mutex<HashMap<(String, String), Instant>>,
 }
 
 impl Pulls {
     pub fn new(longest: Duration, draw: DelaySampler, met: MetDelays) -> Self {
-        Self { longest, draw, met, there: Mutex::default() }
+        Self { longest, draw, met, finish_times: Mutex::default() }
     }
 
     /// Requests an image at this time. Returns when its pull finishes; `None` if it is present.
@@ -32,12 +32,12 @@ impl Pulls {
         if self.longest.is_zero() {
             return None;
         }
-        let mut there = self.there.lock();
-        let from = there.entry((node.to_owned(), image.to_owned())).or_insert_with(|| {
+        let mut finish_times = self.finish_times.lock();
+        let finishes_at = finish_times.entry((node.to_owned(), image.to_owned())).or_insert_with(|| {
             let label = format!("pull {image} {node}");
             now + self.draw.skewed_short(&label, SHORTEST.min(self.longest), self.longest)
         });
-        Some(*from).filter(|from| now < *from)
+        Some(*finishes_at).filter(|finishes_at| now < *finishes_at)
     }
 }
 
@@ -50,12 +50,12 @@ mod tests {
         let longest = Duration::from_secs(4);
         let now = Instant::now();
         let pulls = Pulls::new(longest, DelaySampler { seed: 1 }, MetDelays::default());
-        let there = pulls.request("a", "redis:7", now).unwrap();
-        assert!((SHORTEST..=longest).contains(&(there - now)));
+        let finish_times = pulls.request("a", "redis:7", now).unwrap();
+        assert!((SHORTEST..=longest).contains(&(finish_times - now)));
         let later = now + Duration::from_millis(1);
-        assert_eq!(pulls.request("a", "redis:7", later), Some(there));
-        assert_eq!(pulls.request("a", "redis:7", there), None);
-        assert!(pulls.request("b", "redis:7", there).is_some());
+        assert_eq!(pulls.request("a", "redis:7", later), Some(finish_times));
+        assert_eq!(pulls.request("a", "redis:7", finish_times), None);
+        assert!(pulls.request("b", "redis:7", finish_times).is_some());
         assert_eq!(Pulls::default().request("a", "redis:7", now), None);
     }
 }

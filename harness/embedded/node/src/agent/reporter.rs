@@ -1,5 +1,6 @@
-//! Writes a pod's status, and at last deletes its object. This has a task of its own, as in a kubelet, so that a slow
-//! or absent API server delays no container. A state that has waited for a second is skipped if there is a newer one.
+//! Writes a pod's status, and finally deletes the Pod object. As in a kubelet, a separate task does this, so that a
+//! slow or unavailable API server does not delay containers. A state that has waited for a second is skipped if there
+//! is a newer one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,22 +19,24 @@ use super::status::{self, PodFacts};
 /// The pause after a failed request.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// How long a state may wait for its turn. A kubelet looks at its containers once a second.
+/// A queued state that is older than this is replaced by the next one. A kubelet checks its containers once a second,
+/// so it would miss such states too.
 const STALE_AFTER: Duration = Duration::from_secs(1);
 
 /// Reports the status of one pod. Updates that are pending when this is dropped are still written, unless the node
 /// loses power.
 pub(super) struct Reporter {
-    changes: mpsc::UnboundedSender<(Instant, Wanted)>,
+    changes: mpsc::UnboundedSender<(Instant, Update)>,
 }
 
+/// What to write to the API server: a status, the deletion of the pod, or both.
 #[derive(Default)]
-struct Wanted {
+struct Update {
     state: Option<(Vec<Slot>, PodFacts)>,
     is_deleted: bool,
 }
 
-impl Wanted {
+impl Update {
     fn followed_by(self, next: Self) -> Self {
         Self { state: next.state.or(self.state), is_deleted: self.is_deleted || next.is_deleted }
     }
@@ -47,31 +50,31 @@ impl Reporter {
     }
 
     pub fn report(&self, slots: Vec<Slot>, facts: PodFacts) {
-        self.send(Wanted { state: Some((slots, facts)), is_deleted: false });
+        self.send(Update { state: Some((slots, facts)), is_deleted: false });
     }
 
     /// Deletes the object, after its last status is written.
     pub fn delete(&self) {
-        self.send(Wanted { state: None, is_deleted: true });
+        self.send(Update { state: None, is_deleted: true });
     }
 
-    fn send(&self, change: Wanted) {
+    fn send(&self, change: Update) {
         // The task has ended if the object is gone.
         let _ = self.changes.send((Instant::now(), change));
     }
 }
 
-async fn run(node: &Node, mut pod: Object, mut pending: mpsc::UnboundedReceiver<(Instant, Wanted)>) {
-    let mut wanted = Wanted::default();
+async fn run(node: &Node, mut pod: Object, mut pending: mpsc::UnboundedReceiver<(Instant, Update)>) {
+    let mut update = Update::default();
     while let Some((mut since, change)) = pending.recv().await {
-        wanted = wanted.followed_by(change);
+        update = update.followed_by(change);
         loop {
             while since.elapsed() >= STALE_AFTER
                 && let Ok((at, change)) = pending.try_recv()
             {
-                (since, wanted) = (at, wanted.followed_by(change));
+                (since, update) = (at, update.followed_by(change));
             }
-            match write(node, &mut pod, &wanted).await {
+            match write(node, &mut pod, &update).await {
                 Ok(()) => break,
                 Err(status) if status.is_not_found() => return,
                 Err(status) => tracing::warn!("status of pod {}: {status}", object::name(&pod)),
@@ -81,21 +84,21 @@ async fn run(node: &Node, mut pod: Object, mut pending: mpsc::UnboundedReceiver<
     }
 }
 
-/// `pod` is the last state that this task has seen, which may be newer than that in the store.
-async fn write(node: &Node, pod: &mut Object, wanted: &Wanted) -> Result<()> {
+/// Writes one update. `pod` is the last version that this task has seen, which may be newer than the cached one.
+async fn write(node: &Node, pod: &mut Object, update: &Update) -> Result<()> {
     let api = &node.machine.api;
     let name = object::name(pod);
     let cached = node.machine.store.get(&PODS, object::namespace(pod), name);
     let cached = cached.filter(|cached| object::uid(cached) == object::uid(pod));
     let cached = cached.ok_or_else(|| Status::not_found(&PODS, name))?;
     *pod = std::cmp::max_by_key(pod.clone(), cached, |pod| object::resource_version(pod));
-    if let Some((slots, facts)) = &wanted.state {
+    if let Some((slots, facts)) = &update.state {
         let render = |pod: &mut Value| pod["status"] = status::render(pod, slots, facts);
         let written = api.modify(&PODS, "status", pod.clone(), &render).await;
-        // A status that is refused must not keep the object forever.
-        if !wanted.is_deleted {
+        // Ignore a failed status update if the pod is to be deleted, or the error would block the deletion forever.
+        if !update.is_deleted {
             *pod = written?;
         }
     }
-    if wanted.is_deleted { api.delete(&PODS, pod).await } else { Ok(()) }
+    if update.is_deleted { api.delete(&PODS, pod).await } else { Ok(()) }
 }

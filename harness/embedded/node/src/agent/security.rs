@@ -12,37 +12,38 @@ use crate::runtime::{Capabilities, User};
 /// `image_user` is the image's `user` or `user:group`, by name or number, or empty for root.
 pub fn user(pod: &Value, container: &Value, image_user: &str, accounts: &Accounts) -> Result<User, String> {
     let id = |name| setting(pod, container, name).and_then(Value::as_u64).and_then(|id| u32::try_from(id).ok());
-    let asked = id("runAsUser");
-    let named = asked.map_or_else(|| image_user.to_owned(), |uid| uid.to_string());
-    let (user, group) = named.split_once(':').map_or((named.as_str(), None), |(user, group)| (user, Some(group)));
+    let run_as_user = id("runAsUser");
+    let user_and_group = run_as_user.map_or_else(|| image_user.to_owned(), |uid| uid.to_string());
+    let (user, group) =
+        user_and_group.split_once(':').map_or((user_and_group.as_str(), None), |(user, group)| (user, Some(group)));
     let user = if user.is_empty() { "0" } else { user };
     let account = accounts.user(user);
     let number = user.parse::<u32>().ok();
     if number.is_none_or(|uid| uid == 0)
         && setting(pod, container, "runAsNonRoot").and_then(Value::as_bool) == Some(true)
     {
-        let who = format!(
+        let container_description = format!(
             "(pod: \"{}_{}({})\", container: {})",
             object::name(pod),
             object::namespace(pod),
             object::uid(pod),
             object::str_at(container, "/name")
         );
-        return Err(match asked {
-            Some(_) => format!("container's runAsUser breaks non-root policy {who}"),
+        return Err(match run_as_user {
+            Some(_) => format!("container's runAsUser breaks non-root policy {container_description}"),
             None if number.is_none() => format!(
                 "container has runAsNonRoot and image has non-numeric user ({user}), \
-                 cannot verify user is non-root {who}"
+                 cannot verify user is non-root {container_description}"
             ),
-            None => format!("container has runAsNonRoot and image will run as root {who}"),
+            None => format!("container has runAsNonRoot and image will run as root {container_description}"),
         });
     }
     let uid = number
         .or(account.map(|account| account.uid))
         .ok_or_else(|| format!("the image has no user {user} in /etc/passwd"))?;
-    let of_image =
+    let image_gid =
         group.map(|group| accounts.group(group).ok_or_else(|| format!("the image has no group {group} in /etc/group")));
-    let gid = id("runAsGroup").map(Ok).or(of_image).transpose()?.or(account.map(|account| account.gid)).unwrap_or(0);
+    let gid = id("runAsGroup").map(Ok).or(image_gid).transpose()?.or(account.map(|account| account.gid)).unwrap_or(0);
     let supplemental = object::list_at(pod, "/spec/securityContext/supplementalGroups").iter();
     let all = supplemental.chain(pod.pointer("/spec/securityContext/fsGroup"));
     let mut additional_gids: Vec<u32> =

@@ -23,6 +23,7 @@ pub enum Role {
     Ephemeral,
 }
 
+/// The state of one container of a pod, kept across its restarts. Each start of the container is a *run*.
 #[derive(Clone, Debug)]
 pub struct Slot {
     pub name: String,
@@ -47,7 +48,7 @@ pub struct Slot {
     pub pulls_since: Option<Instant>,
     /// Set while a fault keeps the container down.
     pub kept_down: bool,
-    /// Set if a fault has hit the current or last run. The next one starts at once, and no back-off follows from it.
+    /// Set if a fault has hit the current or last run. The next run starts at once, and does not increase the back-off.
     pub is_disturbed: bool,
     /// Set for a completed init container that must run again because the pod has lost its network.
     pub must_rerun: bool,
@@ -62,7 +63,7 @@ pub enum State {
 
 #[derive(Clone, Debug)]
 pub struct Running {
-    /// The runtime's name of the container.
+    /// The container's id in the runtime.
     pub id: String,
     pub pid: i32,
     pub since: DateTime<Utc>,
@@ -132,6 +133,7 @@ impl Slot {
         self.backoff.reset();
     }
 
+    /// Puts the container into the waiting state with this reason and message.
     pub fn wait_for(&mut self, reason: &str, message: impl Into<String>) {
         if let State::Terminated(ended) = &self.state {
             self.last = Some(ended.clone());
@@ -197,10 +199,10 @@ pub fn after_reboot(slots: &mut [Slot], pod_policy: &str, now: DateTime<Utc>) {
         slot.image_backoff.reset();
     }
     // A pod that keeps running starts over with its init containers (`computePodActions`, pkg/kubelet/kuberuntime).
-    let goes_on = |slot: &Slot| slot.ended().is_none_or(|ended| slot.restarts_after(ended, pod_policy));
-    if slots.iter().any(|slot| slot.role == Role::Main && goes_on(slot)) {
-        let done = |slot: &&mut Slot| slot.role == Role::Init && slot.unblocks_next();
-        slots.iter_mut().filter(done).for_each(|slot| slot.must_rerun = true);
+    let will_run = |slot: &Slot| slot.ended().is_none_or(|ended| slot.restarts_after(ended, pod_policy));
+    if slots.iter().any(|slot| slot.role == Role::Main && will_run(slot)) {
+        let is_completed_init = |slot: &&mut Slot| slot.role == Role::Init && slot.unblocks_next();
+        slots.iter_mut().filter(is_completed_init).for_each(|slot| slot.must_rerun = true);
     }
 }
 
@@ -211,5 +213,5 @@ pub fn container<'a>(pod: &'a Value, name: &str) -> Option<&'a Value> {
         .find_map(|pointer| object::list_at(pod, pointer).iter().find(|c| object::str_at(c, "/name") == name))
 }
 
-/// A shared snapshot of a pod's containers, for logs and exec.
+/// A shared snapshot of the states of a pod's containers, by container name. Logs, exec, metrics and faults read it.
 pub type Directory = Arc<Mutex<HashMap<String, Slot>>>;

@@ -27,8 +27,8 @@ impl Worker {
         let Some((running, signal)) = slot.and_then(|slot| Some((slot.running()?.clone(), slot.stop_signal))) else {
             return;
         };
-        let of_pod = || object::int_at(&self.pod, "/spec/terminationGracePeriodSeconds").unwrap_or(30);
-        let grace = seconds(grace.unwrap_or_else(of_pod));
+        let pod_grace = || object::int_at(&self.pod, "/spec/terminationGracePeriodSeconds").unwrap_or(30);
+        let grace = seconds(grace.unwrap_or_else(pod_grace));
         let node = self.node.clone();
         let runtime = self.node.machine.runtime.clone();
         let pre_stop = self.pre_stop(&[name.to_owned()]);
@@ -49,8 +49,8 @@ impl Worker {
     /// whose node loses power meanwhile is left as it is.
     pub(super) async fn terminate(&mut self) {
         let begun = Instant::now();
-        // Publish the status while all containers still run, to sort in conditions that others have set for a
-        // disruption.
+        // Publish the status while all containers still run, so that conditions that others have added, such as
+        // `DisruptionTarget`, are put in the kubelet's order.
         self.publish();
         let mains: Vec<String> = self.running(|slot| !matches!(slot.role, Role::Sidecar));
         self.stop_all(mains, begun).await;
@@ -73,24 +73,26 @@ impl Worker {
         self.slots.iter().filter(|s| s.running().is_some() && wanted(s)).map(|slot| slot.name.clone()).collect()
     }
 
-    /// The time by which everything must be dead.
+    /// When the grace period ends and containers get SIGKILL, for a termination that started at `begun`.
     fn kill_time(&self, begun: Instant) -> Instant {
         if self.removed {
             return begun;
         }
-        let own = match &self.verdict {
+        let default_grace = match &self.failure_reason {
             Some((reason, _)) if reason == storage::EVICTED => storage::GRACE,
             _ => object::int_at(&self.pod, "/spec/terminationGracePeriodSeconds").unwrap_or(30),
         };
-        let Some(asked) = object::int_at(&self.pod, "/metadata/deletionGracePeriodSeconds") else {
-            return begun + seconds(own);
+        let Some(requested_grace) = object::int_at(&self.pod, "/metadata/deletionGracePeriodSeconds") else {
+            return begun + seconds(default_grace);
         };
         // The deadline counts from the delete request, which may have been repeated with a shorter period.
         let ends = object::deletion_timestamp(&self.pod).and_then(timestamp::parse);
         let left = ends.and_then(|ends| (ends - chrono::Utc::now()).to_std().ok()).unwrap_or(Duration::ZERO);
-        (begun + seconds(asked)).min(Instant::now() + left + Duration::from_secs(1))
+        (begun + seconds(requested_grace)).min(Instant::now() + left + Duration::from_secs(1))
     }
 
+    /// Runs the `preStop` hooks of these containers, then sends their stop signals, and kills those that outlast the
+    /// grace period.
     async fn stop_all(&mut self, names: Vec<String>, begun: Instant) {
         if names.is_empty() {
             return;
@@ -100,22 +102,23 @@ impl Worker {
         }
         let mut hooks = Box::pin(self.pre_stop(&names));
         let mut signalled = false;
-        let mut least = None;
+        // Set once the hooks have finished, to give the containers `MIN_GRACE` after the stop signal.
+        let mut earliest_kill = None;
         loop {
-            let left: Vec<String> = names.iter().filter(|name| self.is_running(name)).cloned().collect();
-            if left.is_empty() {
+            let still_running: Vec<String> = names.iter().filter(|name| self.is_running(name)).cloned().collect();
+            if still_running.is_empty() {
                 return;
             }
-            let deadline = self.kill_time(begun).max(least.unwrap_or(begun));
+            let deadline = self.kill_time(begun).max(earliest_kill.unwrap_or(begun));
             tokio::select! {
                 () = &mut hooks, if !signalled => {
                     signalled = true;
-                    least =
+                    earliest_kill =
                         Some((Instant::now() + MIN_GRACE).min(begun + MIN_GRACE.max(self.kill_time(begun) - begun)));
-                    self.signal(&left, |slot| slot.stop_signal).await;
+                    self.signal(&still_running, |slot| slot.stop_signal).await;
                 }
                 message = self.inbox.recv() => match message {
-                    Some(message) => self.take_while_stopping(message).await,
+                    Some(message) => self.handle_while_stopping(message).await,
                     None => return,
                 },
                 () = self.node.power.interrupted() => {
@@ -124,8 +127,8 @@ impl Worker {
                     }
                 }
                 () = tokio::time::sleep_until(deadline.into()) => {
-                    self.signal(&left, |_| nix::libc::SIGKILL).await;
-                    self.await_exits(&left).await;
+                    self.signal(&still_running, |_| nix::libc::SIGKILL).await;
+                    self.await_exits(&still_running).await;
                     return;
                 }
             }
@@ -137,7 +140,7 @@ impl Worker {
     }
 
     /// Handles a message as usual; a container that exits now is not restarted.
-    async fn take_while_stopping(&mut self, message: Message) {
+    async fn handle_while_stopping(&mut self, message: Message) {
         Box::pin(self.take(message)).await;
     }
 
@@ -209,11 +212,11 @@ impl Worker {
         }
     }
 
-    /// Removes the pod's files and then its object, once the node is connected. In this order a pod that is gone from
-    /// the API has left nothing on the node.
+    /// Removes the pod's files and then its object, once the node is connected. This order ensures that a pod that is
+    /// gone from the API has no files left on the node.
     pub(super) fn remove_object(&mut self) -> Next {
         if self.node.power.phase() == Phase::Disconnected {
-            self.unheard = true;
+            self.needs_catch_up = true;
             return Next::Wait;
         }
         self.remove_files();

@@ -48,7 +48,7 @@ pub fn watch(node: &Arc<Node>, pod: &Object, outbox: &mpsc::UnboundedSender<Mess
     let pod = pod.clone();
     let outbox = outbox.clone();
     Some(AbortOnDropHandle::new(tokio::spawn(async move {
-        let look = async {
+        let enforce_limits = async {
             loop {
                 tokio::time::sleep(INTERVAL).await;
                 match measure(&node, &pod).await.map(|usage| exceeded(&pod, &usage)) {
@@ -58,7 +58,7 @@ pub fn watch(node: &Arc<Node>, pod: &Object, outbox: &mpsc::UnboundedSender<Mess
                 }
             }
         };
-        node.power.drive(look).await;
+        node.power.drive(enforce_limits).await;
     })))
 }
 
@@ -73,16 +73,16 @@ fn size_limit(volume: &Value) -> Option<Quantity> {
 
 /// The eviction message for the first limit that the pod exceeds.
 fn exceeded(pod: &Value, usage: &Usage) -> Option<String> {
-    let over = |used: u64, limit: &Quantity| i128::from(used) > limit.value();
+    let exceeds = |used: u64, limit: &Quantity| i128::from(used) > limit.value();
     for volume in object::list_at(pod, "/spec/volumes") {
         let name = object::str_at(volume, "/name");
         let used = usage.volumes.get(name).copied().unwrap_or(0);
-        if let Some(limit) = size_limit(volume).filter(|limit| over(used, limit)) {
+        if let Some(limit) = size_limit(volume).filter(|limit| exceeds(used, limit)) {
             return Some(format!("Usage of EmptyDir volume \"{name}\" exceeds the limit \"{limit}\". "));
         }
     }
     let total = usage.volumes.values().chain(usage.containers.values()).sum();
-    if let Some(limit) = pod_resources::limit(pod, RESOURCE).filter(|limit| over(total, limit)) {
+    if let Some(limit) = pod_resources::limit(pod, RESOURCE).filter(|limit| exceeds(total, limit)) {
         return Some(format!("Pod ephemeral local storage usage exceeds the total limit of containers {limit}. "));
     }
     object::list_at(pod, "/spec/containers").iter().find_map(|container| {
@@ -90,7 +90,7 @@ fn exceeded(pod: &Value, usage: &Usage) -> Option<String> {
         let limit = Quantity::parse(object::str_at(container, "/resources/limits/ephemeral-storage"))?;
         let used = usage.containers.get(name).copied().unwrap_or(0);
         let text = format!("Container {name} exceeded its local ephemeral storage limit \"{limit}\". ");
-        (limit.milli() > 0 && over(used, &limit)).then_some(text)
+        (limit.milli() > 0 && exceeds(used, &limit)).then_some(text)
     })
 }
 
@@ -106,8 +106,9 @@ async fn measure(node: &Node, pod: &Value) -> io::Result<Usage> {
     for container in ["/spec/initContainers", "/spec/containers"].iter().flat_map(|list| object::list_at(pod, list)) {
         let name = object::str_at(container, "/name");
         containers.insert(directory.join("logs").join(name), name);
-        let runs = format!("{uid}-{name}-");
-        let is_run = |id: &String| id.strip_prefix(&runs).is_some_and(|run| run.bytes().all(|b| b.is_ascii_digit()));
+        let id_prefix = format!("{uid}-{name}-");
+        let is_run =
+            |id: &String| id.strip_prefix(&id_prefix).is_some_and(|run| run.bytes().all(|b| b.is_ascii_digit()));
         let runtime = &node.machine.runtime;
         let files = runtime.ids().into_iter().filter(is_run).filter_map(|id| runtime.files(&id));
         containers.extend(files.map(|path| (path, name)));

@@ -39,7 +39,7 @@ impl NodeAgent {
             let mut pods = self.pods.lock();
             node.power.switch(Phase::Off);
             pods.retain(|_, entry| entry.node != name);
-            node.still.lock().clear();
+            node.frozen_containers.lock().clear();
         }
         node.workers.close();
         node.workers.wait().await;
@@ -49,7 +49,7 @@ impl NodeAgent {
         Ok(())
     }
 
-    /// Periodically writes data back to the disks, as Linux does, for as long as this runs.
+    /// Periodically writes data back to the disks, as Linux does. Never returns.
     pub(super) async fn write_back(&self) {
         let mut ticks = tokio::time::interval(WRITE_BACK);
         loop {
@@ -81,11 +81,11 @@ impl NodeAgent {
         if !matches!(node.power.phase(), Phase::On | Phase::Frozen) {
             return Err(format!("{name} is stopped or disconnected"));
         }
-        // The kubelet first: it freezes the containers that it is just starting.
+        // Switch the phase first, so that workers freeze the containers that they are starting right now.
         node.power.switch(Phase::Frozen);
         let runtime = &self.machine.runtime;
         let containers = self.containers_of(name);
-        node.still.lock().extend(containers.iter().cloned());
+        node.frozen_containers.lock().extend(containers.iter().cloned());
         let frozen = join_all(containers.iter().map(|id| runtime.freeze(id))).await;
         match frozen.into_iter().find_map(Result::err) {
             None => Ok(()),
@@ -138,16 +138,16 @@ impl NodeAgent {
     async fn thaw(&self, node: &Node) -> Result<(), String> {
         let runtime = &self.machine.runtime;
         // Includes containers whose pods were force-deleted meanwhile: they run until the kubelet sees the deletion.
-        let still = std::mem::take(&mut *node.still.lock());
-        let thawed = join_all(still.iter().map(|id| runtime.thaw(id))).await;
+        let frozen_containers = std::mem::take(&mut *node.frozen_containers.lock());
+        let thawed = join_all(frozen_containers.iter().map(|id| runtime.thaw(id))).await;
         // The kubelet resumes even after errors: only it can restart containers that did not thaw.
         node.power.switch(Phase::On);
         thawed.into_iter().find_map(Result::err).map_or(Ok(()), |error| Err(error.to_string()))
     }
 
     async fn boot(&self, node: &Node) {
-        let known: Vec<String> = node.remains.lock().keys().cloned().collect();
-        for uid in known {
+        let saved_uids: Vec<String> = node.saved_pods.lock().keys().cloned().collect();
+        for uid in saved_uids {
             // The pods' networks were lost with the power.
             if let Err(error) = self.machine.network.detach(&uid).await {
                 tracing::warn!("network of pod {uid}: {error}");
@@ -158,10 +158,11 @@ impl NodeAgent {
             let mut pods = self.pods.lock();
             node.power.switch(Phase::On);
             let all = self.machine.store.list(&PODS, None);
-            let here = all.into_iter().filter(|pod| object::str_at(pod, "/spec/nodeName") == node.name);
-            here.for_each(|pod| self.deliver_to(&mut pods, pod));
+            let node_pods = all.into_iter().filter(|pod| object::str_at(pod, "/spec/nodeName") == node.name);
+            node_pods.for_each(|pod| self.deliver_to(&mut pods, pod));
         }
-        let orphans = std::mem::take(&mut *node.remains.lock());
+        // Workers have taken the saved states of existing pods. The rest belong to pods that were deleted meanwhile.
+        let orphans = std::mem::take(&mut *node.saved_pods.lock());
         for uid in orphans.into_keys() {
             self.machine.attached.release(&uid);
             super::stop::remove_files(node, &uid);
@@ -172,7 +173,7 @@ impl NodeAgent {
         self.nodes.get(name).ok_or_else(|| format!("there is no node {name:?}"))
     }
 
-    /// The containers of a node's pods, by the runtime's names, which begin with the uid of the pod.
+    /// The runtime ids of the containers of a node's pods. Each id begins with the uid of its pod.
     fn containers_of(&self, node: &str) -> Vec<String> {
         let pods = self.pods.lock();
         let uids: Vec<&str> =

@@ -19,7 +19,7 @@ use super::references::References;
 use super::slot::{self, Role, Slot, State};
 use super::storage;
 use super::volumes;
-use super::volumes::attached::{self, Host, InUse};
+use super::volumes::attached::{self, InUse, NodeState};
 use super::volumes::payload::Sources;
 use super::worker::{Next, Worker};
 use crate::probe::{self, ProbeTarget};
@@ -33,9 +33,10 @@ const RETRY: Duration = Duration::from_secs(10);
 const FIRST_RETRY: Duration = Duration::from_millis(500);
 const DOUBLINGS: u32 = 8;
 
-/// A kubelet's volume manager checks at this interval whether everything is unmounted, and only then is the object
-/// deleted. Until then the pod is seen as Succeeded or Failed, which the replacement of some pods waits for.
-const LAST_LOOK: Duration = Duration::from_millis(100);
+/// How long a terminated pod stays visible as Succeeded or Failed before its object is deleted. Some controllers wait
+/// for that phase before they replace a pod. A real kubelet has this delay because its volume manager polls for
+/// unmounts at this interval.
+const FINAL_STATUS_VISIBLE: Duration = Duration::from_millis(100);
 
 impl Worker {
     /// Syncs the pod once: starts and terminates containers as needed.
@@ -43,7 +44,7 @@ impl Worker {
         if self.settled.is_some() {
             return self.settle();
         }
-        if self.removed || object::is_deleting(&self.pod) || self.verdict.is_some() {
+        if self.removed || object::is_deleting(&self.pod) || self.failure_reason.is_some() {
             return self.end().await;
         }
         if let Some(until) = self.killed_until.filter(|until| *until > Instant::now()) {
@@ -52,7 +53,7 @@ impl Worker {
         let deadline = self.deadline();
         if deadline.is_some_and(|deadline| deadline <= Instant::now()) {
             let text = "Pod was active on the node longer than the specified deadline";
-            self.verdict = Some(("DeadlineExceeded".into(), text.into()));
+            self.failure_reason = Some(("DeadlineExceeded".into(), text.into()));
             self.node.recorder.normal(&self.pod, "DeadlineExceeded", text);
             return self.end().await;
         }
@@ -64,18 +65,18 @@ impl Worker {
             self.refresh_volumes();
         }
         let mut wake = deadline.into_iter().chain(self.tokens.due_at().filter(|_| is_connected)).min();
-        let mut later = |time: Instant| wake = Some(wake.map_or(time, |wake: Instant| wake.min(time)));
+        let mut wake_by = |time: Instant| wake = Some(wake.map_or(time, |wake: Instant| wake.min(time)));
         for name in self.due() {
             if !self.node.power.phase().runs() {
                 return Next::Wait;
             }
-            if let Some(time) = self.image_awaited(&name) {
+            if let Some(time) = self.image_pull_end(&name) {
                 // Later containers start after this one, and their images are pulled after its image.
-                later(time);
+                wake_by(time);
                 break;
             }
             if let Some(time) = self.bring_up(&name).await {
-                later(time);
+                wake_by(time);
             }
         }
         if status_is_final(self) {
@@ -102,7 +103,7 @@ impl Worker {
         if !object::is_deleting(&self.pod) {
             return Next::Wait;
         }
-        let shown_until = self.settled.map(|settled| settled + LAST_LOOK);
+        let shown_until = self.settled.map(|settled| settled + FINAL_STATUS_VISIBLE);
         if let Some(until) = shown_until.filter(|until| *until > Instant::now()) {
             return Next::At(until);
         }
@@ -123,7 +124,7 @@ impl Worker {
         }
         if self.node.power.phase() == Phase::Disconnected {
             // Starting a pod needs objects from the API.
-            self.unheard = true;
+            self.needs_catch_up = true;
             return Err(Next::Wait);
         }
         if Instant::now() < self.due_at {
@@ -131,7 +132,7 @@ impl Worker {
         }
         let uid = object::uid(&self.pod).to_owned();
         References::from_pod(&self.pod).await_cached(&self.node.machine, object::namespace(&self.pod)).await;
-        if volumes::await_binding(self.node.machine.store.as_ref(), &self.pod) {
+        if volumes::has_unbound_pvc(self.node.machine.store.as_ref(), &self.pod) {
             self.publish();
             // A change of the PVC triggers another sync.
             return Err(Next::Wait);
@@ -176,15 +177,15 @@ impl Worker {
         }
     }
 
-    /// Attaches the pod's exclusive volumes. If one is in use elsewhere, the error is when to retry, if known.
+    /// Attaches the pod's exclusive volumes. If one is in use elsewhere, the error holds the time to retry, if known.
     fn attach_volumes(&self) -> Result<(), Option<Instant>> {
         let machine = &self.node.machine;
         let store = machine.store.as_ref();
         let wanted = attached::exclusive(store, &self.pod, &machine.host_paths);
-        let host = |name: &str| Host::from_node(store.get(&NODES, "", name).as_deref());
+        let host = |name: &str| NodeState::from_node(store.get(&NODES, "", name).as_deref());
         let attached = machine.attached.attach(&self.pod, &wanted, host, Instant::now(), &self.outbox);
-        attached.map_err(|InUse { news, until }| {
-            if let Some(text) = news {
+        attached.map_err(|InUse { event_message, until }| {
+            if let Some(text) = event_message {
                 self.node.recorder.warning(&self.pod, "FailedAttachVolume", text);
             }
             until
@@ -234,11 +235,11 @@ impl Worker {
     }
 
     /// When the pending image pull of a container that has never run finishes.
-    fn image_awaited(&mut self, name: &str) -> Option<Instant> {
+    fn image_pull_end(&mut self, name: &str) -> Option<Instant> {
         let container = slot::container(&self.pod, name)?;
         let slot = self.slots.iter_mut().find(|slot| slot.name == name)?;
         let is_new = slot.container_id.is_empty() && !slot.kept_down;
-        if is_new { images::awaited(&self.node, &self.pod, container, slot, Instant::now()) } else { None }
+        if is_new { images::simulated_pull_end(&self.node, &self.pod, container, slot, Instant::now()) } else { None }
     }
 
     /// Starts a container if it should run and does not. Returns when to retry, if it has to wait.
@@ -257,7 +258,7 @@ impl Worker {
                 return None;
             }
             if let Some((remaining, wait)) = slot.backoff.remaining(ended.at, now) {
-                self.crash_loop(index, &pod, wait);
+                self.report_crash_loop(index, &pod, wait);
                 return Some(now + remaining);
             }
         }
@@ -270,7 +271,7 @@ impl Worker {
             }
             return Some(now + remaining);
         }
-        if let Some(again) = images::downloading(&self.node, &pod, container, slot, now) {
+        if let Some(again) = images::poll_download(&self.node, &pod, container, slot, now) {
             return Some(again);
         }
         match self.start(index, &pod, container).await {
@@ -281,17 +282,17 @@ impl Worker {
         }
     }
 
-    fn crash_loop(&mut self, index: usize, pod: &Value, wait: Duration) {
+    fn report_crash_loop(&mut self, index: usize, pod: &Value, wait: Duration) {
         let slot = &mut self.slots[index];
         if matches!(&slot.state, State::Waiting { reason, .. } if reason == "CrashLoopBackOff") {
             return;
         }
-        let whose = format!("{}_{}({})", object::name(pod), object::namespace(pod), object::uid(pod));
+        let pod_id = format!("{}_{}({})", object::name(pod), object::namespace(pod), object::uid(pod));
         let name = slot.name.clone();
-        let text = format!("Back-off restarting failed container {name} in pod {whose}");
+        let text = format!("Back-off restarting failed container {name} in pod {pod_id}");
         self.node.event("Warning", pod, &name, "BackOff", text);
         let wait = backoff::text(wait);
-        slot.wait_for("CrashLoopBackOff", format!("back-off {wait} restarting failed container={name} pod={whose}"));
+        slot.wait_for("CrashLoopBackOff", format!("back-off {wait} restarting failed container={name} pod={pod_id}"));
         self.publish();
     }
 
@@ -318,7 +319,7 @@ impl Worker {
         }
         if let Some(running) = slot.running() {
             let id = running.id.clone();
-            self.keep_still(&id).await;
+            self.freeze_with_node(&id).await;
             self.watch(index, pod, container);
             hooks::post_start(self, index, container).await;
         }
@@ -347,7 +348,7 @@ impl Worker {
         let Some(sandbox) = &self.sandbox else { return };
         let name = slot.name.clone();
         let id = running.id.clone();
-        let probed =
+        let has_probes =
             ["startupProbe", "readinessProbe", "livenessProbe"].iter().any(|kind| container.get(*kind).is_some());
         slot.started = container.get("startupProbe").is_none();
         slot.ready = slot.started && container.get("readinessProbe").is_none();
@@ -358,7 +359,7 @@ impl Worker {
             let _ = exit.wait_for(Option::is_some).await;
             let _ = outbox.send(exited);
         });
-        if !probed {
+        if !has_probes {
             return;
         }
         let target = ProbeTarget::new(sandbox.attachment.address, id.clone(), container);
@@ -390,8 +391,8 @@ impl Worker {
     fn note_failure(&mut self, index: usize, pod: &Value, failure: NotStarted) -> Instant {
         let slot = &mut self.slots[index];
         let name = slot.name.clone();
-        let same = matches!(&slot.state, State::Waiting { message, .. } if *message == failure.message);
-        if !same && !failure.reason.starts_with("ErrImage") {
+        let is_reported = matches!(&slot.state, State::Waiting { message, .. } if *message == failure.message);
+        if !is_reported && !failure.reason.starts_with("ErrImage") {
             self.node.event("Warning", pod, &name, "Failed", format!("Error: {}", failure.message));
         }
         let slot = &mut self.slots[index];

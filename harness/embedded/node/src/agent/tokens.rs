@@ -1,5 +1,5 @@
-//! The service account tokens of a pod's projected volumes. As a kubelet does, it renews each after 80 %
-//! of its lifetime.
+//! The service account tokens of a pod's projected volumes. As in a kubelet, each token is renewed after 80 % of its
+//! lifetime.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -15,14 +15,14 @@ const RETRY: Duration = Duration::from_secs(10);
 const LONGEST: Duration = Duration::from_secs(24 * 3600);
 
 /// The audience (empty for the API server) and the lifetime in seconds.
-type Kind = (String, i64);
+type TokenSpec = (String, i64);
 
 /// Each token, or the error of its request, and when to request it again.
 #[derive(Default)]
-pub(super) struct Tokens(HashMap<Kind, (Result<String, String>, Instant)>);
+pub(super) struct Tokens(HashMap<TokenSpec, (Result<String, String>, Instant)>);
 
 impl Tokens {
-    /// Requests the tokens that are missing or due. Returns whether there were any.
+    /// Requests the tokens that are missing or due for renewal. Returns whether it requested any.
     pub async fn renew(&mut self, api: &dyn Api, pod: &Value) -> bool {
         let mut due = kinds(pod);
         due.retain(|kind| !matches!(self.0.get(kind), Some((Ok(_), at)) if *at > Instant::now()));
@@ -50,13 +50,13 @@ impl Tokens {
     }
 }
 
-fn kinds(pod: &Value) -> Vec<Kind> {
+fn kinds(pod: &Value) -> Vec<TokenSpec> {
     let sources = list_at(pod, "/spec/volumes").iter().flat_map(|volume| list_at(volume, "/projected/sources"));
     let kind = |token| (str_at(token, "/audience").to_owned(), int_at(token, "/expirationSeconds").unwrap_or(3600));
     sources.filter_map(|source| source.get("serviceAccountToken")).map(kind).collect()
 }
 
-fn request(pod: &Value, (audience, seconds): &Kind) -> Value {
+fn request(pod: &Value, (audience, seconds): &TokenSpec) -> Value {
     let audiences = if audience.is_empty() { vec![] } else { vec![audience] };
     json!({
         "audiences": audiences, "expirationSeconds": seconds,

@@ -43,25 +43,29 @@ pub struct Worker {
     /// Failed attempts to create the sandbox.
     pub(super) sandbox_failures: u32,
     pub(super) inbox: mpsc::UnboundedReceiver<Message>,
+    /// Sends to this worker's own `inbox`. Background tasks such as probes get clones.
     pub(super) outbox: mpsc::UnboundedSender<Message>,
     pub(super) probes: HashMap<String, AbortHandle>,
     pub(super) started_at: DateTime<Utc>,
-    pub(super) verdict: Option<(String, String)>,
+    /// `status.reason` and `status.message`, once the pod is evicted or has exceeded its deadline.
+    pub(super) failure_reason: Option<(String, String)>,
     /// Pending replies to requests to crash a container.
     pub(super) crash_replies: Vec<(String, oneshot::Sender<Result<(), String>>)>,
     /// Until when no container starts, because the pod was killed and is about to be deleted.
     pub(super) killed_until: Option<Instant>,
     /// When the pod was fully torn down, except for its API object.
     pub(super) settled: Option<Instant>,
+    /// Whether the Pod object no longer exists in the API, or the cluster is shutting down.
     pub(super) removed: bool,
     /// A status update is pending, because the node was frozen or disconnected.
     status_pending: bool,
     /// Updates from the API server may have been missed while the node was disconnected.
-    pub(super) unheard: bool,
+    pub(super) needs_catch_up: bool,
     /// Whether the last published status reported the pod as ready.
     reported_ready: bool,
     /// The node was powered off after the pod's network was set up.
     pub(super) rebooted: bool,
+    /// The snapshot of `slots` that other tasks read.
     pub(super) directory: Directory,
 }
 
@@ -73,15 +77,15 @@ pub(super) enum Next {
     Finished,
 }
 
-/// The time until the node starts this pod. It is the first of the pod's recorded delays.
+/// The time until the node starts this pod. Resets the pod's recorded delays, and records this one.
 fn start_delay(node: &Node, pod: &Object) -> Duration {
     let namespace = object::namespace(pod);
     let name = object::name(pod);
-    let met = &node.machine.pulls.met;
+    let recorded_delays = &node.machine.pulls.met;
     let delay = node.machine.speeds.start_delay(&node.name);
-    met.forget(namespace, name);
+    recorded_delays.forget(namespace, name);
     if !delay.is_zero() {
-        met.note(namespace, name, Delay::new(DelayKind::PodStart, name, delay));
+        recorded_delays.note(namespace, name, Delay::new(DelayKind::PodStart, name, delay));
     }
     delay
 }
@@ -97,16 +101,16 @@ impl Worker {
     ) -> Self {
         let started = timestamp::parse(object::str_at(&pod, "/status/startTime"));
         let mut slots = slot::pod_slots(&pod);
-        let mut known = std::mem::take(&mut *directory.lock());
-        let rebooted = !known.is_empty();
+        let mut saved_slots = std::mem::take(&mut *directory.lock());
+        let rebooted = !saved_slots.is_empty();
         if rebooted {
             slots.iter_mut().for_each(|slot| {
-                if let Some(known) = known.remove(&slot.name) {
-                    *slot = known
+                if let Some(saved_slots) = saved_slots.remove(&slot.name) {
+                    *slot = saved_slots
                 }
             });
             // The rest are ephemeral containers, which were added later.
-            slots.extend(known.into_values());
+            slots.extend(saved_slots.into_values());
             slot::after_reboot(&mut slots, object::str_at(&pod, "/spec/restartPolicy"), Utc::now());
         }
         Self {
@@ -123,13 +127,13 @@ impl Worker {
             outbox,
             probes: HashMap::new(),
             started_at: started.unwrap_or_else(Utc::now),
-            verdict: None,
+            failure_reason: None,
             crash_replies: Vec::new(),
             killed_until: None,
             settled: None,
             removed: false,
             status_pending: false,
-            unheard: false,
+            needs_catch_up: false,
             reported_ready: false,
             rebooted,
             directory,
@@ -143,14 +147,14 @@ impl Worker {
         self.status_pending = !ended_before;
         if self.node.power.phase() == Phase::Disconnected {
             // A disconnected kubelet has not received this pod yet.
-            self.unheard = true;
+            self.needs_catch_up = true;
             self.node.power.connected().await;
         }
         loop {
             if !self.node.power.awake().await {
                 return self.lose_power().await;
             }
-            if self.unheard && self.node.power.phase() == Phase::On {
+            if self.needs_catch_up && self.node.power.phase() == Phase::On {
                 self.catch_up().await;
             }
             if self.status_pending {
@@ -177,7 +181,7 @@ impl Worker {
                 }
                 () = time => {}
                 () = self.node.power.interrupted() => {}
-                () = self.node.power.connected(), if self.unheard || self.status_pending => {}
+                () = self.node.power.connected(), if self.needs_catch_up || self.status_pending => {}
             }
         }
     }
@@ -195,16 +199,17 @@ impl Worker {
 
     /// Catches up on changes to the pod that were missed while the node was disconnected.
     async fn catch_up(&mut self) {
-        self.unheard = false;
-        let now = self.node.machine.store.get(&PODS, object::namespace(&self.pod), object::name(&self.pod));
-        let now = now.filter(|now| object::uid(now) == object::uid(&self.pod));
-        self.take(now.map_or(Message::Removed, Message::Pod)).await;
+        self.needs_catch_up = false;
+        let current = self.node.machine.store.get(&PODS, object::namespace(&self.pod), object::name(&self.pod));
+        let current = current.filter(|current| object::uid(current) == object::uid(&self.pod));
+        self.take(current.map_or(Message::Removed, Message::Pod)).await;
         self.take(Message::Sources).await;
     }
 
+    /// Handles one message. A disconnected node drops messages from the API server, and catches up later.
     pub(super) async fn take(&mut self, message: Message) {
         if message.is_from_api() && self.node.power.phase() == Phase::Disconnected {
-            self.unheard = true;
+            self.needs_catch_up = true;
             return;
         }
         match message {
@@ -232,9 +237,9 @@ impl Worker {
 
     /// Marks the pod as evicted; the next sync terminates it.
     fn evict(&mut self, why: String) {
-        if self.verdict.is_none() && self.settled.is_none() && !object::is_deleting(&self.pod) {
+        if self.failure_reason.is_none() && self.settled.is_none() && !object::is_deleting(&self.pod) {
             self.node.recorder.warning(&self.pod, storage::EVICTED, why.clone());
-            self.verdict = Some((storage::EVICTED.into(), why));
+            self.failure_reason = Some((storage::EVICTED.into(), why));
         }
     }
 
@@ -345,7 +350,7 @@ impl Worker {
             sandbox_ready: self.sandbox.is_some(),
             stopped_for_good: self.settled.is_some(),
             settled: self.settled.is_some(),
-            verdict: self.verdict.clone(),
+            failure_reason: self.failure_reason.clone(),
         }
     }
 
@@ -366,7 +371,8 @@ fn has_pvc(pod: &Object) -> bool {
     !pvc_names(pod).is_empty()
 }
 
-/// Marks everything written before readiness as on disk: here faults come soon after startup, in production after days.
+/// Marks everything on the node's volumes as written to disk, when a pod becomes ready. In production, startup data is
+/// long on disk when a fault occurs. Here a fault follows within seconds, and must not lose that data.
 async fn keep_written(node: &Arc<Node>) {
     let synced = node.machine.synced.clone();
     let name = node.name.clone();

@@ -55,7 +55,7 @@ pub fn recipes() -> Vec<ImageSpec> {
         ..tool("prometheus-alertmanager", "quay.io/prometheus/alertmanager:*")
     };
     let traefik = tool("traefik", "ghcr.io/traefik/traefik:*");
-    let watching = ImageSpec {
+    let prometheus_server = ImageSpec {
         entrypoint: script(include_str!("entrypoints/prometheus.sh"), "/bin/prometheus"),
         cmd: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus"]
             .map(str::to_owned)
@@ -82,7 +82,7 @@ pub fn recipes() -> Vec<ImageSpec> {
         ..image(&["oliver006/redis_exporter:*"])
     };
     let shell = ImageSpec { cmd: vec!["sh".into()], ..image(&["debian:*"]) };
-    let monitoring = [prometheus, watching, alertmanager, exporter];
+    let monitoring = [prometheus, prometheus_server, alertmanager, exporter];
     [pause, redis, nats, older_postgres, postgres, nginx, traefik, envoy, minio, shell, busybox::recipe()]
         .into_iter()
         .chain(monitoring)

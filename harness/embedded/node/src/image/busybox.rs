@@ -15,7 +15,8 @@ const ACCOUNTS: &str = include_str!("entrypoints/accounts.pl");
 const CRON: &str = include_str!("entrypoints/cron.sh");
 const NC: &str = include_str!("entrypoints/nc.pl");
 
-/// This BusyBox release fails if any search domain lacks the name; scripts wait for it to succeed.
+/// The installed BusyBox's `nslookup` fails if any search domain lacks the name. Scripts wait for it to succeed, so
+/// fall back to `getent`.
 const NSLOOKUP: &str = "#!/bin/sh\nbusybox nslookup \"$@\" || getent hosts \"$1\" > /dev/null\n";
 
 /// Commands that probes and scripts use in Alpine-based images of other programs.
@@ -75,10 +76,11 @@ fn replacements() -> Vec<(&'static str, &'static str)> {
 fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     let replacements = replacements();
     let script = |directory: &str, name: &str| {
-        let replaced = replacements.iter().find(|(replaced, _)| *replaced == name).map(|(_, text)| (*text).to_owned());
+        let replacement =
+            replacements.iter().find(|(replacement, _)| *replacement == name).map(|(_, text)| (*text).to_owned());
         (
             Path::new(directory).join(name),
-            replaced.unwrap_or_else(|| format!("#!/bin/sh\nexec busybox {name} \"$@\"\n")),
+            replacement.unwrap_or_else(|| format!("#!/bin/sh\nexec busybox {name} \"$@\"\n")),
         )
     };
     let is_missing = |name: &&str| !PATH.split(':').any(|directory| Path::new(directory).join(name).exists());
@@ -101,9 +103,9 @@ fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     all
 }
 
-/// Additions to the image's recipe. `may_set_node` means that the container is privileged and its node is not the host
-/// itself.
-pub fn additions(image: &str, may_set_node: bool) -> ImageSpec {
+/// Additions to the image's recipe. `may_set_sysctls` means that the container is privileged and its node is not the
+/// host itself.
+pub fn additions(image: &str, may_set_sysctls: bool) -> ImageSpec {
     let mut additions = ImageSpec::default();
     let Some(tools) = tools(image) else { return additions };
     if !COMMANDS.is_empty() {
@@ -116,7 +118,7 @@ pub fn additions(image: &str, may_set_node: bool) -> ImageSpec {
     {
         additions.files.extend((bash != sh).then_some(RecipeFile { host: bash, container: sh }));
     }
-    if may_set_node {
+    if may_set_sysctls {
         let sysctl = include_str!("entrypoints/sysctl.sh").to_owned();
         additions.scripts.push((Path::new(REPLACEMENTS).join("sysctl"), sysctl));
     }

@@ -13,18 +13,20 @@ use tokio::sync::mpsc::UnboundedSender;
 use super::{ImageSpec, RecipeFile, builtin, databases, matches, normalise};
 use crate::programs::is_installed;
 
-/// For how long a failed pull answers further requests. It is less than a kubelet's shortest back-off.
+/// How long the failure of a pull is cached. This is less than a kubelet's shortest back-off, so each retry pulls
+/// again.
 const FAILURE_LASTS: Duration = Duration::from_secs(5);
 
-/// The images that no manifest had named, by name: the image, or with `None` its packaged program.
+/// The images that were first requested after the cluster started, by name. `None` means that a packaged program ran
+/// instead.
 pub type LateImages = BTreeMap<String, Option<Image>>;
 
 /// The images of a cluster.
 pub struct Catalogue {
     /// The recipes of the cluster's configuration.
-    own: Vec<Arc<ImageSpec>>,
+    configured: Vec<Arc<ImageSpec>>,
     packaged: Vec<Arc<ImageSpec>>,
-    /// By the name in a pod's specification.
+    /// The states of pulls, by the image name in a pod's specification.
     known: Mutex<HashMap<String, Lookup>>,
     late: Mutex<LateImages>,
     /// The directory of the cache.
@@ -41,11 +43,11 @@ pub enum Lookup {
 }
 
 impl Catalogue {
-    /// A catalogue that pulls nothing. `own` recipes come before the built-in ones.
-    pub fn new(own: Vec<ImageSpec>) -> Self {
+    /// A catalogue that pulls nothing. `configured` recipes come before the built-in ones.
+    pub fn new(configured: Vec<ImageSpec>) -> Self {
         let packaged = builtin::recipes().into_iter().chain(databases::recipes()).map(Arc::new).collect();
         let (known, late, cache) = Default::default();
-        Self { own: own.into_iter().map(Arc::new).collect(), packaged, known, late, cache, service: None }
+        Self { configured: configured.into_iter().map(Arc::new).collect(), packaged, known, late, cache, service: None }
     }
 
     /// Lets the catalogue use the layers in `cache`, and send requests for further images to a service.
@@ -57,7 +59,7 @@ impl Catalogue {
     /// Adds to each recipe the programs that it requires. `programs` are paths on this machine, by name.
     #[must_use]
     pub fn with_programs(mut self, programs: &BTreeMap<String, PathBuf>) -> Self {
-        for recipe in self.own.iter_mut().chain(&mut self.packaged).map(Arc::make_mut) {
+        for recipe in self.configured.iter_mut().chain(&mut self.packaged).map(Arc::make_mut) {
             let host = |required: &str| programs.get(required.rsplit('/').next()?).cloned();
             for required in recipe.requires.extract_if(.., |required| host(required).is_some()) {
                 let container = Path::new("/usr/local/bin").join(&required);
@@ -69,7 +71,12 @@ impl Catalogue {
 
     /// The names for a node's `status.images`: fully qualified, with `*` for any tag.
     pub fn names(&self) -> Vec<String> {
-        self.own.iter().chain(&self.packaged).flat_map(|recipe| &recipe.images).map(|name| normalise(name)).collect()
+        self.configured
+            .iter()
+            .chain(&self.packaged)
+            .flat_map(|recipe| &recipe.images)
+            .map(|name| normalise(name))
+            .collect()
     }
 
     /// What runs for an image, if that is known without a pull.
@@ -80,7 +87,7 @@ impl Catalogue {
         let is_first_choice = |recipe: &Arc<ImageSpec>| {
             self.service.is_none() || (recipe.is_tool && recipe.requires.iter().all(|program| is_installed(program)))
         };
-        recipe_of(&self.own, image).or_else(|| recipe_of(&self.packaged, image).filter(is_first_choice))
+        recipe_of(&self.configured, image).or_else(|| recipe_of(&self.packaged, image).filter(is_first_choice))
     }
 
     /// Like [`Self::find`], and starts a pull if that is needed. `secrets` gives the pull secrets of the pod.

@@ -50,7 +50,8 @@ pub struct ImageSpec {
     pub requires: Vec<String>,
     /// The image is preloaded on the nodes: no container waits for a pull.
     pub is_on_nodes: bool,
-    /// Gauntlet runs the program beside a deployment, so that an installed one is preferred to a download.
+    /// Whether Gauntlet itself runs this image beside a deployment. If its programs are installed, they are used
+    /// instead of a pull.
     pub is_tool: bool,
 }
 

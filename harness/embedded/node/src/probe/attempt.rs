@@ -1,4 +1,4 @@
-//! What all kinds of probes share: the outcome of an attempt, its timeout, and the way to the pod.
+//! What all kinds of probes share: the outcome of an attempt, its timeout, and the connection to the pod.
 
 use async_trait::async_trait;
 use std::net::{IpAddr, SocketAddr};

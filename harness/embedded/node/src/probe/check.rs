@@ -55,7 +55,7 @@ pub async fn check(
     if let Some(action) = handler.get("exec") {
         return exec::check(action, &target.container_id, runtime, limit).await;
     }
-    let (action, ask): (&Value, fn(_, _, _, _) -> _) = match handler {
+    let (action, run_probe): (&Value, fn(_, _, _, _) -> _) = match handler {
         _ if handler.get("httpGet").is_some() => (&handler["httpGet"], http::check),
         _ if handler.get("tcpSocket").is_some() => (&handler["tcpSocket"], tcp_boxed),
         _ if handler.get("grpc").is_some() => (&handler["grpc"], grpc::check),
@@ -65,7 +65,7 @@ pub async fn check(
         Ok(port) => Address { host: host(action, target.pod_ip), ip: target.pod_ip, port },
         Err(why) => return Outcome::Errored(why),
     };
-    ask(action, address, network, limit).await
+    run_probe(action, address, network, limit).await
 }
 
 fn host(action: &Value, pod_ip: IpAddr) -> String {

@@ -18,8 +18,8 @@ pub async fn check(
     runtime: &dyn ContainerRuntime,
     limit: Option<Duration>,
 ) -> Outcome {
-    let words = list_at(action, "/command").iter().filter_map(Value::as_str);
-    let command: Vec<String> = words.map(str::to_owned).collect();
+    let argv = list_at(action, "/command").iter().filter_map(Value::as_str);
+    let command: Vec<String> = argv.map(str::to_owned).collect();
     let line = command.join(" ");
     let options = ExecOptions { command, stdout: true, stderr: true, ..ExecOptions::default() };
     let run = async { Ok(finish(runtime.exec(container, &options).await.map_err(|e| e.to_string())?).await) };

@@ -52,7 +52,7 @@ async fn request_health(stream: TcpStream, to: &Address, service: &str) -> Resul
 }
 
 fn explain(status: &Status) -> String {
-    let words = format!("rpc error: code = {:?} desc = {}", status.code(), status.message());
+    let rpc_error = format!("rpc error: code = {:?} desc = {}", status.code(), status.message());
     match status.code() {
         Code::Unimplemented => {
             format!(
@@ -60,6 +60,6 @@ fn explain(status: &Status) -> String {
                 status.message()
             )
         }
-        _ => format!("error: health rpc probe failed: {words}"),
+        _ => format!("error: health rpc probe failed: {rpc_error}"),
     }
 }

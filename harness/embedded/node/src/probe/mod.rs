@@ -1,6 +1,6 @@
 //! Probes: whether a container has started, is ready, is alive.
 //!
-//! - [`tracker`]: from single outcomes to verdicts, a pure state machine
+//! - [`tracker`]: applies the thresholds to outcomes, a pure state machine
 //! - [`schedule`]: when a container's probes run and what they report
 //! - [`check`](fn@check): one attempt, of a probe or of a lifecycle hook, over the node's side of the network
 //! - `http`, `grpc`, `exec`: the probe types; errors use Kubernetes' wording, since people search for it

@@ -42,8 +42,8 @@ pub async fn run(
     runtime: &dyn ContainerRuntime,
     reports: &UnboundedSender<Report>,
 ) {
-    let born = Instant::now();
-    let worker = |kind, probe| Worker { kind, probe, target, network, runtime, reports, born };
+    let started_at = Instant::now();
+    let worker = |kind, probe| Worker { kind, probe, target, network, runtime, reports, started_at };
     if let Some(probe) = container.get("startupProbe")
         && !worker(Kind::Startup, probe).until_passed().await
     {
@@ -75,8 +75,8 @@ struct Worker<'a> {
     network: &'a dyn Dialer,
     runtime: &'a dyn ContainerRuntime,
     reports: &'a UnboundedSender<Report>,
-    /// When the container started: initial delays count from there, also behind a startup probe.
-    born: Instant,
+    /// When the container started: initial delays count from this time, even if a startup probe ran first.
+    started_at: Instant,
 }
 
 impl Worker<'_> {
@@ -131,8 +131,8 @@ impl Worker<'_> {
     /// Attempts in the first period until one succeeds; failures are not counted. Does not apply to liveness probes, or
     /// if `successThreshold` is above 1.
     async fn await_first_success(&self) -> bool {
-        let thresholds = int_at(self.probe, "/successThreshold").unwrap_or(1);
-        if self.kind == Kind::Liveness || thresholds > 1 {
+        let success_threshold = int_at(self.probe, "/successThreshold").unwrap_or(1);
+        if self.kind == Kind::Liveness || success_threshold > 1 {
             return false;
         }
         for after in early_attempts(period(self.probe)) {
@@ -148,8 +148,8 @@ impl Worker<'_> {
     /// only cause a restart, it is a whole period after the start if no delay is set.
     fn window_opens(&self) -> Instant {
         let delay = seconds(self.probe, "/initialDelaySeconds");
-        let least = if self.kind == Kind::Liveness { period(self.probe) } else { Duration::ZERO };
-        self.born + delay.unwrap_or(least)
+        let default_delay = if self.kind == Kind::Liveness { period(self.probe) } else { Duration::ZERO };
+        self.started_at + delay.unwrap_or(default_delay)
     }
 
     async fn attempt(&self) -> Outcome {
@@ -194,7 +194,7 @@ mod tests {
         let runtime = Scripted::new(exit_codes);
         let target = ProbeTarget::new([127, 0, 0, 1].into(), "c", &container);
         let (sender, mut receiver) = mpsc::unbounded_channel();
-        let born = Instant::now();
+        let started_at = Instant::now();
         let probing = async {
             let probing = run(&container, &target, &Loopback, &runtime, &sender);
             let _ = tokio::time::timeout(Duration::from_millis(until), probing).await;
@@ -205,7 +205,7 @@ mod tests {
             while let Some(report) = receiver.recv().await {
                 // Unhealthy attempts are events, tested below.
                 if !matches!(report, Report::Unhealthy { .. }) {
-                    seen.push((u64::try_from(born.elapsed().as_millis()).unwrap(), report));
+                    seen.push((u64::try_from(started_at.elapsed().as_millis()).unwrap(), report));
                 }
             }
             seen

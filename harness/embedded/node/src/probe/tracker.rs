@@ -12,7 +12,7 @@ pub enum Kind {
     Liveness,
 }
 
-/// A verdict that differs from the one before.
+/// The new state of a probe, after enough equal outcomes in a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Changed {
     Passing,
@@ -24,7 +24,7 @@ pub enum Changed {
 pub struct Tracker {
     success_threshold: i64,
     failure_threshold: i64,
-    verdict: Option<Changed>,
+    state: Option<Changed>,
     /// The newest outcome and how often it came in a row.
     run: Option<(Changed, i64)>,
 }
@@ -33,7 +33,7 @@ impl Tracker {
     /// Absent thresholds are Kubernetes' defaults.
     pub fn new(kind: Kind, probe: &Value) -> Self {
         let threshold = |pointer, default| int_at(probe, pointer).filter(|n| *n > 0).unwrap_or(default);
-        let verdict = match kind {
+        let state = match kind {
             Kind::Startup => None,
             Kind::Readiness => Some(Changed::Failing),
             Kind::Liveness => Some(Changed::Passing),
@@ -41,7 +41,7 @@ impl Tracker {
         Self {
             success_threshold: threshold("/successThreshold", 1),
             failure_threshold: threshold("/failureThreshold", 3),
-            verdict,
+            state,
             run: None,
         }
     }
@@ -53,21 +53,21 @@ impl Tracker {
 
     /// Takes an outcome into account. One that says nothing of the container is not counted.
     pub fn record(&mut self, outcome: &Outcome) -> Option<Changed> {
-        let (seen, threshold) = match outcome {
+        let (result, threshold) = match outcome {
             Outcome::Success => (Changed::Passing, self.success_threshold),
             Outcome::Failure(_) => (Changed::Failing, self.failure_threshold),
             Outcome::Errored(_) => return None,
         };
         let count = match self.run {
-            Some((last, count)) if last == seen => count + 1,
+            Some((last, count)) if last == result => count + 1,
             _ => 1,
         };
-        self.run = Some((seen, count));
-        if count < threshold || self.verdict == Some(seen) {
+        self.run = Some((result, count));
+        if count < threshold || self.state == Some(result) {
             return None;
         }
-        self.verdict = Some(seen);
-        Some(seen)
+        self.state = Some(result);
+        Some(result)
     }
 }
 

@@ -95,11 +95,11 @@ impl Registration {
         self.renew(&node).await
     }
 
-    /// Whether the status was posted.
+    /// Renews the Lease, and posts the node's status if that is due. Returns whether it posted the status.
     async fn beat(&self, posted: Instant) -> Result<bool> {
         let node = self.node().await?;
         self.renew(&node).await?;
-        // The node was marked not ready: post the status again.
+        // Post the status periodically, and at once if the node was marked not ready.
         let is_due = !condition_is_true(&node, "Ready") || posted.elapsed() >= STATUS_PERIOD;
         if is_due {
             self.post_status(node).await?;

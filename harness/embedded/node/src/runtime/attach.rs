@@ -19,7 +19,7 @@ use super::config::{Exit, Interaction};
 use super::exec;
 
 /// Output chunks buffered for slow or not yet attached clients; older ones are dropped.
-const PIECES: usize = 256;
+const BUFFERED_CHUNKS: usize = 256;
 
 /// The streams of one container.
 pub struct Streams {
@@ -32,13 +32,13 @@ pub struct Streams {
 
 struct Output {
     /// Output written while no client was attached.
-    unseen: VecDeque<ExecOutput>,
+    backlog: VecDeque<ExecOutput>,
     listeners: broadcast::Sender<ExecOutput>,
 }
 
 impl Streams {
     pub fn new(interaction: Interaction, stdin: mpsc::Sender<Bytes>, terminal: Option<Arc<OwnedFd>>) -> Arc<Self> {
-        let output = Output { unseen: VecDeque::new(), listeners: broadcast::Sender::new(PIECES) };
+        let output = Output { backlog: VecDeque::new(), listeners: broadcast::Sender::new(BUFFERED_CHUNKS) };
         Arc::new(Self { interaction, stdin: Mutex::new(Some(stdin)), terminal, output: Mutex::new(output) })
     }
 
@@ -47,38 +47,38 @@ impl Streams {
         TeeReader { inner, wrap, streams: self.clone() }
     }
 
-    fn show(&self, piece: ExecOutput) {
+    fn publish(&self, piece: ExecOutput) {
         let mut output = self.output.lock();
         if let Err(broadcast::error::SendError(piece)) = output.listeners.send(piece) {
-            if output.unseen.len() == PIECES {
-                output.unseen.pop_front();
+            if output.backlog.len() == BUFFERED_CHUNKS {
+                output.backlog.pop_front();
             }
-            output.unseen.push_back(piece);
+            output.backlog.push_back(piece);
         }
     }
 
     /// Attaches a client until the container exits or the client disconnects. The exit is reported after all output.
     pub fn attach(self: &Arc<Self>, with_stdin: bool, mut exit: watch::Receiver<Option<Exit>>) -> ExecSession {
-        let (unseen, mut shown) = {
+        let (backlog, mut shown) = {
             let mut output = self.output.lock();
-            (std::mem::take(&mut output.unseen), output.listeners.subscribe())
+            (std::mem::take(&mut output.backlog), output.listeners.subscribe())
         };
-        let (sender, output) = mpsc::channel(PIECES);
+        let (sender, output) = mpsc::channel(BUFFERED_CHUNKS);
         let (exited, ended) = oneshot::channel();
         tokio::spawn(async move {
-            for piece in unseen {
+            for piece in backlog {
                 let _ = sender.send(piece).await;
             }
-            let mut is_over = false;
+            let mut has_exited = false;
             loop {
                 let piece = tokio::select! {
                     biased;
                     piece = shown.recv() => piece,
-                    _ = exit.wait_for(Option::is_some), if !is_over => {
-                        is_over = true;
+                    _ = exit.wait_for(Option::is_some), if !has_exited => {
+                        has_exited = true;
                         continue;
                     }
-                    () = std::future::ready(()), if is_over => break,
+                    () = std::future::ready(()), if has_exited => break,
                 };
                 match piece {
                     Ok(piece) => {
@@ -134,7 +134,7 @@ impl<R: AsyncRead + Unpin> AsyncRead for TeeReader<R> {
         let polled = Pin::new(&mut self.inner).poll_read(cx, buffer);
         let new = &buffer.filled()[before..];
         if polled.is_ready() && !new.is_empty() {
-            self.streams.show((self.wrap)(Bytes::copy_from_slice(new)));
+            self.streams.publish((self.wrap)(Bytes::copy_from_slice(new)));
         }
         polled
     }

@@ -92,8 +92,8 @@ impl Cgroups {
         loop {
             // A v1-only runtime puts processes only in v1 cgroups. Processes forked meanwhile are caught in the next
             // iteration.
-            let elsewhere = self.directories(name).filter(|directory| *directory != frozen);
-            let outside: BTreeSet<String> = elsewhere.flat_map(|directory| members(&directory)).collect();
+            let v1_directories = self.directories(name).filter(|directory| *directory != frozen);
+            let outside: BTreeSet<String> = v1_directories.flat_map(|directory| members(&directory)).collect();
             let outside: Vec<String> = outside.difference(&members(&frozen)).cloned().collect();
             for pid in &outside {
                 // The process may have exited already.
@@ -122,7 +122,7 @@ impl Cgroups {
         Some(root.join(self.path(name).trim_start_matches('/')))
     }
 
-    /// Removes the cluster's own cgroup and all below it, as far as no process is left there.
+    /// Removes the cluster's cgroup and all below it, except those that still contain processes.
     pub fn remove_own(&self) {
         self.directories("").for_each(|directory| remove_tree(&directory));
     }

@@ -65,7 +65,7 @@ pub trait SyncObserver: Debug + Send + Sync {
     /// A directory is synced. `path` leads to what the process has open, which may not be a directory.
     fn directory(&self, path: &Path);
 
-    /// Everything is synced, or what a process has mapped into its memory.
+    /// A call has synced a whole file system, or a memory-mapped file. Which files are affected is unknown.
     fn all(&self);
 
     /// Reports that a container's syncs cannot be observed.

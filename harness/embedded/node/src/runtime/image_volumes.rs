@@ -9,7 +9,8 @@ use std::{fs, io};
 use super::config::{ContainerConfig, Mount, MountKind};
 use super::overlay;
 
-/// The container's mounts with those `declared` volumes. Each starts as a copy of its directory in `root`.
+/// The container's mounts, plus one for each `declared` volume that lies below a writable mount. Each added volume
+/// starts as a copy of its directory in `root`.
 pub fn mounts(config: &ContainerConfig, declared: &[PathBuf], bundle: &Path, root: &Path) -> io::Result<Vec<Mount>> {
     let mut mounts = config.mounts.clone();
     for (number, path) in declared.iter().enumerate() {

@@ -2,7 +2,8 @@
 //!
 //! - [`api`]: the runtime interface that the kubelet uses; [`session`]: its logs and commands
 //! - [`config`]: a container's configuration, fully resolved by the kubelet
-//! - [`runc`]: containers by a runtime program; every process of a cluster is a child of the cluster's server
+//! - [`runc`]: implements that interface with `runc` or `crun`; every process of a cluster is a child of the cluster's
+//!   server
 //! - `spec`: the OCI runtime specification of a container, a pure function of its configuration
 //! - `overlay`: a root of an image's layers; `rootfs`: one of the host's programs, and nothing else of the host
 //! - `locked_flags`: options of the machine's mounts that containers keep

@@ -1,7 +1,8 @@
 //! Files that a process is about to rename over others.
 //!
-//! File systems write such a file to the disk before it takes the other one's place, so that one of both is there after
-//! a loss of power: ext4 by default (`auto_da_alloc`). Programs that replace files without a sync rely on that.
+//! File systems write such a file to the disk before it takes the other one's place, so that either the old or the new
+//! content survives a power loss. ext4 does this by default (`auto_da_alloc`). Programs that replace files without a
+//! sync rely on that.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
@@ -40,7 +41,7 @@ impl Name {
     }
 }
 
-/// The regular file at `from`, if something is at `to` that it replaces.
+/// Opens the regular file at `from`, if renaming it would replace something at `to`.
 ///
 /// # Errors
 /// The memory or the files of the process cannot be read, or it has exited.

@@ -208,7 +208,7 @@ impl Runc {
         let status = command.spawn().map_err(io())?.wait().await.map_err(io())?;
         drop(command);
         if !status.success() {
-            return Err(RuntimeError::CannotRun { message: refusal(&log, err).await });
+            return Err(RuntimeError::CannotRun { message: start_error(&log, err).await });
         }
         if let Some((calls, observer)) = observed {
             calls.descriptor().and_then(|calls| syncs::follow(calls, observer)).map_err(io())?;
@@ -486,8 +486,9 @@ impl ContainerRuntime for Runc {
     }
 }
 
-/// The runtime program's last log message, without its own prefixes. One that ends early has only its `stderr`.
-async fn refusal(log: &Path, stderr: OwnedFd) -> String {
+/// The error message for a failed start, in containerd's wording. The reason is the runtime program's last log message,
+/// or the last line of its `stderr` if it has logged nothing.
+async fn start_error(log: &Path, stderr: OwnedFd) -> String {
     let mut text = fs::read_to_string(log).unwrap_or_default();
     if text.is_empty()
         && let Ok(mut stderr) = pipe::Receiver::from_owned_fd(stderr)

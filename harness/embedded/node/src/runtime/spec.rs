@@ -225,9 +225,9 @@ fn process(config: &ContainerConfig, args: &[String]) -> Value {
 
 /// The bounding set of a container, sorted, with the `CAP_` prefix.
 pub fn capabilities(config: &ContainerConfig) -> Vec<String> {
-    let own = rustix::thread::capabilities(None).map(|sets| sets.permitted);
-    let held = |name: &str| match (&own, CapabilitySet::from_name(name)) {
-        (Ok(own), Some(one)) => own.contains(one),
+    let permitted_set = rustix::thread::capabilities(None).map(|sets| sets.permitted);
+    let held = |name: &str| match (&permitted_set, CapabilitySet::from_name(name)) {
+        (Ok(permitted_set), Some(one)) => permitted_set.contains(one),
         _ => true,
     };
     let mut set = bounding_set(&config.capabilities, config.privileged, held);

@@ -13,7 +13,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
 /// Timeout for stopping: a process that waits for disk I/O only stops once the I/O completes.
-const STILL_WITHIN: Duration = Duration::from_secs(10);
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(1);
 
 /// A container's mount namespace, which is unique to it and identifies its processes, including exec commands.
@@ -40,10 +40,10 @@ impl Container {
             // Newly seen processes may have forked others meanwhile.
             let newcomers: Vec<i32> = members.iter().copied().filter(|pid| stopped.insert(*pid)).collect();
             newcomers.iter().for_each(|pid| signal(*pid, Signal::SIGSTOP));
-            if newcomers.is_empty() && members.iter().all(|pid| is_still(*pid)) {
+            if newcomers.is_empty() && members.iter().all(|pid| is_stopped(*pid)) {
                 return Ok(());
             }
-            if start.elapsed() > STILL_WITHIN {
+            if start.elapsed() > STOP_TIMEOUT {
                 return Err(io::ErrorKind::TimedOut.into());
             }
             std::thread::sleep(POLL);
@@ -71,7 +71,7 @@ fn signal(pid: i32, signal: Signal) {
 
 /// Whether a process that was sent SIGSTOP is inactive: it has stopped or exited, or is blocked in the kernel and will
 /// stop before returning.
-fn is_still(pid: i32) -> bool {
+fn is_stopped(pid: i32) -> bool {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     // The name, in parentheses, may contain anything.
     let state = stat.rsplit(')').next().and_then(|rest| rest.trim_start().chars().next());
@@ -88,8 +88,8 @@ mod tests {
         let pid = child.id().cast_signed();
         let until = |wanted: bool| {
             let start = Instant::now();
-            while is_still(pid) != wanted {
-                assert!(start.elapsed() < STILL_WITHIN, "still: {}", !wanted);
+            while is_stopped(pid) != wanted {
+                assert!(start.elapsed() < STOP_TIMEOUT, "still: {}", !wanted);
                 std::thread::sleep(POLL);
             }
         };

@@ -27,7 +27,7 @@ const CONTINUE: u32 = 1;
 const MS_SYNC: u64 = 4;
 
 /// How often to look for files that a container is about to create, in milliseconds.
-const LOOKS_EVERY_MS: u8 = 10;
+const POLL_INTERVAL_MS: u8 = 10;
 
 nix::ioctl_readwrite!(receive_call, b'!', 0, seccomp_notif);
 nix::ioctl_readwrite!(answer_call, b'!', 1, seccomp_notif_resp);
@@ -58,11 +58,11 @@ enum Synced {
 /// Reports a container's syncs to `observer` until its last process exits.
 pub fn follow(calls: OwnedFd, observer: Arc<dyn SyncObserver>) -> io::Result<()> {
     let serve = move || {
-        let mut awaited = PendingOpens::default();
+        let mut pending_opens = PendingOpens::default();
         loop {
-            let timeout = if awaited.is_empty() { PollTimeout::NONE } else { LOOKS_EVERY_MS.into() };
+            let timeout = if pending_opens.is_empty() { PollTimeout::NONE } else { POLL_INTERVAL_MS.into() };
             let events = wait(&calls, timeout);
-            answer_all(&calls, observer.as_ref(), &mut awaited);
+            answer_all(&calls, observer.as_ref(), &mut pending_opens);
             if events.is_none_or(|events| !events.is_empty() && !events.contains(PollFlags::POLLIN)) {
                 return;
             }
@@ -72,25 +72,26 @@ pub fn follow(calls: OwnedFd, observer: Arc<dyn SyncObserver>) -> io::Result<()>
 }
 
 /// Answers all pending calls. Calls that sync everything share one notification.
-fn answer_all(calls: &OwnedFd, observer: &dyn SyncObserver, awaited: &mut PendingOpens) {
+fn answer_all(calls: &OwnedFd, observer: &dyn SyncObserver, pending_opens: &mut PendingOpens) {
     let mut waiting = Vec::new();
     while wait(calls, PollTimeout::ZERO).is_some_and(|events| events.contains(PollFlags::POLLIN)) {
         // The caller may have died meanwhile.
         waiting.extend(receive(calls).map(|call| (synced(c_long::from(call.data.nr), call.data.args), call)));
     }
-    awaited.appeared().iter().for_each(|file| observer.written_through(file));
-    let (of_all, others): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|(what, _)| *what == Synced::Everything);
+    pending_opens.appeared().iter().for_each(|file| observer.written_through(file));
+    let (full_syncs, others): (Vec<_>, Vec<_>) = waiting.into_iter().partition(|(what, _)| *what == Synced::Everything);
     for (what, call) in others {
-        notify(what, call.pid, observer, awaited);
-        go_on(calls, call.id);
+        notify(what, call.pid, observer, pending_opens);
+        resume_call(calls, call.id);
     }
-    if !of_all.is_empty() {
+    if !full_syncs.is_empty() {
         observer.all();
-        of_all.iter().for_each(|(_, call)| go_on(calls, call.id));
+        full_syncs.iter().for_each(|(_, call)| resume_call(calls, call.id));
     }
 }
 
-/// Waits for a call, which is `POLLIN`. There is no event on timeout, and another one once no process is left.
+/// Waits for a system call. Returns `POLLIN` if one is pending, no flags on timeout, and other flags once the container
+/// has no processes left. `None` on error.
 fn wait(calls: &OwnedFd, timeout: PollTimeout) -> Option<PollFlags> {
     loop {
         let mut polled = [PollFd::new(calls.as_fd(), PollFlags::POLLIN)];
@@ -113,7 +114,7 @@ fn receive(calls: &OwnedFd) -> Option<seccomp_notif> {
 }
 
 #[allow(unsafe_code)]
-fn go_on(calls: &OwnedFd, id: u64) {
+fn resume_call(calls: &OwnedFd, id: u64) {
     let mut answer = seccomp_notif_resp { id, val: 0, error: 0, flags: CONTINUE };
     // A process that has been killed needs no answer.
     // SAFETY: as above; the kernel only reads `answer`.
@@ -123,14 +124,14 @@ fn go_on(calls: &OwnedFd, id: u64) {
 /// What a system call syncs.
 fn synced(number: c_long, arguments: [u64; 6]) -> Synced {
     let [first, second, third, fourth, fifth, _] = arguments;
-    let keeps_both = u64::from(libc::RENAME_NOREPLACE | libc::RENAME_EXCHANGE);
+    let non_replacing_flags = u64::from(libc::RENAME_NOREPLACE | libc::RENAME_EXCHANGE);
     match number {
         libc::SYS_fsync | libc::SYS_fdatasync => Synced::Opened(first),
         libc::SYS_msync if third & MS_SYNC == 0 => Synced::Nothing,
         #[cfg(target_arch = "x86_64")]
         libc::SYS_rename => Synced::Renamed([Name::plain(first), Name::plain(second)]),
         libc::SYS_renameat => Synced::Renamed([Name::at(first, second), Name::at(third, fourth)]),
-        libc::SYS_renameat2 if fifth & keeps_both != 0 => Synced::Nothing,
+        libc::SYS_renameat2 if fifth & non_replacing_flags != 0 => Synced::Nothing,
         libc::SYS_renameat2 => Synced::Renamed([Name::at(first, second), Name::at(third, fourth)]),
         #[cfg(target_arch = "x86_64")]
         libc::SYS_open => Synced::WrittenThrough(Name::plain(first)),
@@ -139,10 +140,10 @@ fn synced(number: c_long, arguments: [u64; 6]) -> Synced {
     }
 }
 
-fn notify(what: Synced, process: u32, observer: &dyn SyncObserver, awaited: &mut PendingOpens) {
+fn notify(what: Synced, process: u32, observer: &dyn SyncObserver, pending_opens: &mut PendingOpens) {
     let notified = match what {
         Synced::Nothing => Ok(()),
-        Synced::WrittenThrough(name) => awaited.add(process, name),
+        Synced::WrittenThrough(name) => pending_opens.add(process, name),
         Synced::Everything => {
             observer.all();
             Ok(())

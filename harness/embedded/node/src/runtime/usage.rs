@@ -47,10 +47,10 @@ pub fn by_mount_namespace() -> HashMap<PathBuf, Usage> {
     for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {
         let process = entry.path();
         let Ok(namespace) = fs::read_link(process.join("ns/mnt")) else { continue };
-        let Some(own) = of_process(&process) else { continue };
+        let Some(process_usage) = of_process(&process) else { continue };
         let sum = usage.entry(namespace).or_default();
-        sum.cpu += own.cpu;
-        sum.memory += own.memory;
+        sum.cpu += process_usage.cpu;
+        sum.memory += process_usage.memory;
     }
     usage
 }
@@ -67,7 +67,7 @@ pub fn of_process(directory: &Path) -> Option<Usage> {
 fn time(stat: &str) -> Option<u64> {
     // The name, in parentheses, may contain anything. What follows begins with the third field.
     let fields = stat.rsplit_once(')')?.1.split_whitespace();
-    // Own and the children's, in user mode and in the kernel.
+    // Fields 14 to 17: user and kernel time of the process, then of its children.
     fields.skip(14 - 3).take(4).map(|field| field.parse::<u64>().ok()).sum()
 }
 

@@ -1,7 +1,7 @@
 //! Files that a process opens with `O_SYNC` or `O_DSYNC`, so that each write is on the disk without a sync.
 //!
-//! The call is seen before it runs, when the file may not exist. So the file is looked for later, and before the
-//! container's next rename.
+//! The call is seen before it runs, when the file may not exist. So the file is polled for afterwards, and is also
+//! looked up before the container's next rename can move it.
 
 use std::fs::{self, File, Metadata};
 use std::io;

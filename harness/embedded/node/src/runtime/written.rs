@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The most files that are listed for one mount.
-const MOST_FILES: usize = 5_000;
+const MAX_FILES: usize = 5_000;
 
 /// A file that is not empty.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,13 +32,13 @@ pub(super) fn list(bundle: &Path, layer: PathBuf) -> io::Result<Vec<WrittenFile>
     let volumes = volumes.map(|mount| (object::str_at(mount, "/destination"), object::str_at(mount, "/source").into()));
     let mut files = Vec::new();
     for (mount, directory) in volumes.chain([("/", layer)]) {
-        files.extend(below(&directory, mount, &config)?);
+        files.extend(list_below(&directory, mount, &config)?);
     }
     Ok(files)
 }
 
 /// Lists with `find`, which follows no links and handles trees of any depth: pods control the content.
-fn below(directory: &Path, mount: &str, since: &Path) -> io::Result<Vec<WrittenFile>> {
+fn list_below(directory: &Path, mount: &str, since: &Path) -> io::Result<Vec<WrittenFile>> {
     // `find` also fails for files that vanish meanwhile, so its exit code does not tell whether the directory is there.
     directory.metadata()?;
     let mut find = Command::new("find");
@@ -46,7 +46,7 @@ fn below(directory: &Path, mount: &str, since: &Path) -> io::Result<Vec<WrittenF
     find.args(["-printf", r"new %P\0", "-o", "-printf", r"old %P\0", ")"]);
     let mut child = find.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
     let output = child.stdout.take().into_iter().flat_map(|output| BufReader::new(output).split(0));
-    let entries: io::Result<Vec<Vec<u8>>> = output.take(MOST_FILES).collect();
+    let entries: io::Result<Vec<Vec<u8>>> = output.take(MAX_FILES).collect();
     child.kill()?;
     child.wait()?;
     let file = |entry: &Vec<u8>| {

@@ -9,7 +9,7 @@ use embedded_apimachinery::{Result, Status};
 use serde_json::{Value, json};
 
 use super::stream::Stream;
-use super::{Parameters, Refusal, is_set, spdy, values, websocket};
+use super::{ErrorResponse, Parameters, is_set, spdy, values, websocket};
 use crate::agent::NodeAgent;
 use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession};
 
@@ -26,7 +26,7 @@ pub(super) async fn exec(
     Path((namespace, pod, container)): Target,
     parameters: Parameters,
     request: Request,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ErrorResponse> {
     let pod = agent.pod(&namespace, &pod)?;
     let options = options(container, &parameters);
     Ok(accept(request, &options.clone(), async move { agent.exec(&pod, options).await })?)
@@ -37,7 +37,7 @@ pub(super) async fn attach(
     Path((namespace, pod, container)): Target,
     parameters: Parameters,
     request: Request,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ErrorResponse> {
     let pod = agent.pod(&namespace, &pod)?;
     let options = options(container, &parameters);
     Ok(accept(request, &options.clone(), async move { agent.attach(&pod, options).await })?)
@@ -61,6 +61,7 @@ fn accept(
             run(TYPES.map(str::to_owned).into_iter().zip(streams).collect(), session.await).await;
         });
     }
+    // Which of `TYPES` the client will open. It always opens the error stream.
     let expected = [options.stdin, options.stdout, options.stderr, true, options.tty];
     spdy::accept(request, "v4.channel.k8s.io", async move |mut opened| {
         let mut streams = Streams::new();
@@ -74,7 +75,7 @@ fn accept(
 
 async fn run(mut streams: Streams, session: Result<ExecSession>) {
     let ended = match session {
-        Ok(session) => converse(&mut streams, session).await,
+        Ok(session) => relay_streams(&mut streams, session).await,
         Err(status) => Err(status),
     };
     if let Some(error) = streams.get("error") {
@@ -86,14 +87,14 @@ async fn run(mut streams: Streams, session: Result<ExecSession>) {
 }
 
 /// Returns the exit code.
-async fn converse(streams: &mut Streams, session: ExecSession) -> Result<i32> {
+async fn relay_streams(streams: &mut Streams, session: ExecSession) -> Result<i32> {
     let ExecSession { stdin, mut output, resize, exit } = session;
-    let typed = streams.remove("stdin");
+    let client_stdin = streams.remove("stdin");
     let sizes = streams.remove("resize");
     let input = async move {
-        let Some(mut typed) = typed else { return };
+        let Some(mut client_stdin) = client_stdin else { return };
         let Some(stdin) = stdin else { return };
-        while let Some(bytes) = typed.input.recv().await
+        while let Some(bytes) = client_stdin.input.recv().await
             && stdin.send(bytes).await.is_ok()
         {}
     };

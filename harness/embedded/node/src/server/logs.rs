@@ -3,7 +3,7 @@
 use axum::body::Body;
 use axum::extract::{Path, State};
 
-use super::{Parameters, Refusal, is_set, values};
+use super::{ErrorResponse, Parameters, is_set, values};
 use crate::agent::NodeAgent;
 use crate::runtime::session::LogOptions;
 
@@ -11,7 +11,7 @@ pub(super) async fn logs(
     State(agent): State<NodeAgent>,
     Path((namespace, pod, container)): Path<(String, String, String)>,
     parameters: Parameters,
-) -> Result<Body, Refusal> {
+) -> Result<Body, ErrorResponse> {
     let number = |name| values(&parameters, name).find_map(|value| value.parse::<u64>().ok());
     let ago = |seconds| chrono::Utc::now().checked_sub_signed(chrono::TimeDelta::try_seconds(seconds)?);
     let since = number("sinceSeconds").and_then(|seconds| ago(seconds.try_into().ok()?));

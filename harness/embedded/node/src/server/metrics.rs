@@ -1,4 +1,4 @@
-//! The aggregated API `metrics.k8s.io`, which a metrics server provides elsewhere.
+//! The aggregated API `metrics.k8s.io`, which metrics-server provides on other clusters.
 
 use std::collections::HashMap;
 

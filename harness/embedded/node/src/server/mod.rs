@@ -33,7 +33,7 @@ const HANDSHAKE: Duration = Duration::from_secs(10);
 /// The pause after a connection could not be accepted, probably for lack of file descriptors.
 const ACCEPT_RETRY: Duration = Duration::from_millis(10);
 
-/// Serves for as long as this runs. `tls` must require the API server's client certificate: pods can reach the port.
+/// Serves requests, and never returns. `tls` must require the API server's client certificate: pods can reach the port.
 pub async fn serve(agent: NodeAgent, listener: TcpListener, tls: Arc<rustls::ServerConfig>) {
     let router = Router::new()
         .route("/containerLogs/{namespace}/{pod}/{container}", get(logs::logs))
@@ -45,7 +45,7 @@ pub async fn serve(agent: NodeAgent, listener: TcpListener, tls: Arc<rustls::Ser
         .with_state(agent);
     loop {
         match listener.accept().await {
-            Ok((stream, _)) => drop(tokio::spawn(converse(stream, tls.clone().into(), router.clone()))),
+            Ok((stream, _)) => drop(tokio::spawn(handle_connection(stream, tls.clone().into(), router.clone()))),
             Err(error) => {
                 tracing::warn!(%error, "a node could not accept a connection");
                 tokio::time::sleep(ACCEPT_RETRY).await;
@@ -55,14 +55,14 @@ pub async fn serve(agent: NodeAgent, listener: TcpListener, tls: Arc<rustls::Ser
 }
 
 /// Errors of a connection concern only its client.
-async fn converse(stream: TcpStream, tls: TlsAcceptor, router: Router) {
+async fn handle_connection(stream: TcpStream, tls: TlsAcceptor, router: Router) {
     let _ = stream.set_nodelay(true);
     let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE, tls.accept(stream)).await else { return };
     let http = hyper::server::conn::http1::Builder::new();
     let _ = http.serve_connection(TokioIo::new(stream), TowerToHyperService::new(router)).with_upgrades().await;
 }
 
-/// The parameters of a request, of which some repeat.
+/// The query parameters of a request. A list, because a name may occur several times.
 type Parameters = Query<Vec<(String, String)>>;
 
 fn values<'a>(Query(parameters): &'a Parameters, name: &'a str) -> impl Iterator<Item = &'a str> {
@@ -74,15 +74,15 @@ fn is_set(parameters: &Parameters, name: &str) -> bool {
 }
 
 /// An error as plain text, which the API server wraps for its client.
-struct Refusal(Status);
+struct ErrorResponse(Status);
 
-impl From<Status> for Refusal {
+impl From<Status> for ErrorResponse {
     fn from(status: Status) -> Self {
         Self(status)
     }
 }
 
-impl IntoResponse for Refusal {
+impl IntoResponse for ErrorResponse {
     fn into_response(self) -> Response {
         (StatusCode::from_u16(self.0.code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR), self.0.message).into_response()
     }

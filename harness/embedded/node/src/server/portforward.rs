@@ -11,7 +11,7 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 
 use super::stream::Stream;
-use super::{Parameters, Refusal, spdy, values, websocket};
+use super::{ErrorResponse, Parameters, spdy, values, websocket};
 use crate::agent::NodeAgent;
 
 pub(super) async fn forward(
@@ -19,7 +19,7 @@ pub(super) async fn forward(
     Path((namespace, pod)): Path<(String, String)>,
     parameters: Parameters,
     request: Request,
-) -> Result<Response, Refusal> {
+) -> Result<Response, ErrorResponse> {
     let pod = agent.pod(&namespace, &pod)?;
     if !websocket::is_wanted(&request) {
         return Ok(spdy::accept(request, "portforward.k8s.io", |opened| over_spdy(agent, pod, opened))?);

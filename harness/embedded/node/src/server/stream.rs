@@ -15,7 +15,8 @@ use tokio::sync::mpsc;
 /// How many chunks are buffered in each direction before the sender waits.
 pub const BACKLOG: usize = 16;
 
-/// How long a client may take to read the rest and close the connection. Closing it first could discard that rest.
+/// How long a client may take to read the remaining output and close the connection. If the server closed it first,
+/// that output could be lost.
 const LINGER: Duration = Duration::from_secs(30);
 
 pub type Connection = TokioIo<Upgraded>;
@@ -62,12 +63,12 @@ impl Output {
     }
 }
 
-/// The first of the `spoken` protocols that a request offers in this header.
-pub fn negotiate(request: &Request, header: &str, spoken: &[&'static str]) -> Result<&'static str> {
+/// The first of the `supported` protocols that a request offers in this header.
+pub fn negotiate(request: &Request, header: &str, supported: &[&'static str]) -> Result<&'static str> {
     let lists = request.headers().get_all(header).iter().filter_map(|value| value.to_str().ok());
     let offered: Vec<&str> = lists.flat_map(|list| list.split(',')).map(str::trim).collect();
-    let refusal = || format!("unable to negotiate protocol: client offered {offered:?}, server speaks {spoken:?}");
-    spoken.iter().copied().find(|protocol| offered.contains(protocol)).ok_or_else(|| Status::bad_request(refusal()))
+    let no_match = || format!("unable to negotiate protocol: client offered {offered:?}, server speaks {supported:?}");
+    supported.iter().copied().find(|protocol| offered.contains(protocol)).ok_or_else(|| Status::bad_request(no_match()))
 }
 
 /// Completes the `response` that accepts an upgrade, and runs `work` on the connection once that is sent.
@@ -86,7 +87,8 @@ pub fn upgrade<F: Future<Output = ()> + Send>(
 }
 
 /// Runs a connection until its client is gone, which ends `read`, or `work` is done and `write` has sent its output.
-/// Reading and writing do not wait for each other: a program that answers before it reads on would stop both.
+/// Reading and writing do not wait for each other: otherwise a program that writes before it reads more input would
+/// deadlock.
 pub async fn drive(
     work: impl Future<Output = ()>,
     outgoing: &mpsc::Sender<Outgoing>,

@@ -35,10 +35,10 @@ pub fn accept<F: Future<Output = ()> + Send>(
         .header(header::UPGRADE, "websocket")
         .header(header::SEC_WEBSOCKET_PROTOCOL, protocol)
         .header(header::SEC_WEBSOCKET_ACCEPT, key.unwrap_or_default());
-    stream::upgrade(request, response, move |connection| carry(connection, count, work))
+    stream::upgrade(request, response, move |connection| multiplex(connection, count, work))
 }
 
-async fn carry<F: Future<Output = ()>>(connection: Connection, count: u8, work: impl FnOnce(Vec<Stream>) -> F) {
+async fn multiplex<F: Future<Output = ()>>(connection: Connection, count: u8, work: impl FnOnce(Vec<Stream>) -> F) {
     let (mut writer, mut reader) = WebSocketStream::from_raw_socket(connection, Role::Server, None).await.split();
     let (outgoing, mut queue) = mpsc::channel(BACKLOG);
     let (inputs, streams): (Vec<_>, Vec<_>) = (0..count).map(|id| Stream::new(id.into(), &outgoing)).unzip();

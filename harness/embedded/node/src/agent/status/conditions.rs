@@ -21,21 +21,26 @@ pub(super) fn conditions(pod: &Value, slots: &[Slot], facts: &PodFacts, phase: P
     let unready: Vec<&Slot> =
         slots.iter().filter(|slot| matches!(slot.role, Role::Main | Role::Sidecar) && !slot.ready).collect();
     let initialized = if incomplete.is_empty() || was_initialised(slots) || phase == Phase::Succeeded {
-        Verdict {
-            holds: true,
+        ConditionState {
+            is_true: true,
             reason: if phase == Phase::Succeeded { "PodCompleted" } else { "" },
             message: String::new(),
         }
     } else {
-        Verdict::no("ContainersNotInitialized", format!("containers with incomplete status: [{}]", names(incomplete)))
+        ConditionState::no(
+            "ContainersNotInitialized",
+            format!("containers with incomplete status: [{}]", names(incomplete)),
+        )
     };
     let ready = match ended {
-        Some(reason) => Verdict::no(reason, String::new()),
-        None if unready.is_empty() => Verdict::yes(),
-        None => Verdict::no("ContainersNotReady", format!("containers with unready status: [{}]", names(unready))),
+        Some(reason) => ConditionState::no(reason, String::new()),
+        None if unready.is_empty() => ConditionState::yes(),
+        None => {
+            ConditionState::no("ContainersNotReady", format!("containers with unready status: [{}]", names(unready)))
+        }
     };
     let gated = gates(pod, ready.clone());
-    let sandbox = Verdict { holds: facts.sandbox_ready, reason: "", message: String::new() };
+    let sandbox = ConditionState { is_true: facts.sandbox_ready, reason: "", message: String::new() };
     let owned = [
         ("PodReadyToStartContainers", sandbox),
         ("Initialized", initialized),
@@ -51,29 +56,29 @@ pub(super) fn conditions(pod: &Value, slots: &[Slot], facts: &PodFacts, phase: P
     for condition in &mut scheduled {
         condition["observedGeneration"] = object::generation(pod).into();
     }
-    conditions.extend(owned.iter().map(|(kind, verdict)| verdict.condition(pod, kind)));
+    conditions.extend(owned.iter().map(|(kind, state)| state.condition(pod, kind)));
     conditions.extend(scheduled);
     conditions.into()
 }
 
 #[derive(Clone)]
-struct Verdict {
-    holds: bool,
+struct ConditionState {
+    is_true: bool,
     reason: &'static str,
     message: String,
 }
 
-impl Verdict {
+impl ConditionState {
     fn yes() -> Self {
-        Self { holds: true, reason: "", message: String::new() }
+        Self { is_true: true, reason: "", message: String::new() }
     }
 
     fn no(reason: &'static str, message: String) -> Self {
-        Self { holds: false, reason, message }
+        Self { is_true: false, reason, message }
     }
 
     fn condition(&self, pod: &Value, kind: &str) -> Value {
-        let status = if self.holds { "True" } else { "False" };
+        let status = if self.is_true { "True" } else { "False" };
         let before = object::condition(pod, kind);
         let same = before.filter(|before| before["status"] == status);
         let since = same.and_then(|before| before["lastTransitionTime"].as_str()).map(str::to_owned);
@@ -94,14 +99,18 @@ impl Verdict {
 }
 
 /// `readinessGates`: conditions that others must set before the pod is ready.
-fn gates(pod: &Value, ready: Verdict) -> Verdict {
+fn gates(pod: &Value, ready: ConditionState) -> ConditionState {
     let kinds = object::list_at(pod, "/spec/readinessGates").iter().map(|gate| object::str_at(gate, "/conditionType"));
-    let closed: Vec<String> = kinds
+    let unmet_gates: Vec<String> = kinds
         .filter(|kind| !object::condition_is_true(pod, kind))
         .map(|kind| match object::condition(pod, kind) {
             Some(_) => format!("the status of pod readiness gate \"{kind}\" is not \"True\", but False"),
             None => format!("corresponding condition of pod readiness gate \"{kind}\" does not exist."),
         })
         .collect();
-    if !ready.holds || closed.is_empty() { ready } else { Verdict::no("ReadinessGatesNotReady", closed.join(", ")) }
+    if !ready.is_true || unmet_gates.is_empty() {
+        ready
+    } else {
+        ConditionState::no("ReadinessGatesNotReady", unmet_gates.join(", "))
+    }
 }

@@ -28,8 +28,8 @@ pub struct PodFacts {
     pub stopped_for_good: bool,
     /// Whether network and volumes were torn down after termination.
     pub settled: bool,
-    /// `status.reason` and `status.message`, as in `DeadlineExceeded`.
-    pub verdict: Option<(String, String)>,
+    /// `status.reason` and `status.message` of a pod that the kubelet has failed: `DeadlineExceeded` or `Evicted`.
+    pub failure_reason: Option<(String, String)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +50,7 @@ impl Phase {
 pub fn phase(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Phase {
     let policy = object::str_at(pod, "/spec/restartPolicy");
     let of_role = |role: Role| slots.iter().filter(move |slot| slot.role == role);
-    if facts.verdict.is_some() && facts.stopped_for_good {
+    if facts.failure_reason.is_some() && facts.stopped_for_good {
         return Phase::Failed;
     }
     let init_failed =
@@ -70,11 +70,11 @@ pub fn phase(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Phase {
     if of_role(Role::Main).any(|slot| slot.running().is_some()) {
         return Phase::Running;
     }
-    let all_well = of_role(Role::Main).all(Slot::succeeded);
+    let all_succeeded = of_role(Role::Main).all(Slot::succeeded);
     match policy {
-        "Never" | "OnFailure" if all_well => Phase::Succeeded,
+        "Never" | "OnFailure" if all_succeeded => Phase::Succeeded,
         "Never" => Phase::Failed,
-        _ if facts.stopped_for_good && all_well => Phase::Succeeded,
+        _ if facts.stopped_for_good && all_succeeded => Phase::Succeeded,
         _ if facts.stopped_for_good => Phase::Failed,
         _ => Phase::Running,
     }
@@ -86,7 +86,7 @@ fn was_initialised(slots: &[Slot]) -> bool {
     slots.iter().any(|slot| slot.role == Role::Main && (slot.running().is_some() || slot.ended().is_some()))
 }
 
-/// The whole `status`; what others own (qosClass, conditions of others, nominatedNodeName) is kept.
+/// Builds the pod's `status`. Keeps what other components own: `qosClass`, `nominatedNodeName` and their conditions.
 pub fn render(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Value {
     let phase = phase(pod, slots, facts);
     let shown = if phase.is_final() && !facts.settled {
@@ -99,7 +99,7 @@ pub fn render(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Value {
     status.insert("observedGeneration".into(), object::generation(pod).into());
     status.insert("phase".into(), format!("{shown:?}").into());
     status.insert("conditions".into(), conditions::conditions(pod, slots, facts, phase));
-    if let Some((reason, message)) = &facts.verdict {
+    if let Some((reason, message)) = &facts.failure_reason {
         status.insert("reason".into(), reason.clone().into());
         status.insert("message".into(), message.clone().into());
     }

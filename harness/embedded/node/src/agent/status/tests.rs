@@ -12,7 +12,7 @@ fn facts() -> PodFacts {
         sandbox_ready: true,
         stopped_for_good: false,
         settled: false,
-        verdict: None,
+        failure_reason: None,
     }
 }
 

@@ -48,18 +48,18 @@ struct User {
 
 impl User {
     /// When this pod's volume becomes free for other nodes. `None` while that is unknown.
-    fn free_from(&self, host: Host) -> Option<Instant> {
+    fn free_from(&self, host: NodeState) -> Option<Instant> {
         match host {
-            Host::Ready => None,
-            Host::Unready => self.gone.map(|gone| gone + UNMOUNTED_WITHIN),
-            Host::OutOfService => self.gone,
+            NodeState::Ready => None,
+            NodeState::Unready => self.gone.map(|gone| gone + UNMOUNTED_WITHIN),
+            NodeState::OutOfService => self.gone,
         }
     }
 }
 
 /// The state of a node, which decides when the volumes of its deleted pods are free.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::agent) enum Host {
+pub(in crate::agent) enum NodeState {
     /// The node is ready, and unmounts the volumes itself.
     Ready,
     /// The node's state is unknown.
@@ -68,14 +68,14 @@ pub(in crate::agent) enum Host {
     OutOfService,
 }
 
-impl Host {
+impl NodeState {
     /// `node` is `None` for a node that was deleted.
     pub(in crate::agent) fn from_node(node: Option<&Value>) -> Self {
-        let is_declared =
+        let has_out_of_service_taint =
             |node: &Value| list_at(node, "/spec/taints").iter().any(|taint| taint["key"] == OUT_OF_SERVICE);
         match node {
             Some(node) if object::condition_is_true(node, "Ready") => Self::Ready,
-            Some(node) if !is_declared(node) => Self::Unready,
+            Some(node) if !has_out_of_service_taint(node) => Self::Unready,
             _ => Self::OutOfService,
         }
     }
@@ -93,19 +93,19 @@ pub(in crate::agent) struct Exclusive {
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::agent) struct InUse {
     /// The message of the event to record, unless it was already reported.
-    pub news: Option<String>,
+    pub event_message: Option<String>,
     /// When to retry, if the pod is not woken before.
     pub until: Option<Instant>,
 }
 
 impl AttachedVolumes {
-    /// Attaches all of these volumes or none, so that no two pods wait for each other. A pod that has to wait is woken
-    /// when that may have changed. `host` returns the state of the node with this name.
+    /// Attaches all of these volumes or none, so that no two pods wait for each other. A pod that has to wait gets a
+    /// message on `wake` when a volume may have become free. `host` returns the state of the node with this name.
     pub(in crate::agent) fn attach(
         &self,
         pod: &Value,
         wanted: &[Exclusive],
-        host: impl Fn(&str) -> Host,
+        host: impl Fn(&str) -> NodeState,
         now: Instant,
         wake: &mpsc::UnboundedSender<Message>,
     ) -> Result<(), InUse> {
@@ -114,13 +114,13 @@ impl AttachedVolumes {
         let mut state = self.0.lock();
         for Exclusive { volume, to_one_pod } in wanted {
             let users = state.users.get(volume).map(Vec::as_slice).unwrap_or_default();
-            let rivals = rivals(users, &user, *to_one_pod, &host, now);
-            if !rivals.is_empty() {
-                let text = in_use(volume, &rivals);
-                let free_from = rivals.iter().filter_map(|other| other.free_from(host(&other.node)));
+            let blocking_users = blocking_users(users, &user, *to_one_pod, &host, now);
+            if !blocking_users.is_empty() {
+                let text = multi_attach_message(volume, &blocking_users);
+                let free_from = blocking_users.iter().filter_map(|other| other.free_from(host(&other.node)));
                 let until = free_from.filter(|time| *time > now).min();
-                let is_news = state.waiting.insert(user.uid, wake.clone()).is_none();
-                return Err(InUse { news: is_news.then_some(text), until });
+                let is_new = state.waiting.insert(user.uid, wake.clone()).is_none();
+                return Err(InUse { event_message: is_new.then_some(text), until });
             }
         }
         state.waiting.remove(&user.uid);
@@ -146,18 +146,18 @@ impl AttachedVolumes {
     /// Marks pods as deleted from the API, by uid. Their nodes may still hold their volumes.
     pub(in crate::agent) fn note_gone(&self, is_gone: impl Fn(&str) -> bool) {
         let mut state = self.0.lock();
-        let mut is_news = false;
+        let mut is_new = false;
         for user in state.users.values_mut().flatten().filter(|user| user.gone.is_none() && is_gone(&user.uid)) {
             user.gone = Some(Instant::now());
-            is_news = true;
+            is_new = true;
         }
-        if is_news {
+        if is_new {
             state.wake();
         }
     }
 
     /// Wakes waiting pods, because a node may have lost its volumes.
-    pub(in crate::agent) fn look_again(&self) {
+    pub(in crate::agent) fn wake_waiting_pods(&self) {
         self.0.lock().wake();
     }
 }
@@ -172,22 +172,22 @@ impl State {
 }
 
 /// The users that block `user` from attaching a volume.
-fn rivals<'a>(
+fn blocking_users<'a>(
     users: &'a [User],
     user: &User,
     to_one_pod: bool,
-    host: impl Fn(&str) -> Host,
+    host: impl Fn(&str) -> NodeState,
     now: Instant,
 ) -> Vec<&'a User> {
-    let keeps = |other: &&User| {
+    let blocks = |other: &&User| {
         let is_free = || other.free_from(host(&other.node)).is_some_and(|free| free <= now);
         other.uid != user.uid && if other.node == user.node { to_one_pod } else { !is_free() }
     };
-    users.iter().filter(keeps).collect()
+    users.iter().filter(blocks).collect()
 }
 
 /// The message of the Multi-Attach event for a volume that these users hold.
-fn in_use(volume: &str, users: &[&User]) -> String {
+fn multi_attach_message(volume: &str, users: &[&User]) -> String {
     let pods: Vec<&str> = users.iter().filter(|user| user.gone.is_none()).map(|user| user.pod.as_str()).collect();
     let why = match pods.as_slice() {
         [] => "Volume is already exclusively attached to one node and can't be attached to another".to_owned(),
@@ -196,7 +196,8 @@ fn in_use(volume: &str, users: &[&User]) -> String {
     format!("Multi-Attach error for volume \"{volume}\" {why}")
 }
 
-/// The exclusive volumes of a pod. Node directories are not network disks: each node has its own.
+/// The exclusive volumes of a pod. Only provisioned volumes count: any other `hostPath` is a separate directory on each
+/// node.
 pub(in crate::agent) fn exclusive(store: &Store, pod: &Value, host_paths: &HostPaths) -> Vec<Exclusive> {
     let volumes = list_at(pod, "/spec/volumes").iter().filter_map(|source| persistent_volume(store, pod, source)?.ok());
     let is_disk = |volume: &Object| host_paths.is_provisioned(Path::new(str_at(volume, "/spec/hostPath/path")));
@@ -211,8 +212,8 @@ pub(in crate::agent) fn exclusive(store: &Store, pod: &Value, host_paths: &HostP
 /// it.
 pub(super) fn is_to_one_pod(modes: &[Value]) -> Option<bool> {
     let has = |wanted: &str| modes.iter().any(|mode| mode == wanted);
-    let is_for_all = modes.is_empty() || has("ReadWriteMany") || has("ReadOnlyMany");
-    (!is_for_all).then(|| has("ReadWriteOncePod"))
+    let is_shareable = modes.is_empty() || has("ReadWriteMany") || has("ReadOnlyMany");
+    (!is_shareable).then(|| has("ReadWriteOncePod"))
 }
 
 #[cfg(test)]
@@ -231,14 +232,14 @@ mod tests {
     #[test]
     fn a_volume_is_kept_by_pods_that_the_api_knows() {
         for (node, to_one_pod, host, is_free) in [
-            ("n1", false, Host::Ready, true),
-            ("n1", true, Host::Ready, false),
+            ("n1", false, NodeState::Ready, true),
+            ("n1", true, NodeState::Ready, false),
             // The requesting node itself may not be marked ready yet.
-            ("n1", true, Host::Unready, false),
-            ("n2", false, Host::Ready, false),
-            ("n2", false, Host::Unready, false),
-            ("n2", false, Host::OutOfService, false),
-            ("n2", true, Host::Unready, false),
+            ("n1", true, NodeState::Unready, false),
+            ("n2", false, NodeState::Ready, false),
+            ("n2", false, NodeState::Unready, false),
+            ("n2", false, NodeState::OutOfService, false),
+            ("n2", true, NodeState::Unready, false),
         ] {
             let attached = AttachedVolumes::default();
             let (wake, _woken) = mpsc::unbounded_channel();
@@ -254,9 +255,9 @@ mod tests {
     fn the_volume_of_a_pod_that_is_gone_is_free_when_its_node_has_certainly_lost_it() {
         let gone = Instant::now();
         for (host, expected) in [
-            (Host::Ready, None),
-            (Host::Unready, Some(gone + Duration::from_secs(360))),
-            (Host::OutOfService, Some(gone)),
+            (NodeState::Ready, None),
+            (NodeState::Unready, Some(gone + Duration::from_secs(360))),
+            (NodeState::OutOfService, Some(gone)),
         ] {
             let user = User { uid: "a".into(), pod: "a".into(), node: "n1".into(), gone: Some(gone) };
             assert_eq!(user.free_from(host), expected, "{host:?}");
@@ -270,8 +271,8 @@ mod tests {
         let (wake, mut woken) = mpsc::unbounded_channel();
         let now = Instant::now();
         let wanted = [volume("v")];
-        let ask = |at| attached.attach(&pod("b", "n2"), &wanted, |_| Host::Unready, at, &wake);
-        attached.attach(&pod("a", "n1"), &wanted, |_| Host::Ready, now, &wake).unwrap();
+        let ask = |at| attached.attach(&pod("b", "n2"), &wanted, |_| NodeState::Unready, at, &wake);
+        attached.attach(&pod("a", "n1"), &wanted, |_| NodeState::Ready, now, &wake).unwrap();
         assert_eq!(ask(now).unwrap_err().until, None);
         attached.note_gone(|uid| uid == "other");
         assert!(woken.try_recv().is_err());
@@ -289,12 +290,12 @@ mod tests {
                 "status": {"conditions": [{"type": "Ready", "status": ready}]}})
         };
         for (node, expected) in [
-            (None, Host::OutOfService),
-            (Some(node("Unknown", OUT_OF_SERVICE)), Host::OutOfService),
-            (Some(node("Unknown", "node.kubernetes.io/unreachable")), Host::Unready),
-            (Some(node("True", OUT_OF_SERVICE)), Host::Ready),
+            (None, NodeState::OutOfService),
+            (Some(node("Unknown", OUT_OF_SERVICE)), NodeState::OutOfService),
+            (Some(node("Unknown", "node.kubernetes.io/unreachable")), NodeState::Unready),
+            (Some(node("True", OUT_OF_SERVICE)), NodeState::Ready),
         ] {
-            assert_eq!(Host::from_node(node.as_ref()), expected, "{node:?}");
+            assert_eq!(NodeState::from_node(node.as_ref()), expected, "{node:?}");
         }
     }
 
@@ -302,22 +303,22 @@ mod tests {
     fn a_waiting_pod_holds_no_volume_and_is_woken_on_release() {
         let attached = AttachedVolumes::default();
         let (wake, mut woken) = mpsc::unbounded_channel();
-        let ready = |_: &str| Host::Ready;
+        let ready = |_: &str| NodeState::Ready;
         let now = Instant::now();
         attached.attach(&pod("a", "n1"), &[volume("v")], ready, now, &wake).unwrap();
         let both = [volume("w"), volume("v")];
         let refused = attached.attach(&pod("b", "n2"), &both, ready, now, &wake).unwrap_err();
         let text = "Multi-Attach error for volume \"v\" Volume is already used by pod(s) a";
-        assert_eq!(refused.news.as_deref(), Some(text));
+        assert_eq!(refused.event_message.as_deref(), Some(text));
         let again = attached.attach(&pod("b", "n2"), &both, ready, now, &wake);
-        assert_eq!(again, Err(InUse { news: None, until: None }), "the event is reported once");
+        assert_eq!(again, Err(InUse { event_message: None, until: None }), "the event is reported once");
         attached.attach(&pod("c", "n3"), &[volume("w")], ready, now, &wake).unwrap();
         attached.release("c");
         assert!(woken.try_recv().is_ok());
         attached.release("a");
         assert!(woken.try_recv().is_ok());
         attached.attach(&pod("b", "n2"), &both, ready, now, &wake).unwrap();
-        attached.look_again();
+        attached.wake_waiting_pods();
         assert!(woken.try_recv().is_err(), "no pod waits any more");
     }
 

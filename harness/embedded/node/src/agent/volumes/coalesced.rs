@@ -6,13 +6,13 @@ use parking_lot::{Condvar, Mutex};
 /// such callers share that next run.
 #[derive(Debug, Default)]
 pub struct Coalesced {
-    times: Mutex<Times>,
+    counts: Mutex<RunCounts>,
     changed: Condvar,
 }
 
 /// The numbers of started and finished runs. A run is in progress while they differ.
 #[derive(Debug, Default)]
-struct Times {
+struct RunCounts {
     begun: u64,
     ended: u64,
 }
@@ -24,7 +24,7 @@ enum Turn {
     Done,
 }
 
-impl Times {
+impl RunCounts {
     /// The next step for a caller that needs run number `wanted` to finish.
     fn turn(&mut self, wanted: u64) -> Turn {
         if self.ended >= wanted {
@@ -41,30 +41,30 @@ impl Times {
 impl Coalesced {
     /// Returns once a run that started after this call has finished, on this or another thread.
     pub fn run(&self, work: impl FnOnce()) {
-        let mut times = self.times.lock();
-        let wanted = times.begun + 1;
+        let mut counts = self.counts.lock();
+        let wanted = counts.begun + 1;
         loop {
-            match times.turn(wanted) {
+            match counts.turn(wanted) {
                 Turn::Done => return,
-                Turn::Wait => self.changed.wait(&mut times),
+                Turn::Wait => self.changed.wait(&mut counts),
                 Turn::Work => break,
             }
         }
-        drop(times);
-        let _ending = Ending(self);
+        drop(counts);
+        let _guard = RunGuard(self);
         work();
     }
 }
 
 /// Notifies waiters when the run ends. After a panic the run does not count, and one of them repeats it.
-struct Ending<'a>(&'a Coalesced);
+struct RunGuard<'a>(&'a Coalesced);
 
-impl Drop for Ending<'_> {
+impl Drop for RunGuard<'_> {
     fn drop(&mut self) {
-        let mut times = self.0.times.lock();
+        let mut counts = self.0.counts.lock();
         match std::thread::panicking() {
-            true => times.begun -= 1,
-            false => times.ended += 1,
+            true => counts.begun -= 1,
+            false => counts.ended += 1,
         }
         self.0.changed.notify_all();
     }
@@ -76,16 +76,16 @@ mod tests {
 
     #[test]
     fn callers_during_a_run_share_the_next_run() {
-        let mut times = Times::default();
-        assert_eq!(times.turn(1), Turn::Work);
+        let mut counts = RunCounts::default();
+        assert_eq!(counts.turn(1), Turn::Work);
         // Three callers arrive now and need the second run.
-        let wanted = times.begun + 1;
-        assert_eq!([(); 3].map(|()| times.turn(wanted)), [Turn::Wait; 3]);
-        times.ended += 1;
-        assert_eq!([(); 3].map(|()| times.turn(wanted)), [Turn::Work, Turn::Wait, Turn::Wait]);
-        times.ended += 1;
-        assert_eq!([(); 2].map(|()| times.turn(wanted)), [Turn::Done; 2]);
-        assert_eq!((times.begun, times.ended), (2, 2));
+        let wanted = counts.begun + 1;
+        assert_eq!([(); 3].map(|()| counts.turn(wanted)), [Turn::Wait; 3]);
+        counts.ended += 1;
+        assert_eq!([(); 3].map(|()| counts.turn(wanted)), [Turn::Work, Turn::Wait, Turn::Wait]);
+        counts.ended += 1;
+        assert_eq!([(); 2].map(|()| counts.turn(wanted)), [Turn::Done; 2]);
+        assert_eq!((counts.begun, counts.ended), (2, 2));
     }
 
     #[test]

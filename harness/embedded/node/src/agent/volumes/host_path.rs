@@ -1,7 +1,7 @@
 //! `hostPath` volumes: files of the node.
 //!
-//! A node of an embedded cluster has a directory of its own that such volumes take for the root of its file system. The
-//! machine's files take its place only where that was allowed.
+//! Each node has a directory that serves as the root for such volumes. They refer to the machine's real files only if
+//! host access is allowed.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -87,8 +87,8 @@ impl HostPaths {
         Ok(Self { disks: Some(disks), provisioned })
     }
 
-    /// Fills each node's `/dev`, without which no container starts that mounts it over its own. A user namespace cannot
-    /// create devices, so they are mounts: this process must have a mount namespace of its own.
+    /// Fills each node's `/dev`. A container that mounts the node's `/dev` over its own would not start otherwise. A
+    /// user namespace cannot create devices, so they are mounts: this process must have a mount namespace of its own.
     pub fn with_devices(self) -> io::Result<Self> {
         for node in self.disks.as_ref().map(fs::read_dir).transpose()?.into_iter().flatten() {
             mount_devices(&node?.path().join("dev"))?;
@@ -96,6 +96,7 @@ impl HostPaths {
         Ok(self)
     }
 
+    /// Whether `hostPath` volumes refer to the machine's real files, instead of a directory for each node.
     pub fn are_of_machine(&self) -> bool {
         self.disks.is_none()
     }

@@ -39,7 +39,7 @@ use serde_json::{Value, json};
 use binds::Binds;
 use host_path::HostPaths;
 use payload::{Payload, Sources};
-pub use pvc::await_binding;
+pub use pvc::has_unbound_pvc;
 use safe_paths::Links;
 use synced::SyncedFiles;
 
@@ -56,6 +56,7 @@ pub struct Volumes {
     mounted: HashMap<String, Volume>,
     /// The last written payloads, so that unchanged ones are not rewritten.
     written: HashMap<String, (Payload, u64)>,
+    /// The tmpfs mounts of `emptyDir` volumes with `medium: Memory`.
     memory: Vec<PathBuf>,
 }
 
@@ -70,7 +71,7 @@ pub struct Volume {
     pub needs_syncs: bool,
 }
 
-/// A volume that cannot be mounted: which, and the text of its `FailedMount` event.
+/// The text of the `FailedMount` Event for a volume that cannot be mounted.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Failure {
     pub message: String,
@@ -155,7 +156,7 @@ impl Volumes {
     pub fn unmount_all(&mut self) -> Vec<io::Error> {
         let mut errors = self.release_mounts();
         self.mounted.clear();
-        errors.extend(removed(fs::remove_dir_all(&self.directory)));
+        errors.extend(removal_error(fs::remove_dir_all(&self.directory)));
         errors
     }
 
@@ -168,7 +169,7 @@ impl Volumes {
         let kept: Vec<&str> =
             object::list_at(pod, "/spec/volumes").iter().filter(on_disk).map(|v| object::str_at(v, "/name")).collect();
         for name in self.mounted.drain().map(|(name, _)| name).filter(|name| !kept.contains(&name.as_str())) {
-            errors.extend(removed(fs::remove_dir_all(self.directory.join(&name))));
+            errors.extend(removal_error(fs::remove_dir_all(self.directory.join(&name))));
         }
         self.written.clear();
         errors
@@ -231,7 +232,7 @@ impl Volumes {
         if let Some(spec) = volume.pointer("/spec/local") {
             let spec = json!({"path": spec["path"], "type": "DirectoryOrCreate"});
             let path = self.bind(name, &self.host_paths.open(&self.node, &spec)?)?;
-            self.give(&path).map_err(|error| error.to_string())?;
+            self.apply_fs_group(&path).map_err(|error| error.to_string())?;
             return Ok(path);
         }
         Err(format!(
@@ -240,8 +241,8 @@ impl Volumes {
         ))
     }
 
-    /// Whether the volume loses unsynced data on power loss. The machine's own files do not: they are not the
-    /// cluster's.
+    /// Starts to track the volume's synced data, and returns whether the volume now loses unsynced data on power loss.
+    /// The machine's real files are never tracked, because they do not belong to the cluster.
     fn attach(&self, path: &Path) -> bool {
         if self.host_paths.are_of_machine() && !self.host_paths.is_provisioned(path) {
             return false;
@@ -261,8 +262,8 @@ impl Volumes {
             None => 1,
         };
         // Volume names have no dot, so this cannot collide with another volume.
-        let aside = self.directory.join(format!("{name}.new"));
-        write::write(&root, &aside, &payload, generation, self.fs_group)?;
+        let staging = self.directory.join(format!("{name}.new"));
+        write::write(&root, &staging, &payload, generation, self.fs_group)?;
         self.written.insert(name.to_owned(), (payload, generation));
         Ok(root)
     }
@@ -282,11 +283,11 @@ impl Volumes {
             self.memory.push(path.clone());
         }
         fs::set_permissions(&path, fs::Permissions::from_mode(0o777))?;
-        self.give(&path)?;
+        self.apply_fs_group(&path)?;
         Ok(path)
     }
 
-    fn give(&self, path: &Path) -> io::Result<()> {
+    fn apply_fs_group(&self, path: &Path) -> io::Result<()> {
         self.fs_group.map_or(Ok(()), |group| ownership::set_group(path, group, false))
     }
 }
@@ -297,7 +298,7 @@ fn not_registered(driver: &str) -> String {
     format!("kubernetes.io/csi: mounter.SetUpAt failed to get CSI client: {why}")
 }
 
-fn removed(result: io::Result<()>) -> Option<io::Error> {
+fn removal_error(result: io::Result<()>) -> Option<io::Error> {
     result.err().filter(|error| error.kind() != ErrorKind::NotFound)
 }
 
@@ -309,12 +310,12 @@ fn mounted_within(name: &str, pod: &Value) -> Vec<PathBuf> {
     let within = |container: &Value| {
         let mounts = object::list_at(container, "/volumeMounts");
         let path = |mount: &Value| PathBuf::from(object::str_at(mount, "/mountPath"));
-        let own = mounts.iter().filter(|mount| object::str_at(mount, "/name") == name).map(path);
+        let volume_mount_paths = mounts.iter().filter(|mount| object::str_at(mount, "/name") == name).map(path);
         let inner = |outer: PathBuf| {
             let paths = mounts.iter().map(path);
             paths.filter_map(move |inner| Some(inner.strip_prefix(&outer).ok()?.to_owned())).collect::<Vec<_>>()
         };
-        own.flat_map(inner).collect::<Vec<PathBuf>>()
+        volume_mount_paths.flat_map(inner).collect::<Vec<PathBuf>>()
     };
     let is_plain = |path: &PathBuf| {
         let mut parts = path.components().peekable();

@@ -10,7 +10,7 @@ use std::time::{Duration, SystemTime};
 use nix::libc::{ESRCH, O_DSYNC};
 
 /// Timestamp tolerance: some file systems only have a granularity of whole seconds.
-const COARSE: Duration = Duration::from_secs(2);
+const TIMESTAMP_GRANULARITY: Duration = Duration::from_secs(2);
 
 /// The files with writable shared mappings. Their change time is set by the first write to a page; later writes do not
 /// update it.
@@ -39,7 +39,8 @@ impl Mappings {
 
     /// Whether every future write to a file last changed at `changed` will update its change time.
     pub fn is_ctime_reliable(&self, inode: u64, changed: SystemTime) -> bool {
-        changed + COARSE < self.since && self.inodes.as_ref().is_some_and(|mapped| !mapped.contains(&inode))
+        changed + TIMESTAMP_GRANULARITY < self.since
+            && self.inodes.as_ref().is_some_and(|mapped| !mapped.contains(&inode))
     }
 }
 

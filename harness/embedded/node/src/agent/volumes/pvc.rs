@@ -8,7 +8,7 @@ use serde_json::Value;
 
 /// Whether a PVC of the pod is still to be bound. Kubernetes' scheduler waits for that before it binds the pod, so
 /// the kubelet reports no error for such a PVC.
-pub fn await_binding(store: &Store, pod: &Value) -> bool {
+pub fn has_unbound_pvc(store: &Store, pod: &Value) -> bool {
     pvc_names(pod).iter().any(|name| {
         let pvc = store.get(&PERSISTENT_VOLUME_CLAIMS, object::namespace(pod), name);
         pvc.is_some_and(|pvc| object::str_at(&pvc, "/status/phase") != "Bound")

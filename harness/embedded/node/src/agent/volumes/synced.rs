@@ -26,14 +26,14 @@ use crate::runtime::SyncObserver;
 pub const WRITE_BACK: Duration = Duration::from_secs(30);
 
 /// Larger files never lose data: copying one would block all syncs, and sparse ones would fill the host's disk.
-const LARGEST: u64 = 1 << 30;
+const LARGEST_FILE: u64 = 1 << 30;
 
 /// Block size for comparing files; only blocks that differ are written.
 const BLOCK: usize = 64 << 10;
 
 /// Minimum interval between two copies of a file, as a multiple of the time one copy takes. Otherwise a database that
 /// syncs a large file on every transaction would spend most of its time waiting for copies.
-const PAUSE: u32 = 10;
+const COPY_INTERVAL_FACTOR: u32 = 10;
 
 /// The persistent volumes of all nodes, and what their disks hold.
 #[derive(Debug)]
@@ -42,12 +42,12 @@ pub struct SyncedFiles {
     directory: PathBuf,
     volumes: Mutex<Vec<Volume>>,
     /// Keyed by the name of the file's copy. Locked while a copy is made.
-    files: Mutex<HashMap<String, Known>>,
+    files: Mutex<HashMap<String, FileState>>,
     /// The names of files that were opened with `O_SYNC` or `O_DSYNC`. They lose nothing.
     written_through: Mutex<HashSet<String>>,
     /// Coalesces the copies of all volumes that a sync of everything triggers.
-    of_all: Coalesced,
-    /// Why the syncs of some container cannot be observed.
+    full_syncs: Coalesced,
+    /// Set, to the reason, if the syncs of some container cannot be observed. A power loss then discards nothing.
     unseen: Mutex<Option<String>>,
 }
 
@@ -61,24 +61,24 @@ struct Volume {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Known {
+struct FileState {
     /// When the last copy started, and how long it took.
     at: SystemTime,
     took: Duration,
     on_disk: OnDisk,
     /// The file's change time before the copy, if every later write is sure to update it.
-    settled: Option<SystemTime>,
+    reliable_ctime: Option<SystemTime>,
 }
 
-impl Known {
+impl FileState {
     /// A file whose whole current content counts as on disk.
     fn all() -> Self {
-        Self { at: SystemTime::now(), took: Duration::ZERO, on_disk: OnDisk::All, settled: None }
+        Self { at: SystemTime::now(), took: Duration::ZERO, on_disk: OnDisk::All, reliable_ctime: None }
     }
 
     /// Whether the copy holds what is in the file.
     fn is_current(&self, length: u64, changed: SystemTime) -> bool {
-        self.on_disk == OnDisk::Copy(length) && self.settled == Some(changed)
+        self.on_disk == OnDisk::Copy(length) && self.reliable_ctime == Some(changed)
     }
 }
 
@@ -111,7 +111,7 @@ impl SyncedFiles {
             volumes: Mutex::default(),
             files: Mutex::default(),
             written_through: Mutex::default(),
-            of_all: Coalesced::default(),
+            full_syncs: Coalesced::default(),
             unseen: Mutex::default(),
         }
     }
@@ -122,7 +122,7 @@ impl SyncedFiles {
     /// `path` is not a directory, or the directory for copies cannot be created. The volume then never loses data.
     pub fn attach(&self, node: &str, path: &Path) -> io::Result<()> {
         let root = Arc::new(safe_paths::directory(path)?);
-        let found = fs::metadata(place(&root))?;
+        let found = fs::metadata(descriptor_path(&root))?;
         let id = (found.dev(), found.ino());
         fs::create_dir_all(&self.directory)?;
         {
@@ -139,7 +139,7 @@ impl SyncedFiles {
     /// running.
     pub fn note_written_through(&self) {
         let names: Vec<String> = processes::written_through().iter().map(name_of).collect();
-        self.files.lock().extend(names.into_iter().map(|name| (name, Known::all())));
+        self.files.lock().extend(names.into_iter().map(|name| (name, FileState::all())));
     }
 
     /// Discards unsynced data from a node's volumes. The node's processes must have exited.
@@ -161,11 +161,13 @@ impl SyncedFiles {
     pub fn write_back(&self) {
         let started = SystemTime::now();
         // The directory of a deleted volume has no links left.
-        self.volumes.lock().retain(|volume| fs::metadata(place(&volume.root)).is_ok_and(|found| found.nlink() > 0));
-        let seen = self.remember_all(&self.roots(|_| true));
-        self.files.lock().retain(|name, known| {
+        self.volumes
+            .lock()
+            .retain(|volume| fs::metadata(descriptor_path(&volume.root)).is_ok_and(|found| found.nlink() > 0));
+        let existing = self.remember_all(&self.roots(|_| true));
+        self.files.lock().retain(|name, state| {
             // The walk may have missed a file that is being renamed.
-            let stays = seen.contains(name) || known.at + WRITE_BACK >= started;
+            let stays = existing.contains(name) || state.at + WRITE_BACK >= started;
             if !stays {
                 let _ = fs::remove_file(self.directory.join(name));
             }
@@ -197,7 +199,7 @@ impl SyncedFiles {
                 let Ok(Some(file)) = open(root, &path, OpenOptions::new().read(true)) else { continue };
                 let Ok(found) = file.metadata() else { continue };
                 let name = name_of(&found);
-                let is_current = |known: &Known| known.is_current(found.len(), changed(&found));
+                let is_current = |state: &FileState| state.is_current(found.len(), changed(&found));
                 let is_copied = self.files.lock().get(&name).is_some_and(is_current);
                 if !is_copied {
                     work(&file, &mappings);
@@ -211,11 +213,12 @@ impl SyncedFiles {
     /// Handles a sync of the file.
     fn sync(&self, file: &File, mappings: Option<&Mappings>) {
         let Ok(found) = file.metadata() else { return };
-        if let Some(known) = self.files.lock().get_mut(&name_of(&found))
-            && known.at.elapsed().is_ok_and(|past| past < known.took * PAUSE)
+        if let Some(state) = self.files.lock().get_mut(&name_of(&found))
+            && state.at.elapsed().is_ok_and(|past| past < state.took * COPY_INTERVAL_FACTOR)
         {
-            // Until the next copy the file loses nothing; otherwise it would lose synced data.
-            known.on_disk = OnDisk::All;
+            // It is too early for another copy. Treat the whole file as on disk until then, so that no synced data is
+            // lost.
+            state.on_disk = OnDisk::All;
             return;
         }
         self.remember(file, mappings);
@@ -228,8 +231,8 @@ impl SyncedFiles {
         let name = name_of(&found);
         let changed = changed(&found);
         let mut files = self.files.lock();
-        if found.len() > LARGEST {
-            files.insert(name, Known::all());
+        if found.len() > LARGEST_FILE {
+            files.insert(name, FileState::all());
             return;
         }
         let at = SystemTime::now();
@@ -244,15 +247,16 @@ impl SyncedFiles {
                 OnDisk::All
             }
         };
-        let settled = mappings.filter(|mappings| mappings.is_ctime_reliable(found.ino(), changed)).map(|_| changed);
-        files.insert(name, Known { at, took: at.elapsed().unwrap_or_default(), on_disk, settled });
+        let reliable_ctime =
+            mappings.filter(|mappings| mappings.is_ctime_reliable(found.ino(), changed)).map(|_| changed);
+        files.insert(name, FileState { at, took: at.elapsed().unwrap_or_default(), on_disk, reliable_ctime });
     }
 
     fn restore(&self, root: &OwnedFd, path: &Path) -> io::Result<()> {
         let Some(file) = open(root, path, OpenOptions::new().read(true).write(true))? else { return Ok(()) };
         let found = file.metadata()?;
         let name = name_of(&found);
-        let on_disk = self.files.lock().get(&name).map_or(OnDisk::Nothing, |known| known.on_disk);
+        let on_disk = self.files.lock().get(&name).map_or(OnDisk::Nothing, |state| state.on_disk);
         match restored(found.len(), on_disk).filter(|_| !self.written_through.lock().contains(&name)) {
             None => self.remember(&file, None),
             Some(0) => file.set_len(0)?,
@@ -281,12 +285,12 @@ impl SyncObserver for SyncedFiles {
         let names: Vec<String> = found.map(|file| name_of(&file)).collect();
         let mut files = self.files.lock();
         for name in names {
-            files.entry(name).or_insert_with(Known::all);
+            files.entry(name).or_insert_with(FileState::all);
         }
     }
 
     fn all(&self) {
-        self.of_all.run(|| {
+        self.full_syncs.run(|| {
             self.each_changed(&self.roots(|_| true), |file, mappings| self.sync(file, Some(mappings)));
         });
     }
@@ -325,7 +329,7 @@ fn files_below(root: &OwnedFd) -> Vec<PathBuf> {
     let mut files = Vec::new();
     while let Some(directory) = directories.pop() {
         let Ok(found) = safe_paths::find(root, &directory, Links::Refused) else { continue };
-        for entry in fs::read_dir(place(&found)).into_iter().flatten().flatten() {
+        for entry in fs::read_dir(descriptor_path(&found)).into_iter().flatten().flatten() {
             let path = directory.join(entry.file_name());
             match entry.file_type() {
                 Ok(kind) if kind.is_dir() => directories.push(path),
@@ -340,18 +344,18 @@ fn files_below(root: &OwnedFd) -> Vec<PathBuf> {
 /// Opens a regular file. Whatever else a pod may have put in its place is not touched.
 fn open(root: &OwnedFd, path: &Path, options: &OpenOptions) -> io::Result<Option<File>> {
     let found = safe_paths::find(root, path, Links::Refused)?;
-    let place = place(&found);
-    if fs::metadata(&place)?.is_file() { options.open(place).map(Some) } else { Ok(None) }
+    let descriptor_path = descriptor_path(&found);
+    if fs::metadata(&descriptor_path)?.is_file() { options.open(descriptor_path).map(Some) } else { Ok(None) }
 }
 
-fn place(descriptor: &OwnedFd) -> PathBuf {
+fn descriptor_path(descriptor: &OwnedFd) -> PathBuf {
     PathBuf::from(format!("/proc/self/fd/{}", descriptor.as_raw_fd()))
 }
 
 /// A unique name for a file, independent of its path and distinct from that of a later file with the same inode.
 fn name_of(found: &Metadata) -> String {
-    let born = found.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
-    format!("{:x}-{:x}-{:x}", found.dev(), found.ino(), born.as_nanos())
+    let created_at = found.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
+    format!("{:x}-{:x}-{:x}", found.dev(), found.ino(), created_at.as_nanos())
 }
 
 /// The file's ctime. Unlike mtime, programs cannot set it.
@@ -385,15 +389,19 @@ mod tests {
         let now = SystemTime::now();
         let copy = OnDisk::Copy(5);
         let later = now + Duration::from_nanos(1);
-        for (on_disk, settled, length, changed, expected) in [
+        for (on_disk, reliable_ctime, length, changed, expected) in [
             (copy, Some(now), 5, now, true),
             (copy, Some(now), 5, later, false),
             (copy, Some(now), 6, now, false),
             (copy, None, 5, now, false),
             (OnDisk::All, Some(now), 5, now, false),
         ] {
-            let known = Known { on_disk, settled, ..Known::all() };
-            assert_eq!(known.is_current(length, changed), expected, "{on_disk:?} {settled:?} {length} {changed:?}");
+            let state = FileState { on_disk, reliable_ctime, ..FileState::all() };
+            assert_eq!(
+                state.is_current(length, changed),
+                expected,
+                "{on_disk:?} {reliable_ctime:?} {length} {changed:?}"
+            );
         }
     }
 
@@ -453,7 +461,7 @@ mod tests {
         // The content of the copy shows whether the file was copied again.
         let copy = synced.directory.join(name_of(&found));
         fs::write(&copy, "BEFORE").unwrap();
-        synced.files.lock().get_mut(&name_of(&found)).unwrap().settled = Some(changed(&found));
+        synced.files.lock().get_mut(&name_of(&found)).unwrap().reliable_ctime = Some(changed(&found));
         fs::write(&new, "new").unwrap();
         synced.all();
         assert_eq!(fs::read_to_string(&copy).unwrap(), "BEFORE");

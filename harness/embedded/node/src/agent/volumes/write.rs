@@ -17,13 +17,13 @@ use super::payload::Payload;
 const DATA: &str = "..data";
 const NEW_DATA: &str = "..data_tmp";
 
-/// Updates the volume at `root` to `payload`. `generation` counts distinct payloads from 1; `aside` is an unused
+/// Updates the volume at `root` to `payload`. `generation` counts distinct payloads from 1; `staging` is an unused
 /// staging path on the same file system.
-pub fn write(root: &Path, aside: &Path, payload: &Payload, generation: u64, group: Option<u32>) -> io::Result<()> {
-    remove(aside)?;
-    fs::create_dir_all(aside)?;
+pub fn write(root: &Path, staging: &Path, payload: &Payload, generation: u64, group: Option<u32>) -> io::Result<()> {
+    remove(staging)?;
+    fs::create_dir_all(staging)?;
     for (path, file) in payload {
-        let target = aside.join(path);
+        let target = staging.join(path);
         if let Some(parent) = target.parent() {
             fs::create_dir_all(parent)?;
         }
@@ -32,12 +32,12 @@ pub fn write(root: &Path, aside: &Path, payload: &Payload, generation: u64, grou
     }
     fs::create_dir_all(root)?;
     if let Some(group) = group {
-        ownership::set_group_recursively(aside, group, true)?;
+        ownership::set_group_recursively(staging, group, true)?;
         ownership::set_group(root, group, true)?;
     }
     let directory = format!("..{generation}");
     remove(&root.join(&directory))?;
-    fs::rename(aside, root.join(&directory))?;
+    fs::rename(staging, root.join(&directory))?;
     remove(&root.join(NEW_DATA))?;
     symlink(&directory, root.join(NEW_DATA))?;
     fs::rename(root.join(NEW_DATA), root.join(DATA))?;

@@ -85,7 +85,7 @@ impl Drop for Process {
     }
 }
 
-/// Starts a command. A refusal is worded as OCI runtimes word it.
+/// Starts a command. Errors use the wording of OCI runtimes.
 pub async fn spawn(
     target: ExecTarget,
     command: &[String],
@@ -93,7 +93,7 @@ pub async fn spawn(
     terminal: bool,
 ) -> Result<Process, String> {
     let Some(program) = command.first() else {
-        return Err(refusal("exec: no command was given"));
+        return Err(exec_error("exec: no command was given"));
     };
     let request = target.request(command, terminal);
     // A separate task completes even if the caller is cancelled; dropping the process then kills it.
@@ -128,7 +128,7 @@ fn capability_set(names: &[String]) -> CapabilitySet {
     names.iter().filter_map(|name| CapabilitySet::from_name(name.strip_prefix("CAP_")?)).collect()
 }
 
-fn refusal(why: &str) -> String {
+fn exec_error(why: &str) -> String {
     format!("OCI runtime exec failed: exec failed: unable to start container process: {why}: unknown")
 }
 
@@ -139,5 +139,5 @@ fn explain(program: &str, error: &io::Error) -> String {
         io::ErrorKind::PermissionDenied => "permission denied".to_owned(),
         _ => error.to_string(),
     };
-    refusal(&format!("exec: {program:?}: {why}"))
+    exec_error(&format!("exec: {program:?}: {why}"))
 }

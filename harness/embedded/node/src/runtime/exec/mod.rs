@@ -48,7 +48,7 @@ pub async fn start(target: ExecTarget, options: &ExecOptions) -> ExecSession {
     };
     match started {
         Ok((process, pumps)) => drop(tokio::spawn(supervise(process, exited, sender, pumps))),
-        Err(refusal) => drop(exited.send(Err(Status::internal(refusal)))),
+        Err(message) => drop(exited.send(Err(Status::internal(message)))),
     }
     session
 }
@@ -64,7 +64,7 @@ async fn with_pipes(
 ) -> Started {
     let failed = |error: io::Error| format!("making pipes: {error}");
     let pipes = Pipes::make(options.stdin).map_err(failed)?;
-    let process = command::spawn(target, &options.command, pipes.theirs, false).await?;
+    let process = command::spawn(target, &options.command, pipes.command_ends, false).await?;
     session.stdin = pipes.stdin.map(feed);
     let out = tokio::spawn(pump(pipes.stdout, sender.clone(), ExecOutput::Stdout));
     let err = tokio::spawn(pump(pipes.stderr, sender.clone(), ExecOutput::Stderr));
@@ -74,7 +74,7 @@ async fn with_pipes(
 /// The streams of a command without a terminal.
 struct Pipes {
     /// The command's ends: standard input, output and error.
-    theirs: [OwnedFd; 3],
+    command_ends: [OwnedFd; 3],
     stdin: Option<pipe::Sender>,
     stdout: pipe::Receiver,
     stderr: pipe::Receiver,
@@ -93,7 +93,7 @@ impl Pipes {
         };
         let stdout = pipe::Receiver::from_owned_fd(out)?;
         let stderr = pipe::Receiver::from_owned_fd(err)?;
-        Ok(Self { theirs: [their_in, their_out, their_err], stdin, stdout, stderr })
+        Ok(Self { command_ends: [their_in, their_out, their_err], stdin, stdout, stderr })
     }
 }
 

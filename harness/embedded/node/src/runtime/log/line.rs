@@ -40,8 +40,8 @@ pub struct LinePart {
     pub ends_line: bool,
 }
 
-/// Cuts what was read so far into parts of lines.
-/// What is left belongs to a line that is not complete.
+/// Splits the buffer into lines and parts of long lines. Also returns the number of bytes consumed: the rest is an
+/// incomplete line.
 pub fn split(buffer: &[u8]) -> (Vec<LinePart>, usize) {
     let mut parts = Vec::new();
     let mut start = 0;

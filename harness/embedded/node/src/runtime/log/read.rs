@@ -57,6 +57,7 @@ struct Filter {
 }
 
 impl Filter {
+    /// A filter that lets nothing through, which ends the stream.
     fn spent() -> Self {
         Self { timestamps: false, since: None, bytes_left: 0 }
     }
@@ -77,7 +78,7 @@ impl Filter {
     }
 }
 
-/// A place in a log: a file, and whether a newer one follows it.
+/// The read position in a log, which follows the log across rotations.
 struct Position {
     path: PathBuf,
     file: Option<BufReader<File>>,
@@ -139,7 +140,7 @@ impl Position {
     }
 }
 
-/// Where the last `lines` lines of a file begin, and how many there are.
+/// Returns how many of the last `lines` lines the file has, and the offset at which they begin.
 fn start_of_tail(path: &Path, lines: u64) -> io::Result<(u64, u64)> {
     let mut file = match File::open(path) {
         Ok(file) => file,

@@ -100,9 +100,13 @@ impl Stressor {
             // If the stressor has just exited, the next renewal reports why.
             let _ = lease.write_all(b".").await;
         }
-        let own = usage::of_process(&Path::new("/proc").join(self.pid.to_string())).unwrap_or_default();
-        let all = cgroups.usage(&container.cgroup).unwrap_or_default();
-        let cpu = own.cpu.min(all.cpu.saturating_sub(self.cpu_before));
-        Ok(StressState::Charged { cpu_ms: cpu.as_millis() as u64, bytes: own.memory.min(all.memory) })
+        let stressor_usage = usage::of_process(&Path::new("/proc").join(self.pid.to_string())).unwrap_or_default();
+        let cgroup_usage = cgroups.usage(&container.cgroup).unwrap_or_default();
+        // Cap the stressor's usage at that of the cgroup, so that only usage charged to the container is reported.
+        let cpu = stressor_usage.cpu.min(cgroup_usage.cpu.saturating_sub(self.cpu_before));
+        Ok(StressState::Charged {
+            cpu_ms: cpu.as_millis() as u64,
+            bytes: stressor_usage.memory.min(cgroup_usage.memory),
+        })
     }
 }

@@ -36,7 +36,7 @@ pub enum Frame {
     Other,
 }
 
-/// The next whole frame of a buffer, taken out of it.
+/// Removes the next frame from the buffer and returns it. `None` if the frame is still incomplete.
 pub fn take(buffer: &mut BytesMut) -> Option<Frame> {
     let length = usize::from(*buffer.get(5)?) << 16 | usize::from(*buffer.get(6)?) << 8 | usize::from(*buffer.get(7)?);
     if buffer.len() < HEADER + length {
@@ -53,6 +53,7 @@ pub fn take(buffer: &mut BytesMut) -> Option<Frame> {
     let first = body.get(..4).map_or(0, |mut bytes| bytes.get_u32());
     Some(match kind {
         SYN_STREAM if body.len() >= 10 => {
+            // Skip the stream id, the associated stream id, the priority and the slot.
             body.advance(10);
             Frame::Open { stream: first & STREAM_ID, headers: body, fin }
         }

@@ -41,7 +41,7 @@ fn dictionary() -> Vec<u8> {
 /// The state of one direction's stream.
 pub struct Decoder {
     inflater: Box<DecompressorOxide>,
-    /// The last bytes that were decompressed, the dictionary before all others.
+    /// A ring buffer of the last decompressed bytes. It starts out with the dictionary.
     window: Vec<u8>,
     at: usize,
     begun: bool,

@@ -32,10 +32,10 @@ pub fn accept<F: Future<Output = ()> + Send>(
 ) -> Result<Response> {
     stream::negotiate(&request, PROTOCOL_HEADER, &[protocol])?;
     let response = Response::builder().header(header::UPGRADE, "SPDY/3.1").header(PROTOCOL_HEADER, protocol);
-    stream::upgrade(request, response, |connection| carry(connection, work))
+    stream::upgrade(request, response, |connection| multiplex(connection, work))
 }
 
-async fn carry<F: Future<Output = ()>>(connection: Connection, work: impl FnOnce(Opened) -> F) {
+async fn multiplex<F: Future<Output = ()>>(connection: Connection, work: impl FnOnce(Opened) -> F) {
     let (reader, mut writer) = tokio::io::split(connection);
     let (outgoing, mut queue) = mpsc::channel(BACKLOG);
     let (opener, opened) = mpsc::unbounded_channel();
