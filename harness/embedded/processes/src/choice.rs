@@ -1,4 +1,4 @@
-//! Which process of a container a name means.
+//! Finds the process of a container that a name refers to.
 
 /// Programs that start others or only wait. A container keeps serving while one of them is paused.
 const WRAPPERS: [&str; 9] = ["ash", "bash", "catatonit", "dash", "docker-init", "dumb-init", "sh", "sleep", "tini"];
@@ -17,7 +17,7 @@ pub struct Process {
 
 /// How a name matches a process, best match first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Fit {
+enum MatchKind {
     Program,
     Script,
 }
@@ -43,24 +43,24 @@ impl Process {
         WRAPPERS.contains(&self.name.as_str())
     }
 
-    fn fit(&self, name: &str) -> Option<Fit> {
+    fn match_kind(&self, name: &str) -> Option<MatchKind> {
         let is_named_program = |path: &str| path == name || path.rsplit('/').next() == Some(name);
         let (first, others) = self.arguments.split_first()?;
         // Servers replace their arguments with a title, such as `nginx: master process`.
         if self.name == name || first.split([' ', ':']).next().is_some_and(is_named_program) {
-            return Some(Fit::Program);
+            return Some(MatchKind::Program);
         }
         let script = others.iter().find(|argument| !argument.starts_with('-'))?;
-        (!script.contains(char::is_whitespace) && is_named_program(script)).then_some(Fit::Script)
+        (!script.contains(char::is_whitespace) && is_named_program(script)).then_some(MatchKind::Script)
     }
 }
 
 /// The processes that the name fits, the best and then the oldest first. Without a name, only the oldest,
 /// unless that is a wrapper with a program beside it.
 pub fn candidates(mut processes: Vec<Process>, name: Option<&str>) -> Vec<Process> {
-    processes.sort_by_key(|process| (name.and_then(|name| process.fit(name)), process.started, process.pid));
+    processes.sort_by_key(|process| (name.and_then(|name| process.match_kind(name)), process.started, process.pid));
     match name {
-        Some(name) => processes.retain(|process| process.fit(name).is_some()),
+        Some(name) => processes.retain(|process| process.match_kind(name).is_some()),
         None => {
             processes.sort_by_key(Process::is_wrapper);
             processes.truncate(1);
@@ -73,13 +73,13 @@ pub fn candidates(mut processes: Vec<Process>, name: Option<&str>) -> Vec<Proces
 /// among them.
 pub fn application(mut processes: Vec<Process>) -> Vec<Process> {
     processes.sort_by_key(|process| (process.started, process.pid));
-    let mut family: Vec<Process> = Vec::new();
+    let mut process_tree: Vec<Process> = Vec::new();
     for process in processes {
-        if family.is_empty() || family.iter().any(|member| member.pid == process.parent) {
-            family.push(process);
+        if process_tree.is_empty() || process_tree.iter().any(|member| member.pid == process.parent) {
+            process_tree.push(process);
         }
     }
-    family
+    process_tree
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
-/// A skew stops and resumes processes, which would end a pause that begins meanwhile.
+/// Serializes actions. A clock skew stops and resumes processes, which would undo a pause that begins meanwhile.
 static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
 /// What to do with a process. Each action is idempotent.
@@ -24,6 +24,7 @@ static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 pub enum ProcessAction {
     Pause,
     Resume,
+    /// Only reports the state.
     Look,
     /// Shifts the wall clock of the container's first process and of its descendants.
     SkewClock {
@@ -77,7 +78,7 @@ impl ProcessAction {
         pids: impl IntoIterator<Item = i32>,
         name: Option<&str>,
     ) -> Result<ProcessState, String> {
-        let _alone = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
         let all: Vec<Process> = pids.into_iter().filter_map(|pid| read(proc, pid)).collect();
         let state = match self {
             Self::SkewClock { offset_ms } => clock::skew(proc, &application(all), offset_ms),

@@ -20,7 +20,8 @@ use vdso::{Patch, Vdso};
 const STOPS_WITHIN: Duration = Duration::from_secs(1);
 const POLL: Duration = Duration::from_millis(1);
 
-/// Gives the processes this offset, and returns a time that one of them has read. Zero patches no further process.
+/// Shifts the clocks of the processes by this offset, and returns a time that one of them has read, if any. An offset
+/// of zero resets patched processes, and patches no others.
 pub fn skew(proc: &Path, processes: &[Process], offset_ms: i64) -> Result<ProcessState> {
     let patch = Patch::new()?;
     let mut state = ProcessState::Missing;
@@ -47,7 +48,7 @@ pub fn skew(proc: &Path, processes: &[Process], offset_ms: i64) -> Result<Proces
     Ok(state)
 }
 
-/// Gives the processes the kernel's functions back. The state is `Missing` if none was patched.
+/// Restores the original vDSO functions of the processes. The state is `Missing` if none was patched.
 pub fn restore(proc: &Path, processes: &[Process]) -> Result<ProcessState> {
     let mut state = ProcessState::Missing;
     // What cannot be patched needs no restoring.
@@ -95,7 +96,8 @@ fn while_stopped(proc: &Path, process: &Process, work: impl FnOnce(&[u64]) -> Re
     outcome
 }
 
-/// `None` while a thread runs. One that waits in the kernel stops before it returns from there.
+/// The address of each thread's next instruction. `None` while a thread still runs. A thread that waits in the kernel
+/// counts as stopped, since it stops before it returns.
 fn instructions(proc: &Path, pid: i32) -> Option<Vec<u64>> {
     read(proc, pid).filter(|process| process.is_stopped)?;
     let instruction = |thread: fs::DirEntry| {
