@@ -1,5 +1,5 @@
-//! Has the kernel confine a program and all that it starts: Landlock for files and TCP ports, and seccomp for other
-//! sockets. Neither needs root or a user namespace. See <https://docs.kernel.org/userspace-api/landlock.html>.
+//! Confines a program and its children: Landlock for files and TCP ports, and seccomp for other sockets. Neither needs
+//! root or a user namespace. See <https://docs.kernel.org/userspace-api/landlock.html>.
 //!
 //! A confined program can still ask whether a path exists, and for its size, owner and times.
 
@@ -118,9 +118,9 @@ fn socket_filter(network: Network) -> Result<Option<BpfProgram>, seccompiler::Ba
         Network::Port(_) => vec![SeccompRule::new(vec![is_datagram])?],
         Network::Any => return Ok(None),
     };
-    let refusal = SeccompAction::Errno(libc::ENETUNREACH as u32);
+    let deny_action = SeccompAction::Errno(libc::ENETUNREACH as u32);
     let rules = [(libc::SYS_socket, conditions)].into();
-    let filter = SeccompFilter::new(rules, SeccompAction::Allow, refusal, std::env::consts::ARCH.try_into()?)?;
+    let filter = SeccompFilter::new(rules, SeccompAction::Allow, deny_action, std::env::consts::ARCH.try_into()?)?;
     filter.try_into().map(Some)
 }
 
