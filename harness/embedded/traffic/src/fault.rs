@@ -91,7 +91,7 @@ impl Party {
     }
 }
 
-/// What parties know a pod by.
+/// The properties by which a [`Party`] selects a pod.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PodIdentity {
     pub namespace: String,

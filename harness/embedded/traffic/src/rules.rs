@@ -6,7 +6,8 @@ use serde_json::Value;
 /// The declaration of the counters that the rules below use.
 pub const COUNTERS: &str = "\tcounter seen {}\n\tcounter dropped {}\n";
 
-/// The rules that drop what the fault is about among the packets that `addresses` matches, as in `ip saddr 10.0.0.1`.
+/// The rules that drop the fault's packets. `addresses` is an nftables match that selects them, such as `ip saddr
+/// 10.0.0.1`.
 ///
 /// A delay drops nothing and has no rules here.
 pub fn drops(fault: &TrafficFault, addresses: &str) -> Vec<String> {
@@ -42,7 +43,7 @@ fn port_set(fault: &TrafficFault) -> String {
     format!("{{ {} }}", fault.ports.iter().map(u16::to_string).collect::<Vec<_>>().join(", "))
 }
 
-/// Matches for the ports of the fault, each with a space behind: whole conversations have them on either end.
+/// The nftables matches for the fault's ports, each with a trailing space. With `both_ways`, source ports match too.
 pub fn ports(fault: &TrafficFault) -> Vec<String> {
     if fault.ports.is_empty() {
         return vec![String::new()];
