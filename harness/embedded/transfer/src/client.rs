@@ -36,7 +36,8 @@ pub struct Client {
     was_reached: Arc<AtomicBool>,
 }
 
-/// A manifest chooses its registry, which must not lead to the plain HTTP servers of this machine's network.
+/// Rejects redirects from HTTPS to HTTP. A manifest can name any registry, which could otherwise redirect to plain HTTP
+/// servers in this machine's network.
 fn follow_redirect(attempt: Attempt<'_>) -> Action {
     if attempt.url().scheme() == "http" && attempt.previous().iter().any(|url| url.scheme() == "https") {
         return attempt.error("it redirects from HTTPS to HTTP");
@@ -71,8 +72,7 @@ impl Client {
 
     /// One attempt of a GET request, to which `complete` may add.
     ///
-    /// # Errors
-    /// There is no response, or its status says to come again. Other statuses are left to the caller.
+    /// # Errors There is no response, or its status asks for a retry. Other statuses are left to the caller.
     pub async fn get(
         &self,
         url: &str,

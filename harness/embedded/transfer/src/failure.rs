@@ -7,7 +7,8 @@ use std::time::{Duration, SystemTime};
 use reqwest::Response;
 use reqwest::header::RETRY_AFTER;
 
-/// A resolver that fails later than this has waited for a server. glibc's and musl's give up after five seconds.
+/// A name lookup that takes longer than this to fail counts as a timeout, not as an unknown name. glibc and musl give
+/// up on a silent server after five seconds.
 const RESOLVER_KNOWS_WITHIN: Duration = Duration::from_secs(4);
 
 /// A failed request. The message omits the URL, which may be signed or contain a password.
@@ -22,11 +23,11 @@ pub struct Failure {
 pub enum Kind {
     /// The name is unknown, there is no route, or the connection is refused: as on a machine without a network.
     Unreachable,
-    /// Nothing came in time.
+    /// The request timed out.
     Silent,
     /// The server is overloaded, or the connection broke. With the pause that the server asks for.
     Disturbed(Option<Duration>),
-    /// Another attempt would end alike, as with a missing file or a certificate that is not trusted.
+    /// Another attempt would fail in the same way, as with a missing file or a certificate that is not trusted.
     Permanent,
 }
 
@@ -49,20 +50,21 @@ impl Failure {
         Self { kind, message: format!("HTTP status {status}") }
     }
 
-    /// For an error that came `after` this time.
+    /// Classifies the error of a request that failed `after` this long.
     pub(crate) fn from_error(error: reqwest::Error, after: Duration) -> Self {
         let error = error.without_url();
         let causes: Vec<_> = std::iter::successors(Some(&error as &dyn Error), |error| cause(*error)).collect();
         let message = causes.last().map(ToString::to_string).unwrap_or_default();
-        // The types of the errors of a tunnel, and of a resolver behind them, are private.
-        let says = |words: &str| causes.iter().any(|cause| cause.to_string().contains(words));
-        let is_unresolved = error.is_dns() || says("dns error");
-        let is_of_tls = error.is_connect() && causes.iter().any(|cause| cause.is::<rustls::Error>());
+        // The error types of proxy tunnels and their resolvers are private, so match their messages.
+        let mentions = |phrase: &str| causes.iter().any(|cause| cause.to_string().contains(phrase));
+        let is_unresolved = error.is_dns() || mentions("dns error");
+        let is_tls_error = error.is_connect() && causes.iter().any(|cause| cause.is::<rustls::Error>());
         let kind = if error.is_timeout() || (is_unresolved && after > RESOLVER_KNOWS_WITHIN) {
             Kind::Silent
-        } else if is_unresolved || causes.iter().filter_map(|cause| cause.downcast_ref()).any(has_no_way) {
+        } else if is_unresolved || causes.iter().filter_map(|cause| cause.downcast_ref()).any(is_unreachable) {
             Kind::Unreachable
-        } else if is_of_tls || error.is_builder() || error.is_redirect() || says("proxy authorization required") {
+        } else if is_tls_error || error.is_builder() || error.is_redirect() || mentions("proxy authorization required")
+        {
             Kind::Permanent
         } else {
             Kind::Disturbed(None)
@@ -79,7 +81,7 @@ fn cause<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a (dyn Error + 'stati
     }
 }
 
-fn has_no_way(error: &io::Error) -> bool {
+fn is_unreachable(error: &io::Error) -> bool {
     use io::ErrorKind::{AddrNotAvailable, ConnectionRefused, HostUnreachable, NetworkUnreachable, PermissionDenied};
     [AddrNotAvailable, ConnectionRefused, HostUnreachable, NetworkUnreachable, PermissionDenied].contains(&error.kind())
 }

@@ -4,7 +4,7 @@
 //! - [`Failure`]: tells a machine without a network from a server that is slow or busy
 //! - `attempts`: how often and when a request is repeated
 //! - [`Proxies`]: which proxy the environment names for an address
-//! - [`trust`]: own rules for the certificates of servers
+//! - [`trust`]: custom verification of server certificates
 
 mod attempts;
 mod client;
