@@ -1,8 +1,8 @@
 //! The admin socket: a Unix socket for faults and queries that the Kubernetes API does not offer.
 //!
-//! A [`Request`] is one line of JSON, as in `{"op":"stop-node","node":"node-1"}`, and its [`Reply`] another:
-//! `{"ok":…}` with what was asked for, or `{"error":"…"}`. A connection may send several requests, one after the other.
-//! [`Client`] speaks it.
+//! A [`Request`] is one line of JSON, as in `{"op":"stop-node","node":"node-1"}`, and its [`Reply`] another: `{"ok":…}`
+//! with what was asked for, or `{"error":"…"}`. A connection may send several requests, one after the other. [`Client`]
+//! implements this protocol.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -67,7 +67,7 @@ pub enum Request {
     Process(ProcessRequest<ContainerId>),
     /// Starts, renews or ends stress in a container; the reply is the [`StressState`] that it had.
     Stress(StressRequest<ContainerId>),
-    /// What is in the places to which a container may write; the reply is a list of [`WrittenFile`]s.
+    /// Lists the files in a container's writable layer and volumes; the reply is a list of [`WrittenFile`]s.
     WrittenFiles(ContainerId),
     /// Powers off a node: its containers die at once, and its kubelet and its pods' traffic stop.
     StopNode { node: String },
@@ -117,7 +117,7 @@ pub enum Request {
     LateServiceRules,
     /// Makes DNS forget its cached answers.
     FlushDnsCache,
-    /// Lets a pod answer for hosts outside of the cluster; `None` ends that.
+    /// Redirects connections for hosts outside of the cluster to a pod. `None` ends the diversion.
     Divert { diversion: Option<Diversion> },
     /// Tries a connection from inside a pod; the reply is a [`DialResult`].
     Dial(Dial),
@@ -352,7 +352,7 @@ pub trait NodeFaults: Send + Sync {
     /// The bytes that can still be written to a PersistentVolume.
     fn volume_room(&self, volume: &str) -> Result<u64, String>;
 
-    /// The files in the places to which a running container may write.
+    /// Lists the files in the writable layer and the writable volumes of a running container.
     async fn written(&self, container: &ContainerId) -> Result<Vec<WrittenFile>, String>;
 
     /// Lets pods look busy to autoscalers; a load with the same id is replaced.
@@ -393,7 +393,7 @@ pub(crate) async fn serve(
         };
         match accepted {
             Ok((stream, _)) => {
-                tokio::spawn(server.clone().converse(stream));
+                tokio::spawn(server.clone().handle_connection(stream));
             }
             Err(error) => tracing::warn!(%error, "the admin socket could not accept a connection"),
         }
@@ -410,7 +410,7 @@ struct Server {
 }
 
 impl Server {
-    async fn converse(self: Arc<Self>, stream: UnixStream) {
+    async fn handle_connection(self: Arc<Self>, stream: UnixStream) {
         let (read, mut write) = stream.into_split();
         let mut lines = BufReader::new(read).lines();
         while let Ok(Some(line)) = lines.next_line().await {

@@ -31,6 +31,7 @@ impl AuditLog {
         Self { path: directory.join(FILE), skipped: AtomicU64::new(0) }
     }
 
+    /// The requests that were denied since the last [`Self::forget`], each with the address of its client.
     pub async fn denied(&self) -> io::Result<BTreeSet<(IpAddr, String)>> {
         let log = tokio::fs::read(&self.path).await?;
         // If the log is shorter than the skipped part, it was rotated.
@@ -38,6 +39,7 @@ impl AuditLog {
         Ok(denied(&String::from_utf8_lossy(new.unwrap_or(&log))))
     }
 
+    /// Makes [`Self::denied`] ignore everything that is logged so far.
     pub fn forget(&self) -> io::Result<()> {
         self.skipped.store(self.path.metadata()?.len(), Ordering::Relaxed);
         Ok(())
@@ -47,8 +49,8 @@ impl AuditLog {
 /// The requests that were denied at their last attempt: a pod may start before its role is bound.
 fn denied(log: &str) -> BTreeSet<(IpAddr, String)> {
     let mut denied = BTreeSet::new();
-    let of_controllers = format!("[\"{CONTROL_PLANE}\"]");
-    let lines = log.lines().filter(|line| !line.contains(&of_controllers));
+    let control_plane_source = format!("[\"{CONTROL_PLANE}\"]");
+    let lines = log.lines().filter(|line| !line.contains(&control_plane_source));
     // The first and the last line may be incomplete.
     for event in lines.filter_map(|line| serde_json::from_str::<Value>(line).ok()) {
         let Some(request) = request(&event) else { continue };
@@ -61,8 +63,8 @@ fn denied(log: &str) -> BTreeSet<(IpAddr, String)> {
 }
 
 fn request(event: &Value) -> Option<(IpAddr, String)> {
-    let part = |before: &str, key: &str| event["objectRef"][key].as_str().map(|value| format!("{before}{value}"));
-    let what = match part("", "resource") {
+    let part = |prefix: &str, key: &str| event["objectRef"][key].as_str().map(|value| format!("{prefix}{value}"));
+    let target = match part("", "resource") {
         Some(resource) => {
             let scope = part(" in namespace ", "namespace").unwrap_or_else(|| " at the cluster scope".to_owned());
             [Some(resource), part(".", "apiGroup"), part("/", "subresource"), Some(scope)]
@@ -73,7 +75,7 @@ fn request(event: &Value) -> Option<(IpAddr, String)> {
         None => event["requestURI"].as_str()?.split('?').next()?.to_owned(),
     };
     let source = event["sourceIPs"].as_array()?.last()?.as_str()?.parse().ok()?;
-    Some((source, format!("{} {what}", event["verb"].as_str()?)))
+    Some((source, format!("{} {target}", event["verb"].as_str()?)))
 }
 
 #[cfg(test)]

@@ -81,7 +81,8 @@ fn metrics_api(authority: &str) -> Value {
     })
 }
 
-/// The default StorageClass. It allows volume expansion, since it replaces a class of which nothing is known.
+/// The default StorageClass. It allows volume expansion, because it stands in for the user's default class, which may
+/// allow it.
 fn default_storage_class() -> Value {
     json!({
         "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",

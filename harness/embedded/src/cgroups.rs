@@ -15,16 +15,16 @@ use crate::sweep::{cgroup_mounts, own_mounts};
 /// Version 2 lets a process move others only within a group that it owns and is in.
 const SUPERVISORS: &str = "supervisors";
 
-/// The CPU weight of [`SUPERVISORS`], where the pods of one cluster have 1. A real control plane has
-/// machines of its own. One that waits behind busy pods leaves endpoints and Service rules stale for seconds,
-/// and requests to a healthy deployment fail.
+/// The CPU weight of [`SUPERVISORS`], as a multiple of the weight of one cluster's pods. A real control plane has its
+/// own machines. If it had to wait behind busy pods here, endpoints and Service rules would be stale for seconds, and
+/// requests to a healthy deployment would fail.
 const SUPERVISORS_WEIGHT: usize = 8;
 
 /// The group to which the processes of a container's top group are moved. Docker in Docker uses the same.
 const CONTAINER_PROCESSES: &str = "init";
 
-/// Processes may be forked while others are moved.
-const MOVES: usize = 100;
+/// How often to try to empty the top group. Processes may fork while others are moved.
+const MOVE_ATTEMPTS: usize = 100;
 
 /// Lets the groups of version 2 have the controllers that limits need.
 ///
@@ -38,13 +38,14 @@ pub(crate) fn enable_controllers() {
         // Enable all controllers in one write: the kernel accepts `cpu` alone even while the group has processes, and
         // that makes the groups below unusable.
         let change: String = wanted.map(|name| format!("+{name} ")).collect();
-        for _ in 0..MOVES {
+        for _ in 0..MOVE_ATTEMPTS {
             match fs::write(top.join("cgroup.subtree_control"), &change) {
                 Err(error) if error.kind() == ErrorKind::ResourceBusy => move_processes_down(&top),
                 _ => break,
             }
         }
-        // The kernel refuses `cpu` beside real-time processes. Where these are refused too, there are no limits.
+        // The kernel refuses `cpu` beside real-time processes. Enable the other two then. If that fails too, containers
+        // have no limits.
         let _ = fs::write(top.join("cgroup.subtree_control"), "+memory +pids");
     }
 }
@@ -62,18 +63,18 @@ fn move_processes_down(top: &Path) {
 /// Delegates the control groups of all clusters and of this one to the user and group `owner`,
 /// and moves this process into [`SUPERVISORS`].
 pub(crate) fn delegate(paths: &Paths, owner: u32) -> Result<()> {
-    repeated(|| delegate_in_each_hierarchy(paths, owner))
+    with_retries(|| delegate_in_each_hierarchy(paths, owner))
 }
 
 /// Repeats a step that failed: a cluster that ends at the same moment removes the shared groups while they are empty.
-fn repeated(step: impl Fn() -> Result<()>) -> Result<()> {
+fn with_retries(step: impl Fn() -> Result<()>) -> Result<()> {
     step().or_else(|_| step()).or_else(|_| step())
 }
 
 fn delegate_in_each_hierarchy(paths: &Paths, owner: u32) -> Result<()> {
     let cpus = std::thread::available_parallelism().map_or(1, usize::from);
     for mount in cgroup_mounts(&own_mounts()) {
-        let all = mount.join(CGROUP_PARENT);
+        let parent_group = mount.join(CGROUP_PARENT);
         let cluster = mount.join(paths.cgroup());
         match fs::create_dir_all(&cluster) {
             Ok(()) => {}
@@ -83,21 +84,21 @@ fn delegate_in_each_hierarchy(paths: &Paths, owner: u32) -> Result<()> {
             }
             Err(error) => return Err(error).doing(|| format!("create {}", cluster.display())),
         }
-        let own = all.join(SUPERVISORS);
+        let supervisors = parent_group.join(SUPERVISORS);
         if mount.join("cgroup.controllers").exists() {
-            join(&own)?;
+            join(&supervisors)?;
             // The groups below have `cpu.weight` only from now on.
-            let _ = fs::write(all.join("cgroup.subtree_control"), "+cpu");
+            let _ = fs::write(parent_group.join("cgroup.subtree_control"), "+cpu");
         } else if mount.join("cpu.shares").exists() {
             // Version 1 needs the group only for its weight, so the cluster also runs if joining fails.
-            let _ = repeated(|| join(&own));
+            let _ = with_retries(|| join(&supervisors));
         }
-        set_cpu_weight(&own, SUPERVISORS_WEIGHT);
+        set_cpu_weight(&supervisors, SUPERVISORS_WEIGHT);
         // As the kubelet does for `kubepods`. With less, one busy process outside gets as much CPU time as
         // all pods together.
-        set_cpu_weight(&all, cpus);
-        for group in [&all, &cluster] {
-            give(group, owner).doing(|| format!("give {} to the cluster", group.display()))?;
+        set_cpu_weight(&parent_group, cpus);
+        for group in [&parent_group, &cluster] {
+            chown_group(group, owner).doing(|| format!("give {} to the cluster", group.display()))?;
         }
     }
     Ok(())
@@ -117,8 +118,8 @@ fn set_cpu_weight(group: &Path, times: usize) {
     }
 }
 
-/// Delegates a control group as cgroups(7) has it: the files for its own limits stay with root.
-fn give(group: &Path, owner: u32) -> std::io::Result<()> {
+/// Delegates a control group as cgroups(7) describes: the files for its own limits stay with root.
+fn chown_group(group: &Path, owner: u32) -> std::io::Result<()> {
     for file in ["", "cgroup.procs", "cgroup.threads", "cgroup.subtree_control", "tasks"] {
         match chown(group.join(file), Some(owner), Some(owner)) {
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
@@ -127,12 +128,12 @@ fn give(group: &Path, owner: u32) -> std::io::Result<()> {
     }
     // In cgroup v1 a new cpuset has no CPUs or memory nodes, and accepts no process until it has some.
     for file in ["cpuset.cpus", "cpuset.mems"] {
-        let own = group.join(file);
-        let above = group.join("..").join(file);
-        if fs::read_to_string(&own).is_ok_and(|value| value.trim().is_empty())
+        let group_file = group.join(file);
+        let parent_file = group.join("..").join(file);
+        if fs::read_to_string(&group_file).is_ok_and(|value| value.trim().is_empty())
             && !group.join("cgroup.controllers").exists()
         {
-            fs::write(own, fs::read(above)?)?;
+            fs::write(group_file, fs::read(parent_file)?)?;
         }
     }
     Ok(())

@@ -24,13 +24,13 @@ pub async fn stop(state_dir: &Path, id: &str, deadline: Duration) -> Result<()> 
         return Err(Error::Unknown { id: id.to_owned(), state_dir: state_dir.to_owned() });
     }
     let until = Instant::now() + deadline;
-    let late = || Error::NotStopped { seconds: deadline.as_secs() };
+    let timed_out = || Error::NotStopped { seconds: deadline.as_secs() };
     // A dead or terminating cluster does not respond, so errors are ignored: the loop below decides.
     let _ = timeout_at(until, Client::new(paths.admin_socket()).shutdown()).await;
     loop {
         match clean(state_dir, id) {
             Err(Error::Running { .. }) if Instant::now() < until => tokio::time::sleep(POLL).await,
-            Err(Error::Running { .. }) => return Err(late()),
+            Err(Error::Running { .. }) => return Err(timed_out()),
             Err(Error::Unknown { .. }) => return Ok(()),
             done => return done,
         }
@@ -50,11 +50,11 @@ pub fn clean(state_dir: &Path, id: &str) -> Result<()> {
         return rootless::clean(state_dir, id);
     }
     let claim = if paths.directory().exists() { Claim::try_take(id, &paths)? } else { None };
-    let mut left = sweep::sweep(&paths);
-    left.extend(sweep::remove_directory(&paths));
+    let mut leftovers = sweep::sweep(&paths);
+    leftovers.extend(sweep::remove_directory(&paths));
     drop(claim);
     cgroups::remove_shared();
-    if left.is_empty() { Ok(()) } else { Err(Error::Leftovers { id: id.to_owned(), what: left }) }
+    if leftovers.is_empty() { Ok(()) } else { Err(Error::Leftovers { id: id.to_owned(), what: leftovers }) }
 }
 
 /// Runs this process as the cleaner of one cluster, see [`rootless::clean`]:

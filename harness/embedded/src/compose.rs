@@ -40,7 +40,7 @@ use crate::{admin, bootstrap, load_balancers, provisioner, readiness};
 const ALSO_WATCHED: [GroupResource; 6] =
     [ENDPOINT_SLICES, NETWORK_POLICIES, NAMESPACES, STORAGE_CLASSES, SERVICE_ACCOUNTS, API_SERVICES];
 
-/// The running parts of a cluster.
+/// The cluster's long-running tasks, such as the nodes, the network and the provisioner, each with a name for errors.
 #[derive(Default)]
 pub(crate) struct Parts {
     tasks: JoinSet<(&'static str, Result<()>)>,
@@ -77,10 +77,15 @@ pub(crate) async fn start(config: &Config, host_pid: i32, shutdown: Cancellation
         outside: HOSTS.iter().map(outside_host).collect(),
     };
     serve_nodes(config, &nodes, &network, &control_plane.pki, &mut parts).await?;
-    let own = Arc::new(control_plane.client.named("gauntlet-embedded"));
-    bootstrap::run(own.as_ref(), &control_plane.pki.bundle()).await.doing(|| "create the cluster's first objects")?;
-    parts.add("load balancers", always_ok(load_balancers::run(own.clone(), store.clone())));
-    parts.add("provisioner", always_ok(provisioner::run(own, store.clone(), paths.volumes(), config.separate_volumes)));
+    let api_client = Arc::new(control_plane.client.named("gauntlet-embedded"));
+    bootstrap::run(api_client.as_ref(), &control_plane.pki.bundle())
+        .await
+        .doing(|| "create the cluster's first objects")?;
+    parts.add("load balancers", always_ok(load_balancers::run(api_client.clone(), store.clone())));
+    parts.add(
+        "provisioner",
+        always_ok(provisioner::run(api_client, store.clone(), paths.volumes(), config.separate_volumes)),
+    );
     parts.add("network", run_network(network.clone(), store.clone(), delays(config), shutdown.clone()));
     let outage = Arc::new(Outage {
         control_plane,
@@ -157,7 +162,7 @@ fn delays(config: &Config) -> Delays {
 }
 
 impl Parts {
-    /// Awaits `work`, unless a part fails or ends before.
+    /// Awaits `work`. Fails if a part of the cluster fails or exits first.
     pub async fn meanwhile<T>(&mut self, work: impl Future<Output = T>) -> Result<T> {
         let ended = tokio::select! {
             // Parts end at a shutdown too.
@@ -205,13 +210,16 @@ fn catalogue(config: &Config) -> Result<(Arc<Catalogue>, impl Future<Output = st
     );
     catalogue.set(config.pulled.clone());
     let socket = listen_to_user(config, &config.paths().pull_socket())?;
-    let own = catalogue.clone();
+    let shared = catalogue.clone();
     let pulls = async move {
         let mut service = socket.accept().await?.0;
         loop {
-            // The service of a later run takes the place of this one, which then ends.
+            // When a later run reuses the cluster, its pull service connects and replaces the current one, which then
+            // exits.
             service = tokio::select! {
-                () = service::forward_requests(service, &mut requests, |answer| own.answered(answer)) => return Ok(()),
+                () = service::forward_requests(service, &mut requests, |answer| shared.answered(answer)) => {
+                    return Ok(());
+                }
                 next = socket.accept() => next?.0,
             };
         }

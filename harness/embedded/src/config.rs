@@ -47,8 +47,8 @@ pub struct Config {
     pub kubernetes: Programs,
     /// Programs for recipes that are not below `/usr`, by name.
     pub programs: BTreeMap<String, PathBuf>,
-    /// After how many seconds of silence a node counts as lost, in place of Kubernetes' default.
-    /// Its heartbeats then come five times as often.
+    /// After how many seconds of silence a node counts as lost, in place of Kubernetes' default. Nodes then send five
+    /// heartbeats within that time.
     pub node_grace_seconds: Option<u32>,
     /// The rules of Services change at most once in this many seconds, as with kube-proxy's `minSyncPeriod`. Meanwhile
     /// connections are sent to pods that have just gone. With 0 there is no minimum.
@@ -76,7 +76,7 @@ pub struct Config {
     /// Whether each persistent volume is a file system of its own, which can be filled. Its content is in memory,
     /// so that pods with PVCs have no memory limits.
     pub separate_volumes: bool,
-    /// Whether the start fails if layers of images cannot be mounted. Packaged programs run without that.
+    /// Whether the start fails if image layers cannot be mounted. Packaged programs need no layers.
     pub needs_layers: bool,
     /// Whether each node is labelled as a zone of its own, as clouds label nodes that are far apart:
     /// pods that must be spread over zones go to labelled nodes only.
@@ -172,6 +172,7 @@ impl Config {
         Duration::from_millis(self.pod_start_milliseconds.into())
     }
 
+    /// The seeded source of random delays.
     pub(crate) fn draw(&self) -> DelaySampler {
         DelaySampler { seed: self.seed }
     }
@@ -193,24 +194,24 @@ impl Config {
         self.nodes.iter().map(|node| node.name.clone()).zip((1..).map_while(NodeIndex::new)).collect()
     }
 
-    /// The mode of the files that the launching user reads. An ordinary user does not own them; no other user can reach
-    /// them.
+    /// The mode of the files that the launching user reads. In a rootless cluster that user does not own them, so they
+    /// are world-readable. The state directory keeps other users out.
     pub(crate) fn file_mode(&self) -> u32 {
         if self.rootless { 0o644 } else { 0o600 }
     }
 
     /// All ids that the cluster's containers need, with those that images bring.
     pub fn wanted_ids(&self) -> BTreeSet<u32> {
-        let of_pulled = self.pulled.values().flatten().flat_map(|image| &image.config.user);
-        let users = self.images.iter().map(|image| &image.user).chain(of_pulled);
-        let of_images = users.flat_map(|user| user.split(':')).filter_map(|id| id.parse().ok());
-        self.ids.iter().copied().chain(of_images).collect()
+        let pulled_users = self.pulled.values().flatten().flat_map(|image| &image.config.user);
+        let users = self.images.iter().map(|image| &image.user).chain(pulled_users);
+        let image_ids = users.flat_map(|user| user.split(':')).filter_map(|id| id.parse().ok());
+        self.ids.iter().copied().chain(image_ids).collect()
     }
 
-    /// Gives pods the copy of this program that the cluster can reach.
-    pub(crate) fn use_program(&mut self, own: &Path, reachable: &Path) {
+    /// Replaces the path `original` in all recipes with `reachable`, a copy that the cluster can read.
+    pub(crate) fn use_program(&mut self, original: &Path, reachable: &Path) {
         let files = self.images.iter_mut().flat_map(|image| &mut image.files);
-        files.filter(|file| file.host == own).for_each(|file| file.host = reachable.to_owned());
+        files.filter(|file| file.host == original).for_each(|file| file.host = reachable.to_owned());
     }
 
     /// The files of this cluster.
@@ -271,10 +272,10 @@ pub struct Paths {
 }
 
 impl Paths {
-    pub fn new(given: &Path, id: &str) -> Self {
+    pub fn new(requested_dir: &Path, id: &str) -> Self {
         // Mount tables show paths without symlinks. A directory that does not exist yet has no cluster mounts.
-        let state_dir = fs::canonicalize(given).or_else(|_| std::path::absolute(given));
-        let state_dir = state_dir.unwrap_or_else(|_| given.to_owned());
+        let state_dir = fs::canonicalize(requested_dir).or_else(|_| std::path::absolute(requested_dir));
+        let state_dir = state_dir.unwrap_or_else(|_| requested_dir.to_owned());
         let directory = clusters_in(&state_dir).join(id);
         let digest = Sha256::digest(directory.as_os_str().as_encoded_bytes());
         let cgroup = format!("{CGROUP_PARENT}/{id}-{:02x}{:02x}{:02x}", digest[0], digest[1], digest[2]);

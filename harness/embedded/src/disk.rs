@@ -1,4 +1,4 @@
-//! The free space of the state directory. On a full disk pods fail, which would look like their own fault.
+//! The free space of the state directory. On a full disk pods fail, which would look like a defect of the deployment.
 
 use std::path::Path;
 use std::time::Duration;
@@ -11,14 +11,14 @@ pub(crate) const NEEDED_MIB: u64 = 256;
 /// With less than this many MiB, a running cluster ends.
 const RESERVE_MIB: u64 = 8;
 
-/// Free space cannot be watched.
+/// Free space is polled at this interval, since the kernel has no notification for it.
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Fails if the disk of `path` has less than `least_mib` free.
-pub(crate) fn check(path: &Path, least_mib: u64) -> Result<()> {
+/// Fails if the disk of `path` has less than `min_free_mib` free.
+pub(crate) fn check(path: &Path, min_free_mib: u64) -> Result<()> {
     let disk = nix::sys::statvfs::statvfs(path).doing(|| format!("read the free space of {}", path.display()))?;
     let free_mib = disk.blocks_available() * disk.fragment_size() / (1 << 20);
-    if free_mib < least_mib {
+    if free_mib < min_free_mib {
         return Err(Error::DiskFull { path: path.into(), free_mib, needed_mib: NEEDED_MIB });
     }
     Ok(())

@@ -6,18 +6,18 @@
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-/// How many ids may take the place of others: the kernel reads less than a page, and 340 ranges at the most.
-const MOST: usize = 150;
+/// The most ids that can be remapped. The kernel accepts a map of less than a page, with at most 340 ranges.
+const MAX_REMAPPED: usize = 150;
 
 /// The range of ids that may be replaced. Lower ones are system ids. Higher ones include 65534 and the users of many
 /// images; Debian reserves the top of the range for rarely used packages.
-const SPARE: [u32; 2] = [1000, 64_999];
+const REPLACEABLE: [u32; 2] = [1000, 64_999];
 
 /// How a cluster gets the ids that its pods need.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Ids {
     /// All of the ids are mapped already.
-    There,
+    Available,
     /// A nested user namespace provides the ids, with these maps of users and of groups.
     Mapped([String; 2]),
     /// The ids cannot all be mapped.
@@ -27,7 +27,7 @@ pub(crate) enum Ids {
 /// `highest` holds the highest user id and group id that are available here. All lower ids are available too.
 pub(crate) fn plan(highest: [u64; 2], wanted: &BTreeSet<u32>) -> Ids {
     if wanted.last().is_none_or(|last| highest.iter().all(|highest| u64::from(*last) <= *highest)) {
-        return Ids::There;
+        return Ids::Available;
     }
     match highest.map(|highest| map(u32::try_from(highest).unwrap_or(u32::MAX - 1), wanted)) {
         [Some(users), Some(groups)] => Ids::Mapped([users, groups]),
@@ -35,15 +35,17 @@ pub(crate) fn plan(highest: [u64; 2], wanted: &BTreeSet<u32>) -> Ids {
     }
 }
 
-/// The lines of a map as user_namespaces(7) has them: first id within, first id outside, length.
+/// Builds a map in which the wanted ids above `highest` take the place of a block of unwanted ones. Each line has the
+/// format of user_namespaces(7): first id inside, first id outside, length. `None` if no such block exists, or too many
+/// ids are wanted.
 fn map(highest: u32, wanted: &BTreeSet<u32>) -> Option<String> {
-    let beyond: Vec<u32> = wanted.range((Bound::Excluded(highest), Bound::Unbounded)).copied().collect();
-    let count = u32::try_from(beyond.len()).ok().filter(|_| beyond.len() <= MOST)?;
-    let [lowest, last] = SPARE;
+    let high_ids: Vec<u32> = wanted.range((Bound::Excluded(highest), Bound::Unbounded)).copied().collect();
+    let count = u32::try_from(high_ids.len()).ok().filter(|_| high_ids.len() <= MAX_REMAPPED)?;
+    let [lowest, last] = REPLACEABLE;
     let is_spare = |first: &u32| wanted.range(*first..*first + count).next().is_none();
     let first = (lowest..=(last.min(highest) + 1).checked_sub(count)?).rev().find(is_spare)?;
     let after = first + count;
-    let moved = beyond.iter().zip(first..).map(|(id, place)| format!("{id} {place} 1\n"));
+    let moved = high_ids.iter().zip(first..).map(|(id, outside_id)| format!("{id} {outside_id} 1\n"));
     let rest = (after <= highest).then(|| format!("{after} {after} {}\n", highest - after + 1));
     Some(std::iter::once(format!("0 0 {first}\n")).chain(moved).chain(rest).collect())
 }
@@ -59,7 +61,7 @@ mod tests {
     #[test]
     fn ids_that_are_there_need_no_map() {
         for (highest, wanted) in [(65_535, &[][..]), (65_535, &[0, 65_535]), (4_294_967_294, &[1_000_650_000])] {
-            assert_eq!(plan_of(highest, wanted), Ids::There, "{wanted:?}");
+            assert_eq!(plan_of(highest, wanted), Ids::Available, "{wanted:?}");
         }
     }
 

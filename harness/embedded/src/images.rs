@@ -1,5 +1,6 @@
-//! The cache of images in the state directory, and the processes that fill it: workers with the ids of the clusters,
-//! and for each cluster a service with the rights of the user.
+//! The image cache in the state directory, and the processes that fill it. *Workers* unpack and remove layers, with the
+//! user ids of the clusters. Each cluster has a *service*, which pulls images on demand with the rights of the
+//! launching user.
 
 use std::fs::{self, Permissions};
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
@@ -120,7 +121,8 @@ pub(crate) fn serve(argument: &str) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().doing(doing)?;
     let cache = cache(&service.state_dir, service.host_access)?;
     let _leases = runtime.block_on(cache.lease(&service.layers)).doing(doing)?;
-    // Most clusters never ask, and an archive may take long to open.
+    // Wait for the first request before creating the puller: most clusters send none, and an archive may take long to
+    // open.
     if recv(cluster.as_raw_fd(), &mut [0], MsgFlags::MSG_PEEK).doing(doing)? == 0 {
         return Ok(());
     }

@@ -1,5 +1,5 @@
-//! What a process inherits from its caller, set on purpose, so that a cluster is the same from a desktop's terminal,
-//! from cron and in a CI job. Containers inherit it in turn.
+//! Resets the limits, signals and variables that a process inherits, so that a cluster behaves the same when started
+//! from a desktop's terminal, from cron and in a CI job. Containers inherit it in turn.
 //!
 //! The priority, the CPU affinity and hard limits other than that of open files stay as the caller has set them.
 
@@ -76,8 +76,8 @@ fn restore_default(which: Signal) {
     let _ = unsafe { signal(which, SigHandler::SigDfl) };
 }
 
-/// A protected container would hang at its memory limit. A positive score stays: systemd gives one to a user's
-/// terminal, and a user namespace cannot lower it.
+/// Resets a negative OOM score, because containers inherit it and would hang at their memory limit instead of being
+/// killed. A positive score stays: systemd gives one to a user's terminal, and a user namespace cannot lower it.
 fn give_up_oom_protection() {
     const SCORE: &str = "/proc/self/oom_score_adj";
     if fs::read_to_string(SCORE).is_ok_and(|score| score.starts_with('-')) {
@@ -86,7 +86,8 @@ fn give_up_oom_protection() {
     }
 }
 
-/// A retained cluster would otherwise hold the caller's locks and pipes.
+/// Closes all descriptors above stderr. A cluster that outlives its caller would otherwise hold the caller's locks and
+/// pipes.
 #[allow(unsafe_code)]
 fn close_inherited_files() {
     // SAFETY: this runs before the program has opened anything, so no value owns one of these descriptors.

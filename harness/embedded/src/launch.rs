@@ -72,12 +72,12 @@ async fn start(mut config: Config, deadline: Duration) -> Result<Handle> {
             Err(Error::server_died(format!("exited before it was ready ({status})"), Vec::new()))
         }
         Err(_) => {
-            let last_words = last_of_start(&config);
+            let last_words = startup_log_tail(&config);
             drop(lifeline);
             if config.detached {
                 signal_end(&supervisor);
             }
-            // The directory is gone, or will be reported as dead: either way the deadline is what failed.
+            // Whether or not the supervisor cleans up in time, the error to report is the missed deadline.
             let _ = timeout(deadline, supervisor.wait()).await;
             Err(Error::NotReady { seconds: deadline.as_secs(), last_words })
         }
@@ -89,6 +89,7 @@ async fn start(mut config: Config, deadline: Duration) -> Result<Handle> {
 pub struct Handle {
     info: ClusterInfo,
     detached: bool,
+    /// The supervisor's standard input. Closing it ends the cluster, unless the cluster is detached.
     lifeline: ChildStdin,
     reports: Lines<BufReader<ChildStdout>>,
     supervisor: Child,
@@ -175,13 +176,13 @@ async fn last_error(reports: &mut Lines<BufReader<ChildStdout>>) -> Result<()> {
 }
 
 /// The last lines of the server and of the last program of the control plane that was started.
-fn last_of_start(config: &Config) -> Vec<String> {
+fn startup_log_tail(config: &Config) -> Vec<String> {
     let logs = ["kube-controller-manager", "kube-apiserver", "etcd"]
         .map(|name| (name, config.paths().control_plane().join(format!("{name}.log"))));
     let last = logs.iter().find(|(_, log)| log.exists());
-    let of_program =
+    let program_lines =
         last.into_iter().flat_map(|(name, log)| last_words(log).into_iter().map(move |line| format!("{name}: {line}")));
-    last_words(&config.paths().log()).into_iter().chain(of_program).collect()
+    last_words(&config.paths().log()).into_iter().chain(program_lines).collect()
 }
 
 /// The next report; `None` at the end. Other lines are skipped.

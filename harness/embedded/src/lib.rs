@@ -1,4 +1,4 @@
-//! An embedded Kubernetes cluster: launched, listed, ended and cleaned up after.
+//! Launches, lists, stops and cleans up embedded Kubernetes clusters.
 //!
 //! ```text
 //! launcher ── launch() ──▶ supervisor ──▶ server: nodes, network ──▶ etcd, API server, controllers, scheduler
@@ -21,7 +21,8 @@
 //! - [`sweep`]: finding and removing a cluster's leftovers
 //! - `inheritance`: limits, signals and variables of the caller; `termination`: the signals that end a process
 //!
-//! Nothing here knows of the harness: a cluster is reached by its kubeconfig and its admin socket.
+//! A *lifeline* is a pipe to a child's standard input: the child exits when the pipe closes. Nothing here depends on
+//! the harness: a cluster is reached by its kubeconfig and its admin socket.
 
 use std::process::ExitCode;
 

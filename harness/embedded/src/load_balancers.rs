@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 /// The pause after a failed write.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Assigns addresses for as long as this runs.
+/// Assigns addresses. Never returns.
 pub(crate) async fn run(api: Arc<dyn Api>, store: Arc<Store>) {
     let mut watcher = store.watch(&[SERVICES]);
     loop {
@@ -28,7 +28,7 @@ pub(crate) async fn run(api: Arc<dyn Api>, store: Arc<Store>) {
     }
 }
 
-/// Keeps an address that the deployment's own controller has assigned.
+/// Gives a LoadBalancer Service an address, unless it has one, for example from the deployment's own controller.
 fn assign(service: &mut Value) {
     if str_at(service, "/spec/type") == "LoadBalancer" && list_at(service, "/status/loadBalancer/ingress").is_empty() {
         // With this mode, kube-proxy adds no second set of rules for the address.

@@ -72,7 +72,7 @@ pub trait NetworkFaults: Send + Sync {
     /// Makes DNS forget its cached answers.
     fn flush_dns_cache(&self);
 
-    /// Lets a pod answer for hosts outside of the cluster; `None` ends that.
+    /// Redirects connections for hosts outside of the cluster to a pod. `None` ends the diversion.
     async fn divert(&self, diversion: Option<Diversion>) -> Result<(), String>;
 }
 

@@ -37,6 +37,7 @@ pub(crate) struct Nodes {
     indices: HashMap<String, NodeIndex>,
     specs: Vec<NodeSpec>,
     enforces_limits: bool,
+    /// The directory of the persistent volumes, if each is a separate file system.
     volumes: Option<std::path::PathBuf>,
 }
 
@@ -120,7 +121,7 @@ impl Nodes {
 /// A node registers whenever it starts, and sends heartbeats only while it runs and is connected.
 async fn keep_registered(agent: NodeAgent, api: Arc<dyn Api>, spec: NodeSpec, shutdown: CancellationToken) {
     let Ok(power) = agent.power(&spec.name) else { return };
-    let lives = async {
+    let register_after_each_boot = async {
         // Registration only returns when the cluster shuts down.
         while power.drive_connected(registration::run(api.clone(), spec.clone(), shutdown.clone())).await.is_none() {
             power.started().await;
@@ -128,7 +129,7 @@ async fn keep_registered(agent: NodeAgent, api: Arc<dyn Api>, spec: NodeSpec, sh
     };
     tokio::select! {
         () = shutdown.cancelled() => {}
-        () = lives => {}
+        () = register_after_each_boot => {}
     }
 }
 

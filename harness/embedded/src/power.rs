@@ -70,7 +70,7 @@ impl NodeFaults for Faults {
     }
 
     async fn disconnect_node(&self, node: &str) -> Result<(), String> {
-        // The kubelet first: this fails if the node is not running, and then the traffic is left unchanged.
+        // Disconnect the kubelet first: this fails if the node is not running, and then the traffic is left unchanged.
         self.agent.disconnect_node(node).await?;
         let index = self.index(node)?;
         let others = self.indices.keys().filter(|other| *other != node).map(Party::node);
@@ -128,7 +128,7 @@ impl Faults {
 
     /// Drops all that a node and its pods send and receive.
     async fn silence(&self, node: &str) -> Result<NodeIndex, String> {
-        // An address block does not match nodes, so they are named one by one.
+        // CIDR blocks in faults never include node addresses, so list the nodes too.
         let nodes = self.indices.keys().map(Party::node);
         self.partition(node, nodes.chain([Party::address("0.0.0.0/0")]).collect()).await
     }

@@ -37,7 +37,7 @@ pub(crate) enum Report {
     Ready(ClusterInfo),
     /// The cluster failed to start or has failed.
     Failed(Error),
-    /// The cluster ended and nothing of it is left, but for what an earlier `Failed` named.
+    /// The cluster ended and nothing of it is left, except for what an earlier `Failed` named.
     Ended,
 }
 

@@ -26,13 +26,13 @@ pub const PROVISIONER: &str = "gauntlet.dev/host-path";
 /// The provisioner of classes whose volumes stay on the node they were provisioned for. As on K3s they cannot grow.
 pub const LOCAL_PROVISIONER: &str = "rancher.io/local-path";
 
-const BOTH: [&str; 2] = [PROVISIONER, LOCAL_PROVISIONER];
+const PROVISIONERS: [&str; 2] = [PROVISIONER, LOCAL_PROVISIONER];
 
 /// The class that a cluster comes with.
 const STANDARD_CLASS: &str = "standard";
 
 /// Kubernetes sets this annotation on a PVC once the provisioner is to act.
-const WANTED_FROM: &str = "volume.kubernetes.io/storage-provisioner";
+const STORAGE_PROVISIONER: &str = "volume.kubernetes.io/storage-provisioner";
 const SELECTED_NODE: &str = "volume.kubernetes.io/selected-node";
 const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
 
@@ -55,9 +55,9 @@ enum Step {
     Delete(Object),
 }
 
-/// Provisions below `root`, for as long as this runs. Volumes that `are_separate` get a file system each.
+/// Provisions volumes below `root`, and never returns. With `are_separate`, each volume gets its own file system.
 pub(crate) async fn run(api: Arc<dyn Api>, store: Arc<Store>, root: PathBuf, are_separate: bool) {
-    run_as(&BOTH, api, store, root, are_separate).await;
+    run_as(&PROVISIONERS, api, store, root, are_separate).await;
 }
 
 /// Creates only the volumes of these `provisioners`.
@@ -84,14 +84,15 @@ async fn run_as(provisioners: &[&str], api: Arc<dyn Api>, store: Arc<Store>, roo
 
 fn plan(provisioners: &[&str], store: &Store, root: &Path) -> Vec<Step> {
     let pvcs = store.list(&PERSISTENT_VOLUME_CLAIMS, None).into_iter().filter(|pvc| !object::is_deleting(pvc));
-    let released = store.list(&PERSISTENT_VOLUMES, None).into_iter().filter(|volume| is_to_delete(volume, root));
+    let released = store.list(&PERSISTENT_VOLUMES, None).into_iter().filter(|volume| should_delete(volume, root));
     pvcs.filter_map(|pvc| for_pvc(provisioners, store, pvc, root)).chain(released.map(Step::Delete)).collect()
 }
 
 fn for_pvc(provisioners: &[&str], store: &Store, pvc: Object, root: &Path) -> Option<Step> {
     let name = format!("pvc-{}", object::uid(&pvc));
     let Some(volume) = store.get(&PERSISTENT_VOLUMES, "", &name) else {
-        let is_wanted = is_own(annotation(&pvc, WANTED_FROM)) && str_at(&pvc, "/spec/volumeName").is_empty();
+        let is_wanted =
+            is_builtin(annotation(&pvc, STORAGE_PROVISIONER)) && str_at(&pvc, "/spec/volumeName").is_empty();
         let class = store.get(&STORAGE_CLASSES, "", str_at(&pvc, "/spec/storageClassName")).filter(|_| is_wanted)?;
         let is_served = provisioners.contains(&provisioner_of(&pvc, &class));
         return is_served.then(|| Step::Create { volume: new_volume(&name, &pvc, &class, root), pvc });
@@ -101,7 +102,7 @@ fn for_pvc(provisioners: &[&str], store: &Store, pvc: Object, root: &Path) -> Op
     (has_grown && annotation(&volume, PROVISIONED_BY) == Some(PROVISIONER)).then_some(Step::Expand { pvc, volume })
 }
 
-fn is_own(provisioner: Option<&str>) -> bool {
+fn is_builtin(provisioner: Option<&str>) -> bool {
     matches!(provisioner, Some(PROVISIONER | LOCAL_PROVISIONER))
 }
 
@@ -109,29 +110,30 @@ fn is_own(provisioner: Option<&str>) -> bool {
 /// provisioner even if the class has node-local volumes, as on kind.
 fn provisioner_of<'a>(pvc: &Value, class: &'a Value) -> &'a str {
     let mut modes = pvc["spec"]["accessModes"].as_array().into_iter().flatten();
-    let is_for_many = modes.any(|mode| mode == "ReadWriteMany" || mode == "ReadOnlyMany");
-    if is_for_many && object::name(class) == STANDARD_CLASS { PROVISIONER } else { str_at(class, "/provisioner") }
+    let is_multi_node = modes.any(|mode| mode == "ReadWriteMany" || mode == "ReadOnlyMany");
+    if is_multi_node && object::name(class) == STANDARD_CLASS { PROVISIONER } else { str_at(class, "/provisioner") }
 }
 
 fn new_volume(name: &str, pvc: &Value, class: &Value, root: &Path) -> Value {
     let namespace = object::namespace(pvc);
-    let of = object::name(pvc);
+    let pvc_name = object::name(pvc);
     let provisioner = provisioner_of(pvc, class);
     let mut volume = json!({
         "apiVersion": "v1", "kind": "PersistentVolume",
         "metadata": {"name": name, "annotations": {PROVISIONED_BY: provisioner}},
         "spec": {
             "capacity": {"storage": pvc.pointer(REQUEST)},
-            "hostPath": {"path": root.join(format!("{name}_{namespace}_{of}")), "type": "DirectoryOrCreate"},
+            "hostPath": {"path": root.join(format!("{name}_{namespace}_{pvc_name}")), "type": "DirectoryOrCreate"},
             "accessModes": pvc["spec"]["accessModes"], "volumeMode": pvc["spec"]["volumeMode"],
-            "claimRef": {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "namespace": namespace, "name": of,
+            "claimRef": {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "namespace": namespace, "name": pvc_name,
                 "uid": object::uid(pvc)},
             "persistentVolumeReclaimPolicy": class["reclaimPolicy"], "storageClassName": object::name(class),
         },
     });
     if let Some(node) = annotation(pvc, SELECTED_NODE).filter(|_| provisioner == LOCAL_PROVISIONER) {
-        let here = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": [node]});
-        volume["spec"]["nodeAffinity"] = json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [here]}]}});
+        let node_requirement = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": [node]});
+        volume["spec"]["nodeAffinity"] =
+            json!({"required": {"nodeSelectorTerms": [{"matchExpressions": [node_requirement]}]}});
     }
     volume
 }
@@ -140,15 +142,16 @@ fn directory(volume: &Value) -> &Path {
     Path::new(str_at(volume, "/spec/hostPath/path"))
 }
 
-/// The annotation alone is not trusted: any client can create a volume, and its directory is removed from the host.
-fn is_to_delete(volume: &Value, root: &Path) -> bool {
+/// Whether the volume is released and must be deleted. Its path must be directly below `root`: any client can create a
+/// volume with the annotation, and could otherwise have any directory of the host removed.
+fn should_delete(volume: &Value, root: &Path) -> bool {
     let is_inside = directory(volume).parent() == Some(root) && directory(volume).file_name().is_some();
     let is_released = volume["status"]["phase"] == "Released" && !object::is_deleting(volume);
     let is_unwanted = is_released && volume["spec"]["persistentVolumeReclaimPolicy"] == "Delete";
-    is_unwanted && is_inside && is_own(annotation(volume, PROVISIONED_BY))
+    is_unwanted && is_inside && is_builtin(annotation(volume, PROVISIONED_BY))
 }
 
-/// A step may be taken again before the store has its result.
+/// Creates a volume's directory. Idempotent, because a step may be repeated before the store shows its result.
 fn make(directory: &Path, is_separate: bool) -> std::io::Result<()> {
     let is_new = !directory.exists();
     fs::create_dir_all(directory)?;
@@ -208,11 +211,11 @@ mod tests {
         ] {
             let store = Store::default();
             store.add(&STORAGE_CLASSES, "", json!({"metadata": {"name": "fast"}, "provisioner": provisioner}));
-            let annotations = json!({SELECTED_NODE: "node-1", WANTED_FROM: is_asked.then_some(provisioner)});
+            let annotations = json!({SELECTED_NODE: "node-1", STORAGE_PROVISIONER: is_asked.then_some(provisioner)});
             let pvc =
                 json!({"metadata": {"name": "data", "annotations": annotations}, "spec": {"storageClassName": "fast"}});
             store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", pvc);
-            let is_local = match &plan(&BOTH, &store, Path::new("/volumes"))[..] {
+            let is_local = match &plan(&PROVISIONERS, &store, Path::new("/volumes"))[..] {
                 [Step::Create { volume, .. }] => Some(volume["spec"]["nodeAffinity"].is_object()),
                 _ => None,
             };
@@ -226,7 +229,7 @@ mod tests {
             let store = Store::default();
             let class = json!({"metadata": {"name": STANDARD_CLASS}, "provisioner": LOCAL_PROVISIONER});
             store.add(&STORAGE_CLASSES, "", class);
-            let annotations = json!({SELECTED_NODE: "node-1", WANTED_FROM: LOCAL_PROVISIONER});
+            let annotations = json!({SELECTED_NODE: "node-1", STORAGE_PROVISIONER: LOCAL_PROVISIONER});
             let pvc = json!({"metadata": {"name": "data", "annotations": annotations},
                 "spec": {"storageClassName": STANDARD_CLASS, "accessModes": [mode]}});
             store.add(&PERSISTENT_VOLUME_CLAIMS, "ns", pvc);
@@ -249,7 +252,7 @@ mod tests {
         ] {
             let volume = json!({"metadata": {"annotations": {PROVISIONED_BY: PROVISIONER}}, "status": {"phase": phase},
                 "spec": {"hostPath": {"path": path}, "persistentVolumeReclaimPolicy": policy}});
-            assert_eq!(is_to_delete(&volume, Path::new("/volumes")), expected, "{volume}");
+            assert_eq!(should_delete(&volume, Path::new("/volumes")), expected, "{volume}");
         }
     }
 }

@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use crate::config::Config;
 use crate::error::{Doing, Result};
 
-/// Replaces the paths of the cluster's programs by ones that its root, which is another user, can reach.
+/// Replaces the paths of the cluster's programs with paths that the cluster can read. Its root is a different user on
+/// the host.
 pub(crate) fn programs(config: &mut Config) -> Result<()> {
     let crate::Programs { etcd, api_server, controller_manager, scheduler, .. } = &mut config.kubernetes;
     for path in [etcd, api_server, controller_manager, scheduler].into_iter().chain(config.programs.values_mut()) {
@@ -20,8 +21,8 @@ pub(crate) fn programs(config: &mut Config) -> Result<()> {
 /// The program itself, or a copy in the state directory that later clusters use too.
 fn reachable(program: &Path, state_dir: &Path) -> io::Result<PathBuf> {
     let program = fs::canonicalize(program)?;
-    let is_open = |path: &Path| fs::metadata(path).is_ok_and(|found| found.mode() & 0o001 != 0);
-    if program.ancestors().all(is_open) {
+    let is_world_executable = |path: &Path| fs::metadata(path).is_ok_and(|found| found.mode() & 0o001 != 0);
+    if program.ancestors().all(is_world_executable) {
         return Ok(program);
     }
     let original = fs::metadata(&program)?;
@@ -30,7 +31,7 @@ fn reachable(program: &Path, state_dir: &Path) -> io::Result<PathBuf> {
     fs::set_permissions(&directory, Permissions::from_mode(0o755))?;
     let name = format!("{}-{}-{}", program.file_name().unwrap_or_default().display(), original.len(), original.mtime());
     let copy = fs::canonicalize(&directory)?.join(name);
-    let is_linked = || is_open(&program) && fs::hard_link(&program, &copy).is_ok();
+    let is_linked = || is_world_executable(&program) && fs::hard_link(&program, &copy).is_ok();
     if !copy.exists() && !is_linked() {
         let partial = tempfile::NamedTempFile::new_in(&directory)?.into_temp_path();
         fs::copy(&program, &partial)?;

@@ -34,18 +34,18 @@ pub(crate) fn check() -> Result<()> {
     if find_program("newuidmap").is_none() {
         return Err(Error::MissingProgram { program: "newuidmap".into(), package: "uidmap".into() });
     }
-    succeeds(&mut within(Path::new("true"))).map_err(|stderr| {
-        let alone = succeeds(unshare().args(["--", "true"]));
+    run_checked(&mut within(Path::new("true"))).map_err(|stderr| {
+        let without_subordinate_ids = run_checked(unshare().args(["--", "true"]));
         let has_apparmor = fs::read_to_string(APPARMOR_RESTRICTS).is_ok_and(|text| text.trim() == "1");
-        refusal(stderr, alone, has_apparmor)
+        namespace_error(stderr, without_subordinate_ids, has_apparmor)
     })
 }
 
 /// Why this user cannot run a cluster, from the errors of creating a namespace with subordinate ids and one without
-/// (`alone`).
-fn refusal(stderr: String, alone: Result<(), String>, has_apparmor: bool) -> Error {
+/// (`without_subordinate_ids`).
+fn namespace_error(stderr: String, without_subordinate_ids: Result<(), String>, has_apparmor: bool) -> Error {
     let forbidden = |reason| Error::UserNamespaceForbidden { reason, is_root: false, has_apparmor };
-    match alone {
+    match without_subordinate_ids {
         Err(reason) => forbidden(reason),
         // AppArmor lets any user create a namespace, but denies its capabilities.
         Ok(()) if stderr.contains("not permitted") || stderr.contains("Permission denied") => forbidden(stderr),
@@ -83,7 +83,8 @@ pub(crate) fn clean(state_dir: &Path, id: &str) -> Result<()> {
     }
 }
 
-/// Runs a program as root of a new user namespace. Its process is the one that is started here.
+/// A command that runs a program as root of a new user namespace. `unshare` execs the program, so the PID stays the
+/// same.
 pub(crate) fn within(program: &Path) -> Command {
     let mut command = unshare();
     command.args(["--map-auto", "--setuid", "0", "--setgid", "0", "--"]).arg(program);
@@ -112,7 +113,7 @@ pub(crate) fn prepare(state_dir: &Path) -> Result<PathBuf> {
     let program = fs::canonicalize(state_dir).map_err(io)?.join("program");
     copy(&own_program()?, &program).map_err(io)?;
     let mut reach = within(Path::new("test"));
-    succeeds(reach.arg("-x").arg(&program))
+    run_checked(reach.arg("-x").arg(&program))
         .map_err(|_| unusable("a parent directory is not accessible to other users, including the cluster's".into()))?;
     Ok(program)
 }
@@ -127,7 +128,7 @@ pub(crate) fn give(directory: &Path) -> Result<()> {
 
 /// Runs a script with the user as root and the clusters' root as 1, so that files can be given from one to the other.
 fn with_both_roots(script: &str, directory: &Path) -> Result<(), String> {
-    succeeds(unshare().args(["--map-root-user", "--map-auto", "--", "sh", "-c", script]).current_dir(directory))
+    run_checked(unshare().args(["--map-root-user", "--map-auto", "--", "sh", "-c", script]).current_dir(directory))
 }
 
 fn own_program() -> Result<PathBuf> {
@@ -136,9 +137,9 @@ fn own_program() -> Result<PathBuf> {
 
 /// Copies a program, unless the copy has the same size and is not older. Running processes keep the previous copy.
 fn copy(program: &Path, to: &Path) -> std::io::Result<()> {
-    // Clusters of one run start at once.
-    static ALONE: Mutex<()> = Mutex::new(());
-    let _alone = ALONE.lock();
+    // The clusters of one run start concurrently, and would write to the same temporary file.
+    static COPY_LOCK: Mutex<()> = Mutex::new(());
+    let _guard = COPY_LOCK.lock();
     let original = fs::metadata(program)?;
     let is_copy = |copy: fs::Metadata| copy.len() == original.len() && copy.mtime() >= original.mtime();
     if fs::metadata(to).is_ok_and(is_copy) {
@@ -151,7 +152,7 @@ fn copy(program: &Path, to: &Path) -> std::io::Result<()> {
 }
 
 /// Runs a command to completion; the error is its stderr.
-fn succeeds(command: &mut Command) -> Result<(), String> {
+fn run_checked(command: &mut Command) -> Result<(), String> {
     let stderr_of = |output: Output| String::from_utf8_lossy(&output.stderr).trim().to_owned();
     match command.stdin(Stdio::null()).output() {
         Ok(output) if output.status.success() => Ok(()),
@@ -170,7 +171,7 @@ mod tests {
         let denied = "unshare failed: Operation not permitted";
         let full = "unshare failed: No space left on device";
         let mapped = "newuidmap: write to uid_map failed: Operation not permitted";
-        for (stderr, alone, has_apparmor, advice) in [
+        for (stderr, without_subordinate_ids, has_apparmor, advice) in [
             (ids, Ok(()), false, "usermod --add-subuids"),
             (ids, Ok(()), true, "usermod --add-subuids"),
             ("unshare: unrecognized option '--map-auto'", Ok(()), false, "util-linux 2.38"),
@@ -179,7 +180,10 @@ mod tests {
             (mapped, Ok(()), true, "AppArmor profile"),
             (full, Err(full), false, "sysctl user.max_user_namespaces"),
         ] {
-            let remedy = refusal(stderr.to_owned(), alone.map_err(str::to_owned), has_apparmor).remedy().unwrap();
+            let remedy =
+                namespace_error(stderr.to_owned(), without_subordinate_ids.map_err(str::to_owned), has_apparmor)
+                    .remedy()
+                    .unwrap();
             assert!(remedy.contains(advice), "{stderr}: {remedy}");
             assert_eq!(remedy.contains("usermod"), advice.contains("usermod"), "{stderr}: {remedy}");
         }

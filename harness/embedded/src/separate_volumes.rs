@@ -13,7 +13,7 @@ use nix::sys::statvfs::statvfs;
 /// The size of a volume that is not full. Only what is written takes memory.
 const SIZE: &str = "size=50%";
 
-/// A volume cannot be made smaller than its content, which may grow after it was measured.
+/// How often to try to shrink a volume. Shrinking fails if the content has grown since it was measured.
 const ATTEMPTS: usize = 1000;
 
 /// Gives a new volume its file system.

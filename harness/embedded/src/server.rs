@@ -37,11 +37,11 @@ pub(crate) fn main() -> ExitCode {
     }
 }
 
-/// Leaves the host's mounts and the user's keyring, and shows `/proc` as the PID namespace is.
-/// Returns this process's id on the host.
+/// Leaves the host's mounts and the user's keyring, and mounts a `/proc` for the new PID namespace. Returns this
+/// process's id on the host.
 fn isolate() -> Result<i32> {
-    let own = fs::read_link("/proc/self").doing(|| "read /proc/self")?;
-    let pid = own.to_string_lossy().parse().doing(|| "read /proc/self")?;
+    let self_link = fs::read_link("/proc/self").doing(|| "read /proc/self")?;
+    let pid = self_link.to_string_lossy().parse().doing(|| "read /proc/self")?;
     unshare(CloneFlags::CLONE_NEWNS).doing(|| "create a mount namespace")?;
     // What the host mounts later still appears here; what is mounted here does not appear on the host.
     let none = None::<&str>;
@@ -81,7 +81,7 @@ fn serve(host_pid: i32) -> Result<()> {
     let ended = runtime.block_on(async {
         let signals = shutdown.clone();
         tokio::spawn(async move {
-            // The first process of a PID namespace is spared signals that it does not handle.
+            // The first process of a PID namespace ignores signals that have no handler, so install one.
             termination_signal().await;
             signals.cancel();
         });

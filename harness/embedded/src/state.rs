@@ -64,7 +64,7 @@ impl Claim {
         loop {
             let mut builder = fs::DirBuilder::new();
             builder.recursive(true).mode(file_mode | (file_mode & 0o444) >> 2);
-            builder.create(paths.directory()).map_err(|error| cannot(paths, &error))?;
+            builder.create(paths.directory()).map_err(|error| state_dir_error(paths, &error))?;
             match Self::try_take(id, paths)? {
                 Some(claim) => return Ok(claim),
                 // The previous holder removed the directory: create it again.
@@ -79,7 +79,7 @@ impl Claim {
         let file = match OpenOptions::new().create(true).truncate(false).write(true).mode(0o600).open(&path) {
             Ok(file) => file,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(cannot(paths, &error)),
+            Err(error) => return Err(state_dir_error(paths, &error)),
         };
         let lock = match Flock::lock(file, FlockArg::LockExclusiveNonblock) {
             Ok(lock) => lock,
@@ -96,7 +96,7 @@ impl Claim {
     }
 }
 
-fn cannot(paths: &Paths, error: &std::io::Error) -> Error {
+fn state_dir_error(paths: &Paths, error: &std::io::Error) -> Error {
     Error::StateDir { path: paths.directory().to_owned(), reason: error.to_string() }
 }
 
@@ -111,7 +111,8 @@ pub fn list(state_dir: &Path) -> Result<Vec<ClusterState>> {
     let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
     let mut ids: Vec<String> = names.filter(|name| check_id(name).is_ok()).collect();
     ids.sort_unstable();
-    // The file is read in pieces, and a line is skipped if an earlier lock is released between two of them.
+    // Read the file twice. The kernel returns it in pieces, and skips a line if an earlier lock is released between two
+    // pieces.
     let read = || fs::read_to_string("/proc/locks").doing(|| "read /proc/locks");
     let locks = read()? + &read()?;
     Ok(ids.into_iter().map(|id| state_of(state_dir, id, &locks)).collect())
@@ -159,7 +160,7 @@ pub(crate) fn last_words(log: &Path) -> Vec<String> {
     last
 }
 
-/// How a process ended, as it follows its name in a sentence.
+/// How a process ended, worded to follow the process's name: `exited with code 1`.
 pub(crate) fn how_ended(status: ExitStatus) -> String {
     match status.signal() {
         Some(signal) => format!("was killed by signal {signal}"),

@@ -46,20 +46,20 @@ fn supervise() -> Result<()> {
     preflight::check(&config)?;
     let paths = config.paths();
     let _claim = Claim::take(&config.id, &paths, config.file_mode())?;
-    let ended = match clean_remains(&config, &paths) {
+    let ended = match remove_leftovers(&config, &paths) {
         Ok(()) => isolate(&mut config, &paths).and_then(|program| run(&config, &paths, &program)),
         Err(error) => Err(error),
     };
-    // The last lines of the log have been read by now.
-    let mut left = sweep::sweep(&paths);
+    // The log can be removed now: an error already holds its last lines.
+    let mut leftovers = sweep::sweep(&paths);
     let is_unattended = config.detached && ended.is_err() && paths.info().exists();
-    left.extend(if is_unattended { keep_only_log(&paths) } else { sweep::remove_directory(&paths) });
-    match (ended, left.is_empty()) {
+    leftovers.extend(if is_unattended { keep_only_log(&paths) } else { sweep::remove_directory(&paths) });
+    match (ended, leftovers.is_empty()) {
         (ended, true) => ended,
-        (Ok(()), false) => Err(Error::Leftovers { id: config.id, what: left }),
+        (Ok(()), false) => Err(Error::Leftovers { id: config.id, what: leftovers }),
         (Err(error), false) => {
             Report::Failed(error).send();
-            Err(Error::Leftovers { id: config.id, what: left })
+            Err(Error::Leftovers { id: config.id, what: leftovers })
         }
     }
 }
@@ -69,11 +69,11 @@ fn keep_only_log(paths: &Paths) -> Vec<String> {
     sweep::remove_all_but(paths, &[paths.lock(), paths.log()])
 }
 
-/// Removes what a cluster of the same name left when it died: it must not meet its successor.
-fn clean_remains(config: &Config, paths: &Paths) -> Result<()> {
-    let mut left = sweep::sweep(paths);
-    left.extend(sweep::empty_directory(paths));
-    if left.is_empty() { Ok(()) } else { Err(Error::Leftovers { id: config.id.clone(), what: left }) }
+/// Removes what a dead cluster of the same name has left.
+fn remove_leftovers(config: &Config, paths: &Paths) -> Result<()> {
+    let mut leftovers = sweep::sweep(paths);
+    leftovers.extend(sweep::empty_directory(paths));
+    if leftovers.is_empty() { Ok(()) } else { Err(Error::Leftovers { id: config.id.clone(), what: leftovers }) }
 }
 
 /// Enters a user namespace if one is needed; returns the path by which this program can be started afterwards.
@@ -109,13 +109,13 @@ fn run(config: &Config, paths: &Paths, program: &Path) -> Result<()> {
     runtime.doing(|| "start the supervisor")?.block_on(async move {
         let mut exit = exit;
         tokio::select! {
-            status = &mut exit => return judge(status, paths),
+            status = &mut exit => return exit_result(status, paths),
             () = termination_signal() => {}
             _ = launcher_gone, if !config.detached => {}
         }
         drop(lifeline);
         if let Ok(status) = tokio::time::timeout(GRACE, &mut exit).await {
-            return judge(status, paths);
+            return exit_result(status, paths);
         }
         // Everything in the server's PID namespace dies with it.
         let _ = nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGKILL);
@@ -134,14 +134,14 @@ fn spawn_server(program: &Path, paths: &Paths, log_mode: u32) -> Result<Child> {
         unshare(CloneFlags::CLONE_NEWPID).doing(|| "create a PID namespace")?;
         server.spawn().doing(|| "start the cluster's server")
     };
-    // The namespace is for children of the thread that made it, which can start no other thread then.
+    // Use a separate thread: after `unshare`, a thread can start no further threads.
     let spawned = std::thread::spawn(spawn).join();
     spawned.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
 type Exit = Result<io::Result<ExitStatus>, oneshot::error::RecvError>;
 
-fn judge(exit: Exit, paths: &Paths) -> Result<()> {
+fn exit_result(exit: Exit, paths: &Paths) -> Result<()> {
     let status = exit.doing(|| "wait for the cluster's server")?.doing(|| "wait for the cluster's server")?;
     if status.success() {
         return Ok(());

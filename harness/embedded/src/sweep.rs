@@ -39,17 +39,17 @@ pub(crate) fn remove_directory(paths: &Paths) -> Vec<String> {
     let directory = paths.directory();
     let mut errors = empty_directory(paths);
     if errors.is_empty() {
-        errors.extend(removed(directory, fs::remove_dir_all(directory)));
+        errors.extend(removal_error(directory, fs::remove_dir_all(directory)));
     }
     errors
 }
 
-/// Removes what is in a cluster's directory but for its lock, under the same condition.
+/// Removes everything in a cluster's directory except its lock, unless something is still mounted there.
 pub(crate) fn empty_directory(paths: &Paths) -> Vec<String> {
     remove_all_but(paths, &[paths.lock()])
 }
 
-/// Removes the other entries of the cluster's directory; returns what could not be removed.
+/// Removes all entries of the cluster's directory except `kept`; returns what could not be removed.
 pub(crate) fn remove_all_but(paths: &Paths, kept: &[PathBuf]) -> Vec<String> {
     let directory = paths.directory();
     if let Some(mounted) = mounts_below(&own_mounts(), directory).first() {
@@ -60,11 +60,11 @@ pub(crate) fn remove_all_but(paths: &Paths, kept: &[PathBuf]) -> Vec<String> {
     let remove = |path: &Path| {
         if path.is_dir() && !path.is_symlink() { fs::remove_dir_all(path) } else { fs::remove_file(path) }
     };
-    others.filter_map(|path| removed(&path, remove(&path))).collect()
+    others.filter_map(|path| removal_error(&path, remove(&path))).collect()
 }
 
 /// The error message of a failed removal. A missing path is not a failure.
-fn removed(path: &Path, result: std::io::Result<()>) -> Option<String> {
+fn removal_error(path: &Path, result: std::io::Result<()>) -> Option<String> {
     let error = result.err().filter(|error| error.kind() != ErrorKind::NotFound)?;
     Some(format!("remove {}: {error}", path.display()))
 }
@@ -89,7 +89,7 @@ fn end_processes(paths: &Paths) -> Option<String> {
     }
 }
 
-/// Frozen processes do not die: cgroup v1 holds the signal back.
+/// Thaws the cluster's cgroups. With cgroup v1, a frozen process does not die of SIGKILL until it is thawed.
 fn thaw(paths: &Paths) {
     for cgroup in cgroups(paths).iter().flat_map(|cgroup| tree(cgroup)) {
         for (file, value) in [("freezer.state", "THAWED"), ("cgroup.freeze", "0")] {
@@ -117,22 +117,22 @@ fn processes_of(paths: &Paths) -> BTreeSet<i32> {
 /// Processes in another mount namespace than this process's that have something of `directory` mounted.
 fn processes_with_mounts(directory: &Path) -> Vec<i32> {
     let namespace = |pid: &str| fs::read_link(format!("/proc/{pid}/ns/mnt")).ok();
-    let own = namespace("self");
+    let own_namespace = namespace("self");
     let entries =
         fs::read_dir("/proc").into_iter().flatten().filter_map(|entry| entry.ok()?.file_name().into_string().ok());
-    let mut seen: Vec<(PathBuf, bool)> = Vec::new();
+    let mut checked_namespaces: Vec<(PathBuf, bool)> = Vec::new();
     let mut found = Vec::new();
     for pid in entries.filter_map(|name| name.parse::<i32>().ok()) {
         let Some(other) = namespace(&pid.to_string()) else { continue };
-        if Some(&other) == own.as_ref() {
+        if Some(&other) == own_namespace.as_ref() {
             continue;
         }
-        let has_mount = match seen.iter().find(|(namespace, _)| *namespace == other) {
+        let has_mount = match checked_namespaces.iter().find(|(namespace, _)| *namespace == other) {
             Some((_, has_mount)) => *has_mount,
             None => {
                 let mounts = fs::read_to_string(format!("/proc/{pid}/mountinfo")).unwrap_or_default();
                 let has_mount = mentions(&mounts, directory);
-                seen.push((other, has_mount));
+                checked_namespaces.push((other, has_mount));
                 has_mount
             }
         };
@@ -192,13 +192,13 @@ pub fn cgroups(paths: &Paths) -> Vec<PathBuf> {
 
 /// Where control groups of either version are mounted.
 pub(crate) fn cgroup_mounts(mountinfo: &str) -> Vec<PathBuf> {
-    let of_line = |line: &str| {
+    let mount_point = |line: &str| {
         let (mount, filesystem) = line.split_once(" - ")?;
         let kind = filesystem.split(' ').next()?;
         matches!(kind, "cgroup" | "cgroup2")
             .then(|| PathBuf::from(unescape(mount.split(' ').nth(4).unwrap_or_default())))
     };
-    mountinfo.lines().filter_map(of_line).collect()
+    mountinfo.lines().filter_map(mount_point).collect()
 }
 
 /// A cgroup and all below it, children first.

@@ -25,7 +25,7 @@ use crate::error::{Doing, Error, Result};
 /// The host id of a cluster's root. Pod ids are mapped from there on: the upper half of all ids, which systemd's list
 /// of ranges (<https://systemd.io/UIDS-GIDS>) leaves unassigned.
 pub(crate) const FIRST: u32 = 1 << 31;
-const COUNT: u32 = u32::MAX - FIRST;
+const ID_COUNT: u32 = u32::MAX - FIRST;
 
 /// The program's name in the state directory, where the cluster can reach it.
 const PROGRAM: &str = "program";
@@ -51,10 +51,10 @@ pub(crate) fn check(host_access: bool) -> Result<()> {
     let mut trial = Command::new("/bin/sh");
     // SAFETY: between fork and exec the closure makes three system calls, and neither allocates nor locks.
     unsafe { trial.pre_exec(isolate) };
-    trial.args(["-c", ":"]).output().map(drop).map_err(|error| refused(error.to_string()))
+    trial.args(["-c", ":"]).output().map(drop).map_err(|error| forbidden_error(error.to_string()))
 }
 
-fn refused(reason: String) -> Error {
+fn forbidden_error(reason: String) -> Error {
     Error::UserNamespaceForbidden { reason, is_root: true, has_apparmor: false }
 }
 
@@ -67,18 +67,18 @@ fn has_all_ids(uid_map: &str) -> bool {
 pub(crate) fn enter(config: &mut Config, paths: &Paths) -> Result<PathBuf> {
     give_directories(config, paths)?;
     cgroups::delegate(paths, FIRST)?;
-    let own = std::env::current_exe().doing(|| "find this program")?;
-    let program = show_files(&own, &config.state_dir)?;
-    // Only delays need the device, and their error names it.
+    let current_exe_path = std::env::current_exe().doing(|| "find this program")?;
+    let program = mount_files(&current_exe_path, &config.state_dir)?;
+    // Ignore errors: only delay faults need the device, and they report if it is unusable.
     let _ = give_tun_device(paths.directory());
     become_cluster_root()?;
-    config.use_program(&own, &program);
+    config.use_program(&current_exe_path, &program);
     Ok(program)
 }
 
 /// Enters a new user namespace with the ids that all clusters of root have.
 pub(crate) fn become_cluster_root() -> Result<()> {
-    let map = format!("0 {FIRST} {COUNT}\n");
+    let map = format!("0 {FIRST} {ID_COUNT}\n");
     become_root(&[map.clone(), map])
 }
 
@@ -100,7 +100,7 @@ fn give_directories(config: &Config, paths: &Paths) -> Result<()> {
 
 /// Mounts the state directory, and this program in it, for this process and its children only: either may be in a
 /// directory that only root can enter. Returns the program's new path.
-fn show_files(own: &Path, state_dir: &Path) -> Result<PathBuf> {
+fn mount_files(current_exe_path: &Path, state_dir: &Path) -> Result<PathBuf> {
     let what = || "mount the cluster's files";
     let none = None::<&str>;
     let state_dir = fs::canonicalize(state_dir).doing(what)?;
@@ -108,14 +108,16 @@ fn show_files(own: &Path, state_dir: &Path) -> Result<PathBuf> {
     File::options().create(true).append(true).open(&program).doing(what)?;
     unshare(CloneFlags::CLONE_NEWNS).doing(what)?;
     mount(none, "/", none, MsFlags::MS_SLAVE | MsFlags::MS_REC, none).doing(what)?;
-    mount(Some(own), &program, none, MsFlags::MS_BIND, none).doing(what)?;
+    mount(Some(current_exe_path), &program, none, MsFlags::MS_BIND, none).doing(what)?;
     let above = state_dir.ancestors().skip(1);
-    if let Some(closed) = above.filter(|directory| is_closed(directory)).last() {
-        let hidden = File::open(&state_dir).doing(what)?;
+    // If the cluster may not enter a parent directory, cover that parent with a tmpfs, and mount the state directory at
+    // its usual path inside.
+    if let Some(closed) = above.filter(|directory| is_closed_to_others(directory)).last() {
+        let real_state_dir = File::open(&state_dir).doing(what)?;
         mount(Some("tmpfs"), closed, Some("tmpfs"), MsFlags::empty(), Some("mode=755")).doing(what)?;
         fs::create_dir_all(&state_dir).doing(what)?;
-        let hidden = format!("/proc/self/fd/{}", hidden.as_raw_fd());
-        mount(Some(&*hidden), &state_dir, none, MsFlags::MS_BIND | MsFlags::MS_REC, none).doing(what)?;
+        let real_state_dir = format!("/proc/self/fd/{}", real_state_dir.as_raw_fd());
+        mount(Some(&*real_state_dir), &state_dir, none, MsFlags::MS_BIND | MsFlags::MS_REC, none).doing(what)?;
     }
     Ok(program)
 }
@@ -125,17 +127,17 @@ fn show_files(own: &Path, state_dir: &Path) -> Result<PathBuf> {
 fn give_tun_device(directory: &Path) -> std::io::Result<()> {
     const DEVICE: &str = "/dev/net/tun";
     let found = fs::metadata(DEVICE)?;
-    let own = directory.join("tun");
+    let private_device = directory.join("tun");
     let none = None::<&str>;
     if found.permissions().mode() & 0o006 != 0o006 {
-        mknod(&own, SFlag::S_IFCHR, Mode::S_IRUSR | Mode::S_IWUSR, found.rdev())?;
-        chown(&own, Some(FIRST), Some(FIRST))?;
-        mount(Some(&own), DEVICE, none, MsFlags::MS_BIND, none)?;
+        mknod(&private_device, SFlag::S_IFCHR, Mode::S_IRUSR | Mode::S_IWUSR, found.rdev())?;
+        chown(&private_device, Some(FIRST), Some(FIRST))?;
+        mount(Some(&private_device), DEVICE, none, MsFlags::MS_BIND, none)?;
     }
     Ok(())
 }
 
-fn is_closed(directory: &Path) -> bool {
+fn is_closed_to_others(directory: &Path) -> bool {
     fs::metadata(directory).is_ok_and(|found| found.permissions().mode() & 0o001 == 0)
 }
 
@@ -151,13 +153,13 @@ pub(crate) fn become_root([users, groups]: &[String; 2]) -> Result<()> {
     let mut writer = Command::new("sh");
     writer.args(["-c", &script]).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
     let mut writer = writer.spawn().doing(what)?;
-    unshare(CloneFlags::CLONE_NEWUSER).map_err(|errno| refused(errno.to_string()))?;
+    unshare(CloneFlags::CLONE_NEWUSER).map_err(|errno| forbidden_error(errno.to_string()))?;
     if let Some(mut input) = writer.stdin.take() {
         input.write_all(b"go\n").doing(what)?;
     }
     let output = writer.wait_with_output().doing(what)?;
     if !output.status.success() {
-        return Err(refused(String::from_utf8_lossy(&output.stderr).trim().to_owned()));
+        return Err(forbidden_error(String::from_utf8_lossy(&output.stderr).trim().to_owned()));
     }
     let user = Uid::from_raw(0);
     let group = Gid::from_raw(0);

@@ -17,8 +17,8 @@ fn flags(text: &str) -> Vec<String> {
     text.split_whitespace().map(|flag| format!("--{flag}")).collect()
 }
 
-/// The flags of etcd. Its data ends with the cluster, so it is never synced. As the only member, etcd wins its election
-/// at once.
+/// The flags of etcd. Its data is deleted with the cluster, so it is never synced. As the only member, etcd wins its
+/// election at once.
 pub(super) fn etcd() -> Vec<String> {
     flags(&format!(
         "data-dir=etcd unsafe-no-fsync heartbeat-interval=50 election-timeout=250 logger=zap log-level=warn
@@ -36,15 +36,15 @@ pub(super) const ETCD_VARIABLES: [(&str, &str); 2] = [
     ("ETCD_UNSUPPORTED_ARCH", "arm64"),
 ];
 
-fn any_api_server(at: SocketAddr, more: &str) -> Vec<String> {
-    let address = at.ip();
-    let port = at.port();
+fn any_api_server(listen_at: SocketAddr, extra_flags: &str) -> Vec<String> {
+    let address = listen_at.ip();
+    let port = listen_at.port();
     flags(&format!(
         "etcd-servers=unix://{ETCD_SOCKET} bind-address={address} advertise-address={address} secure-port={port}
         tls-cert-file=server.crt tls-private-key-file=server.key client-ca-file=ca.crt authorization-mode=Node,RBAC
         service-account-issuer=https://kubernetes.default.svc.cluster.local service-account-key-file=accounts.pub
         service-account-signing-key-file=accounts.key service-cluster-ip-range={SERVICE_CIDR} allow-privileged
-        profiling=false {more}"
+        profiling=false {extra_flags}"
     ))
 }
 

@@ -1,8 +1,8 @@
 //! An API server with its etcd and nothing else, which says whether Kubernetes accepts objects. It needs no root and no
 //! namespaces, and listens on loopback for one administrator. A sandbox keeps it from other files and ports.
 //!
-//! This program, started again, owns both processes and their temporary directory, and removes them when its standard
-//! input ends. So nothing stays if the launcher is killed.
+//! A second instance of this program, the *owner*, holds both processes and their temporary directory, and removes them
+//! when its standard input ends. So nothing stays if the launcher is killed.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt;
@@ -16,7 +16,7 @@ use tokio::process::{Child, Command};
 use tokio::sync::mpsc;
 
 use super::pki::{ADMINISTRATORS, Pki};
-use super::program::{Isolation, Place, Program};
+use super::program::{Environment, Isolation, Program};
 use super::{client, flags, start_api};
 use crate::config::Programs;
 use crate::error::{Doing, Error, Result};
@@ -85,10 +85,13 @@ async fn serve(etcd: &Path, api_server: &Path) -> Result<()> {
     let path = directory.path().join("kubeconfig");
     write_whole(&path, 0o600, &kubeconfig.to_string())?;
     let (deaths, mut died) = mpsc::unbounded_channel();
-    let place =
-        Place { directory: directory.path().to_owned(), isolation: Isolation::Sandbox { port: at.port() }, deaths };
-    let etcd = Program::new("etcd", etcd, flags::etcd(), &place);
-    let api_server = Program::new("kube-apiserver", api_server, flags::lone_api_server(at), &place);
+    let environment = Environment {
+        directory: directory.path().to_owned(),
+        isolation: Isolation::Sandbox { port: at.port() },
+        deaths,
+    };
+    let etcd = Program::new("etcd", etcd, flags::etcd(), &environment);
+    let api_server = Program::new("kube-apiserver", api_server, flags::lone_api_server(at), &environment);
     let run = async {
         start_api(&etcd, &api_server, directory.path(), &client(kubeconfig).await?).await?;
         answer(Ok(path));
@@ -106,7 +109,7 @@ async fn serve(etcd: &Path, api_server: &Path) -> Result<()> {
     ended
 }
 
-/// A port that stays taken while the socket lives, and on which the API server can listen all the same.
+/// Reserves a port for as long as the returned socket lives. `SO_REUSEPORT` lets the API server listen on it anyway.
 fn reserve_port() -> std::io::Result<(TcpSocket, SocketAddr)> {
     let socket = TcpSocket::new_v4()?;
     socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;

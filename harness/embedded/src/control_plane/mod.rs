@@ -29,7 +29,7 @@ use crate::config::Config;
 use crate::error::{Doing, Error, Result};
 use crate::state::write_whole;
 use pki::{ADMINISTRATORS, Pki};
-use program::{Isolation, Place, Program};
+use program::{Environment, Isolation, Program};
 
 /// Where the API server listens inside the cluster.
 pub(crate) const API: SocketAddr = SocketAddr::V4(SocketAddrV4::new(CONTROL_PLANE, 6443));
@@ -76,8 +76,9 @@ impl ControlPlane {
         }
         write_whole(&directory.join(POLICY_FILE), 0o600, POLICY)?;
         let (deaths, died) = mpsc::unbounded_channel();
-        let place = Place { directory: directory.clone(), isolation: Isolation::Namespaces(network), deaths };
-        let program = |name, path, flags| Program::new(name, path, flags, &place);
+        let environment =
+            Environment { directory: directory.clone(), isolation: Isolation::Namespaces(network), deaths };
+        let program = |name, path, flags| Program::new(name, path, flags, &environment);
         let controllers = flags::controller_manager(config.node_grace_seconds);
         let control_plane = Self {
             client: client(pki.kubeconfig(&config.id, server, "system:gauntlet:nodes", Some(ADMINISTRATORS))?).await?,

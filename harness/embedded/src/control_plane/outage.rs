@@ -31,7 +31,7 @@ pub(crate) struct Outage {
 #[async_trait]
 impl ControlPlaneFaults for Outage {
     async fn stop_scheduler(&self) -> Result<(), String> {
-        let _alone = self.without_api.lock().await;
+        let _guard = self.without_api.lock().await;
         self.control_plane.scheduler.stop().await;
         Ok(())
     }

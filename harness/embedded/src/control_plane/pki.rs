@@ -1,7 +1,8 @@
 //! The certificates and keys of one control plane, as files in its directory.
 //!
-//! There are two authorities. The cluster's signs servers and users, and whatever is approved through the API. The
-//! other signs only the API server's identity towards nodes and aggregated APIs, so that no user can get that identity.
+//! There are two certificate authorities. The cluster's CA signs servers, users and approved
+//! CertificateSigningRequests. The internal CA signs only the API server's identity towards nodes and aggregated APIs,
+//! so that no user can get that identity.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

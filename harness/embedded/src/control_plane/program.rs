@@ -20,14 +20,14 @@ use crate::state::{how_ended, last_words};
 
 /// Where the programs run.
 #[derive(Clone)]
-pub(super) struct Place {
+pub(super) struct Environment {
     pub directory: PathBuf,
     pub isolation: Isolation,
-    /// Takes the error of each program that ends by itself.
+    /// Receives an error for each program that exits unexpectedly.
     pub deaths: mpsc::UnboundedSender<Error>,
 }
 
-/// What keeps the programs from the machine.
+/// How the programs are isolated from the machine.
 #[derive(Clone)]
 pub(super) enum Isolation {
     /// A [`Root`] of their own, and the cluster's network.
@@ -40,13 +40,13 @@ pub(super) struct Program {
     name: &'static str,
     path: PathBuf,
     flags: Vec<String>,
-    place: Place,
+    environment: Environment,
     running: Mutex<Option<(CancellationToken, JoinHandle<()>)>>,
 }
 
 impl Program {
-    pub fn new(name: &'static str, path: &Path, flags: Vec<String>, place: &Place) -> Self {
-        Self { name, path: path.to_owned(), flags, place: place.clone(), running: Mutex::default() }
+    pub fn new(name: &'static str, path: &Path, flags: Vec<String>, environment: &Environment) -> Self {
+        Self { name, path: path.to_owned(), flags, environment: environment.clone(), running: Mutex::default() }
     }
 
     /// Starts the program unless it is running. The kernel kills it when the calling thread ends, so call this on a
@@ -57,11 +57,11 @@ impl Program {
             return Ok(());
         }
         let name = self.name;
-        let log = self.place.directory.join(format!("{}.log", self.name));
+        let log = self.environment.directory.join(format!("{}.log", self.name));
         let spawned = File::options().create(true).append(true).open(&log).and_then(|log| self.command(log)?.spawn());
         let mut child = spawned.doing(|| format!("start {name} from {}", self.path.display()))?;
         let stop = CancellationToken::new();
-        let deaths = self.place.deaths.clone();
+        let deaths = self.environment.deaths.clone();
         let stopped = stop.clone();
         let watch = tokio::spawn(async move {
             match stopped.run_until_cancelled(child.wait()).await {
@@ -88,13 +88,13 @@ impl Program {
 
     #[allow(unsafe_code)]
     fn command(&self, log: File) -> std::io::Result<Command> {
-        let mut command = match &self.place.isolation {
+        let mut command = match &self.environment.isolation {
             Isolation::Namespaces(network) => self.in_namespaces(network.clone())?,
             Isolation::Sandbox { port } => self.in_sandbox(*port)?,
         };
         // No proxy and no setting of the user applies.
         command.env_clear().envs(ETCD_VARIABLES);
-        command.arg0(self.name).args(&self.flags).current_dir(&self.place.directory).kill_on_drop(true);
+        command.arg0(self.name).args(&self.flags).current_dir(&self.environment.directory).kill_on_drop(true);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
         // SAFETY: between fork and exec the closure makes one system call, and neither allocates nor locks.
         unsafe { command.pre_exec(|| Ok(nix::sys::prctl::set_pdeathsig(Signal::SIGKILL)?)) };
@@ -103,7 +103,7 @@ impl Program {
 
     #[allow(unsafe_code)]
     fn in_namespaces(&self, network: NetNs) -> std::io::Result<Command> {
-        let root = Root::new(&self.place.directory, self.name, &self.path)?;
+        let root = Root::new(&self.environment.directory, self.name, &self.path)?;
         let mut command = Command::new(&root.program);
         let enter = move || {
             setns(network.file(), CloneFlags::CLONE_NEWNET)?;
@@ -117,7 +117,7 @@ impl Program {
     fn in_sandbox(&self, port: u16) -> std::io::Result<Command> {
         let sandbox = Sandbox {
             executable: vec![self.path.clone()],
-            writable: vec![self.place.directory.clone()],
+            writable: vec![self.environment.directory.clone()],
             network: Network::Port(port),
             ..Sandbox::default()
         };
