@@ -22,7 +22,8 @@ findings! {
         => format!("the backup of {store} was restored; {compared}");
 }
 
-/// How long to watch a store for signs that the data missing from a backup also shrinks by itself.
+/// How long to watch the live store if the backup lacks data. Data that also shrinks in the store, such as a queue, may
+/// have been absent when the backup was taken.
 const WATCHED_FOR: Duration = Duration::from_secs(10);
 
 /// The restore of all backups of one store.
@@ -32,12 +33,14 @@ pub struct Restored<'a> {
     pub check: Check,
     /// The application's data in the restore, or why it could not be listed.
     pub inventory: Result<Inventory, String>,
+    /// Whether the store has another backup, which may hold what this one lacks.
     pub other_backup: OtherBackup,
     /// Whether no check of the test data has failed.
     pub has_test_data: bool,
 }
 
-/// Checks that the restore has what the `source` had before and after the Jobs. Returns `false` if that has failed.
+/// Checks that the restore has the data that the store had both before and after the Jobs. `source` holds those two
+/// inventories. Returns `false` only if the check has failed.
 pub async fn is_complete(
     ctx: &ScenarioContext,
     source: Result<Vec<Inventory>, String>,
@@ -65,7 +68,7 @@ pub async fn is_complete(
         }
     };
     input.lock().keep_needed_samples();
-    let look = async || {
+    let poll = async || {
         if !input.lock().check().is_failed() {
             return Ok(());
         }
@@ -73,19 +76,20 @@ pub async fn is_complete(
         input.lock().later.push(inventory);
         Err("none so far".to_owned())
     };
-    // Without such signs, the check fails.
-    let _ = ctx.poll_until("signs that what the backup lacks also shrinks by itself", WATCHED_FOR, look).await;
+    // A timeout needs no handling: the check below then fails.
+    let _ = ctx.poll_until("signs that what the backup lacks also shrinks by itself", WATCHED_FOR, poll).await;
     let results = ctx.check_input(input.into_inner()).results;
-    let held = results.iter().find(|result| result.outcome == Outcome::Passed);
-    let of_store = ctx.results().into_iter().filter(|result| result.check.is(BACKUP_COMPLETE));
-    let is_first = of_store.filter(|result| result.check.subject == restored.check.subject).count() == 1;
-    if let Some(result) = held.filter(|_| is_first && restored.has_test_data) {
+    let passed = results.iter().find(|result| result.outcome == Outcome::Passed);
+    let completeness_results = ctx.results().into_iter().filter(|result| result.check.is(BACKUP_COMPLETE));
+    let is_first = completeness_results.filter(|result| result.check.subject == restored.check.subject).count() == 1;
+    // Remark only on the store's first comparison, not again in the second round.
+    if let Some(result) = passed.filter(|_| is_first && restored.has_test_data) {
         ctx.remark(BackupCompared { store: store.name.value.clone(), compared: result.finding.clone() });
     }
     !results.iter().any(CheckResult::is_failed)
 }
 
-/// Checks that the test data that was read equals that before the backup, and returns whether it does.
+/// Checks that the restored test data equals the test data before the backup, and returns whether it does.
 pub fn is_restored(ctx: &ScenarioContext, check: Check, read: Read) -> bool {
     let checked = ctx.check_input(Dataset { check, read });
     checked.results.iter().all(|result| result.outcome == Outcome::Passed)

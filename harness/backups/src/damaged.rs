@@ -52,12 +52,12 @@ pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, k
     let time = times.max().ok_or_else(|| Error::harness("the backup that was restored is gone"))?;
     let file = steps::fill(pattern, time);
     let control = Control::from(Proof::Shown(BackupsRestored.into()));
-    let mut tried = Vec::new();
+    let mut attempts = Vec::new();
     for &damage in kinds {
         let fault = TruncateFile::damaged(target.pvc(ctx).await?, &file, damage);
         let name = damage.to_string();
         let restored = ctx.with_fault(fault, &control, restore::restore(ctx, target, time, &name)).await?;
-        tried.extend(restored.map(|result| (damage, result)));
+        attempts.extend(restored.map(|result| (damage, result)));
     }
     let check = target.check(ctx, INTACT_BACKUP_RESTORES);
     let intact = restore::restore(ctx, target, time, "intact").await?;
@@ -66,9 +66,9 @@ pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, k
         Ok(()) => check.passed(AsExpected),
         Err(finding) => check.inconclusive(finding),
     });
-    for (damage, result) in tried {
+    for (damage, result) in attempts {
         let accepted = Finding::from(RestoredDamaged { file: file.clone(), damage });
-        ctx.record(refused(&check.named(check_name(damage)), result, accepted, is_restorable));
+        ctx.record(judge_damaged_restore(&check.named(check_name(damage)), result, accepted, is_restorable));
     }
     Ok(())
 }
@@ -84,13 +84,13 @@ pub(super) fn check_name(damage: Damage) -> CheckKind {
 
 /// Judges the restore of a damaged backup. A refusal counts only if the intact backup `is_restorable`. `accepted` is
 /// the finding if it was not refused.
-pub(super) fn refused(
+pub(super) fn judge_damaged_restore(
     check: &Check,
-    tried: Result<(), Finding>,
+    restored: Result<(), Finding>,
     accepted: Finding,
     is_restorable: bool,
 ) -> CheckResult {
-    match tried {
+    match restored {
         Ok(()) => check.failed(accepted),
         Err(finding) if is_restorable => check.passed(finding),
         Err(finding) => check.inconclusive(finding),
@@ -128,14 +128,18 @@ mod tests {
 
     #[test]
     fn a_refusal_counts_only_where_the_complete_backup_is_restored() {
-        for (tried, is_restorable, expected) in [
+        for (attempts, is_restorable, expected) in [
             (Ok(()), true, Outcome::Failed),
             (Ok(()), false, Outcome::Failed),
             (Err(Finding::quote("end of file")), true, Outcome::Passed),
             (Err(Finding::quote("no such role")), false, Outcome::Inconclusive),
         ] {
-            let result =
-                refused(&Check::new("s", "refused", "p"), tried, Finding::from(NoCompleteBackup), is_restorable);
+            let result = judge_damaged_restore(
+                &Check::new("s", "refused", "p"),
+                attempts,
+                Finding::from(NoCompleteBackup),
+                is_restorable,
+            );
             assert_eq!(result.outcome, expected, "{is_restorable}");
         }
     }

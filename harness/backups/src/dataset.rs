@@ -33,17 +33,17 @@ impl<'a> TestDataset<'a> {
     }
 
     /// The agent's arguments for a command.
-    fn words(&self, command: &str, more: &[&str]) -> Vec<String> {
-        let words = ["store", driver::for_store(self.members.store).protocol(), command]
+    fn agent_args(&self, command: &str, options: &[&str]) -> Vec<String> {
+        let args = ["store", driver::for_store(self.members.store).protocol(), command]
             .into_iter()
-            .chain(more.iter().copied());
+            .chain(options.iter().copied());
         let load = Session::prefix(&format!("{}-load", self.members.ctx.slug()));
-        words.map(str::to_owned).chain(self.data.arguments(command, &load)).collect()
+        args.map(str::to_owned).chain(self.data.arguments(command, &load)).collect()
     }
 
-    async fn tell(&self, command: &str, more: &[&str], within: Duration) -> Result<String, String> {
-        let words = self.words(command, more);
-        self.tool.exec(&words.iter().map(String::as_str).collect::<Vec<_>>(), within).await
+    async fn run_agent(&self, command: &str, options: &[&str], within: Duration) -> Result<String, String> {
+        let args = self.agent_args(command, options);
+        self.tool.exec(&args.iter().map(String::as_str).collect::<Vec<_>>(), within).await
     }
 
     fn error(&self, doing: &str, why: &str) -> Error {
@@ -56,7 +56,7 @@ impl<'a> TestDataset<'a> {
     /// The store does not have all of it afterwards.
     pub async fn fill(&self, cycle: u32) -> Result<String, Error> {
         let failed = |why: String| self.error("write the test dataset to", &why);
-        self.tell("fill", &["--cycle", &cycle.to_string()], ANSWERS_WITHIN).await.map_err(failed)?;
+        self.run_agent("fill", &["--cycle", &cycle.to_string()], ANSWERS_WITHIN).await.map_err(failed)?;
         let filled = self.read().await?;
         let is_empty = filled.is_empty().then(|| "it has none of what was just written".to_owned());
         is_empty.or_else(|| self.data.gap(&filled)).map_or_else(|| Ok(filled.summary()), |why| Err(failed(why)))
@@ -65,8 +65,8 @@ impl<'a> TestDataset<'a> {
     /// # Errors
     /// The client's message, if not all of it could be read.
     pub async fn dump(&self) -> Result<Snapshot, String> {
-        let words = self.words("dump", &[]);
-        parsed(&self.tool.exec_read_only(&words.iter().map(String::as_str).collect::<Vec<_>>(), ANSWERS_WITHIN).await?)
+        let args = self.agent_args("dump", &[]);
+        parsed(&self.tool.exec_read_only(&args.iter().map(String::as_str).collect::<Vec<_>>(), ANSWERS_WITHIN).await?)
     }
 
     /// Like [`Self::dump`], for cases in which no fault could explain a failure.
@@ -85,12 +85,16 @@ impl<'a> TestDataset<'a> {
         self.data.wipe(self).await.map_err(|why| self.error("delete the data of", &why))
     }
 
+    /// Succeeds if every part of the store accepts writes.
+    ///
     /// # Errors
     /// A part of the store accepts no writes.
     pub async fn takes_data(&self) -> Result<(), String> {
         self.data.takes_data(self).await
     }
 
+    /// Succeeds if the store has finished loading and catching up after a restore.
+    ///
     /// # Errors
     /// What is still going on after a restore, or why that is not known.
     pub async fn is_at_rest(&self) -> Result<(), String> {
@@ -102,8 +106,9 @@ impl<'a> TestDataset<'a> {
     /// # Errors
     /// The store does not report it.
     pub async fn moment(&self, within: Duration) -> Result<RecoveryMoment, Error> {
-        let printed =
-            self.tell("moment", &["--within-seconds", &within.as_secs().to_string()], within + ANSWERS_WITHIN).await;
+        let printed = self
+            .run_agent("moment", &["--within-seconds", &within.as_secs().to_string()], within + ANSWERS_WITHIN)
+            .await;
         printed.and_then(|text| parsed(&text)).map_err(|why| self.error("determine the archived log of", &why))
     }
 }
@@ -115,7 +120,7 @@ impl Agent for TestDataset<'_> {
     }
 
     async fn run(&self, command: &str) -> Result<String, String> {
-        self.tell(command, &[], ANSWERS_WITHIN).await
+        self.run_agent(command, &[], ANSWERS_WITHIN).await
     }
 
     async fn peers(&self) -> Result<String, String> {

@@ -94,6 +94,7 @@ impl Loss {
         }
     }
 
+    /// The name of the metric for the duration of the restore.
     fn restore_time(self) -> &'static str {
         match self {
             Self::Deletion => names::RESTORE_TIME_AFTER_DELETION,
@@ -147,7 +148,7 @@ impl<'a> Backups<'a> for Documented<'a> {
     }
 
     async fn take(&mut self, round: Round) -> Result<bool, Error> {
-        let mut taken = self.take_beside_clients().await?;
+        let mut taken = self.take_under_load().await?;
         if self.target.backup.is_to_moment() && !self.prepare_recovery_target(&mut taken).await? {
             return Ok(false);
         }
@@ -164,16 +165,18 @@ impl<'a> Backups<'a> for Documented<'a> {
         let (ended, entries) = attempt(self.ctx, self.target, &format!("gauntlet-{}-outage", self.ctx.slug())).await?;
         let left = named_like_backups(&self.target.patterns(), &entries);
         let result = incomplete(check, ended.as_ref(), Ok(left), self.target.backup.within.0);
-        let has_failed_openly = !result.is_failed();
+        let has_failed_safely = !result.is_failed();
         self.ctx.record(result);
-        Ok(has_failed_openly)
+        Ok(has_failed_safely)
     }
 
     /// Compares only paths and sizes. The restore that follows shows whether the content is unchanged too.
     async fn list(&self) -> Result<Listing, Error> {
         let entries = take::list(self.ctx, self.target).await?.into_iter();
-        let own = entries.filter(|entry| !entry.directory && self.time().is_some_and(|time| entry.path.contains(time)));
-        let needed = own.map(|entry| (format!("{} bytes in {}", entry.size, entry.path), entry.path)).collect();
+        let last_backup_files =
+            entries.filter(|entry| !entry.directory && self.time().is_some_and(|time| entry.path.contains(time)));
+        let needed =
+            last_backup_files.map(|entry| (format!("{} bytes in {}", entry.size, entry.path), entry.path)).collect();
         Ok(Listing { needed, ..Listing::default() })
     }
 
@@ -242,7 +245,7 @@ impl<'a> Documented<'a> {
         self.target.check(self.ctx, kind).when(self.loss.situation())
     }
 
-    async fn take_beside_clients(&self) -> Result<Taken, Error> {
+    async fn take_under_load(&self) -> Result<Taken, Error> {
         let Self { ctx, target, dataset, loss, .. } = *self;
         let part = format!("load-{}", loss.cycle());
         let fleet = Fleet::writing(ctx, &part, Load::USUAL, Client::for_data(ctx.overlay_contract())).await?;
@@ -256,9 +259,9 @@ impl<'a> Documented<'a> {
         if ended.as_ref().is_some_and(|ended| !ended.succeeded) {
             take::remark_on_delays(ctx, target.namespace(), &job).await;
         }
-        let worked = fleet.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
+        let has_progressed = fleet.progress(MIN_SUCCESSES, MIN_SUCCESSES_WITHIN).await?;
         let histories = fleet.finish().await?;
-        let load = match worked {
+        let load = match has_progressed {
             true => checks::control(ctx, &histories),
             false => Proof::Missing(ClientsStalled { operations: MIN_SUCCESSES, is_after_backup: true }.into()).into(),
         };
@@ -357,7 +360,8 @@ fn restore_result(check: &Check, restored: Result<(), Finding>, backup_succeeded
     StepResult { took: backup_succeeded.then_some(took), ..StepResult::new(check.clone(), restored.err()) }
 }
 
-/// Compares the data before any loss; `None` if it is unchanged.
+/// Verifies that the test dataset still equals `before`, prior to any data loss. Returns `None` if it does, and
+/// otherwise a control that is not clean.
 async fn unchanged(dataset: &TestDataset<'_>, before: &Snapshot) -> Option<Control> {
     match Read::new(before, dataset.dump().await).compare() {
         Err(text) => Some(Proof::Missing(Finding::quote(text)).into()),

@@ -71,7 +71,7 @@ pub fn incomplete(
     check.with_outcome(outcome, BackupJobEnded { end, files })
 }
 
-/// `backoffLimit` where it is not set.
+/// Kubernetes' default for `backoffLimit`.
 const RETRIES_BY_DEFAULT: i64 = 6;
 
 /// Limits a Job to one retry: the second attempt sees the leftovers of the first, and a third would show nothing new.

@@ -22,7 +22,9 @@ pub fn stream_patterns(pattern: &str, streams: &[String]) -> Vec<String> {
 const TIME: &str = "00000000T000000Z";
 
 fn is_time(text: &str) -> bool {
-    text.bytes().zip(TIME.bytes()).all(|(is, wanted)| if wanted == b'0' { is.is_ascii_digit() } else { is == wanted })
+    text.bytes()
+        .zip(TIME.bytes())
+        .all(|(actual, wanted)| if wanted == b'0' { actual.is_ascii_digit() } else { actual == wanted })
 }
 
 /// Converts a Kubernetes timestamp (`2026-02-13T12:00:00Z`) to the form used in file names, which sorts chronologically

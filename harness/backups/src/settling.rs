@@ -12,14 +12,14 @@ use std::time::{Duration, Instant};
 const SETTLES_WITHIN: Duration = Duration::from_secs(60);
 
 /// The minimum interval between two reads that must agree.
-const APART: Duration = Duration::from_secs(1);
+const MIN_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Compares until nothing differs, the difference is final, or the timeout expires. Returns the last read, paired with
 /// `before`.
 pub async fn settled(ctx: &ScenarioContext, dataset: &TestDataset<'_>, before: &Snapshot) -> Read {
     let started = Instant::now();
     let readings = Mutex::new(Readings::default());
-    let look = async || {
+    let poll = async || {
         let at = started.elapsed();
         let read = Read::new(before, dataset.dump().await);
         let comparison = read.compare().ok();
@@ -31,7 +31,7 @@ pub async fn settled(ctx: &ScenarioContext, dataset: &TestDataset<'_>, before: &
         let is_final = readings.lock().unwrap_or_else(PoisonError::into_inner).is_final(at, comparison);
         if is_final { Ok(read) } else { Err(read) }
     };
-    let settled = ctx.poll_until("all data to be as it was", SETTLES_WITHIN, look).await;
+    let settled = ctx.poll_until("all data to be as it was", SETTLES_WITHIN, poll).await;
     settled.unwrap_or_else(|late| late.last_seen)
 }
 
@@ -43,14 +43,14 @@ struct Readings {
 }
 
 impl Readings {
-    /// Whether the result is final: it has been the same for at least [`APART`]. `comparison` is `None` if the store
-    /// was unreadable or had not settled, which resets the interval.
+    /// Whether the result is final: it has been the same for at least [`MIN_INTERVAL`]. `comparison` is `None` if the
+    /// store was unreadable or had not settled, which resets the interval.
     fn is_final(&mut self, at: Duration, comparison: Option<DatasetComparison>) -> bool {
         if let Some((since, same)) = &self.same
             && let Some(comparison) = &comparison
             && same == comparison
         {
-            return at.saturating_sub(*since) >= APART;
+            return at.saturating_sub(*since) >= MIN_INTERVAL;
         }
         self.same = comparison.map(|comparison| (at, comparison));
         false

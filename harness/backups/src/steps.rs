@@ -60,14 +60,14 @@ impl Procedure<'_> {
     /// Gauntlet could not run a step.
     pub async fn take(self, steps: &[RestoreStep]) -> Result<Result<(), Finding>, Error> {
         for (number, step) in steps.iter().enumerate() {
-            let place = number + 1;
+            let position = number + 1;
             let of = steps.len();
             let action = describe(step);
-            self.ctx.note(format!("restore, step {place} of {of}: {action}"));
+            self.ctx.note(format!("restore, step {position} of {of}: {action}"));
             match self.take_step(step, number).await {
                 Ok(()) => {}
                 Err(Stopped::Failed(message)) => {
-                    return Ok(Err(RestoreFailed { step: place, of, action, message }.into()));
+                    return Ok(Err(RestoreFailed { step: position, of, action, message }.into()));
                 }
                 Err(Stopped::Error(error)) => return Err(error),
             }
@@ -89,13 +89,13 @@ impl Procedure<'_> {
 
     async fn rerun(self, job: &str) -> Result<(), Stopped> {
         let access = self.ctx.access();
-        let Some(anew) = jobs::rerunnable(access, self.namespace, job).await? else {
+        let Some(new_job) = jobs::rerunnable(access, self.namespace, job).await? else {
             return Err(Stopped::Failed("there is no such job".to_owned()));
         };
         jobs::delete(access, self.namespace, job).await?;
         self.await_gone(job).await?;
-        jobs::create(access, self.namespace, anew).await?;
-        self.succeed(job).await
+        jobs::create(access, self.namespace, new_job).await?;
+        self.await_success(job).await
     }
 
     async fn run_job(self, job: &str, from: &str, env: &BTreeMap<String, String>) -> Result<(), Stopped> {
@@ -106,10 +106,10 @@ impl Procedure<'_> {
         let env: BTreeMap<String, String> =
             env.iter().map(|(name, value)| (name.clone(), fill(value, self.time))).collect();
         jobs::create(access, self.namespace, jobs::from_template(&template, job, &self.ctx.run, &env)).await?;
-        self.succeed(job).await
+        self.await_success(job).await
     }
 
-    async fn succeed(self, job: &str) -> Result<(), Stopped> {
+    async fn await_success(self, job: &str) -> Result<(), Stopped> {
         match await_end(self.ctx, self.namespace, job, self.within).await {
             Ok(ended) if ended.succeeded => Ok(()),
             Ok(ended) => Err(Stopped::Failed(format!("the job failed: {}", ended.why))),
@@ -133,16 +133,16 @@ impl Procedure<'_> {
             return Err(Stopped::Failed("this overlay has no such workload".to_owned()));
         };
         if workload.kind == WorkloadKind::Job {
-            return self.succeed(name).await;
+            return self.await_success(name).await;
         }
         let wanted = ctx.overlay_contract().replicas(workload) as usize;
-        let all = |snapshot: &Snapshot| {
+        let all_ready = |snapshot: &Snapshot| {
             let pods = ready::pods_of(workload, snapshot);
             let up = pods.iter().filter(|pod| ready::is_ready(pod)).count();
             let errors: Vec<String> = pods.iter().filter_map(|pod| ready::pod_problem(pod)).take(3).collect();
             if up >= wanted { Ok(()) } else { Err(format!("{up}/{wanted} ready ({})", errors.join("; "))) }
         };
-        let waited = ctx.view().until(&format!("{name} to be ready"), self.within, ctx.progress(), all).await;
+        let waited = ctx.view().until(&format!("{name} to be ready"), self.within, ctx.progress(), all_ready).await;
         waited.map_err(|late| Stopped::Failed(late.message))
     }
 

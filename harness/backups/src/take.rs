@@ -203,8 +203,8 @@ pub fn succeeded(ended: Option<&Ended>, within: Duration) -> Result<&Ended, Find
     }
 }
 
-/// The timestamp in the names of the files that a job wrote between its start and its end, if every expected file
-/// exists and none is empty.
+/// The timestamp of a complete set of files that the Job has written: every pattern has a non-empty file with this
+/// timestamp, which lies between the Job's start and end.
 ///
 /// # Errors
 /// There is no such set.

@@ -34,11 +34,11 @@ impl Fault for Wipe<'_> {
     }
 
     async fn took_effect(&self, fault_context: &FaultContext) -> Proof {
-        self.shown(fault_context, &format!("{} to be empty", self.store), StoreState::Empty).await
+        self.prove(fault_context, &format!("{} to be empty", self.store), StoreState::Empty).await
     }
 
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
-        self.shown(fault_context, &format!("{} to accept writes", self.store), StoreState::TakesData).await
+        self.prove(fault_context, &format!("{} to accept writes", self.store), StoreState::TakesData).await
     }
 }
 
@@ -50,7 +50,7 @@ enum StoreState {
 }
 
 impl Wipe<'_> {
-    async fn look(&self, wanted: StoreState) -> Result<Finding, String> {
+    async fn observe_state(&self, wanted: StoreState) -> Result<Finding, String> {
         if matches!(wanted, StoreState::TakesData) {
             return self.dataset.takes_data().await.map(|()| Finding::from(StoreTakesData));
         }
@@ -58,9 +58,9 @@ impl Wipe<'_> {
         if dump.is_empty() { Ok(StoreEmpty.into()) } else { Err(format!("still there: {}", dump.summary())) }
     }
 
-    async fn shown(&self, fault_context: &FaultContext, what: &str, wanted: StoreState) -> Proof {
-        let look = async || self.look(wanted).await;
-        let shown = poll_until(fault_context.progress.as_ref(), what, SHOWS_WITHIN, look).await;
-        shown.map_or_else(|late| Proof::Missing(late.into()), Proof::Shown)
+    async fn prove(&self, fault_context: &FaultContext, what: &str, wanted: StoreState) -> Proof {
+        let poll = async || self.observe_state(wanted).await;
+        let polled = poll_until(fault_context.progress.as_ref(), what, SHOWS_WITHIN, poll).await;
+        polled.map_or_else(|late| Proof::Missing(late.into()), Proof::Shown)
     }
 }

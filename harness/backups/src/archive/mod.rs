@@ -20,8 +20,8 @@ const XZ_MEMORY_KIB: u32 = 256 << 10;
 pub fn from_line(line: &str) -> Result<Files, Error> {
     let doing = || "cannot read the files that the agent has sent";
     let bytes = STANDARD.decode(line.trim()).with_context(doing)?;
-    let mut room = MAX_BYTES;
-    members(MultiGzDecoder::new(bytes.as_slice()), "", &mut room).with_context(doing)
+    let mut bytes_left = MAX_BYTES;
+    extract_tar(MultiGzDecoder::new(bytes.as_slice()), "", &mut bytes_left).with_context(doing)
 }
 
 /// The input of the agent's `dataset unpack`.
@@ -44,7 +44,7 @@ fn packed(files: &Files) -> io::Result<Vec<u8>> {
 #[derive(Debug, Default)]
 pub struct Unpacked {
     pub files: Files,
-    /// The paths that could not be unpacked.
+    /// The paths that could not be unpacked, each with the reason.
     pub refused: Vec<(String, NotRestored)>,
 }
 
@@ -52,12 +52,12 @@ pub struct Unpacked {
 /// are the start of a dump.
 pub fn unpack(mut layer: Files, is_dump: &dyn Fn(&[u8]) -> bool) -> Unpacked {
     let mut unpacked = Unpacked::default();
-    let mut room = MAX_BYTES;
-    let is_beginning = |bytes: &[u8]| Format::of(bytes).is_some() || is_dump(bytes);
+    let mut bytes_left = MAX_BYTES;
+    let is_first_part = |bytes: &[u8]| Format::of(bytes).is_some() || is_dump(bytes);
     while !layer.is_empty() {
         let mut inner = Files::new();
-        for (path, bytes) in parts::joined(layer, &is_beginning) {
-            match inside(&path, &bytes, &mut room) {
+        for (path, bytes) in parts::joined(layer, &is_first_part) {
+            match unpack_layer(&path, &bytes, &mut bytes_left) {
                 Ok(Some(files)) => inner.extend(files),
                 Ok(None) => unpacked.files.extend([(path, bytes)]),
                 Err(error) if error.kind() == ErrorKind::OutOfMemory => {
@@ -92,36 +92,37 @@ impl Format {
 }
 
 /// Removes one layer of compression or archiving from a file. `None` if the file has no such layer.
-fn inside(path: &str, bytes: &[u8], room: &mut u64) -> io::Result<Option<Files>> {
+fn unpack_layer(path: &str, bytes: &[u8], bytes_left: &mut u64) -> io::Result<Option<Files>> {
     let content = match Format::of(bytes) {
-        Some(Format::Gzip) => read(MultiGzDecoder::new(bytes), room),
-        Some(Format::Zstd) => read(zstd::Decoder::with_buffer(bytes)?, room),
-        Some(Format::Xz) => read(lzma_rust2::XzReader::new_mem_limit(bytes, true, XZ_MEMORY_KIB), room),
-        Some(Format::Bzip2) => read(bzip2::bufread::MultiBzDecoder::new(bytes), room),
-        Some(Format::Tar) => return members(bytes, &format!("{path}/"), room).map(Some),
+        Some(Format::Gzip) => read(MultiGzDecoder::new(bytes), bytes_left),
+        Some(Format::Zstd) => read(zstd::Decoder::with_buffer(bytes)?, bytes_left),
+        Some(Format::Xz) => read(lzma_rust2::XzReader::new_mem_limit(bytes, true, XZ_MEMORY_KIB), bytes_left),
+        Some(Format::Bzip2) => read(bzip2::bufread::MultiBzDecoder::new(bytes), bytes_left),
+        Some(Format::Tar) => return extract_tar(bytes, &format!("{path}/"), bytes_left).map(Some),
         None => return Ok(None),
     };
     let name = [".gz", ".zst", ".xz", ".bz2"].iter().find_map(|extension| path.strip_suffix(extension)).unwrap_or(path);
     Ok(Some([(name.to_owned(), content?)].into()))
 }
 
-fn members(archive: impl Read, directory: &str, room: &mut u64) -> io::Result<Files> {
+fn extract_tar(archive: impl Read, directory: &str, bytes_left: &mut u64) -> io::Result<Files> {
     let mut files = Files::new();
     for entry in tar::Archive::new(archive).entries()? {
         let entry = entry?;
         if entry.header().entry_type().is_file() {
             let path = format!("{directory}{}", entry.path()?.to_string_lossy().trim_start_matches("./"));
-            files.insert(path, read(entry, room)?);
+            files.insert(path, read(entry, bytes_left)?);
         }
     }
     Ok(files)
 }
 
-fn read(stream: impl Read, room: &mut u64) -> io::Result<Vec<u8>> {
+/// Reads a stream to its end, and subtracts its size from `bytes_left`. Fails with `OutOfMemory` if it is larger.
+fn read(stream: impl Read, bytes_left: &mut u64) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
-    stream.take(*room + 1).read_to_end(&mut bytes)?;
+    stream.take(*bytes_left + 1).read_to_end(&mut bytes)?;
     let too_large = || io::Error::new(ErrorKind::OutOfMemory, format!("it has more than {} MiB", MAX_BYTES >> 20));
-    *room = room.checked_sub(bytes.len() as u64).ok_or_else(too_large)?;
+    *bytes_left = bytes_left.checked_sub(bytes.len() as u64).ok_or_else(too_large)?;
     Ok(bytes)
 }
 
@@ -155,6 +156,6 @@ mod tests {
         let whole = packed(&file("b", b"rows")).unwrap();
         let unpacked = unpack(file("a", &whole[..whole.len() / 2]), &|_| false);
         assert!(matches!(unpacked.refused[..], [(_, NotRestored::Damaged(_))]), "{unpacked:?}");
-        assert_eq!(inside("a", &whole, &mut 100).unwrap_err().kind(), ErrorKind::OutOfMemory);
+        assert_eq!(unpack_layer("a", &whole, &mut 100).unwrap_err().kind(), ErrorKind::OutOfMemory);
     }
 }

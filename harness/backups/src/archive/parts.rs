@@ -4,12 +4,12 @@ use gauntlet_stores::driver::restore::Files;
 
 /// Joins split files. A first part starts an archive or a dump, and the later parts have consecutive names, such as
 /// `a.ab` after `a.aa` or `part-10` after `part-9`. A first part is never appended to another file.
-pub fn joined(mut files: Files, is_beginning: &dyn Fn(&[u8]) -> bool) -> Files {
-    let beginnings: Vec<String> =
-        files.iter().filter(|(_, bytes)| is_beginning(bytes)).map(|(path, _)| path.clone()).collect();
-    for first in &beginnings {
+pub fn joined(mut files: Files, is_first_part: &dyn Fn(&[u8]) -> bool) -> Files {
+    let first_parts: Vec<String> =
+        files.iter().filter(|(_, bytes)| is_first_part(bytes)).map(|(path, _)| path.clone()).collect();
+    for first in &first_parts {
         let mut last = first.clone();
-        let is_part = |path: &String, files: &Files| files.contains_key(path) && !beginnings.contains(path);
+        let is_part = |path: &String, files: &Files| files.contains_key(path) && !first_parts.contains(path);
         while let Some(next) = successors(&last).into_iter().find(|path| is_part(path, &files)) {
             let part = files.remove(&next).unwrap_or_default();
             files.entry(first.clone()).or_default().extend(part);
@@ -29,7 +29,8 @@ fn successors(path: &str) -> Vec<String> {
     ends.filter_map(|end| incremented(bytes.to_vec(), end)).filter_map(|next| String::from_utf8(next).ok()).collect()
 }
 
-/// Adds one to the counter whose last place is at this index.
+/// Adds one to the counter that ends at the index `last_place`. A counter of digits grows from `9` to `10`, but one of
+/// letters has no successor after `z`.
 fn incremented(mut name: Vec<u8>, last_place: usize) -> Option<Vec<u8>> {
     let (lowest, highest) = match name[last_place] {
         b'0'..=b'9' => (b'0', b'9'),

@@ -11,7 +11,7 @@ use kube::ResourceExt;
 use serde_json::{Value, json};
 
 /// Pairs of variable name suffixes: one for an access key, and one for its secret key.
-const PAIRS: [(&str, &str); 3] =
+const KEY_SUFFIXES: [(&str, &str); 3] =
     [("ROOT_USER", "ROOT_PASSWORD"), ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY"), ("ACCESS_KEY", "SECRET_KEY")];
 
 /// Finds the server behind a port of a Service. Uses the first credentials, from the server's settings or the job's,
@@ -33,16 +33,16 @@ pub async fn find(
         .find(|service_port| port.is_none_or(|port| service_port["port"] == port));
     let port = port.and_then(|port| u16::try_from(ready::port_of(pod, target_port(port))?).ok());
     let port = port.ok_or_else(|| lacks("port that the job calls"))?;
-    let own = Settings::read(ctx, service.namespace(), &spec).await?;
-    let mut refusal = lacks("access key in the variables of its pods or of the job");
-    for credentials in [credential_sets(&own), credential_sets(job)].concat() {
+    let server_settings = Settings::read(ctx, service.namespace(), &spec).await?;
+    let mut last_error = lacks("access key in the variables of its pods or of the job");
+    for credentials in [credential_sets(&server_settings), credential_sets(job)].concat() {
         let server = Server { namespace: service.namespace().to_owned(), pod: pod.name_any(), port, credentials };
         match server.objects(ctx.access()).await {
             Ok(_) => return Ok(server),
-            Err(error) => refusal = error,
+            Err(error) => last_error = error,
         }
     }
-    Err(refusal)
+    Err(last_error)
 }
 
 fn serves(pod: &Pod, service: &Manifest) -> bool {
@@ -52,20 +52,24 @@ fn serves(pod: &Pod, service: &Manifest) -> bool {
     is_selected && pod.namespace().as_deref() == Some(service.namespace()) && ready::is_ready(pod)
 }
 
+/// Whether the pod runs a MinIO that stores objects itself. In gateway mode, MinIO forwards them to another server.
 fn is_minio(spec: &Value) -> bool {
     let has =
         |field: &str, word: &str| containers(spec).iter().any(|container| container[field].to_string().contains(word));
     has("image", "minio") && !has("command", "gateway") && !has("args", "gateway")
 }
 
+/// Each pair of an access key and a secret key among the variables.
 fn credential_sets(Settings { variables, .. }: &Settings) -> Vec<Credentials> {
     let region =
         variables.iter().find(|(name, _)| name.contains("_REGION")).map_or("us-east-1", |(_, region)| region.as_str());
     let credentials = |(name, key): (&String, &String)| {
-        let secret = |(own, other): &(&str, &str)| variables.get(&format!("{}{other}", name.strip_suffix(*own)?));
+        let secret = |(key_suffix, secret_suffix): &(&str, &str)| {
+            variables.get(&format!("{}{secret_suffix}", name.strip_suffix(*key_suffix)?))
+        };
         Some(Credentials {
             key: key.clone(),
-            secret: PAIRS.iter().find_map(secret)?.clone(),
+            secret: KEY_SUFFIXES.iter().find_map(secret)?.clone(),
             region: region.to_owned(),
         })
     };

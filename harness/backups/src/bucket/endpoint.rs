@@ -7,11 +7,11 @@ use gauntlet_core::manifests::{Manifest, Manifests, replacement};
 use std::collections::BTreeSet;
 
 /// The domains that clients use if they are given no endpoint.
-pub const OF_AWS: [&str; 4] =
+pub const AWS_HOSTS: [&str; 4] =
     ["s3*.amazonaws.com", "s3*.*.amazonaws.com", "s3*.dualstack.*.amazonaws.com", "s3*.*.amazonaws.com.cn"];
 
 /// Words in the names of settings for other servers.
-const OTHERS: [&str; 10] =
+const OTHER_SERVER_WORDS: [&str; 10] =
     ["db", "database", "postgres", "mysql", "redis", "nats", "etcd", "endpoints", "otel", "proxy"];
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,6 +22,7 @@ pub struct Endpoint {
     pub port: Option<u16>,
 }
 
+/// Where an endpoint leads.
 pub enum Place<'a> {
     /// A Service of the deployment.
     Service(&'a Manifest),
@@ -35,12 +36,13 @@ impl Endpoint {
     /// Reads a URL, `HOST:PORT` or a host.
     pub fn parse(word: &str) -> Option<Self> {
         let (scheme, rest) = word.split_once("://").unwrap_or(("", word));
-        // A secret key may have slashes.
+        // Remove the credentials before splitting off the path, because a secret key may contain slashes.
         let authority = rest.rsplit('@').next()?.split(['/', '?']).next()?;
         let (host, port) = authority.split_once(':').unwrap_or((authority, ""));
         let host = host.trim_start_matches("%(bucket)s.").trim_end_matches('.').to_lowercase();
         let implied =
             [("http", 80), ("https", 443)].into_iter().find(|(name, _)| *name == scheme).map(|default| default.1);
+        // The last two labels, which are the domain, must be known.
         let is_known = host.rsplit('.').take(2).all(|label| !label.contains('*'));
         let port = port.parse().ok().or(implied);
         (is_known && dns::is_subdomain(&host.replace('*', "x"))).then_some(Self { host, port })
@@ -49,27 +51,29 @@ impl Endpoint {
     /// Where the endpoint leads for a pod in `namespace`.
     pub fn place<'a>(&self, manifests: &Manifests<'a>, namespace: &str) -> Place<'a> {
         let names = service_names(&self.host, namespace);
-        let is_named = |manifest: &&Manifest| {
-            names.iter().any(|of| (of.service, of.namespace) == (manifest.name(), manifest.namespace()))
+        let is_target = |manifest: &&Manifest| {
+            names.iter().any(|name| (name.service, name.namespace) == (manifest.name(), manifest.namespace()))
         };
-        if let Some(service) = manifests.by_kind("Service").find(is_named) {
+        if let Some(service) = manifests.by_kind("Service").find(is_target) {
             return match service.object["spec"]["externalName"].as_str() {
                 Some(host) => Self { host: host.trim_end_matches('.').to_owned(), port: self.port }.outside(manifests),
                 None => Place::Service(service),
             };
         }
-        let is_own = |name: &str| name == namespace || manifests.namespaces().contains(name);
-        if self.host.starts_with("127.") || names.last().is_some_and(|name| is_own(name.namespace)) {
+        let is_deployment_namespace = |name: &str| name == namespace || manifests.namespaces().contains(name);
+        if self.host.starts_with("127.") || names.last().is_some_and(|name| is_deployment_namespace(name.namespace)) {
             return Place::Nowhere;
         }
         self.clone().outside(manifests)
     }
 
+    /// Places a host that is not the name of a Service. It is outside, unless a Service of the deployment replaces it.
     fn outside<'a>(self, manifests: &Manifests<'a>) -> Place<'a> {
         replacement::service_for(manifests, &self.host).map_or(Place::Outside(self), Place::Service)
     }
 }
 
+/// Splits a statement at white space, `=`, commas and quotes.
 pub fn words(statement: &str) -> Vec<&str> {
     statement
         .split(|character: char| character.is_whitespace() || "=,\"'`".contains(character))
@@ -77,7 +81,8 @@ pub fn words(statement: &str) -> Vec<&str> {
         .collect()
 }
 
-pub fn named(statements: &[String]) -> BTreeSet<Endpoint> {
+/// The S3 endpoints in the statements that `Settings::statements` returns.
+pub fn in_statements(statements: &[String]) -> BTreeSet<Endpoint> {
     statements.iter().flat_map(|statement| in_statement(statement)).collect()
 }
 
@@ -87,13 +92,13 @@ fn in_statement(statement: &str) -> Vec<Endpoint> {
     // `curl` and `wget` also download clients and report to monitors, so only signed requests count.
     let is_for_s3 =
         if words.contains(&"curl") || words.contains(&"wget") { is_signed } else { s3::is_mentioned(statement) };
-    let endpoint = |(before, word): (&str, &str)| {
+    let endpoint = |(previous_word, word): (&str, &str)| {
         // restic names a repository as `s3:HOST/BUCKET`.
         let repository =
             word.strip_prefix("s3:").filter(|repository| repository.contains("://") || has_domain(repository));
         let is_url = word.starts_with("http://") || word.starts_with("https://");
-        let is_named = is_key(before) || (before == "--host" && is_for_s3);
-        let is_endpoint = if is_url { is_named || is_for_s3 } else { is_named && !word.contains("://") };
+        let follows_setting = is_endpoint_setting(previous_word) || (previous_word == "--host" && is_for_s3);
+        let is_endpoint = if is_url { follows_setting || is_for_s3 } else { follows_setting && !word.contains("://") };
         Endpoint::parse(repository.or(is_endpoint.then_some(word))?)
     };
     std::iter::once("").chain(words.iter().copied()).zip(words.iter().copied()).filter_map(endpoint).collect()
@@ -104,11 +109,11 @@ fn has_domain(path: &str) -> bool {
 }
 
 /// Whether an option or a variable of this name has an endpoint as its value.
-fn is_key(name: &str) -> bool {
+fn is_endpoint_setting(name: &str) -> bool {
     let name = name.trim_end_matches(':').to_lowercase();
     let has = |wanted: &[&str]| name.split(['_', '-', '.']).any(|word| wanted.contains(&word));
     let is_host = has(&["host", "hostname", "server", "url"]) && (s3::is_mentioned(&name) || has(&["bucket"]));
-    let is_other = has(&OTHERS) && !s3::is_mentioned(&name);
+    let is_other = has(&OTHER_SERVER_WORDS) && !s3::is_mentioned(&name);
     (has(&["endpoint"]) || name == "host_base" || is_host) && !is_other && !name.contains('/')
 }
 

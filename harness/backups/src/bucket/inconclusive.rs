@@ -22,6 +22,7 @@ findings! {
             allowed";
 }
 
+/// Log phrases of clients that have found no credentials.
 const NO_IDENTITY: [&str; 7] = [
     "unable to locate credentials",
     "nocredentialproviders",
@@ -32,6 +33,7 @@ const NO_IDENTITY: [&str; 7] = [
     "do not currently have an active account",
 ];
 
+/// Log phrases of clients whose bucket or repository does not exist.
 const NOT_PREPARED: [&str; 4] =
     ["nosuchbucket", "bucket does not exist", "is there a repository at", "repository not initialized"];
 

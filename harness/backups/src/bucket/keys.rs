@@ -12,7 +12,7 @@ use kube::api::ListParams;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-/// MinIO's shortest access key ID has three letters.
+/// The possible lengths of a key. MinIO's shortest access key ID has three letters.
 const LENGTHS: RangeInclusive<usize> = 3..=128;
 
 /// The values that appear literally in the Job's settings or in a Secret of its namespace. A key that a script
@@ -22,18 +22,19 @@ pub async fn of_job(ctx: &ScenarioContext, namespace: &str, settings: &Settings)
     let secrets = api.list(&ListParams::default().fields("type=Opaque")).await;
     let secrets = secrets.with_context(|| format!("cannot list the Secrets of {namespace}"))?;
     let values = secrets.into_iter().flat_map(|secret| secret.data.unwrap_or_default().into_values());
-    let of_secrets = values.filter_map(|bytes| String::from_utf8(bytes.0).ok());
-    let texts = of_secrets.chain(settings.variables.values().cloned()).chain(settings.texts.iter().cloned());
+    let secret_values = values.filter_map(|bytes| String::from_utf8(bytes.0).ok());
+    let texts = secret_values.chain(settings.variables.values().cloned()).chain(settings.texts.iter().cloned());
     Ok(texts.filter(|text| !text.starts_with("-----BEGIN")).flat_map(|text| in_text(&text)).collect())
 }
 
-/// A value may be a key, a file with keys, a URL with keys, or a key in Base64.
+/// All parts of a text that could be a key. The text may be a key, a file with keys, a URL with keys, or a key in
+/// Base64.
 fn in_text(text: &str) -> Vec<String> {
     let words: Vec<&str> = text.split(|letter: char| letter.is_whitespace() || "\"'`,;{}".contains(letter)).collect();
     let assigned = words.iter().filter_map(|word| Some(word.split_once('=')?.1));
-    let of_urls = words.iter().flat_map(|word| word.split("://")).flat_map(|word| word.split([':', '@', '=']));
+    let url_parts = words.iter().flat_map(|word| word.split("://")).flat_map(|word| word.split([':', '@', '=']));
     let decoded = STANDARD.decode(text.trim()).ok().and_then(|bytes| String::from_utf8(bytes).ok());
-    let all = text.lines().chain(words.iter().copied()).chain(assigned).chain(of_urls).chain(decoded.as_deref());
+    let all = text.lines().chain(words.iter().copied()).chain(assigned).chain(url_parts).chain(decoded.as_deref());
     all.map(str::trim).filter(|key| LENGTHS.contains(&key.len())).map(str::to_owned).collect()
 }
 

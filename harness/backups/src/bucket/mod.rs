@@ -1,9 +1,11 @@
 //! The S3 buckets to which a CronJob sends its backups. Only servers in the cluster's pods are ever read.
 //!
-//! - `settings`: what the job is told; `endpoint`: the endpoints in that
-//! - `keys`: the values with which it may sign its requests
-//! - `stub`: the server that answers for outside endpoints; `deployed`: a server of the deployment
-//! - `reach`: whether the job may run; `inconclusive`: failures that are not the deployment's
+//! - `settings`: the Job's variables, commands and files; `endpoint`: the S3 endpoints that those settings name
+//! - `keys`: the values that the Job may use as S3 keys
+//! - `stub`: Gauntlet's S3 server, which replaces endpoints outside the deployment
+//! - `deployed`: an S3 server that is part of the deployment
+//! - `reach`: whether the Job may write outside the cluster, and whether its NetworkPolicies can be tested
+//! - `inconclusive`: upload failures that show no defect of the deployment
 
 mod deployed;
 mod endpoint;
@@ -54,94 +56,108 @@ findings! {
         );
 }
 
-/// The objects of one job are held in memory up to this size.
-const MOST_BYTES: usize = 512 << 20;
+/// The limit on the total size of one Job's uploads, which are held in memory.
+const MAX_BYTES: usize = 512 << 20;
 
-/// How much of a failed container's log is searched for a reason why the failure is inconclusive.
+/// How many lines at the end of each container's log are searched for signs that a failure is inconclusive.
 const LOG_LINES: i64 = 40;
 
-/// Why Gauntlet's server has refused a request.
-pub enum Refusal {
+/// Why the stub has rejected a request.
+pub enum Rejection {
+    /// The request had no signature. A real bucket may allow that, so this is no proof of a defect.
     Unsigned,
+    /// The request was signed with keys that are in neither the Job's settings nor the Secrets of its namespace.
     WrongKey(Finding),
 }
 
-/// The objects of each server at one time.
+/// The objects on each S3 server at one time, in the order of `Bucket::servers`.
 pub type Objects = Vec<BTreeSet<Object>>;
 
-/// Where the jobs of one CronJob upload to. Only one such Job runs at a time.
+/// The S3 servers to which the Jobs of one CronJob upload. Only one such Job runs at a time, so all new objects are
+/// attributed to it.
 pub struct Bucket<'a> {
     ctx: &'a ScenarioContext,
     namespace: String,
     cron_job: String,
     settings: Settings,
-    refusal: Option<Finding>,
-    deployed: Vec<Server>,
+    /// Why no Job of the CronJob may be started.
+    why_not_runnable: Option<Finding>,
+    /// The servers that are part of the deployment, such as MinIO.
+    deployed_servers: Vec<Server>,
+    /// Gauntlet's server, if it replaces an endpoint outside the deployment.
     stub: Option<Stub>,
     /// Why one of the places that the job may upload to cannot be read.
-    unread: Option<String>,
+    why_unreadable: Option<String>,
+    /// Whether a Job was seen to have used the stub, which starts without any bucket.
     is_stub_used: AtomicBool,
 }
 
 impl<'a> Bucket<'a> {
     /// Finds or starts the S3 servers for a CronJob. A CronJob that shows no sign of using S3 gets none.
     pub async fn open(ctx: &'a ScenarioContext, namespace: &str, cron_job: &CronJob) -> Result<Self, Error> {
-        let mut pod = json!(cron_job.spec.job_template)["spec"]["template"].take();
-        pod["metadata"]["namespace"] = json!(namespace);
+        let mut pod_template = json!(cron_job.spec.job_template)["spec"]["template"].take();
+        pod_template["metadata"]["namespace"] = json!(namespace);
         let mut bucket = Self {
             ctx,
             namespace: namespace.to_owned(),
             cron_job: cron_job.name_any(),
-            settings: Settings::read(ctx, namespace, &pod["spec"]).await?,
-            refusal: None,
-            deployed: Vec::new(),
+            settings: Settings::read(ctx, namespace, &pod_template["spec"]).await?,
+            why_not_runnable: None,
+            deployed_servers: Vec::new(),
             stub: None,
-            unread: None,
+            why_unreadable: None,
             is_stub_used: AtomicBool::new(false),
         };
-        bucket.refusal = bucket.set_up(&pod).await.err();
+        bucket.why_not_runnable = bucket.set_up(&pod_template).await.err();
         Ok(bucket)
     }
 
-    async fn set_up(&mut self, pod: &Value) -> Result<(), Finding> {
+    /// Finds or starts a server for each endpoint. The error says why no Job may be started.
+    async fn set_up(&mut self, pod_template: &Value) -> Result<(), Finding> {
         let rendered = Manifest::rendered(self.ctx.deployed_objects());
         let manifests = Manifests::new(&rendered);
         let statements = self.settings.statements();
         let can_divert = self.ctx.cluster().capabilities().contains(&Capability::DivertHosts);
-        let way_out = reach::way_out(&manifests, &self.namespace, &pod["spec"], &statements);
-        if let Some(why) = way_out.filter(|_| !can_divert && !self.ctx.is_named) {
+        let outside_reason =
+            reach::why_may_write_outside(&manifests, &self.namespace, &pod_template["spec"], &statements);
+        // The Job could harm real backups. Run it only if the cluster can divert its requests to the stub, or if the
+        // user has asked for this scenario by name.
+        if let Some(why) = outside_reason.filter(|_| !can_divert && !self.ctx.is_named) {
             return Err(MayWriteOutside { cron_job: self.cron_job.clone(), why }.into());
         }
-        if !s3::is_mentioned(&statements.join("\n")) && !s3::is_mentioned(&pod["spec"].to_string()) {
+        if !s3::is_mentioned(&statements.join("\n")) && !s3::is_mentioned(&pod_template["spec"].to_string()) {
             return Ok(());
         }
-        let mut outside = Vec::new();
-        for endpoint in endpoint::named(&statements) {
+        let mut outside_endpoints = Vec::new();
+        for endpoint in endpoint::in_statements(&statements) {
             match endpoint.place(&manifests, &self.namespace) {
                 Place::Service(service) => match deployed::find(self.ctx, service, endpoint.port, &self.settings).await
                 {
-                    Ok(server) => self.deployed.push(server),
-                    Err(error) => self.unread = Some(error.message),
+                    Ok(server) => self.deployed_servers.push(server),
+                    Err(error) => self.why_unreadable = Some(error.message),
                 },
-                Place::Outside(endpoint) => outside.push(endpoint),
+                Place::Outside(endpoint) => outside_endpoints.push(endpoint),
                 Place::Nowhere => {}
             }
         }
-        if outside.is_empty() && self.deployed.is_empty() && self.unread.is_none() {
-            outside.extend(Endpoint::parse("https://s3.amazonaws.com"));
+        // S3 clients that are given no endpoint call AWS.
+        if outside_endpoints.is_empty() && self.deployed_servers.is_empty() && self.why_unreadable.is_none() {
+            outside_endpoints.extend(Endpoint::parse("https://s3.amazonaws.com"));
         }
-        match (outside.is_empty(), can_divert) {
+        match (outside_endpoints.is_empty(), can_divert) {
             (true, _) => {}
-            (false, true) => self.stub = Some(self.answer_for(pod, &outside).await?),
-            (false, false) => self.unread = Some("Gauntlet never reads a real bucket".to_owned()),
+            (false, true) => self.stub = Some(self.start_stub(pod_template, &outside_endpoints).await?),
+            (false, false) => self.why_unreadable = Some("Gauntlet never reads a real bucket".to_owned()),
         }
         Ok(())
     }
 
-    async fn answer_for(&self, pod: &Value, endpoints: &[Endpoint]) -> Result<Stub, Finding> {
-        let job = End { pod: Some(Subject::from_pod(pod)), address: None };
+    /// Starts the stub in place of the `endpoints`. Fails if the Job's NetworkPolicies would block the stub's address,
+    /// but may allow the real one.
+    async fn start_stub(&self, pod_template: &Value, endpoints: &[Endpoint]) -> Result<Stub, Finding> {
+        let caller = End { pod: Some(Subject::from_pod(pod_template)), address: None };
         for endpoint in endpoints {
-            if let Some(rules) = reach::undecided_rules(self.ctx.deployed_objects(), &job, endpoint) {
+            if let Some(rules) = reach::undecided_rules(self.ctx.deployed_objects(), &caller, endpoint) {
                 return Err(BucketAddressUnknown { host: endpoint.host.clone(), rules }.into());
             }
         }
@@ -149,20 +165,21 @@ impl<'a> Bucket<'a> {
         Stub::start(self.ctx, endpoints, keys).await.map_err(|error| NoBucketServer { why: error.message }.into())
     }
 
-    /// Why no job of the CronJob may be started.
-    pub fn refusal(&self) -> Option<Finding> {
-        self.refusal.clone()
+    /// Why no Job of the CronJob may be started. `None` if its Jobs may run.
+    pub fn why_not_runnable(&self) -> Option<Finding> {
+        self.why_not_runnable.clone()
     }
 
     fn servers(&self) -> Vec<&Server> {
-        self.deployed.iter().chain(self.stub.as_ref().map(|stub| &stub.server)).collect()
+        self.deployed_servers.iter().chain(self.stub.as_ref().map(|stub| &stub.server)).collect()
     }
 
-    /// Adapts a Job that is about to be created, and returns the objects that exist.
+    /// Makes a Job that is about to be created reach and trust the stub, if there is one. Returns the objects that
+    /// exist before the Job runs, for [`Self::written`].
     pub async fn prepare(&self, job: &mut Value) -> Result<Objects, Error> {
         if let Some(stub) = &self.stub {
-            stub.answer(self.ctx).await?;
-            stub.admit(&mut job["spec"]["template"], &self.settings);
+            stub.divert_endpoints(self.ctx).await?;
+            stub.adapt_template(&mut job["spec"]["template"], &self.settings);
         }
         let mut before = Vec::new();
         for server in self.servers() {
@@ -171,15 +188,18 @@ impl<'a> Bucket<'a> {
         Ok(before)
     }
 
-    /// The objects that were written since `before`, by `BUCKET/KEY`. The error is why they are not known.
+    /// The contents of the objects that were written since `before`, keyed by `BUCKET/KEY`. Fails if the download
+    /// fails, or if nothing was found but the Job may have uploaded to a place that cannot be read.
     pub async fn written(&self, before: &Objects) -> Result<BTreeMap<String, Vec<u8>>, Finding> {
         let written = self.download(before).await.map_err(|error| BucketNotRead { why: error.message })?;
-        match &self.unread {
+        match &self.why_unreadable {
             Some(why) if written.is_empty() => Err(BucketNotRead { why: why.clone() }.into()),
             _ => Ok(written),
         }
     }
 
+    /// Downloads the objects that are not in `before`. The first time that the stub has a bucket, also remarks that the
+    /// real bucket was not tested.
     async fn download(&self, before: &Objects) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         let access = self.ctx.access();
         if let Some(stub) = &self.stub
@@ -189,11 +209,11 @@ impl<'a> Bucket<'a> {
             self.ctx.remark(BucketReplaced { cron_job: self.cron_job.clone() });
         }
         let mut written = BTreeMap::new();
-        let mut room = MOST_BYTES;
+        let mut bytes_left = MAX_BYTES;
         for (server, before) in self.servers().into_iter().zip(before) {
             for object in &server.objects(access).await? - before {
-                let too_large = || Error::harness(format!("its new objects have more than {} MiB", MOST_BYTES >> 20));
-                room = room.checked_sub(object.size).ok_or_else(too_large)?;
+                let too_large = || Error::harness(format!("its new objects have more than {} MiB", MAX_BYTES >> 20));
+                bytes_left = bytes_left.checked_sub(object.size).ok_or_else(too_large)?;
                 written.insert(object.path.clone(), server.read(access, &object).await?);
             }
         }
@@ -205,32 +225,36 @@ impl<'a> Bucket<'a> {
         !self.servers().is_empty()
     }
 
-    /// Whether the Job's settings show a sign of S3, also of a bucket that cannot be read.
-    pub fn is_mentioned(&self) -> bool {
-        self.has_server() || self.unread.is_some()
+    /// Whether the Job may upload to S3, whether or not Gauntlet can read the bucket.
+    pub fn may_be_used(&self) -> bool {
+        self.has_server() || self.why_unreadable.is_some()
     }
 
-    /// Whether [`Self::written`] has read the server that the job uses.
-    pub fn is_watched(&self) -> bool {
-        self.unread.is_none() && (!self.deployed.is_empty() || self.is_stub_used.load(Ordering::Relaxed))
+    /// Whether [`Self::written`] sees all uploads: no endpoint is unreadable, and the Job has a server in the
+    /// deployment or has used the stub.
+    pub fn can_read_all_uploads(&self) -> bool {
+        self.why_unreadable.is_none()
+            && (!self.deployed_servers.is_empty() || self.is_stub_used.load(Ordering::Relaxed))
     }
 
-    /// Why Gauntlet's server has refused a request since this was last asked.
-    pub async fn last_refusal(&self) -> Result<Option<Refusal>, Error> {
+    /// Why the stub rejected a request, if it has rejected one since the previous call.
+    pub async fn last_rejection(&self) -> Result<Option<Rejection>, Error> {
         let Some(stub) = &self.stub else { return Ok(None) };
-        Ok(match stub.last_refusal(self.ctx).await?.as_str() {
+        Ok(match stub.last_rejection(self.ctx).await?.as_str() {
             "" => None,
-            "AccessDenied" => Some(Refusal::Unsigned),
-            code => Some(Refusal::WrongKey(SignatureRefused { code: code.to_owned() }.into())),
+            "AccessDenied" => Some(Rejection::Unsigned),
+            code => Some(Rejection::WrongKey(SignatureRefused { code: code.to_owned() }.into())),
         })
     }
 
-    /// Why the failure of a Job, which still exists, says nothing about the deployment.
-    pub async fn why_inconclusive(&self, job: &str, refusal: Option<&Refusal>) -> Option<Finding> {
-        let unsigned = matches!(refusal, Some(Refusal::Unsigned)).then(|| inconclusive::UnsignedRequest.into());
+    /// The reason why a Job's failure shows no defect of the deployment, if there is one. Call this before the Job is
+    /// deleted, because it reads the Job's logs.
+    pub async fn why_inconclusive(&self, job: &str, rejection: Option<&Rejection>) -> Option<Finding> {
+        let unsigned = matches!(rejection, Some(Rejection::Unsigned)).then(|| inconclusive::UnsignedRequest.into());
         inconclusive::in_log(&self.log(job).await, self.stub.is_some()).or(unsigned)
     }
 
+    /// The last lines of the current and the previous log of every container of the Job.
     async fn log(&self, job: &str) -> String {
         let mut pods = self.ctx.view().snapshot().pods;
         pods.retain(|pod| pod.namespace().as_ref() == Some(&self.namespace));
@@ -240,17 +264,17 @@ impl<'a> Bucket<'a> {
             let name = pod.name_any();
             let containers: Vec<String> = ready::statuses(&pod).map(|status| status.name.clone()).collect();
             for container in &containers {
-                let place = ContainerRef { namespace: &self.namespace, pod: &name, container };
+                let container_ref = ContainerRef { namespace: &self.namespace, pod: &name, container };
                 for previous in [true, false] {
                     // An instance that has never run has no log.
-                    logs.extend(exec::logs(self.ctx.access(), place, previous, Some(LOG_LINES)).await.ok());
+                    logs.extend(exec::logs(self.ctx.access(), container_ref, previous, Some(LOG_LINES)).await.ok());
                 }
             }
         }
         logs.join("\n")
     }
 
-    /// Removes the server that was started, with its objects.
+    /// Removes the stub and its objects, if one was started.
     pub async fn close(&self) -> Result<(), Error> {
         match &self.stub {
             Some(stub) => stub.stop(self.ctx).await,

@@ -16,14 +16,19 @@ use std::net::{IpAddr, Ipv4Addr};
 const SENDERS: &str = "apk apt apt-get aws az azcopy b2 borg curl ftp ftpput gcloud git gsutil kopia kubectl lftp nc \
                        node perl pgbackrest python python3 restic rsync scp sftp socat ssh wal-g wget";
 
-/// The ends of the names of variables and options whose value is a host.
+/// Variables and options whose names have one of these suffixes hold a host.
 const HOST_SETTINGS: [&str; 6] = ["host", "addr", "address", "server", "endpoint", "endpoints"];
 
 const LOCAL_VOLUMES: [&str; 7] =
     ["configMap", "downwardAPI", "emptyDir", "ephemeral", "persistentVolumeClaim", "projected", "secret"];
 
 /// Why a pod may write outside of the cluster, as the end of a sentence about it.
-pub fn way_out(manifests: &Manifests<'_>, namespace: &str, spec: &Value, statements: &[String]) -> Option<String> {
+pub fn why_may_write_outside(
+    manifests: &Manifests<'_>,
+    namespace: &str,
+    spec: &Value,
+    statements: &[String],
+) -> Option<String> {
     let mut images = containers(spec).into_iter().filter_map(|container| container["image"].as_str());
     if let Some(image) =
         images.find(|image| !is_official(image) || s3::is_mentioned(image) || image.contains("aws-cli"))
@@ -60,7 +65,8 @@ fn hosts(statement: &str) -> Vec<Endpoint> {
     values.chain(urls).chain(attached).filter_map(Endpoint::parse).collect()
 }
 
-/// The rules that deny the endpoint's address on this cluster, if they may allow its real address.
+/// The NetworkPolicy rules that block the stub's address, but may allow the endpoint's real address. With such rules, a
+/// failed upload would prove nothing.
 pub fn undecided_rules(objects: &[Value], job: &End, endpoint: &Endpoint) -> Option<String> {
     if endpoint.host.parse::<IpAddr>().is_ok() {
         return None;
@@ -72,7 +78,7 @@ pub fn undecided_rules(objects: &[Value], job: &End, endpoint: &Endpoint) -> Opt
     let rules = denial(diversion::ADDRESS.into())?;
     let peers = objects.iter().flat_map(|object| list(&object["spec"], "egress")).flat_map(|rule| list(rule, "to"));
     let blocks = peers.filter_map(|peer| peer["ipBlock"]["cidr"].as_str()?.split('/').next()?.parse::<IpAddr>().ok());
-    // A block for the internet may leave out all reserved ranges.
+    // Also try a public address, because an `ipBlock` for the internet may exclude all reserved ranges.
     let mut addresses = blocks.chain([IpAddr::from(Ipv4Addr::new(1, 0, 0, 0))]);
     let may_be_pod = is_qualified(&endpoint.host) || endpoint.host.split('.').count() == 2;
     (may_be_pod || addresses.any(|address| denial(address).is_none())).then_some(rules)
@@ -98,7 +104,7 @@ mod tests {
             ("shop/backup:1", "", "emptyDir", true),
         ] {
             let spec = json!({"containers": [{"image": image}], "volumes": [{"name": "v", volume: {}}]});
-            let found = way_out(&Manifests::new(&[]), "shop", &spec, &[statement.to_owned()]);
+            let found = why_may_write_outside(&Manifests::new(&[]), "shop", &spec, &[statement.to_owned()]);
             assert_eq!(found.is_some(), may_leave, "{image} {statement} {volume}");
         }
     }

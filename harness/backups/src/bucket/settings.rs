@@ -18,7 +18,7 @@ static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
 
 type Entries = BTreeMap<String, String>;
 
-/// A pod's settings. They include secrets, and so cannot be printed.
+/// A pod's settings. They include secrets, so this type does not implement `Debug`.
 #[derive(Default)]
 pub struct Settings {
     pub variables: Entries,
@@ -39,7 +39,7 @@ impl Settings {
                 settings.texts.extend(entries(ctx, namespace, source, "").await?.into_values());
             }
         }
-        // Any short word may occur in a certificate by chance.
+        // Drop certificates, in which a short word such as `s3` may occur by chance.
         settings.texts.retain(|text| !text.starts_with("-----BEGIN"));
         Ok(settings)
     }
@@ -93,7 +93,8 @@ async fn variables(ctx: &ScenarioContext, namespace: &str, container: &Value) ->
     Ok(variables)
 }
 
-/// The entries of the object that `source` names in its field `configMap` or `secret` with this suffix, if it exists.
+/// The entries of the ConfigMap or Secret that `source` refers to. Empty if there is none. `suffix` completes the name
+/// of the referring field: `Ref` gives `configMapRef` and `secretRef`.
 async fn entries(ctx: &ScenarioContext, namespace: &str, source: &Value, suffix: &str) -> Result<Entries, Error> {
     let client = ctx.access().client.clone();
     if let Some(name) = source[format!("configMap{suffix}")]["name"].as_str() {

@@ -1,6 +1,6 @@
 //! The pod that answers for S3 endpoints outside of the deployment: rclone's server behind the agent's gateway.
 
-use super::endpoint::{Endpoint, OF_AWS};
+use super::endpoint::{AWS_HOSTS, Endpoint};
 use super::settings::Settings;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -28,13 +28,14 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 /// The name of the annotation, the volume and the directory that bring the certificate authority into a job.
 const AUTHORITY: &str = "gauntlet-bucket-authority";
 
-/// Where OpenSSL and Go, curl, the AWS CLI and Node.js look for further authorities.
-const TRUST: [&str; 4] = ["SSL_CERT_FILE", "CURL_CA_BUNDLE", "REQUESTS_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
+/// The variables in which OpenSSL and Go, curl, the AWS CLI and Node.js look for a CA file.
+const CA_VARIABLES: [&str; 4] = ["SSL_CERT_FILE", "CURL_CA_BUNDLE", "REQUESTS_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
 
 /// Variables for the CA of a private S3 endpoint. They are replaced if set, but never added: rclone fails if
 /// `AWS_CA_BUNDLE` is set.
-const TRUST_OF_S3: [&str; 3] = ["AWS_CA_BUNDLE", "RCLONE_CA_CERT", "RESTIC_CACERT"];
+const S3_CA_VARIABLES: [&str; 3] = ["AWS_CA_BUNDLE", "RCLONE_CA_CERT", "RESTIC_CACERT"];
 
+/// Gauntlet's S3 server for the Jobs of one CronJob.
 pub struct Stub {
     pub server: Server,
     pod: Value,
@@ -59,7 +60,8 @@ impl Stub {
         keys.insert(name.clone());
         let server =
             Server { namespace: ownership::name(&ctx.run, "buckets"), pod: name, port: GATEWAY_PORT, credentials };
-        let hosts = endpoints.iter().map(|endpoint| endpoint.host.clone()).chain(OF_AWS.map(str::to_owned)).collect();
+        let hosts =
+            endpoints.iter().map(|endpoint| endpoint.host.clone()).chain(AWS_HOSTS.map(str::to_owned)).collect();
         let ports = endpoints.iter().filter_map(|endpoint| endpoint.port).chain([80, 443]).collect();
         let keys = json!({"apiVersion": "v1", "kind": "Secret",
             "metadata": {"name": server.pod, "namespace": server.namespace},
@@ -72,6 +74,7 @@ impl Stub {
         }
     }
 
+    /// Creates the server's pod, waits until it is ready, and fetches the certificate of its CA.
     async fn serve(
         &mut self,
         ctx: &ScenarioContext,
@@ -90,11 +93,12 @@ impl Stub {
     }
 
     /// Diverts the endpoints to this server, replacing any diversion to another CronJob's server.
-    pub async fn answer(&self, ctx: &ScenarioContext) -> Result<(), Error> {
+    pub async fn divert_endpoints(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         ctx.cluster().divert(self.diversion.clone()).await
     }
 
-    /// The outer error means that the pod may still become ready.
+    /// The IP address of the server's pod, once it is ready. The outer error means that the pod may still become ready,
+    /// and the inner error that it is in a back-off.
     fn address(&self, snapshot: &Snapshot) -> Result<Result<IpAddr, Error>, String> {
         let pod = snapshot.pod(&self.server.namespace, &self.server.pod).ok_or("it does not exist")?;
         match ready::pod_problem(pod) {
@@ -112,30 +116,30 @@ impl Stub {
     }
 
     /// The error code of the last request that the server refused since the previous call. Empty if it refused none.
-    pub async fn last_refusal(&self, ctx: &ScenarioContext) -> Result<String, Error> {
+    pub async fn last_rejection(&self, ctx: &ScenarioContext) -> Result<String, Error> {
         self.ask(ctx, "/_refusal").await
     }
 
     /// Lets the pods of a template find the server and trust it. Their commands and endpoints stay as they are.
-    pub fn admit(&self, template: &mut Value, settings: &Settings) {
+    pub fn adapt_template(&self, template: &mut Value, settings: &Settings) {
         template["metadata"]["labels"][diversion::LABEL] = json!("true");
         template["metadata"]["annotations"][AUTHORITY] = json!(self.authority);
         let spec = &mut template["spec"];
         let item = json!({"path": "ca.crt", "fieldRef": {"fieldPath": format!("metadata.annotations['{AUTHORITY}']")}});
-        put(spec, "volumes", json!({"name": AUTHORITY, "downwardAPI": {"items": [item]}}));
+        upsert(spec, "volumes", json!({"name": AUTHORITY, "downwardAPI": {"items": [item]}}));
         let is_set = |name: &&str| settings.variables.contains_key(*name);
-        // The job may need its own values to trust its store.
-        let added = TRUST.into_iter().filter(|name| !is_set(name));
-        let names: Vec<&str> = added.chain(TRUST_OF_S3.into_iter().filter(is_set)).collect();
+        // Keep the variables that the Job sets itself: it may need them to trust its store.
+        let added = CA_VARIABLES.into_iter().filter(|name| !is_set(name));
+        let names: Vec<&str> = added.chain(S3_CA_VARIABLES.into_iter().filter(is_set)).collect();
         for kind in ["initContainers", "containers"] {
             for container in spec.get_mut(kind).and_then(Value::as_array_mut).into_iter().flatten() {
-                put(container, "volumeMounts", json!({"name": AUTHORITY, "mountPath": format!("/{AUTHORITY}")}));
+                upsert(container, "volumeMounts", json!({"name": AUTHORITY, "mountPath": format!("/{AUTHORITY}")}));
                 // Go programs also read `SSL_CERT_DIR`, so they trust the server even if a script sets `SSL_CERT_FILE`.
                 if !is_set(&"SSL_CERT_DIR") {
-                    put(container, "env", json!({"name": "SSL_CERT_DIR", "value": format!("/{AUTHORITY}")}));
+                    upsert(container, "env", json!({"name": "SSL_CERT_DIR", "value": format!("/{AUTHORITY}")}));
                 }
                 for name in &names {
-                    put(container, "env", json!({"name": name, "value": format!("/{AUTHORITY}/ca.crt")}));
+                    upsert(container, "env", json!({"name": name, "value": format!("/{AUTHORITY}/ca.crt")}));
                 }
             }
         }
@@ -148,14 +152,14 @@ impl Stub {
 }
 
 /// Adds an entry to a list, in place of one with the same name.
-fn put(object: &mut Value, field: &str, entry: Value) {
+fn upsert(object: &mut Value, field: &str, entry: Value) {
     let mut entries: Vec<Value> =
         list(object, field).filter(|existing| existing["name"] != entry["name"]).cloned().collect();
     entries.push(entry);
     object[field] = entries.into();
 }
 
-fn pod(ctx: &ScenarioContext, place: &Server, hosts: &BTreeSet<String>) -> Value {
+fn pod(ctx: &ScenarioContext, location: &Server, hosts: &BTreeSet<String>) -> Value {
     let container = |name: &str, image: &str, port: u16, arguments: String| {
         let mut container = agent_pod::container(name, image);
         container["args"] = arguments.split(' ').collect();
@@ -172,7 +176,7 @@ fn pod(ctx: &ScenarioContext, place: &Server, hosts: &BTreeSet<String>) -> Value
     server["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
     json!({
         "apiVersion": "v1", "kind": "Pod",
-        "metadata": {"name": place.pod, "namespace": place.namespace, "labels": {AGENT_LABEL: "bucket"}},
+        "metadata": {"name": location.pod, "namespace": location.namespace, "labels": {AGENT_LABEL: "bucket"}},
         "spec": {
             "automountServiceAccountToken": false,
             "terminationGracePeriodSeconds": 1,
@@ -180,7 +184,7 @@ fn pod(ctx: &ScenarioContext, place: &Server, hosts: &BTreeSet<String>) -> Value
             "affinity": ctx.cluster().reserved_node().map(agent_pod::on_node),
             "tolerations": [{"operator": "Exists", "effect": "NoSchedule"}],
             "containers": [gateway, server],
-            "volumes": [{"name": "data", "emptyDir": {}}, {"name": "keys", "secret": {"secretName": place.pod}}],
+            "volumes": [{"name": "data", "emptyDir": {}}, {"name": "keys", "secret": {"secretName": location.pod}}],
         },
     })
 }

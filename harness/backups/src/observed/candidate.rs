@@ -18,7 +18,7 @@ pub struct Candidate<'a> {
     /// The `spec` of its pods.
     pub pod: Value,
     /// Whether the CronJob or one of its images is named like a backup.
-    pub is_called_backup: bool,
+    pub is_named_like_backup: bool,
     pub is_suspended: bool,
     /// Whether a stub runs in place of one of its images.
     pub has_stub: bool,
@@ -34,18 +34,18 @@ impl<'a> Candidate<'a> {
     /// Returns `None` for a CronJob that is named like a restore, which must never run unless requested.
     pub fn new(ctx: &'a ScenarioContext, workload: &'a WorkloadEntry) -> Option<Self> {
         let name = workload.name.as_str();
-        let is_own = |manifest: &Manifest| {
+        let is_this_cron_job = |manifest: &Manifest| {
             manifest.kind() == "CronJob" && manifest.name() == name && manifest.namespace() == workload.namespace.value
         };
-        let object = Manifest::rendered(ctx.deployed_objects()).into_iter().find(is_own)?.object;
-        let replaced = &ctx.overlay_contract().contract.images;
+        let object = Manifest::rendered(ctx.deployed_objects()).into_iter().find(is_this_cron_job)?.object;
+        let image_overrides = &ctx.overlay_contract().contract.images;
         let mut candidate = Self {
             ctx,
             workload,
             pod: object["spec"]["jobTemplate"]["spec"]["template"]["spec"].clone(),
-            is_called_backup: images::names(&object).map(without_tag).chain([name]).any(is_name_of_backup),
+            is_named_like_backup: images::names(&object).map(without_tag).chain([name]).any(is_name_of_backup),
             is_suspended: jobs::is_suspended_by_author(&object),
-            has_stub: images::containers(&object).any(|container| images::is_substitute(container, replaced)),
+            has_stub: images::containers(&object).any(|container| images::is_substitute(container, image_overrides)),
             peers: BTreeSet::new(),
         };
         candidate.note_calls(&ctx.connections());
@@ -58,11 +58,11 @@ impl<'a> Candidate<'a> {
 
     /// Records the CronJob's calls from a connection graph.
     pub fn note_calls(&mut self, graph: &Graph) {
-        let own = graph
+        let outgoing = graph
             .edges()
             .iter()
             .filter(|edge| edge.from.kind == "CronJob" && edge.from.name == self.workload.name.value);
-        self.peers.extend(own.map(|edge| edge.to.clone()).filter(|peer| *peer != Peer::dns()));
+        self.peers.extend(outgoing.map(|edge| edge.to.clone()).filter(|peer| *peer != Peer::dns()));
     }
 
     pub fn calls(&self, store: &Store) -> bool {
@@ -95,6 +95,7 @@ impl<'a> Candidate<'a> {
         if reached.is_empty() { others.into_iter().filter(|store| self.resembles(store)).collect() } else { reached }
     }
 
+    /// Whether the CronJob runs one of the store's images, or has the store's workload or protocol in its name.
     fn resembles(&self, store: &Store) -> bool {
         let servers = Members::new(self.ctx, store).map(|members| members.pods()).unwrap_or_default();
         let servers: Vec<Value> = servers.iter().map(|pod| json!(pod.spec)).collect();

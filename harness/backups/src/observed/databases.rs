@@ -30,6 +30,7 @@ pub struct Names {
     mentioned: BTreeSet<String>,
 }
 
+/// Collects the database names in the settings of all serving workloads other than the store.
 pub fn named(manifests: &Manifests<'_>, store: &Store) -> Names {
     let serving = manifests.workloads.iter().filter(|workload| workload.is_serving());
     let (members, others): (Vec<_>, Vec<_>) = serving.partition(|workload| store.runs_in(workload.name));
@@ -42,27 +43,31 @@ pub fn named(manifests: &Manifests<'_>, store: &Store) -> Names {
     names_for(&hosts, &servers, &others)
 }
 
+/// `hosts` are the names of the store's Services. `servers` and `others` are the settings of the store's containers and
+/// of all other containers.
 fn names_for(hosts: &[&str], servers: &[Given], others: &[Given]) -> Names {
     let mut names = Names { stated: BTreeSet::new(), mentioned: BTreeSet::new() };
-    let mut of_all = BTreeSet::new();
-    for given in others {
+    let mut from_all_workloads = BTreeSet::new();
+    for settings in others {
         let texts: Vec<_> =
-            given.texts().into_iter().map(|(name, text)| (name.to_owned(), given.expanded(&text))).collect();
+            settings.texts().into_iter().map(|(name, text)| (name.to_owned(), settings.expanded(&text))).collect();
         let addresses: Vec<_> = texts.iter().flat_map(|(_, text)| in_addresses(text)).collect();
-        let own = addresses.iter().filter(|(host, _)| words(host).any(|word| hosts.contains(&word)));
-        let own: Vec<String> = own.map(|(_, name)| name.clone()).collect();
+        let store_databases = addresses.iter().filter(|(host, _)| words(host).any(|word| hosts.contains(&word)));
+        let store_databases: Vec<String> = store_databases.map(|(_, name)| name.clone()).collect();
         // A caller that has its own address may import the server's variables only to get the password.
-        let is_meant =
-            |address: &&(String, String)| own.is_empty() || servers.iter().all(|of| !of.variables.contains(address));
-        let set: Vec<String> = texts.iter().filter(is_meant).flat_map(|(name, text)| in_settings(name, text)).collect();
-        of_all.extend(addresses.into_iter().map(|(_, name)| name).chain(set.clone()));
-        if given.mentions(hosts) {
-            names.stated.extend(own.into_iter().chain(set));
+        let is_relevant = |variable: &&(String, String)| {
+            store_databases.is_empty() || servers.iter().all(|server| !server.variables.contains(variable))
+        };
+        let configured: Vec<String> =
+            texts.iter().filter(is_relevant).flat_map(|(name, text)| in_settings(name, text)).collect();
+        from_all_workloads.extend(addresses.into_iter().map(|(_, name)| name).chain(configured.clone()));
+        if settings.mentions(hosts) {
+            names.stated.extend(store_databases.into_iter().chain(configured));
             names.mentioned.extend(texts.iter().flat_map(|(_, text)| words(text)).map(str::to_owned));
         }
     }
     if names.stated.is_empty() {
-        names.stated = of_all;
+        names.stated = from_all_workloads;
     }
     names
 }
@@ -90,10 +95,10 @@ fn in_settings(name: &str, text: &str) -> Vec<String> {
 /// The `databases` with the best evidence of use. The built-in database ranks last, since exporters name it too.
 pub fn used(databases: &[&String], known: Databases<'_>, names: &Names) -> Vec<String> {
     let evidence = |name: &String| {
-        let counts = name != known.built_in;
-        let is_named = counts && names.stated.contains(name);
-        let is_likely = counts && (name == known.configured || names.mentioned.contains(name));
-        [is_named, is_named || is_likely, counts]
+        let is_not_built_in = name != known.built_in;
+        let is_stated = is_not_built_in && names.stated.contains(name);
+        let is_likely = is_not_built_in && (name == known.configured || names.mentioned.contains(name));
+        [is_stated, is_stated || is_likely, is_not_built_in]
     };
     let best = databases.iter().copied().map(evidence).max();
     databases.iter().copied().filter(|name| Some(evidence(name)) == best).cloned().collect()

@@ -23,6 +23,7 @@ fn digits(path: &str) -> usize {
 
 /// Whether the path has a timestamp that is fine enough to differ between two Jobs of this cron schedule.
 pub fn is_dated(path: &str, schedule: &str) -> bool {
+    // For the minute and the hour of the schedule: whether the field is one fixed number.
     let mut fields = schedule.split_whitespace().map(|field| field.parse::<u8>().is_ok());
     let needed = match (schedule, fields.next(), fields.next()) {
         ("@hourly", ..) | (_, Some(true), Some(false)) => TO_HOUR,
@@ -38,8 +39,9 @@ pub fn backdated<'a>(paths: impl Iterator<Item = &'a str>, today: Date, earlier:
     let renamed = |path: &str| {
         let dates = FORMATS.iter().map(|format| [today, earlier].map(|day| day.strftime(format).to_string()));
         let (at, [old, new]) = dates.filter_map(|dates| Some((path.find(&dates[0])?, dates))).min()?;
-        let entry = &path[..path[at..].find('/').map_or(path.len(), |slash| at + slash)];
-        (digits(&entry[at..]) < TO_SECOND).then(|| (entry.to_owned(), entry.replacen(&old, &new, 1)))
+        let dated_prefix = &path[..path[at..].find('/').map_or(path.len(), |slash| at + slash)];
+        (digits(&dated_prefix[at..]) < TO_SECOND)
+            .then(|| (dated_prefix.to_owned(), dated_prefix.replacen(&old, &new, 1)))
     };
     paths.filter_map(renamed).collect()
 }

@@ -41,6 +41,7 @@ pub struct Template<'a> {
     container: Value,
     /// The user and the group of its server. `None` if only its image knows them.
     owner: Option<[u64; 2]>,
+    /// The extensions of the store's server, separated by commas.
     extensions: String,
 }
 
@@ -94,10 +95,10 @@ impl<'a> Template<'a> {
         agent["env"] = restores.variables().iter().map(|(name, value)| json!({"name": name, "value": value})).collect();
         let mut containers = vec![agent, container(SERVER, image)];
         if restores.needs_tools_of_job() {
-            let of_job = list(job, "initContainers").chain(list(job, "containers"));
-            let mut of_job = of_job.filter_map(|container| container["image"].as_str());
-            let release = of_job.find(|other| *other != image && without_tag(other) == without_tag(image));
-            containers.extend(release.map(|image| container(TOOLS, image)));
+            let job_images = list(job, "initContainers").chain(list(job, "containers"));
+            let mut job_images = job_images.filter_map(|container| container["image"].as_str());
+            let other_version = job_images.find(|other| *other != image && without_tag(other) == without_tag(image));
+            containers.extend(other_version.map(|image| container(TOOLS, image)));
         }
         Some(json!({
             "securityContext": self.security(),
@@ -132,6 +133,7 @@ async fn observed_owner(source: &Source<'_>, pod: &str) -> Option<[u64; 2]> {
 struct Server<'a> {
     pod: OwnPod<'a>,
     source: &'a Source<'a>,
+    /// Whether the pod has a container with the Job's image, which is another version of the store's image.
     has_tools: bool,
 }
 
@@ -147,8 +149,8 @@ impl EmptyServer for Server<'_> {
     }
 
     async fn contents(&self) -> Result<Contents, NotRestored> {
-        let ask = async |words: &'static [&'static str]| {
-            let command = [&[PROGRAM, "agent", "store", self.source.protocol()], words].concat();
+        let ask = async |args: &'static [&'static str]| {
+            let command = [&[PROGRAM, "agent", "store", self.source.protocol()], args].concat();
             printed(exec::exec_read_only(self.pod.ctx.access(), self.pod.place(AGENT), &command, WITHIN).await)
         };
         let datasets = self.source.parse(&ask(&["contents"]).await?).map_err(NotRestored::Unknown)?;
@@ -161,6 +163,7 @@ fn unknown(error: Error) -> NotRestored {
     NotRestored::Unknown(error.message)
 }
 
+/// The standard output of a command, or the kind of failure that its exit code stands for.
 fn printed(output: Result<Output, Error>) -> Result<String, NotRestored> {
     let output = output.map_err(unknown)?;
     let lines: Vec<&str> = output.stderr.trim().lines().collect();

@@ -25,8 +25,10 @@ pub fn have_content(files: &Files) -> bool {
 
 /// The files that are named like one of the dumps among `good`, apart from the digits of a time.
 pub fn named_like(good: &Files, mut files: Files) -> Files {
-    let form = |path: &str| path.replace(|letter: char| letter.is_ascii_digit(), "");
-    files.retain(|file, _| good.iter().any(|(path, bytes)| may_be_dump(path, bytes) && form(path) == form(file)));
+    let without_digits = |path: &str| path.replace(|letter: char| letter.is_ascii_digit(), "");
+    files.retain(|file, _| {
+        good.iter().any(|(path, bytes)| may_be_dump(path, bytes) && without_digits(path) == without_digits(file))
+    });
     files
 }
 

@@ -90,7 +90,7 @@ fn unlisted(deployment: OverlayContract<'_>) -> impl Iterator<Item = &WorkloadEn
 pub fn active_backups(ctx: &ScenarioContext) -> Vec<&WorkloadEntry> {
     let is_listed = |name: &str| ctx.overlay_contract().entries::<Backup>().any(|backup| backup.workload.value == name);
     let candidates = cron_jobs(ctx.overlay_contract()).filter_map(|cron_job| Candidate::new(ctx, cron_job));
-    let backups = candidates.filter(|candidate| candidate.is_called_backup || is_listed(candidate.name()));
+    let backups = candidates.filter(|candidate| candidate.is_named_like_backup || is_listed(candidate.name()));
     backups.filter(|candidate| !candidate.is_suspended).map(|candidate| candidate.workload).collect()
 }
 
@@ -99,7 +99,7 @@ async fn run(ctx: &ScenarioContext) -> Result<(), Error> {
     let mut candidates: Vec<_> =
         unlisted(ctx.overlay_contract()).filter_map(|cron_job| Candidate::new(ctx, cron_job)).collect();
     // Run backups first: other Jobs may prune, verify or upload their files.
-    candidates.sort_by_key(|candidate| !candidate.is_called_backup);
+    candidates.sort_by_key(|candidate| !candidate.is_named_like_backup);
     let mut observed = Observed::new(ctx);
     let tested = async {
         observed.open(candidates).await?;

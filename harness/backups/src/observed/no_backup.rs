@@ -27,7 +27,7 @@ pub enum Left {
     /// No files, or only these, which are too small for a dump.
     Nothing(Vec<String>),
     /// Like `Nothing`, but the Job may have uploaded to a place that Gauntlet cannot read.
-    NothingHere,
+    NothingVisible,
     /// These files, in no format that a driver knows.
     Unrecognised(Vec<String>),
     /// Rows without the definitions of their tables, with the server's error.
@@ -46,25 +46,27 @@ pub enum Ruling {
 }
 
 /// Decides how to report the Job. `is_only_hope` says whether it is related to a store that has no other backup.
-pub fn ruling(cron_job: &str, is_called_backup: bool, is_only_hope: bool, left: Left) -> Ruling {
+pub fn ruling(cron_job: &str, is_named_like_backup: bool, may_be_only_backup: bool, left: Left) -> Ruling {
     let cron_job = cron_job.to_owned();
     match left {
-        Left::Unreadable(why) if is_only_hope => Ruling::Inconclusive(why),
-        _ if !(is_called_backup && is_only_hope) => Ruling::Remark(NoBackup { cron_job, why: left.words() }.into()),
+        Left::Unreadable(why) if may_be_only_backup => Ruling::Inconclusive(why),
+        _ if !(is_named_like_backup && may_be_only_backup) => {
+            Ruling::Remark(NoBackup { cron_job, why: left.description() }.into())
+        }
         Left::Nothing(files) => Ruling::Failed(FilesWritten { cron_job, files }.into()),
         Left::Rows(why) => Ruling::Failed(OnlyRows { cron_job, why }.into()),
-        Left::NothingHere => Ruling::Inconclusive(MayBeUploaded.into()),
+        Left::NothingVisible => Ruling::Inconclusive(MayBeUploaded.into()),
         Left::Unrecognised(files) => Ruling::Inconclusive(DumpUnknown { files }.into()),
         Left::Unreadable(why) => Ruling::Inconclusive(why),
     }
 }
 
 impl Left {
-    fn words(&self) -> String {
+    fn description(&self) -> String {
         match self {
             Self::Nothing(files) if files.is_empty() => "it left no file".to_owned(),
             Self::Nothing(files) => format!("it left only {}", words::list(files)),
-            Self::NothingHere => "it left no dump where Gauntlet can look".to_owned(),
+            Self::NothingVisible => "it left no dump where Gauntlet can look".to_owned(),
             Self::Unrecognised(files) => format!("Gauntlet recognises no dump of a store in {}", words::list(files)),
             Self::Rows(_) => "it left rows without the definitions of their tables".to_owned(),
             Self::Unreadable(why) => why.message.lines().next().unwrap_or_default().to_owned(),
@@ -79,19 +81,19 @@ mod tests {
     #[test]
     fn a_job_without_a_backup_fails_only_if_it_is_called_one_and_its_store_has_no_other() {
         let unreadable = Left::Unreadable(Finding::quote("it needs an extension"));
-        for (is_called_backup, is_only_hope, left, expected) in [
+        for (is_named_like_backup, may_be_only_backup, left, expected) in [
             (true, true, Left::Nothing(vec![]), "Failed"),
             (true, true, Left::Rows(String::new()), "Failed"),
             (true, true, Left::Unrecognised(vec![]), "Inconclusive"),
-            (true, true, Left::NothingHere, "Inconclusive"),
+            (true, true, Left::NothingVisible, "Inconclusive"),
             (false, true, unreadable.clone(), "Inconclusive"),
             (true, false, unreadable, "Remark"),
             (true, false, Left::Nothing(vec![]), "Remark"),
             (false, true, Left::Nothing(vec![]), "Remark"),
             (false, true, Left::Rows(String::new()), "Remark"),
         ] {
-            let found = format!("{:?}", ruling("nightly", is_called_backup, is_only_hope, left.clone()));
-            assert!(found.starts_with(expected), "{is_called_backup} {is_only_hope} {left:?}: {found}");
+            let found = format!("{:?}", ruling("nightly", is_named_like_backup, may_be_only_backup, left.clone()));
+            assert!(found.starts_with(expected), "{is_named_like_backup} {may_be_only_backup} {left:?}: {found}");
         }
     }
 }

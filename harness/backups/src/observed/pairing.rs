@@ -22,8 +22,10 @@ struct Database {
 /// How much a restored database resembles one of a store. Earlier fields weigh more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Similarity {
+    /// The [`overlap`] of the test datasets.
     by_dataset: usize,
     has_same_name: bool,
+    /// How many items, such as tables, have the same name. Those that also have the same size count twice.
     by_items: usize,
 }
 
@@ -42,6 +44,7 @@ pub enum Origin {
 #[derive(Debug, Default)]
 pub struct Copies {
     databases: BTreeMap<String, Vec<Database>>,
+    /// The union of `Inventory::unlisted` over the restored dumps.
     unlisted: BTreeSet<String>,
 }
 
@@ -100,13 +103,13 @@ pub fn has_only_definitions(contents: &Contents) -> bool {
 impl Copies {
     /// Adds the databases of a restored dump that resemble those of `source` more than those of the `other` stores.
     pub fn add(&mut self, restored: &Contents, source: &Contents, others: &[&Contents]) -> Origin {
-        let own = databases(source);
+        let originals = databases(source);
         let foreign: Vec<Database> = others.iter().copied().flat_map(databases).collect();
         let mut origin = Origin::Empty;
         for copy in databases(restored).into_iter().filter(|copy| !copy.is_empty()) {
             // If two databases look the same, prefer the one that has no copy yet.
             let rank = |database: &Database| Some((copy.resemblance(database)?, !self.has(&database.name)));
-            let closest = own.iter().filter_map(|database| Some((rank(database)?, &database.name))).max();
+            let closest = originals.iter().filter_map(|database| Some((rank(database)?, &database.name))).max();
             let elsewhere = foreign.iter().filter_map(|database| copy.resemblance(database)).max();
             origin = origin.max(match closest {
                 Some(((resemblance, _), name)) if Some(resemblance) >= elsewhere => {
@@ -180,8 +183,9 @@ impl Copies {
         })
     }
 
-    /// Compares only the test tables that were saved, since a Job that lists its tables cannot know Gauntlet's. Their
-    /// rows may be missing too, if the backup can be checked by the application's own rows.
+    /// Compares only the test tables that were saved, since a Job that lists its tables cannot know Gauntlet's. A test
+    /// table that was saved without rows is ignored too, if the application has rows by which the backup can be
+    /// checked.
     fn tables(&self, source: &Contents) -> Option<Compared> {
         let has_rows = source.inventory.items.iter().any(|item| item.kind == Kind::Table && item.size > 0);
         let mut before = TablesDump::default();
@@ -236,7 +240,8 @@ fn largest_items(database: &str, copies: &[&Database]) -> Vec<Item> {
     by_name.into_values().collect()
 }
 
-/// Keys that expire or were evicted are not compared.
+/// Pairs the keys `before` the backup with the restored keys (`now`). Leaves out keys that expire, and keys that the
+/// store no longer had `after` the Job.
 fn keys(mut before: KeysDump, after: &KeysDump, mut now: KeysDump) -> Option<Compared> {
     before.keys.retain(|name, key| key.expires_ms.is_none() && after.keys.contains_key(name));
     now.keys.retain(|name, _| before.keys.contains_key(name));

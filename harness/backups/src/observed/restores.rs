@@ -58,9 +58,10 @@ fn with_definitions(rows: &Dump, restores: &[Restore]) -> Vec<Dump> {
     let restored = restores.iter().filter(|restore| restore.contents.as_ref().is_ok_and(has_only_definitions));
     let mut definitions: Vec<&Dump> = restored.map(|restore| &restore.dump).collect();
     let words = |dump: &Dump| dump.path.split(|letter: char| !letter.is_alphanumeric()).map(str::to_owned).collect();
-    let own: Vec<String> = words(rows);
-    definitions
-        .sort_by_key(|dump| std::cmp::Reverse(words(dump).into_iter().filter(|word| own.contains(word)).count()));
+    let path_words: Vec<String> = words(rows);
+    definitions.sort_by_key(|dump| {
+        std::cmp::Reverse(words(dump).into_iter().filter(|word| path_words.contains(word)).count())
+    });
     let together = |definitions: &Dump| {
         let mut dump = rows.clone();
         dump.files.extend(definitions.files.iter().map(|(name, bytes)| (format!("definitions/{name}"), bytes.clone())));

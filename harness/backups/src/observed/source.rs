@@ -16,11 +16,12 @@ use std::sync::atomic::{AtomicU32, Ordering};
 /// Each dataset gets a unique cycle number, which shows where and when a dump was taken.
 static NEXT_CYCLE: AtomicU32 = AtomicU32::new(100);
 
-/// The agent counts the cycle up for each database.
+/// How many cycle numbers each seeding reserves, because the agent uses one for each database.
 const CYCLES_PER_STORE: u32 = 50;
 
 pub struct Source<'a> {
     pub members: Members<'a>,
+    /// How the store's driver recognises and restores dumps.
     pub restores: &'a dyn Restores,
     tool: ToolPod<'a>,
 }
@@ -39,19 +40,19 @@ impl<'a> Source<'a> {
         driver::for_store(self.members.store).protocol()
     }
 
-    async fn tell(&self, command: &[&str]) -> Result<String, String> {
+    async fn run_agent(&self, command: &[&str]) -> Result<String, String> {
         self.tool.exec(&[&["store", self.protocol()], command].concat(), WITHIN).await
     }
 
     /// Writes a new dataset, and returns all that the store holds then.
     pub async fn seed(&self) -> Result<Contents, String> {
         let cycle = NEXT_CYCLE.fetch_add(CYCLES_PER_STORE, Ordering::Relaxed);
-        self.tell(&["seed", "--cycle", &cycle.to_string()]).await?;
+        self.run_agent(&["seed", "--cycle", &cycle.to_string()]).await?;
         self.contents().await
     }
 
     pub async fn contents(&self) -> Result<Contents, String> {
-        let datasets = self.parse(&self.tell(&["contents"]).await?)?;
+        let datasets = self.parse(&self.run_agent(&["contents"]).await?)?;
         // The procedure reports an inventory that cannot be read. Here it only helps to tell databases apart.
         let inventory = inventory::read(self.members.ctx, self.members.store, READ_WITHIN).await.unwrap_or_default();
         Ok(Contents { datasets, inventory })
@@ -68,7 +69,7 @@ impl<'a> Source<'a> {
 
     /// Runs the agent's `supply`, and returns the parts that it has created.
     pub async fn supply(&self, options: &[&str]) -> Result<Vec<String>, Error> {
-        let printed = self.tell(&[&["supply"], options].concat()).await;
+        let printed = self.run_agent(&[&["supply"], options].concat()).await;
         let created = printed.and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string()));
         created.map_err(|why| Error::harness(format!("cannot create what the backup asks {} for: {why}", self.name())))
     }

@@ -4,7 +4,7 @@ use super::candidate::Candidate;
 use super::source::Source;
 use super::{dates, job_failure, volumes};
 use crate::archive::{self, Unpacked};
-use crate::bucket::{Bucket, Objects, Refusal};
+use crate::bucket::{Bucket, Objects, Rejection};
 use crate::take::{self, BACKUP_JOB};
 use gauntlet_clients::now_us;
 use gauntlet_cluster::images;
@@ -59,7 +59,7 @@ pub struct Trial<'a> {
     cron_job: CronJob,
     pub bucket: Bucket<'a>,
     /// The last Job that succeeded without a fault.
-    pub good: Option<Run>,
+    pub last_success: Option<Run>,
     /// What that Job has left, or why that is not known.
     pub written: Result<Files, Finding>,
     /// The files of `written` after decompression and extraction.
@@ -80,7 +80,8 @@ pub struct Run {
     /// The Job's last pod, once the Job has ended.
     pod: Option<Arc<Pod>>,
     pub took: Duration,
-    pub refusal: Option<Refusal>,
+    /// Why Gauntlet's S3 server rejected a request of the Job, if it did.
+    pub rejection: Option<Rejection>,
 }
 
 impl<'a> Trial<'a> {
@@ -94,7 +95,7 @@ impl<'a> Trial<'a> {
             candidate,
             bucket: Bucket::open(ctx, namespace, &cron_job).await?,
             cron_job,
-            good: None,
+            last_success: None,
             written: Ok(Files::new()),
             unpacked: Unpacked::default(),
             saves: BTreeSet::new(),
@@ -134,8 +135,10 @@ impl<'a> Trial<'a> {
     /// Whether the CronJob is named like a backup of this store, and not of any store that it has actually saved.
     pub fn is_meant_only_for(&self, store: &Store) -> bool {
         let name = format!("-{}-", self.name());
-        let is_named = |store: &str| name.contains(&format!("-{store}-"));
-        self.candidate.is_called_backup && is_named(&store.name) && !self.saves.iter().any(|saved| is_named(saved))
+        let name_contains = |store: &str| name.contains(&format!("-{store}-"));
+        self.candidate.is_named_like_backup
+            && name_contains(&store.name)
+            && !self.saves.iter().any(|saved| name_contains(saved))
     }
 
     pub fn cannot_test(&self, why: impl Into<Finding>) {
@@ -157,7 +160,7 @@ impl<'a> Trial<'a> {
         Ok(if has_succeeded { Ok(run) } else { Err(run) })
     }
 
-    /// Creates a Job with at most so many retries.
+    /// Creates a Job with at most `retries` retries.
     pub async fn start(&self, retries: i32) -> Result<Run, Error> {
         static STARTED: AtomicU32 = AtomicU32::new(1);
         // A pod's calls are attributed to a workload by name prefix, so keep the CronJob's name first. Names are
@@ -166,7 +169,8 @@ impl<'a> Trial<'a> {
         let mut job = jobs::from_template(&self.cron_job, &name, &self.ctx.run, &BTreeMap::new());
         let spec = &mut job["spec"];
         spec["backoffLimit"] = json!(spec["backoffLimit"].as_i64().unwrap_or(i64::MAX).min(retries.into()));
-        // With `OnFailure`, Kubernetes deletes the pod and its log once `backoffLimit` is reached.
+        // With `OnFailure`, Kubernetes deletes the pod and its log once `backoffLimit` is reached. To keep them, raise
+        // the limit above the restarts after which `success` gives up, or else let each retry use a new pod.
         if spec["template"]["spec"]["restartPolicy"] == "OnFailure" {
             match retries {
                 RETRIES => spec["backoffLimit"] = json!(RETRIES + 2),
@@ -178,7 +182,7 @@ impl<'a> Trial<'a> {
         // older than this Job.
         tokio::time::sleep(Duration::from_micros(1_000_000 - now_us() % 1_000_000)).await;
         jobs::create(self.ctx.access(), self.namespace(), job).await?;
-        Ok(Run { name, objects, pod: None, took: Duration::ZERO, refusal: None })
+        Ok(Run { name, objects, pod: None, took: Duration::ZERO, rejection: None })
     }
 
     async fn succeeds(&self, job: &str) -> bool {
@@ -189,12 +193,12 @@ impl<'a> Trial<'a> {
         matches!(ctx.view().wait_for(&what, five_minutes().0, ctx.progress(), has_ended).await, Ok(Some(_)))
     }
 
-    /// Notes what is known of a Job only once it has ended.
+    /// Fills in the `pod` and the `rejection` of a run whose Job has ended.
     pub async fn note_end(&self, run: &mut Run) -> Result<(), Error> {
         let snapshot = self.ctx.view().snapshot();
         let workload = startup::WorkloadRef::new("Job", self.namespace(), &run.name);
         run.pod = workload.pods(&snapshot).max_by_key(|pod| pod.creation_timestamp()).cloned();
-        run.refusal = self.bucket.last_refusal().await?;
+        run.rejection = self.bucket.last_rejection().await?;
         Ok(())
     }
 
@@ -233,7 +237,8 @@ impl<'a> Trial<'a> {
         let paths = self.written.iter().flatten().map(|(path, _)| path.as_str());
         let paths = paths.filter(|path| !path.starts_with(UPLOADED) && dates::is_dated(path, self.schedule()));
         let names = dates::backdated(paths, today, today.saturating_sub(Span::new().days(days)));
-        let Some(pod) = self.good.as_ref().and_then(|run| run.pod.as_ref()).filter(|_| !names.is_empty()) else {
+        let Some(pod) = self.last_success.as_ref().and_then(|run| run.pod.as_ref()).filter(|_| !names.is_empty())
+        else {
             return;
         };
         self.ctx.note(match volumes::rename(self.ctx, pod, &names).await {
@@ -248,8 +253,8 @@ impl<'a> Trial<'a> {
         self.ctx.deployed_objects().iter().flat_map(images::containers).any(is_stub)
     }
 
-    /// If stubs run in place of the application, creates the parts of a store that the Job asks for but that do not
-    /// exist.
+    /// If stubs run in place of the application, creates the parts of a store, such as streams, that the Job asks for
+    /// and that the application would have created.
     pub async fn supply(&self, source: &Source<'_>) -> Result<(), Error> {
         let is_candidate_store = self.candidate.stores().iter().any(|store| store.name.value == source.name());
         if !(source.restores.supplies_parts() && is_candidate_store && self.has_stubs()) {
@@ -272,12 +277,13 @@ impl<'a> Trial<'a> {
         Ok(())
     }
 
-    /// Whether the Job may need a program that does not run, or the databases and streams that it would create.
+    /// Whether the Job may have failed only because a stub replaces the application: it may call the application, or
+    /// need the databases and streams that the application would create.
     fn may_miss_application(&self) -> bool {
         let stores = self.candidate.stores();
         let mut kinds = stores.iter().map(|store| driver::for_store(store).restores());
-        let names_parts = kinds.any(|kind| kind.databases().is_some() || kind.supplies_parts());
-        self.has_stubs() && (stores.is_empty() || names_parts || self.candidate.calls_others())
+        let has_named_parts = kinds.any(|kind| kind.databases().is_some() || kind.supplies_parts());
+        self.has_stubs() && (stores.is_empty() || has_named_parts || self.candidate.calls_others())
     }
 
     /// Whether the CronJob's Jobs have tried a call that their settings declare, and that cannot work.
@@ -292,18 +298,18 @@ impl<'a> Trial<'a> {
     /// is a backup, and it may merely lack input that a new deployment does not have.
     pub async fn judge_failure(&self, run: &Run) {
         let ctx = self.ctx;
-        let is_backup = self.candidate.is_called_backup || !self.saves.is_empty();
+        let is_backup = self.candidate.is_named_like_backup || !self.saves.is_empty();
         let fails = format!("the CronJob {} fails", self.name());
         let mut check = self.check(BACKUP_JOB);
         if !is_backup {
             check.failure = Some(format!("{fails}: {{finding}}").into());
         }
-        if let Some(Refusal::WrongKey(why)) = &run.refusal {
+        if let Some(Rejection::WrongKey(why)) = &run.rejection {
             ctx.check_step(&check, Err(why.clone()));
             return;
         }
         let workload = startup::WorkloadRef::new("Job", self.namespace(), &run.name);
-        let mut result = match self.bucket.why_inconclusive(&run.name, run.refusal.as_ref()).await {
+        let mut result = match self.bucket.why_inconclusive(&run.name, run.rejection.as_ref()).await {
             Some(reason) => check.inconclusive(reason),
             None => ctx.judge_failed_job(&check, &workload, five_minutes().0).await,
         };

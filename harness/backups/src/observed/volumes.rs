@@ -22,6 +22,7 @@ pub async fn of_job(ctx: &InspectionContext, pod: &Pod, stores: &[Members<'_>], 
     let spec = json!(pod.spec);
     let volumes = writable(&spec, |_| true);
     let mut files = fetch(ctx, pod, &volumes, since).await?;
+    // If the Job mounts a store's own volume, leave out the files that the running server writes.
     for members in stores {
         let live = driver::for_store(members.store).restores().live_files();
         for volume in volumes.iter().filter(|volume| members.mounts(volume)) {
@@ -38,9 +39,9 @@ pub async fn of_sidecars(members: &Members<'_>, since: i64) -> Result<Files, Err
     for pod in members.pods() {
         let spec = json!(pod.spec);
         let name = pod.name_any();
-        let of_server = writable(&spec, |container| container["name"] == members.container(&name));
+        let server_volumes = writable(&spec, |container| container["name"] == members.container(&name));
         let mut volumes = writable(&spec, |_| true);
-        volumes.retain(|volume| !of_server.contains(volume) && volume["persistentVolumeClaim"].is_object());
+        volumes.retain(|volume| !server_volumes.contains(volume) && volume["persistentVolumeClaim"].is_object());
         let found = fetch(members.ctx, &pod, &volumes, since).await?;
         files.extend(found.into_iter().map(|(path, bytes)| (format!("{name}/{path}"), bytes)));
     }
@@ -66,13 +67,13 @@ pub async fn rename(ctx: &InspectionContext, writer: &Pod, names: &BTreeMap<Stri
         }
         Ok(())
     };
-    pod.during(beside(ctx, &spec, &writable(&spec, |_| true)), work).await?
+    pod.during(helper_pod_spec(ctx, &spec, &writable(&spec, |_| true)), work).await?
 }
 
 /// The persistent volumes to which some of a pod's containers can write.
-fn writable(spec: &Value, is_meant: impl Fn(&Value) -> bool) -> Vec<Value> {
+fn writable(spec: &Value, includes_container: impl Fn(&Value) -> bool) -> Vec<Value> {
     let containers =
-        list(spec, "initContainers").chain(list(spec, "containers")).filter(|container| is_meant(container));
+        list(spec, "initContainers").chain(list(spec, "containers")).filter(|container| includes_container(container));
     let mounts: Vec<&Value> = containers.flat_map(|container| list(container, "volumeMounts")).collect();
     let persistent = list(spec, "volumes").filter(|volume| TRANSIENT.iter().all(|kind| volume[*kind].is_null()));
     let is_written =
@@ -89,7 +90,7 @@ async fn fetch(ctx: &InspectionContext, writer: &Pod, volumes: &[Value], since: 
     let since = since.to_string();
     let command = [PROGRAM, "agent", "dataset", "pack", "/volumes", "--since", &since];
     let packed = exec::exec_read_only(ctx.access(), pod.place(AGENT), &command, WITHIN);
-    let mut reader = beside(ctx, &json!(writer.spec), volumes);
+    let mut reader = helper_pod_spec(ctx, &json!(writer.spec), volumes);
     for mount in reader["containers"][0]["volumeMounts"].as_array_mut().into_iter().flatten() {
         mount["readOnly"] = json!(true);
     }
@@ -99,7 +100,7 @@ async fn fetch(ctx: &InspectionContext, writer: &Pod, volumes: &[Value], since: 
 
 /// The spec of a pod with the same node, user and groups as the pod with this `spec`. A different `fsGroup` would
 /// change who may write to the volumes.
-fn beside(ctx: &InspectionContext, spec: &Value, volumes: &[Value]) -> Value {
+fn helper_pod_spec(ctx: &InspectionContext, spec: &Value, volumes: &[Value]) -> Value {
     let names = volumes.iter().filter_map(|volume| volume["name"].as_str());
     let mounts = names.map(|name| json!({"name": name, "mountPath": format!("/volumes/{name}")}));
     let mut agent = pod::idle_agent(ctx, &mounts.collect());
@@ -108,8 +109,8 @@ fn beside(ctx: &InspectionContext, spec: &Value, volumes: &[Value]) -> Value {
         values.find(|value| !value.is_null()).cloned()
     };
     // Where the image chooses the user, only root is sure to read its files.
-    let unstated = if stated("runAsNonRoot") == Some(json!(true)) { Value::Null } else { json!(0) };
-    let user = stated("runAsUser").unwrap_or(unstated);
+    let default_user = if stated("runAsNonRoot") == Some(json!(true)) { Value::Null } else { json!(0) };
+    let user = stated("runAsUser").unwrap_or(default_user);
     let security = &mut agent["securityContext"];
     if user == 0 {
         security["capabilities"]["add"] = json!(["DAC_OVERRIDE"]);

@@ -72,25 +72,25 @@ async fn run_round<'a>(ctx: &'a ScenarioContext, backups: &mut dyn Backups<'a>, 
     ctx.phase(Phase::Control);
     backups.write_test_data(round).await?;
     let stores = backups.stores();
-    let mut sources = Vec::new();
+    let mut inventories = Vec::new();
     for store in &stores {
-        sources.push(vec![inventory::read_with_samples(ctx, store).await]);
+        inventories.push(vec![inventory::read_with_samples(ctx, store).await]);
     }
     if !backups.take(round).await? {
         return Ok(false);
     }
-    for (store, source) in stores.iter().zip(&mut sources) {
-        source.push(inventory::read_with_samples(ctx, store).await);
+    for (store, store_inventories) in stores.iter().zip(&mut inventories) {
+        store_inventories.push(inventory::read_with_samples(ctx, store).await);
     }
     if round == Round::Second && !outage::back_up_without_servers(ctx, backups).await? {
         return Ok(false);
     }
-    let Some(all) = backups.restore(round).await? else { return Ok(false) };
-    let mut is_whole = true;
-    for (store, source) in stores.iter().zip(sources) {
-        let Some(restored) = all.iter().find(|restored| restored.store.name == store.name) else { continue };
-        is_whole &= comparison::is_complete(ctx, source.into_iter().collect(), restored).await;
-        is_whole &= restored.has_test_data;
+    let Some(restores) = backups.restore(round).await? else { return Ok(false) };
+    let mut is_complete = true;
+    for (store, store_inventories) in stores.iter().zip(inventories) {
+        let Some(restored) = restores.iter().find(|restored| restored.store.name == store.name) else { continue };
+        is_complete &= comparison::is_complete(ctx, store_inventories.into_iter().collect(), restored).await;
+        is_complete &= restored.has_test_data;
     }
-    Ok(is_whole && backups.conclude(round).await?)
+    Ok(is_complete && backups.conclude(round).await?)
 }

@@ -26,21 +26,25 @@ pub async fn back_up_without_servers<'a>(ctx: &'a ScenarioContext, backups: &dyn
     for store in backups.stores() {
         if !backups.needs_servers(store) {
             ctx.note(format!("no backup is tried while {} is down: no Job needs its servers", store.name.value));
-        } else if !try_without(ctx, backups, store).await? {
+        } else if !back_up_during_outage(ctx, backups, store).await? {
             return Ok(false);
         }
     }
     Ok(true)
 }
 
-async fn try_without<'a>(ctx: &'a ScenarioContext, backups: &dyn Backups<'a>, store: &Store) -> Result<bool, Error> {
+async fn back_up_during_outage<'a>(
+    ctx: &'a ScenarioContext,
+    backups: &dyn Backups<'a>,
+    store: &Store,
+) -> Result<bool, Error> {
     let check = backups.check(store, INCOMPLETE_BACKUP_REPORTED).when(Situation::PodDown(store.workload.value.clone()));
     let before = backups.list().await?;
     let observe = async {
-        let has_failed_openly = backups.take_without_servers(store, &check).await?;
+        let has_failed_safely = backups.take_without_servers(store, &check).await?;
         let survival = Survival { check: check.named(BACKUP_SURVIVES), before, after: backups.list().await? };
         let has_survived = !ctx.check_input(survival).results.iter().any(CheckResult::is_failed);
-        Ok(has_failed_openly && has_survived)
+        Ok(has_failed_safely && has_survived)
     };
     let control = Control::from(Proof::Shown(BackupsRestored.into()));
     let observed = ctx.with_faults(crashes(&Members::new(ctx, store)?), &control, observe).await?;

@@ -49,28 +49,31 @@ findings! {
 
 /// What the restores of one round have shown about one CronJob.
 #[derive(Default)]
-struct Shown {
+struct Evidence {
     /// The stores that the CronJob has backed up.
     saves: BTreeSet<String>,
-    /// By path, the dumps that a server has restored, and why the others were refused.
+    /// The path of each dump, with the reason why it could not be restored. `None` if it was restored.
     dumps: BTreeMap<String, Option<NotRestored>>,
+    /// Whether a dump has data that Gauntlet's credentials show in no store.
     has_unseen_data: bool,
 }
 
 impl<'a> Observed<'a> {
+    /// Restores the dumps of all Jobs, records a result for each CronJob, and compares the test data of each store.
     pub(super) async fn restore_all(&mut self, round: Round) -> Vec<Restored<'a>> {
-        let mut shown: Vec<Shown> = self.trials.iter().map(|_| Shown::default()).collect();
+        let mut evidence: Vec<Evidence> = self.trials.iter().map(|_| Evidence::default()).collect();
         let mut copies = Vec::new();
         for index in 0..self.sources.len() {
-            copies.push(self.restore_for(index, round, &mut shown).await);
+            copies.push(self.restore_for(index, round, &mut evidence).await);
         }
-        for (trial, shown) in self.trials.iter_mut().zip(&shown) {
-            trial.saves.extend(shown.saves.iter().cloned());
+        for (trial, evidence) in self.trials.iter_mut().zip(&evidence) {
+            trial.saves.extend(evidence.saves.iter().cloned());
         }
+        // The stores that may have a further backup which Gauntlet could not read.
         let mut undecided = BTreeSet::new();
-        for (trial, shown) in self.trials.iter().zip(&shown) {
-            if trial.good.is_some() && (round == Round::First || !trial.saves.is_empty()) {
-                undecided.extend(self.judge_trial(trial, shown, round));
+        for (trial, evidence) in self.trials.iter().zip(&evidence) {
+            if trial.last_success.is_some() && (round == Round::First || !trial.saves.is_empty()) {
+                undecided.extend(self.judge_trial(trial, evidence, round));
             }
         }
         if round == Round::First {
@@ -85,10 +88,10 @@ impl<'a> Observed<'a> {
     }
 
     /// Restores the dumps of the source with this index. `None` if there is nothing to compare them with.
-    async fn restore_for(&self, index: usize, round: Round, shown: &mut [Shown]) -> Option<Copies> {
+    async fn restore_for(&self, index: usize, round: Round, evidence: &mut [Evidence]) -> Option<Copies> {
         let source = &self.sources[index];
-        let own = self.backups_of(source.members.store);
-        if round == Round::Second && (own.is_empty() || own.iter().any(|trial| trial.is_stale)) {
+        let store_backups = self.backups_of(source.members.store);
+        if round == Round::Second && (store_backups.is_empty() || store_backups.iter().any(|trial| trial.is_stale)) {
             return None;
         }
         if let Err(why) = &self.before[index]
@@ -97,36 +100,40 @@ impl<'a> Observed<'a> {
             self.ctx.cannot_test(Subject::store(source.name()), DumpedStoreUnusable { why: why.clone() });
         }
         let before = self.before[index].as_ref().ok()?;
-        let is_of_kind = |other: &usize| *other != index && self.sources[*other].protocol() == source.protocol();
-        let others: Vec<&Contents> =
-            (0..self.sources.len()).filter(is_of_kind).filter_map(|other| self.before[other].as_ref().ok()).collect();
+        let is_other_of_same_kind =
+            |other: &usize| *other != index && self.sources[*other].protocol() == source.protocol();
+        let others: Vec<&Contents> = (0..self.sources.len())
+            .filter(is_other_of_same_kind)
+            .filter_map(|other| self.before[other].as_ref().ok())
+            .collect();
         let mut copies = Copies::default();
         let restores = restores::all(source, &self.trials, &before.inventory.extensions).await;
         for Restore { trial, dump, contents } in restores {
             let origin = contents.as_ref().ok().map(|contents| copies.add(contents, before, &others));
-            let is_called_store = others.is_empty() || self.trials[trial].candidate.calls(source.members.store);
-            let shown = &mut shown[trial];
-            if origin == Some(Origin::ThisStore) || (origin == Some(Origin::Empty) && is_called_store) {
-                shown.saves.insert(source.name().to_owned());
+            // An empty dump has no data that identifies its store, so attribute it by the Job's calls.
+            let may_be_from_store = others.is_empty() || self.trials[trial].candidate.calls(source.members.store);
+            let evidence = &mut evidence[trial];
+            if origin == Some(Origin::ThisStore) || (origin == Some(Origin::Empty) && may_be_from_store) {
+                evidence.saves.insert(source.name().to_owned());
             }
-            shown.has_unseen_data |= origin == Some(Origin::Unseen);
-            // Another store's server may have restored the same dump.
-            let refusal = shown.dumps.entry(dump.path).or_insert(contents.clone().err());
-            *refusal = refusal.take().filter(|_| contents.is_err());
+            evidence.has_unseen_data |= origin == Some(Origin::Unseen);
+            // A dump is tried for every store of its kind. Keep its error only if all of these restores fail.
+            let error = evidence.dumps.entry(dump.path).or_insert(contents.clone().err());
+            *error = error.take().filter(|_| contents.is_err());
         }
         Some(copies)
     }
 
     /// Records what a Job has left. Returns the stores of which it may have left more than could be restored.
-    fn judge_trial(&self, trial: &Trial<'_>, shown: &Shown, round: Round) -> Vec<String> {
+    fn judge_trial(&self, trial: &Trial<'_>, evidence: &Evidence, round: Round) -> Vec<String> {
         let ctx = self.ctx;
         let stores: Vec<String> = trial.candidate.stores().iter().map(|store| store.name.value.clone()).collect();
-        let of_archives = trial.unpacked.refused.iter().filter(|_| !stores.is_empty() || !trial.saves.is_empty());
-        let of_servers = shown.dumps.iter().filter_map(|(path, refusal)| Some((path, refusal.as_ref()?)));
+        let archive_errors = trial.unpacked.refused.iter().filter(|_| !stores.is_empty() || !trial.saves.is_empty());
+        let restore_errors = evidence.dumps.iter().filter_map(|(path, error)| Some((path, error.as_ref()?)));
         let mut left = None;
-        for (path, refusal) in of_servers.chain(of_archives.map(|(path, refusal)| (path, refusal))) {
+        for (path, error) in restore_errors.chain(archive_errors.map(|(path, error)| (path, error))) {
             let path = path.clone();
-            match refusal.clone() {
+            match error.clone() {
                 NotRestored::Damaged(why) => {
                     ctx.check_step(&trial.check(DATA_RESTORED), Err(DumpDamaged { path, why }.into()));
                     return vec![];
@@ -135,10 +142,12 @@ impl<'a> Observed<'a> {
                 NotRestored::Unknown(why) => left = Some(Left::Unreadable(DumpNotRestored { path, why }.into())),
             }
         }
-        let left = left.unwrap_or_else(|| self.left_by(trial, shown));
+        let left = left.unwrap_or_else(|| self.left_by(trial, evidence));
         let may_have_more = match &left {
             Left::Unreadable(_) => true,
-            Left::Unrecognised(_) | Left::NothingHere => trial.saves.is_empty() && trial.candidate.is_called_backup,
+            Left::Unrecognised(_) | Left::NothingVisible => {
+                trial.saves.is_empty() && trial.candidate.is_named_like_backup
+            }
             Left::Nothing(_) | Left::Rows(_) => false,
         };
         if trial.saves.is_empty() {
@@ -154,22 +163,23 @@ impl<'a> Observed<'a> {
     }
 
     /// Classifies the files of a Job whose dumps, if it has any, were all restored.
-    fn left_by(&self, trial: &Trial<'_>, shown: &Shown) -> Left {
+    fn left_by(&self, trial: &Trial<'_>, evidence: &Evidence) -> Left {
         let names = match &trial.written {
             Ok(written) => files::named(written),
             Err(why) => return Left::Unreadable(why.clone()),
         };
         let is_isolated = self.ctx.cluster().capabilities().contains(&Capability::DivertHosts);
-        let is_all_seen = trial.bucket.is_watched() || (is_isolated && !trial.candidate.calls_others());
+        let can_see_all_output =
+            trial.bucket.can_read_all_uploads() || (is_isolated && !trial.candidate.calls_others());
         let unreadable = trial.candidate.stores().into_iter().find_map(|store| self.why_unreadable(store));
         match (files::have_content(&trial.unpacked.files), unreadable.filter(|_| trial.saves.is_empty())) {
             (true, Some(why)) => Left::Unreadable(DumpedStoreUnusable { why }.into()),
-            (true, None) if shown.has_unseen_data && trial.saves.is_empty() => {
+            (true, None) if evidence.has_unseen_data && trial.saves.is_empty() => {
                 Left::Unreadable(DumpOfUnseenData.into())
             }
             (true, None) => Left::Unrecognised(names),
-            (false, _) if is_all_seen => Left::Nothing(names),
-            (false, _) => Left::NothingHere,
+            (false, _) if can_see_all_output => Left::Nothing(names),
+            (false, _) => Left::NothingVisible,
         }
     }
 
@@ -181,8 +191,8 @@ impl<'a> Observed<'a> {
     }
 
     fn judge_without_backup(&self, trial: &Trial<'_>, left: Left) {
-        let is_only_hope = trial.candidate.stores().iter().any(|store| !self.has_backup(store));
-        match no_backup::ruling(&trial.name(), trial.candidate.is_called_backup, is_only_hope, left) {
+        let may_be_only_backup = trial.candidate.stores().iter().any(|store| !self.has_backup(store));
+        match no_backup::ruling(&trial.name(), trial.candidate.is_named_like_backup, may_be_only_backup, left) {
             Ruling::Remark(line) => self.ctx.remark(line),
             Ruling::Inconclusive(why) => trial.cannot_test(with_contract_lines(trial, why)),
             Ruling::Failed(why) => drop(self.ctx.check_step(&trial.check(BACKUP_NOT_EMPTY), Err(why))),

@@ -2,7 +2,7 @@
 //! and of which stores. Only those take part in the second.
 //!
 //! - `selection`: which CronJobs are run
-//! - `taking`: their Jobs without a fault; `outage`: without the store
+//! - `taking`: runs their Jobs without a fault; `outage`: runs them while the store is down
 //! - `judgement`: what their restores show
 
 mod judgement;
@@ -23,14 +23,16 @@ use gauntlet_core::{Check, CheckKind, CheckResult, Error, Situation, Subject, bu
 use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::restore::Contents;
 
+/// The CronJobs that the contract does not describe, and what their Jobs were observed to do.
 pub struct Observed<'a> {
     ctx: &'a ScenarioContext,
     /// The CronJobs under test, in the order in which their Jobs run.
     trials: Vec<Trial<'a>>,
     /// The CronJobs that are named like backups, but are suspended in the manifests.
     suspended: Vec<Candidate<'a>>,
+    /// The stores that the CronJobs may back up.
     sources: Vec<Source<'a>>,
-    /// What each source held before and after the Jobs of this round.
+    /// What each source held before and after the Jobs of this round, in the order of `sources`.
     before: Vec<Result<Contents, String>>,
     after: Vec<Result<Contents, String>>,
 }
@@ -89,11 +91,11 @@ impl<'a> Backups<'a> for Observed<'a> {
     }
 
     fn needs_servers(&self, store: &Store) -> bool {
-        !self.in_need_of(store).is_empty()
+        !self.backups_needing_servers(store).is_empty()
     }
 
     async fn take_without_servers(&self, store: &Store, check: &Check) -> Result<bool, Error> {
-        for trial in self.in_need_of(store) {
+        for trial in self.backups_needing_servers(store) {
             outage::run(trial, check).await?;
         }
         Ok(!self.has_failed())

@@ -35,16 +35,19 @@ const HIDDEN_FAILURE: &str =
 impl<'a> Observed<'a> {
     /// The backups of the store that need its servers. A Job that never calls them can still copy the files on their
     /// PVC, or the dumps that an earlier Job has left.
-    pub(super) fn in_need_of(&self, store: &Store) -> Vec<&Trial<'a>> {
+    pub(super) fn backups_needing_servers(&self, store: &Store) -> Vec<&Trial<'a>> {
         let mut needing = Vec::new();
-        let mut earlier: Vec<&Vec<u8>> = Vec::new();
+        let mut earlier_files: Vec<&Vec<u8>> = Vec::new();
         for trial in self.backups_of(store).into_iter().filter(|trial| !trial.is_stale) {
-            let is_copy =
-                trial.unpacked.files.values().any(|bytes| files::may_be_dump("", bytes) && earlier.contains(&bytes));
+            let is_copy = trial
+                .unpacked
+                .files
+                .values()
+                .any(|bytes| files::may_be_dump("", bytes) && earlier_files.contains(&bytes));
             if trial.candidate.calls(store) || !(is_copy || trial.candidate.mounts(store)) {
                 needing.push(trial);
             }
-            earlier.extend(trial.unpacked.files.values());
+            earlier_files.extend(trial.unpacked.files.values());
         }
         needing
     }
@@ -53,8 +56,8 @@ impl<'a> Observed<'a> {
     pub(super) async fn list_backups(&self) -> Result<Listing, Error> {
         let mut listing = Listing::default();
         for trial in self.backups() {
-            let Some(good) = &trial.good else { continue };
-            let written = trial.written_since(good).await.map_err(|why| Error::harness(why.message))?;
+            let Some(last_success) = &trial.last_success else { continue };
+            let written = trial.written_since(last_success).await.map_err(|why| Error::harness(why.message))?;
             listing.dated.extend(written.keys().filter(|path| dates::is_dated(path, trial.schedule())).cloned());
             let unpacked = trial::unpack(written, &self.sources);
             for dump in self.sources.iter().flat_map(|source| source.restores.dumps(&unpacked.files)) {
@@ -68,7 +71,7 @@ impl<'a> Observed<'a> {
 
 /// Runs one Job, which must not report success.
 pub(super) async fn run(trial: &Trial<'_>, check: &Check) -> Result<(), Error> {
-    let within = trial.good.as_ref().map_or(Duration::ZERO, |good| good.took) + GIVES_UP_WITHIN;
+    let within = trial.last_success.as_ref().map_or(Duration::ZERO, |last_success| last_success.took) + GIVES_UP_WITHIN;
     let mut run = trial.start(1).await?;
     let result = match await_end(trial.ctx, trial.namespace(), &run.name, within).await {
         Ok(ended) => {
@@ -94,7 +97,7 @@ async fn judge(trial: &Trial<'_>, run: &Run, ended: &Ended, check: &Check) -> Ch
     let left = written
         .ok()
         .zip(trial.written.as_ref().ok())
-        .map_or_else(Files::new, |(all, good)| files::named_like(good, all));
+        .map_or_else(Files::new, |(all, last_success)| files::named_like(last_success, all));
     if left.is_empty() {
         check.passed(DumpJobFailed { message: ended.why.clone() })
     } else {

@@ -22,7 +22,7 @@ impl<'a> Observed<'a> {
     pub async fn open(&mut self, candidates: Vec<Candidate<'a>>) -> Result<(), Error> {
         for candidate in candidates {
             if candidate.is_suspended {
-                self.suspended.extend(candidate.is_called_backup.then_some(candidate));
+                self.suspended.extend(candidate.is_named_like_backup.then_some(candidate));
             } else if self.may_run(&candidate) {
                 self.add(Trial::open(self.ctx, candidate).await?).await?;
             }
@@ -38,18 +38,19 @@ impl<'a> Observed<'a> {
         Ok(())
     }
 
+    /// Whether the CronJob's Jobs may be run. If not, reports why.
     fn may_run(&self, candidate: &Candidate<'_>) -> bool {
         let ctx = self.ctx;
         let cron_job = candidate.name().to_owned();
         // A Job that is not a backup might send invoices, for example. Running it is harmless only where pods cannot
         // reach outside the cluster.
         let may_run_any = ctx.is_named || ctx.cluster().capabilities().contains(&Capability::DivertHosts);
-        if candidate.has_stub && candidate.is_called_backup {
+        if candidate.has_stub && candidate.is_named_like_backup {
             let check = ctx.check(BACKUP_JOB, built_in_check::DUMPS.id).about(Subject::store(&cron_job));
             ctx.record(check.when(Situation::NoFault).skipped(DumpByStub { cron_job }));
         } else if candidate.has_stub {
             ctx.note(format!("the CronJob {cron_job} is not run, since a stub replaces its image"));
-        } else if !may_run_any && !candidate.is_called_backup {
+        } else if !may_run_any && !candidate.is_named_like_backup {
             ctx.remark(CronJobNotRun { cron_job });
         } else {
             return true;
@@ -57,12 +58,13 @@ impl<'a> Observed<'a> {
         false
     }
 
+    /// Keeps the trial if its Jobs can be tested. Otherwise reports why not, and closes it.
     async fn add(&mut self, trial: Trial<'a>) -> Result<(), Error> {
-        let can_keep_files = volumes::can_keep_files(&trial.candidate.pod) || trial.bucket.is_mentioned();
-        match trial.bucket.refusal() {
-            Some(why) if trial.candidate.is_called_backup => trial.cannot_test(why),
+        let can_keep_files = volumes::can_keep_files(&trial.candidate.pod) || trial.bucket.may_be_used();
+        match trial.bucket.why_not_runnable() {
+            Some(why) if trial.candidate.is_named_like_backup => trial.cannot_test(why),
             Some(why) => self.ctx.record_gap(Subject::workload(trial.name()), why),
-            None if !can_keep_files && !trial.candidate.is_called_backup => {
+            None if !can_keep_files && !trial.candidate.is_named_like_backup => {
                 self.ctx.record_gap(Subject::workload(trial.name()), KeepsNoFiles.into());
             }
             None => {

@@ -2,7 +2,7 @@
 
 use super::Observed;
 use crate::archive::Unpacked;
-use crate::bucket::Refusal;
+use crate::bucket::Rejection;
 use crate::comparison::DATA_RESTORED;
 use crate::observed::no_backup::BACKUP_NOT_EMPTY;
 use crate::observed::source::Source;
@@ -33,6 +33,7 @@ impl Observed<'_> {
         }
         for (index, run) in failed {
             let trial = &mut self.trials[index];
+            // Retry only if a later CronJob has left files, which this one may need.
             match if Some(index) < last_with_files { trial.run().await? } else { Err(run) } {
                 Ok(run) => collect(trial.written_since(&run).await, trial, run, &self.sources),
                 Err(run) => trial.judge_failure(&run).await,
@@ -80,7 +81,7 @@ fn not_repeated(trial: &mut Trial<'_>) {
     }
 }
 
-/// Unpacks what a Job that has succeeded has `written`.
+/// Stores and unpacks the files that a successful Job has `written`, and reports a rejected or missing upload.
 fn collect(written: Result<Files, Finding>, trial: &mut Trial<'_>, run: Run, sources: &[Source<'_>]) {
     trial.written = written;
     trial.unpacked = trial::unpack(trial.written.clone().unwrap_or_default(), sources);
@@ -90,10 +91,10 @@ fn collect(written: Result<Files, Finding>, trial: &mut Trial<'_>, run: Run, sou
     if has_dump(&uploads) {
         // A good copy on a volume must not hide a bad upload.
         trial.unpacked.files = uploads;
-    } else if let Some(Refusal::WrongKey(why)) = &run.refusal {
+    } else if let Some(Rejection::WrongKey(why)) = &run.rejection {
         trial.ctx.check_step(&trial.check(BACKUP_JOB), Err(why.clone()));
-    } else if trial.good.is_none() && trial.bucket.has_server() && has_dump(&trial.unpacked.files) {
+    } else if trial.last_success.is_none() && trial.bucket.has_server() && has_dump(&trial.unpacked.files) {
         trial.ctx.record(trial.check(BACKUP_NOT_EMPTY).warning(NoDumpUploaded { cron_job: trial.name() }));
     }
-    trial.good = Some(run);
+    trial.last_success = Some(run);
 }
