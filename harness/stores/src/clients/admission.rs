@@ -19,13 +19,13 @@ use std::time::Duration;
 ///
 /// # Errors
 /// Policies could not be read or created.
-pub async fn admit(ctx: &InspectionContext, clients: &[Client<'_>], mut asked: Vec<Endpoint>) -> Result<(), Error> {
+pub async fn admit(ctx: &InspectionContext, clients: &[Client<'_>], mut endpoints: Vec<Endpoint>) -> Result<(), Error> {
     if clients.iter().filter_map(Client::store).any(|store| store.is_inferred()) {
-        asked.extend(inferred::targets(ctx.overlay_contract(), ctx.deployed_objects()));
+        endpoints.extend(inferred::targets(ctx.overlay_contract(), ctx.deployed_objects()));
     }
     let mut objects = pods::policies(ctx.overlay_contract(), clients);
-    if !asked.is_empty() {
-        objects.extend(pods::policies_of_services(&asked, &policies(ctx).await?));
+    if !endpoints.is_empty() {
+        objects.extend(pods::policies_of_services(&endpoints, &policies(ctx).await?));
     }
     let created = own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, Duration::ZERO, ctx.progress());
     created.await.map_err(|error| error.doing("cannot admit the clients"))
@@ -34,8 +34,8 @@ pub async fn admit(ctx: &InspectionContext, clients: &[Client<'_>], mut asked: V
 /// All NetworkPolicies of the cluster except Gauntlet's.
 async fn policies(ctx: &InspectionContext) -> Result<Vec<Value>, Error> {
     let api: Api<NetworkPolicy> = Api::all(ctx.access().client.clone());
-    let others = ListParams::default().labels(&format!("!{}", AGENT_LABEL));
-    let list = api.list(&others).await.with_context(|| "cannot list network policies")?;
+    let not_from_gauntlet = ListParams::default().labels(&format!("!{}", AGENT_LABEL));
+    let list = api.list(&not_from_gauntlet).await.with_context(|| "cannot list network policies")?;
     list.items.into_iter().map(|policy| serde_json::to_value(policy).with_context(|| "cannot read a policy")).collect()
 }
 

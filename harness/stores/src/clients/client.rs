@@ -154,6 +154,7 @@ impl Load {
         Self { pause_ms, timeout: None }
     }
 
+    /// At most twenty operations a second per worker.
     pub const USUAL: Self = Self::every_ms(50);
 
     /// Five operations a second per worker, for faults that last minutes.

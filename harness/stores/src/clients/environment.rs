@@ -45,8 +45,9 @@ pub fn environment(deployment: OverlayContract<'_>, client: &Client<'_>) -> Vec<
     let mut variables = Vec::new();
     match client {
         Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => {
-            let any = Session::new("", Load::LIGHT, Seed(0));
-            let spec = driver::for_store(store).client(&connection(deployment, client, store, &any));
+            // The variables do not depend on the session, so any session will do.
+            let placeholder_session = Session::new("", Load::LIGHT, Seed(0));
+            let spec = driver::for_store(store).client(&connection(deployment, client, store, &placeholder_session));
             variables.extend(spec.variables.into_iter().map(|(name, text)| value(name, text)));
             if let Some((variable, password)) = spec.password.zip(store.password.as_ref()) {
                 variables.push(from_secret(variable, &password.secret.value, &password.key.value));
@@ -94,11 +95,12 @@ pub fn settings(deployment: OverlayContract<'_>, client: &Client<'_>, session: &
         "history_dir": format!("/history/{}", session.fleet),
         "pause_ms": session.load.pause_ms,
     });
-    let of_store = |store| driver::for_store(store).client(&connection(deployment, client, store, session)).settings;
-    if let Some(own) = client.store().and_then(of_store) {
-        settings["store"] = own;
+    let store_settings =
+        |store| driver::for_store(store).client(&connection(deployment, client, store, session)).settings;
+    if let Some(specific) = client.store().and_then(store_settings) {
+        settings["store"] = specific;
     }
-    let waits_ms = |usual: Duration| json!(session.load.timeout.unwrap_or(usual).as_millis() as u64);
+    let timeout_ms = |usual: Duration| json!(session.load.timeout.unwrap_or(usual).as_millis() as u64);
     match client {
         Client::Store(store) => {
             settings["names"] = store.endpoints.iter().filter_map(|endpoint| endpoint.split(':').next()).collect();
@@ -107,10 +109,10 @@ pub fn settings(deployment: OverlayContract<'_>, client: &Client<'_>, session: &
         Client::Jobs(pipeline) => {
             let Pipeline { submit, status, final_states, key, key_header, .. } = pipeline;
             settings["pipeline"] = json!({"submit": submit, "status": status, "final_states": final_states});
-            let of_key = key.as_ref().map(|_| key_header.clone().unwrap_or_else(|| "X-API-Key".to_owned()));
+            let key_header_name = key.as_ref().map(|_| key_header.clone().unwrap_or_else(|| "X-API-Key".to_owned()));
             if let Some((header, token)) = token_of(session, pipeline) {
                 settings["api"] = json!({"headers": {header: "{key}"}, "tokens": {"key": token}});
-            } else if let Some(header) = of_key {
+            } else if let Some(header) = key_header_name {
                 settings["api"] = json!({"headers": {header: "{key}"}, "secrets": {"key": "API_KEY"}});
             }
             if let Some(HumanDuration(within)) = session.settled_within {
@@ -119,13 +121,13 @@ pub fn settings(deployment: OverlayContract<'_>, client: &Client<'_>, session: &
         }
         Client::Records(records) => {
             (settings["api"], settings["records"]) = records_settings(records, session);
-            settings["op_timeout_ms"] = waits_ms(RECORDS_WAIT);
+            settings["op_timeout_ms"] = timeout_ms(RECORDS_WAIT);
             settings["verify_timeout_ms"] = json!(RECORDS_VERIFIED_WITHIN.as_millis() as u64);
         }
-        Client::Own(own) => {
+        Client::Own(specific) => {
             settings["records"] = json!({
-                "name": own.name,
-                "visible_within_ms": own.visible_within.0.as_millis() as u64,
+                "name": specific.name,
+                "visible_within_ms": specific.visible_within.0.as_millis() as u64,
                 "writes_per_second": OWN_WRITES_PER_SECOND,
             });
             settings["op_timeout_ms"] = json!(OWN_CLIENT_HANGS_AFTER.as_millis() as u64);
@@ -148,7 +150,7 @@ pub fn settings(deployment: OverlayContract<'_>, client: &Client<'_>, session: &
                     "header": endpoint.token.as_ref().and_then(|name| session.tokens.get(name)),
                 })
             };
-            settings["op_timeout_ms"] = waits_ms(CLIENTS_WAIT.0);
+            settings["op_timeout_ms"] = timeout_ms(CLIENTS_WAIT.0);
             settings["pause_ms"] = json!(PAUSE_OF_REQUESTS_MS);
             settings["services"] = session.endpoints.iter().map(service).collect();
         }
@@ -177,10 +179,12 @@ fn records_settings(records: &Records, session: &Session) -> (Value, Value) {
     )
 }
 
+/// The header name and the value of the pipeline's token, if it has one.
 fn token_of(session: &Session, pipeline: &Pipeline) -> Option<(String, String)> {
     session.tokens.get(pipeline.token.as_ref()?.as_str()).cloned()
 }
 
+/// The variables with the paths of the store's client certificate, key and CA. Empty without `clientTls`.
 fn tls(prefix: &str, store: &Store) -> Vec<Value> {
     if store.client_tls.is_none() {
         return vec![];

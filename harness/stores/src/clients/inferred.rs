@@ -58,9 +58,11 @@ pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Ve
         .with_context(doing)?;
     let mut all = Manifest::rendered(ctx.deployed_objects());
     all.retain(|manifest| manifest.namespace() == namespace && !matches!(manifest.kind(), "Secret" | "ConfigMap"));
-    let own = all.iter_mut().filter(|manifest| manifest.name() == store.workload.value && manifest.kind() != "Job");
-    for (spec, pod) in
-        own.filter_map(|manifest| manifest.object.pointer_mut("/spec/template/spec")).zip(pods(ctx, store).first())
+    let store_workloads =
+        all.iter_mut().filter(|manifest| manifest.name() == store.workload.value && manifest.kind() != "Job");
+    for (spec, pod) in store_workloads
+        .filter_map(|manifest| manifest.object.pointer_mut("/spec/template/spec"))
+        .zip(pods(ctx, store).first())
     {
         *spec = json!(pod.spec);
     }
@@ -76,19 +78,20 @@ pub fn targets(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<Endpoi
     let manifests = Manifests::new(&all);
     let mut targets = Vec::new();
     for store in deployment.stores().filter(|store| store.is_inferred()) {
-        let is_used = |service: &Manifest| {
+        let is_store_endpoint = |service: &Manifest| {
+            // An endpoint ends with `SERVICE.NAMESPACE.svc:PORT`.
             store.endpoints.iter().any(|endpoint| endpoint.rsplit('.').nth(2) == Some(service.name()))
         };
-        let near = manifests
+        let in_namespace = manifests
             .workloads
             .iter()
             .filter(|workload| workload.is_serving() && workload.namespace == namespace(deployment, store));
         let is_target = |workload: &&Workload<'_>| {
             store.involves(workload.name)
                 || store.proxies().iter().any(|proxy| proxy.workload == workload.name)
-                || manifests.services(workload).any(is_used)
+                || manifests.services(workload).any(is_store_endpoint)
         };
-        targets.extend(near.filter(is_target).map(|workload| target(&manifests, workload, store.port.value)));
+        targets.extend(in_namespace.filter(is_target).map(|workload| target(&manifests, workload, store.port.value)));
     }
     targets
 }

@@ -103,7 +103,7 @@ pub fn policies(deployment: OverlayContract<'_>, clients: &[Client<'_>]) -> Vec<
     let restricted: Vec<&str> = restricted.map(|name| name.as_str()).collect();
     let targets = clients.iter().filter_map(Client::workload).filter(|name| restricted.contains(name));
     let targets = targets.filter_map(|name| deployment.workload(name));
-    targets.map(|target| let_in(&target.name.value, &target.namespace.value, &target.labels)).collect()
+    targets.map(|target| ingress_policy(&target.name.value, &target.namespace.value, &target.labels)).collect()
 }
 
 /// NetworkPolicies that let the clients reach Services whose pods have restricted ingress. `existing` are all policies
@@ -121,10 +121,11 @@ pub fn policies_of_services(endpoints: &[Endpoint], existing: &[Value]) -> Vec<V
     // A Service may have several endpoints.
     let restricted: BTreeMap<_, _> =
         restricted.map(|endpoint| ((&endpoint.namespace, &endpoint.service), &endpoint.labels)).collect();
-    restricted.into_iter().map(|((namespace, service), labels)| let_in(service, namespace, labels)).collect()
+    restricted.into_iter().map(|((namespace, service), labels)| ingress_policy(service, namespace, labels)).collect()
 }
 
-fn let_in(name: &str, namespace: &str, labels: &BTreeMap<String, String>) -> Value {
+/// A NetworkPolicy that admits Gauntlet's clients to the pods with these `labels`.
+fn ingress_policy(name: &str, namespace: &str, labels: &BTreeMap<String, String>) -> Value {
     json!({
         "apiVersion": "networking.k8s.io/v1",
         "kind": "NetworkPolicy",

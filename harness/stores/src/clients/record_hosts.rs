@@ -69,12 +69,12 @@ fn service_name(object: &Value) -> Option<(&str, &str)> {
 
 /// Finds the Service that `host` names, either directly or as `POD.SERVICE`.
 fn service_of<'a>(host: &str, services: &[(&'a str, &'a str)]) -> Result<(&'a str, &'a str), Error> {
-    let is_named = |service: &&(&str, &str)| {
+    let matches_host = |service: &&(&str, &str)| {
         dns::service_of(host).is_some_and(|(name, namespace)| {
             name == service.1 && namespace.is_none_or(|namespace| namespace == service.0)
         })
     };
-    match services.iter().filter(is_named).collect::<Vec<_>>()[..] {
+    match services.iter().filter(matches_host).collect::<Vec<_>>()[..] {
         [service] => Ok(*service),
         [] => Err(Error::input(format!("the host {host} is no Service of the deployment"))),
         _ => Err(Error::input(format!("several namespaces have a Service {host}: write it as {host}.NAMESPACE.svc"))),
@@ -92,9 +92,9 @@ pub async fn credentials(
 ) -> Result<BTreeMap<String, String>, Error> {
     let api = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
     let mut variables = BTreeMap::new();
-    for (placeholder, place) in &records.secrets {
-        let name = place.secret.as_str();
-        let key = place.key.as_str();
+    for (placeholder, reference) in &records.secrets {
+        let name = reference.secret.as_str();
+        let key = reference.key.as_str();
         let secret = api.get(name).await.with_context(|| format!("cannot read the Secret {namespace}/{name}"))?;
         let value = secret.data.and_then(|mut data| String::from_utf8(data.remove(key)?.0).ok());
         let value =

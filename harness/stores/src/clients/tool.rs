@@ -116,26 +116,27 @@ impl<'a> ToolPod<'a> {
     ///
     /// # Errors
     /// The command failed or timed out; it may still have taken effect.
-    pub async fn exec(&self, words: &[&str], within: Duration) -> Result<String, String> {
-        printed(words, exec::exec(self.ctx.access(), self.place(), &command(words), within).await)
+    pub async fn exec(&self, args: &[&str], within: Duration) -> Result<String, String> {
+        stdout_or_error(args, exec::exec(self.ctx.access(), self.place(), &command(args), within).await)
     }
 
     /// Like `exec`, and passes `line` on stdin, where the audit log does not record it.
     ///
     /// # Errors
     /// The command failed or timed out.
-    pub async fn exec_with_line(&self, words: &[&str], line: &str, within: Duration) -> Result<String, String> {
-        printed(words, exec::exec_with_line(self.ctx.access(), self.place(), &command(words), line, within).await)
+    pub async fn exec_with_line(&self, args: &[&str], line: &str, within: Duration) -> Result<String, String> {
+        stdout_or_error(args, exec::exec_with_line(self.ctx.access(), self.place(), &command(args), line, within).await)
     }
 
     /// Like `exec`, for a read-only command that may be retried.
     ///
     /// # Errors
     /// The command failed or timed out.
-    pub async fn exec_read_only(&self, words: &[&str], within: Duration) -> Result<String, String> {
-        printed(words, exec::exec_read_only(self.ctx.access(), self.place(), &command(words), within).await)
+    pub async fn exec_read_only(&self, args: &[&str], within: Duration) -> Result<String, String> {
+        stdout_or_error(args, exec::exec_read_only(self.ctx.access(), self.place(), &command(args), within).await)
     }
 
+    /// The agent's container in this pod.
     pub fn place(&self) -> ContainerRef<'_> {
         ContainerRef { namespace: &self.namespace, pod: &self.name, container: "agent" }
     }
@@ -166,16 +167,16 @@ async fn secrets(ctx: &InspectionContext, client: &Client<'_>) -> Result<Vec<Val
     Ok(objects)
 }
 
-fn command<'a>(words: &[&'a str]) -> Vec<&'a str> {
-    ["/gauntlet", "agent"].iter().chain(words).copied().collect()
+fn command<'a>(args: &[&'a str]) -> Vec<&'a str> {
+    ["/gauntlet", "agent"].iter().chain(args).copied().collect()
 }
 
-fn printed(words: &[&str], output: Result<Output, Error>) -> Result<String, String> {
+fn stdout_or_error(args: &[&str], output: Result<Output, Error>) -> Result<String, String> {
     match output {
         Ok(output) if output.success() => Ok(output.stdout),
         Ok(output) => {
             let stderr = output.stderr.trim();
-            Err(format!("`{}` exited with {}: {stderr}", words.join(" "), output.code))
+            Err(format!("`{}` exited with {}: {stderr}", args.join(" "), output.code))
         }
         Err(error) => Err(error.message),
     }

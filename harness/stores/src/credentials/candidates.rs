@@ -7,32 +7,38 @@ use crate::driver::credentials::CredentialRules;
 use gauntlet_core::credentials::{Candidates, Credentials};
 use std::collections::BTreeSet;
 
-const MOST_CREDENTIAL_SETS: usize = 64;
+const MAX_CREDENTIAL_SETS: usize = 64;
 
 /// The maximum number of certificates, and of key prefixes, to try.
-const MOST_OTHERS: usize = 12;
+const MAX_CERTIFICATES_OR_PREFIXES: usize = 12;
 
 /// The order in which credentials are tried. Containers that call the server come before the server's own list of
 /// users, since they show which account the application uses.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
+    /// From a container that calls the server, in a setting that names this kind of store, such as `REDIS_PASSWORD`.
     NamedByCaller,
+    /// No credentials at all.
     Anonymous,
+    /// From any other setting of a container that calls the server.
     OfCaller,
+    /// From the server's pod.
     OfServer,
+    /// From an unrelated container, in a setting that names this kind of store.
     NamedByOther,
 }
 
-/// The credentials to try after the `first` ones. `all` is sorted by relation.
-pub fn find(rules: &dyn CredentialRules, first: &[Credentials], all: &[Given]) -> Candidates {
+/// The credentials, certificates and key prefixes to try, in order. The `first` credentials precede those that are
+/// found in the `containers`, which must be sorted by their [`Relation`] to the server.
+pub fn find(rules: &dyn CredentialRules, first: &[Credentials], containers: &[Given]) -> Candidates {
     let mut ranked = vec![(Rank::Anonymous, Credentials { origin: "nowhere".to_owned(), ..Credentials::default() })];
     let mut certificates: Vec<_> = first.iter().filter_map(|candidate| candidate.tls.clone()?.identity).collect();
     let mut prefixes = Vec::new();
-    for given in all {
+    for container in containers {
         let mut found = Vec::new();
-        for (name, text) in given.texts() {
-            let stated = rules.stated(&given.expanded(&text));
-            let origin = format!("{} {name}", given.name);
+        for (name, text) in container.texts() {
+            let stated = rules.stated(&container.expanded(&text));
+            let origin = format!("{} {name}", container.name);
             let credential_sets = stated
                 .credential_sets
                 .into_iter()
@@ -44,13 +50,13 @@ pub fn find(rules: &dyn CredentialRules, first: &[Credentials], all: &[Given]) -
             }));
             prefixes.extend(stated.prefixes);
         }
-        found.extend(settings::credential_sets(given));
+        found.extend(settings::credential_sets(container));
         ranked.extend(
             found
                 .into_iter()
-                .filter_map(|candidate| Some((rank(rules, given.relation, &candidate)?, candidate.credentials))),
+                .filter_map(|candidate| Some((rank(rules, container.relation, &candidate)?, candidate.credentials))),
         );
-        certificates.extend(identities(given));
+        certificates.extend(identities(container));
     }
     ranked.sort_by_key(|(rank, credentials)| (*rank, credentials.password.is_none()));
     let found: Vec<Credentials> =
@@ -58,41 +64,42 @@ pub fn find(rules: &dyn CredentialRules, first: &[Credentials], all: &[Given]) -
     let credential_sets =
         found.iter().cloned().chain(recombined(&found)).flat_map(|credentials| rules.completed(credentials));
     Candidates {
-        credential_sets: distinct(credential_sets, MOST_CREDENTIAL_SETS, |credentials| {
+        credential_sets: distinct(credential_sets, MAX_CREDENTIAL_SETS, |credentials| {
             [&credentials.user, &credentials.password, &credentials.database].map(Option::clone)
         }),
-        identities: distinct(certificates, MOST_OTHERS, |identity| {
+        identities: distinct(certificates, MAX_CERTIFICATES_OR_PREFIXES, |identity| {
             (identity.certificate.clone(), identity.key.clone())
         }),
-        prefixes: distinct(prefixes, MOST_OTHERS, String::clone),
+        prefixes: distinct(prefixes, MAX_CERTIFICATES_OR_PREFIXES, String::clone),
     }
 }
 
 /// The rank of the credentials in `found`; `None` if they are meant for another program.
 fn rank(rules: &dyn CredentialRules, relation: Relation, found: &Found) -> Option<Rank> {
     let mut words = found.label.split(|character: char| !character.is_ascii_alphanumeric());
-    let is_named = words.any(|word| rules.names().iter().any(|name| word.starts_with(name)));
+    let names_store_kind = words.any(|word| rules.names().iter().any(|name| word.starts_with(name)));
     match relation {
-        _ if found.is_specific && !is_named => None,
+        _ if found.is_specific && !names_store_kind => None,
         Relation::Server | Relation::Neighbour => Some(Rank::OfServer),
-        Relation::Caller => Some(if is_named { Rank::NamedByCaller } else { Rank::OfCaller }),
-        Relation::Other => is_named.then_some(Rank::NamedByOther),
+        Relation::Caller => Some(if names_store_kind { Rank::NamedByCaller } else { Rank::OfCaller }),
+        Relation::Other => names_store_kind.then_some(Rank::NamedByOther),
     }
 }
 
 /// Combines every password with every user. The server may know only a password's hash, and a caller may have the user
 /// name in its code.
 fn recombined(found: &[Credentials]) -> Vec<Credentials> {
-    let users = distinct(found.iter().map(|credentials| credentials.user.clone()), MOST_CREDENTIAL_SETS, Option::clone);
-    let passwords = found.iter().filter(|credentials| credentials.password.is_some()).take(MOST_CREDENTIAL_SETS);
+    let users = distinct(found.iter().map(|credentials| credentials.user.clone()), MAX_CREDENTIAL_SETS, Option::clone);
+    let passwords = found.iter().filter(|credentials| credentials.password.is_some()).take(MAX_CREDENTIAL_SETS);
     passwords
         .flat_map(|credentials| users.iter().map(|user| Credentials { user: user.clone(), ..credentials.clone() }))
         .collect()
 }
 
-fn distinct<T, K: Ord>(all: impl IntoIterator<Item = T>, most: usize, key: impl Fn(&T) -> K) -> Vec<T> {
+/// The first `limit` items with distinct keys.
+fn distinct<T, K: Ord>(all: impl IntoIterator<Item = T>, limit: usize, key: impl Fn(&T) -> K) -> Vec<T> {
     let mut seen = BTreeSet::new();
-    all.into_iter().filter(|item| seen.insert(key(item))).take(most).collect()
+    all.into_iter().filter(|item| seen.insert(key(item))).take(limit).collect()
 }
 
 /// Updates `credentials` with the values that are `now` in the places where they were first found.

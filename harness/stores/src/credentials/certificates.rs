@@ -4,15 +4,18 @@ use super::given::Given;
 use gauntlet_core::credentials::Identity;
 
 /// Pairs each private key with the certificates whose file names are most similar. The server will reject wrong pairs.
-pub fn identities(given: &Given) -> Vec<Identity> {
-    let with =
-        |mark: &'static str| given.files.iter().chain(&given.variables).filter(move |source| source.1.contains(mark));
+pub fn identities(container: &Given) -> Vec<Identity> {
+    let containing = |mark: &'static str| {
+        container.files.iter().chain(&container.variables).filter(move |source| source.1.contains(mark))
+    };
     let mut all = Vec::new();
-    for (name, key) in with("PRIVATE KEY-----") {
-        let likeness = |other: &str| name.bytes().zip(other.bytes()).take_while(|(a, b)| a == b).count();
-        let best = with("BEGIN CERTIFICATE-----").map(|(other, _)| likeness(other)).max();
-        for (path, certificate) in with("BEGIN CERTIFICATE-----").filter(|(other, _)| Some(likeness(other)) == best) {
-            let origin = format!("{} {path}", given.name);
+    for (name, key) in containing("PRIVATE KEY-----") {
+        let common_prefix_length = |other: &str| name.bytes().zip(other.bytes()).take_while(|(a, b)| a == b).count();
+        let best = containing("BEGIN CERTIFICATE-----").map(|(other, _)| common_prefix_length(other)).max();
+        for (path, certificate) in
+            containing("BEGIN CERTIFICATE-----").filter(|(other, _)| Some(common_prefix_length(other)) == best)
+        {
+            let origin = format!("{} {path}", container.name);
             all.push(Identity { origin, certificate: certificate.clone(), key: key.clone() });
         }
     }

@@ -8,13 +8,15 @@ use gauntlet_core::credentials::{Credentials, Identity, VARIABLE};
 const PIPED: &str = r#"certificate=/proc/self/fd/3 key=/proc/self/fd/0
 printf %b "$certificate_text" | { printf %b "$key_text" | ask "$@"; } 3<&0"#;
 
+/// A command that queries a server from inside its container.
 pub struct Cli {
-    pub words: Vec<String>,
+    pub command_line: Vec<String>,
     /// The value that the command needs in [`VARIABLE`].
     pub input: Option<String>,
 }
 
-/// `command` is one of [`CliScripts`](crate::driver::credentials::CliScripts).
+/// Wraps `command`, one of the [`CliScripts`](crate::driver::credentials::CliScripts), in a shell script that sets the
+/// variables for these credentials.
 pub(super) fn new(command: &str, credentials: &Credentials, server: &Given) -> Cli {
     let [user, database] =
         [&credentials.user, &credentials.database].map(|value| quoted(value.as_deref().unwrap_or_default()));
@@ -37,7 +39,7 @@ pub(super) fn new(command: &str, credentials: &Credentials, server: &Given) -> C
     }
     lines.extend([format!(r#"eval "${VARIABLE}""#), format!("ask() {{ {command}; }}"), call.to_owned()]);
     Cli {
-        words: ["sh", "-c", &lines.join("\n"), "sh"].map(str::to_owned).into(),
+        command_line: ["sh", "-c", &lines.join("\n"), "sh"].map(str::to_owned).into(),
         input: (!input.is_empty()).then(|| input.join(" ")),
     }
 }
@@ -50,8 +52,8 @@ fn reference(value: &str, server: &Given) -> Option<String> {
     let is_identifier =
         |name: &str| name.chars().all(|character| character.is_ascii_alphanumeric() || character == '_');
     let variable = server.variables.iter().find(|(name, known)| known == value && is_identifier(name));
-    let of_file = || server.path_of(value).map(|path| format!("$(cat {})", quoted(path)));
-    variable.map(|(name, _)| format!("${name}")).or_else(of_file)
+    let from_file = || server.path_of(value).map(|path| format!("$(cat {})", quoted(path)));
+    variable.map(|(name, _)| format!("${name}")).or_else(from_file)
 }
 
 fn quoted(text: &str) -> String {
@@ -73,9 +75,9 @@ mod tests {
         for items in [&["WORD=it's $sesame"][..], &[]] {
             let server = Given::from_items(Relation::Server, items);
             let cli = new(r#"echo "$password" "$@"; cat "$certificate" "$key""#, &credentials, &server);
-            assert!(!cli.words.concat().contains("sesame"));
-            let mut command = Command::new(&cli.words[0]);
-            command.args(&cli.words[1..]).arg("PING").envs(server.variables).env(VARIABLE, cli.input.unwrap());
+            assert!(!cli.command_line.concat().contains("sesame"));
+            let mut command = Command::new(&cli.command_line[0]);
+            command.args(&cli.command_line[1..]).arg("PING").envs(server.variables).env(VARIABLE, cli.input.unwrap());
             let printed = String::from_utf8(command.output().unwrap().stdout).unwrap();
             assert_eq!(printed, "it's $sesame PING\na\nb\nsesame\n");
         }

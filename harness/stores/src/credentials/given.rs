@@ -11,10 +11,10 @@ static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Longer values are not substituted for references, since repeated substitution could make a text grow without bound.
-const LONGEST_VALUE: usize = 4096;
+const MAX_VALUE_BYTES: usize = 4096;
 
 /// Longer files are data, such as dashboards, and would take long to search.
-const LONGEST_FILE: usize = 200_000;
+const MAX_FILE_BYTES: usize = 200_000;
 
 /// How a container is related to a store's server.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -45,7 +45,7 @@ pub struct Given {
 impl Given {
     pub fn new(name: String, container: &Container<'_>) -> Self {
         let files = container.files().into_iter().filter_map(|(path, file)| Some((path, file.text?)));
-        let files = files.filter(|(_, text)| text.len() <= LONGEST_FILE).collect();
+        let files = files.filter(|(_, text)| text.len() <= MAX_FILE_BYTES).collect();
         let arguments = container.arguments().map(str::to_owned).collect();
         let mut given = Self { name, arguments, files, ..Self::default() };
         for (name, value) in container.variables() {
@@ -67,7 +67,7 @@ impl Given {
         let value = |found: &Captures<'_>| {
             let name = found.iter().skip(1).flatten().next().map_or("", |capture| capture.as_str());
             let known = self.variables.iter().chain(&self.files).find(|(known, _)| known == name);
-            let known = known.filter(|(_, value)| value.len() <= LONGEST_VALUE);
+            let known = known.filter(|(_, value)| value.len() <= MAX_VALUE_BYTES);
             known.map_or(&found[0], |(_, value)| value.trim_end_matches('\n')).to_owned()
         };
         REFERENCE.replace_all(text, value).into_owned()

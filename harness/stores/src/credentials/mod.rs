@@ -32,15 +32,15 @@ pub async fn current(ctx: &ResultContext, store: &Store) -> Result<ClientCredent
         let client = section::read(ctx, &store.workload).await?.into_iter().next().unwrap_or_default();
         return Ok(ClientCredentials { client, ..ClientCredentials::default() });
     };
-    let now = Sources::read(ctx, store, &store.workload, &inferred.container).await?.candidates();
-    let client = candidates::renewed(&granted.client, &now);
-    let observer = Some(candidates::renewed(&granted.observer, &now));
+    let live_candidates = Sources::read(ctx, store, &store.workload, &inferred.container).await?.candidates();
+    let client = candidates::renewed(&granted.client, &live_candidates);
+    let observer = Some(candidates::renewed(&granted.observer, &live_candidates));
     let mut manager = None;
     if let Some((part, granted)) =
         store.managers().iter().find_map(|manager| Some((manager, manager.credentials.as_ref()?)))
     {
-        let now = Sources::read(ctx, store, &part.workload, &part.container).await?.candidates();
-        manager = Some(candidates::renewed(&granted.observer, &now));
+        let live_candidates = Sources::read(ctx, store, &part.workload, &part.container).await?.candidates();
+        manager = Some(candidates::renewed(&granted.observer, &live_candidates));
     }
     Ok(ClientCredentials { client, observer, manager })
 }

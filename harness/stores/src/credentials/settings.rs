@@ -78,39 +78,43 @@ impl Setting {
     }
 }
 
-pub fn credential_sets(given: &Given) -> Vec<Found> {
-    let whole =
-        given.variables.iter().chain(&given.files).filter_map(|(name, value)| match name.strip_suffix("_FILE") {
-            Some(name) => Setting::new(name, given.file(value)?),
+/// All credentials in a container's variables, arguments and files.
+pub fn credential_sets(container: &Given) -> Vec<Found> {
+    // Each variable and file may itself be one setting, such as `DB_PASSWORD`. `DB_PASSWORD_FILE` names the file with
+    // the value.
+    let named_settings = container.variables.iter().chain(&container.files).filter_map(|(name, value)| {
+        match name.strip_suffix("_FILE") {
+            Some(name) => Setting::new(name, container.file(value)?),
             None => Setting::new(name, value),
-        });
-    let mut all = paired(&given.name, &whole.collect::<Vec<_>>());
-    for (name, text) in given.texts() {
-        let origin = format!("{} {name}", given.name);
-        all.extend(in_urls(&origin, &given.expanded(&text)));
-        all.extend(paired(&origin, &in_text(given, &text)));
+        }
+    });
+    let mut all = paired(&container.name, &named_settings.collect::<Vec<_>>());
+    for (name, text) in container.texts() {
+        let origin = format!("{} {name}", container.name);
+        all.extend(in_urls(&origin, &container.expanded(&text)));
+        all.extend(paired(&origin, &in_text(container, &text)));
     }
-    let databases = databases_of_urls(given);
+    let databases = databases_of_urls(container);
     all.into_iter().flat_map(|found| with_databases(found, &databases)).collect()
 }
 
-fn databases_of_urls(given: &Given) -> Vec<String> {
+fn databases_of_urls(container: &Given) -> Vec<String> {
     let mut databases = Vec::new();
-    for (_, text) in given.texts() {
-        databases.extend(DATABASE_URL.captures_iter(&given.expanded(&text)).map(|url| url[1].to_owned()));
+    for (_, text) in container.texts() {
+        databases.extend(DATABASE_URL.captures_iter(&container.expanded(&text)).map(|url| url[1].to_owned()));
     }
     databases
 }
 
 /// If `found` has a user but no database, returns a copy for each of `databases`, followed by the original.
 fn with_databases(found: Found, databases: &[String]) -> Vec<Found> {
-    let is_open = found.credentials.user.is_some() && found.credentials.database.is_none();
+    let lacks_database = found.credentials.user.is_some() && found.credentials.database.is_none();
     let with = |database: &String| Found {
         credentials: Credentials { database: Some(database.clone()), ..found.credentials.clone() },
         label: found.label.clone(),
         is_specific: found.is_specific,
     };
-    let mut all: Vec<Found> = databases.iter().filter(|_| is_open).map(with).collect();
+    let mut all: Vec<Found> = databases.iter().filter(|_| lacks_database).map(with).collect();
     all.push(found);
     all
 }
@@ -132,12 +136,13 @@ fn in_urls(origin: &str, text: &str) -> Vec<Found> {
     all
 }
 
-fn in_text(given: &Given, text: &str) -> Vec<Setting> {
+/// The settings in the lines of a configuration file, a script or a command.
+fn in_text(container: &Given, text: &str) -> Vec<Setting> {
     let mut all = Vec::new();
     for line in text.lines().filter(|line| !line.trim_start().starts_with('#')) {
         for name in NAME.find_iter(line) {
             let Some(found) = VALUE.captures(&line[name.end()..]) else { continue };
-            let value = given.expanded(found[2].trim_matches(['"', '\'']));
+            let value = container.expanded(found[2].trim_matches(['"', '\'']));
             let is_option = name.as_str().starts_with('-') && !found[2].starts_with('-');
             // A value that still begins with `$` is a password hash or a script's variable.
             if (found.get(1).is_some() || is_option) && !value.starts_with('$') {
@@ -152,9 +157,9 @@ fn in_text(given: &Given, text: &str) -> Vec<Setting> {
 /// returned without a password.
 fn paired(origin: &str, settings: &[Setting]) -> Vec<Found> {
     let mut all = Vec::new();
-    for (place, Setting { stem, role, value }) in settings.iter().enumerate() {
+    for (index, Setting { stem, role, value }) in settings.iter().enumerate() {
         let is_user = |setting: &&Setting| setting.role == Role::User && setting.stem == *stem;
-        let around = [settings[..place].iter().rfind(is_user), settings[place..].iter().find(is_user)];
+        let around = [settings[..index].iter().rfind(is_user), settings[index..].iter().find(is_user)];
         let mut users: Vec<Option<String>> =
             around.into_iter().flatten().map(|setting| Some(setting.value.clone())).collect();
         match role {

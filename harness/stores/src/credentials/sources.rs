@@ -26,11 +26,11 @@ use std::time::Duration;
 const READ_WITHIN: Duration = Duration::from_secs(10);
 
 /// The most containers in which files are read.
-const MOST_READ: usize = 12;
+const MAX_CONTAINERS_READ: usize = 12;
 
 /// A script that prints the name and content of each configuration file at or below its arguments, and the settings of
 /// the container's first process.
-const READ: &str = r#"for it; do for file in "$it" "$it"/* "$it"/*/*; do
+const READ_SCRIPT: &str = r#"for it; do for file in "$it" "$it"/* "$it"/*/*; do
   case $file in *.conf | *.acl | *.crt | *.key | *.pem | *.creds | *.nk | *.env | *password | */secrets/*)
     [ -f "$file" ] && [ $((count += 1)) -le 64 ] && printf '\0%s\0' "$file" && head -c 200000 "$file" | tr -d '\0' ;;
   esac
@@ -44,7 +44,8 @@ pub struct Sources<'a> {
     rules: &'a dyn CredentialRules,
     /// The credentials to try first: the contract's, and those that the server was set up with.
     first: Vec<Credentials>,
-    /// Sorted by relation.
+    /// The settings of each container, sorted by its relation to the server. The second element is set while the
+    /// container's files have yet to be read.
     containers: Vec<(Given, Option<Running>)>,
 }
 
@@ -74,56 +75,58 @@ impl<'a> Sources<'a> {
         let manifests = Manifests::new(&objects);
         let pods = newest_pods(ctx);
         let mut all: Vec<_> = pods.iter().filter_map(|(name, pod)| Some((*name, Workload::from_pod(pod)?))).collect();
-        let idle = declared::workloads(&manifests)
+        let without_pods = declared::workloads(&manifests)
             .into_iter()
             .filter(|workload| pods.iter().all(|pod| pod.0 != workload.name));
-        all.extend(idle.map(|workload| (workload.name, workload)));
-        let own = all.iter().filter(|(name, _)| *name == workload);
-        let services: Vec<&Manifest> = own.flat_map(|(_, workload)| manifests.services(workload)).collect();
-        let replaced: Vec<String> = services.iter().flat_map(|service| replacement::hosts(&service.object)).collect();
+        all.extend(without_pods.map(|workload| (workload.name, workload)));
+        let server_workloads = all.iter().filter(|(name, _)| *name == workload);
+        let services: Vec<&Manifest> =
+            server_workloads.flat_map(|(_, workload)| manifests.services(workload)).collect();
+        let replaced_hosts: Vec<String> =
+            services.iter().flat_map(|service| replacement::hosts(&service.object)).collect();
         let hosts: Vec<&str> =
-            services.iter().map(|service| service.name()).chain(replaced.iter().map(String::as_str)).collect();
+            services.iter().map(|service| service.name()).chain(replaced_hosts.iter().map(String::as_str)).collect();
         for (name, template) in &all {
             for spec in template.all_containers() {
                 let found = Container { manifests: &manifests, workload: template, spec };
-                let mut given = Given::new(format!("{name}/{}", found.name()), &found);
-                given.relation = match *name == workload {
+                let mut settings = Given::new(format!("{name}/{}", found.name()), &found);
+                settings.relation = match *name == workload {
                     true if found.name() == container => Relation::Server,
                     true => Relation::Neighbour,
-                    false if given.mentions(&hosts) => Relation::Caller,
+                    false if settings.mentions(&hosts) => Relation::Caller,
                     false => Relation::Other,
                 };
-                sources.add(given, &found);
+                sources.add(settings, &found);
             }
         }
-        sources.containers.sort_by_key(|(given, _)| given.relation);
+        sources.containers.sort_by_key(|(settings, _)| settings.relation);
         Ok(sources)
     }
 
-    fn add(&mut self, given: Given, container: &Container<'_>) {
-        if given.relation == Relation::Server
+    fn add(&mut self, settings: Given, container: &Container<'_>) {
+        if settings.relation == Relation::Server
             && let password @ Some(_) = self.rules.password(container)
         {
-            self.first.push(Credentials { origin: given.name.clone(), password, ..Credentials::default() });
+            self.first.push(Credentials { origin: settings.name.clone(), password, ..Credentials::default() });
         }
-        let is_read = container.workload.kind == "Pod" && given.relation != Relation::Other;
-        let running = is_read.then(|| Running::new(container, &given));
-        self.containers.push((given, running));
+        let should_read_files = container.workload.kind == "Pod" && settings.relation != Relation::Other;
+        let running = should_read_files.then(|| Running::new(container, &settings));
+        self.containers.push((settings, running));
     }
 
     /// Adds the settings that the server and its callers have written or received since their containers started.
     pub async fn read_containers(&mut self) {
         let mut reads = Vec::new();
-        for (given, running) in &mut self.containers {
-            reads.extend(running.take().map(|running| running.add_files(self.ctx, given)));
+        for (settings, running) in &mut self.containers {
+            reads.extend(running.take().map(|running| running.add_files(self.ctx, settings)));
         }
-        reads.truncate(MOST_READ);
+        reads.truncate(MAX_CONTAINERS_READ);
         join_all(reads).await;
     }
 
     /// The credentials to try on the server. All of them are registered with the redactor, which hides them in output.
     pub fn candidates(&self) -> Candidates {
-        let all: Vec<Given> = self.containers.iter().map(|(given, _)| given.clone()).collect();
+        let all: Vec<Given> = self.containers.iter().map(|(settings, _)| settings.clone()).collect();
         let found = candidates::find(self.rules, &self.first, &all);
         let passwords = found.credential_sets.iter().filter_map(|credentials| credentials.password.clone());
         let secrets: BTreeSet<String> =
@@ -134,13 +137,14 @@ impl<'a> Sources<'a> {
 
     /// One of the commands of [`CredentialRules::cli`], with credentials.
     pub fn cli(&self, command: &str, credentials: &Credentials) -> Cli {
-        let server = self.containers.iter().map(|(given, _)| given).find(|given| given.relation == Relation::Server);
+        let server =
+            self.containers.iter().map(|(settings, _)| settings).find(|settings| settings.relation == Relation::Server);
         cli::new(command, credentials, server.unwrap_or(&Given::default()))
     }
 }
 
 impl Running {
-    fn new(container: &Container<'_>, given: &Given) -> Self {
+    fn new(container: &Container<'_>, settings: &Given) -> Self {
         let pod = container.workload;
         let is_filled_later = |mount: &&Value| {
             let mut volumes = list(pod.spec(), "volumes").filter(|volume| volume["name"] == mount["name"]);
@@ -150,24 +154,24 @@ impl Running {
         let mounts = list(container.spec, "volumeMounts").filter(is_filled_later);
         let mut paths: BTreeSet<String> =
             mounts.filter_map(|mount| mount["mountPath"].as_str()).map(str::to_owned).collect();
-        for (_, text) in given.texts() {
+        for (_, text) in settings.texts() {
             let words = text.split(|character: char| !character.is_ascii_alphanumeric() && !"/._-".contains(character));
             let is_file = |word: &&str| word.starts_with('/') && !word.starts_with("//") && word.contains('.');
             paths.extend(words.filter(is_file).filter(|word| !word.contains("/serviceaccount")).map(str::to_owned));
         }
-        paths.retain(|path| given.file(path).is_none());
+        paths.retain(|path| settings.file(path).is_none());
         let container = container.name().to_owned();
         Self { namespace: pod.namespace.to_owned(), pod: pod.name.to_owned(), container, paths }
     }
 
-    async fn add_files(self, ctx: &ResultContext, given: &mut Given) {
+    async fn add_files(self, ctx: &ResultContext, settings: &mut Given) {
         let place = ContainerRef { namespace: &self.namespace, pod: &self.pod, container: &self.container };
-        let mut command = vec!["sh", "-c", READ, "sh"];
+        let mut command = vec!["sh", "-c", READ_SCRIPT, "sh"];
         command.extend(self.paths.iter().map(String::as_str));
         // A container that has ended, or has no shell, offers no further credentials.
         let Ok(output) = exec::exec(ctx.access(), place, &command, READ_WITHIN).await else { return };
         let parts: Vec<&str> = output.stdout.split('\0').skip(1).collect();
-        given.files.extend(parts.chunks_exact(2).map(|file| (file[0].to_owned(), file[1].to_owned())));
+        settings.files.extend(parts.chunks_exact(2).map(|file| (file[0].to_owned(), file[1].to_owned())));
     }
 }
 

@@ -18,7 +18,7 @@ pub fn leads_to(address: &str, pod: &Pod, services: &[Service]) -> bool {
     let is_service = |service: &Service| is_name(&service.name_any()) || cluster_ip(service) == Some(host);
     ip(pod).is_some_and(|ip| host.parse() == Ok(ip))
         || host == pod.name_any()
-        || own_name(pod).is_some_and(|(hostname, subdomain)| is_name(&format!("{hostname}.{subdomain}")))
+        || hostname_and_subdomain(pod).is_some_and(|(hostname, subdomain)| is_name(&format!("{hostname}.{subdomain}")))
         || services.iter().any(|service| is_service(service) && selects(service, pod))
 }
 
@@ -43,7 +43,7 @@ fn ip(pod: &Pod) -> Option<IpAddr> {
     pod.status.as_ref()?.pod_ip.as_ref()?.parse().ok()
 }
 
-fn own_name(pod: &Pod) -> Option<(&String, &String)> {
+fn hostname_and_subdomain(pod: &Pod) -> Option<(&String, &String)> {
     let spec = pod.spec.as_ref()?;
     spec.hostname.as_ref().zip(spec.subdomain.as_ref())
 }
@@ -60,7 +60,7 @@ pub fn is_headless(service: &Service) -> bool {
 pub fn selects(service: &Service, pod: &Pod) -> bool {
     let spec = service.spec.as_ref().filter(|spec| spec.type_.as_deref() != Some("ExternalName"));
     let selector = spec.and_then(|spec| spec.selector.as_ref()).filter(|selector| !selector.is_empty());
-    service.namespace().is_none_or(|own| pod.namespace() == Some(own))
+    service.namespace().is_none_or(|namespace| pod.namespace() == Some(namespace))
         && selector.is_some_and(|selector| carries(pod.labels(), selector))
 }
 
@@ -71,7 +71,7 @@ pub fn by_ip(pod: &Pod, port: u16) -> Option<String> {
 
 /// `host:port` with the name that a headless Service gives the pod.
 pub fn by_name(pod: &Pod, port: u16, services: &[Service]) -> Option<String> {
-    let (hostname, subdomain) = own_name(pod)?;
+    let (hostname, subdomain) = hostname_and_subdomain(pod)?;
     services.iter().find(|service| is_headless(service) && service.name_any() == *subdomain)?;
     Some(format!("{hostname}.{subdomain}.{}.svc:{port}", pod.namespace()?))
 }
@@ -81,15 +81,16 @@ pub fn by_service(pod: &Pod, port: u16, service: &Service) -> Option<String> {
     let port = i32::from(port);
     let declared =
         || pod.spec.iter().flat_map(|spec| &spec.containers).flat_map(|container| container.ports.iter().flatten());
-    let is_sent = |sent: &&ServicePort| match &sent.target_port {
+    let targets_port = |service_port: &&ServicePort| match &service_port.target_port {
         Some(IntOrString::String(name)) => declared()
             .any(|container_port| container_port.name.as_ref() == Some(name) && container_port.container_port == port),
         Some(IntOrString::Int(number)) => *number == port,
-        None => sent.port == port,
+        None => service_port.port == port,
     };
-    let sent = service.spec.as_ref().filter(|_| selects(service, pod))?.ports.iter().flatten().find(is_sent);
-    let outside = if is_headless(service) { port } else { sent?.port };
-    Some(format!("{}.{}.svc:{outside}", service.name_any(), pod.namespace()?))
+    let service_port =
+        service.spec.as_ref().filter(|_| selects(service, pod))?.ports.iter().flatten().find(targets_port);
+    let exposed_port = if is_headless(service) { port } else { service_port?.port };
+    Some(format!("{}.{}.svc:{exposed_port}", service.name_any(), pod.namespace()?))
 }
 
 #[cfg(test)]

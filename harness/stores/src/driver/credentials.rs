@@ -33,7 +33,7 @@ pub trait CredentialRules: Sync {
 pub struct CliScripts {
     /// The commands, in order of preference.
     pub commands: Vec<String>,
-    /// Arguments with which a command that works prints `answer`.
+    /// The arguments of a test query. A command works if it prints `answer` for them.
     pub question: &'static [&'static str],
     pub answer: &'static str,
 }

@@ -73,7 +73,7 @@ impl<'a> Members<'a> {
     pub fn mounts(&self, volume: &serde_json::Value) -> bool {
         let pods = self.pods();
         let volumes = pods.iter().flat_map(|pod| &pod.spec).flat_map(|spec| spec.volumes.iter().flatten());
-        let mut pvcs = volumes.flat_map(|own| &own.persistent_volume_claim);
+        let mut pvcs = volumes.flat_map(|member_volume| &member_volume.persistent_volume_claim);
         pvcs.any(|pvc| volume["persistentVolumeClaim"]["claimName"] == pvc.claim_name)
     }
 
@@ -116,7 +116,7 @@ impl<'a> Members<'a> {
         self.query_in(self.place(pod), command, within).await
     }
 
-    /// As [`Self::query`], in any container, such as that of a manager.
+    /// As [`Self::query`], in any container, such as that of a Sentinel or another failover manager.
     ///
     /// # Errors
     /// The command failed or timed out.

@@ -37,12 +37,12 @@ pub async fn all(ctx: &InspectionContext) -> Result<Vec<Placement<'_>>, Error> {
     for store in replicated::stores(deployment, |election| has_nodes && election == Election::ByPrimaries) {
         let members = Members::new(ctx, store)?;
         let question = Question::new(members);
-        let Some(ability) = replicated::of(deployment, store) else { continue };
+        let Some(replication) = replicated::of(deployment, store) else { continue };
         if deployment.failover(&store.name).is_some()
             && question.is_replicating(replicated::promise(deployment, store)).await
         {
             let status = question.in_full().status().await;
-            let budget = ability.budget(deployment, store, &status.settings).resume;
+            let budget = replication.budget(deployment, store, &status.settings).resume;
             placements.push(Placement { members, budget, layout: Layout::new(members, status) });
         }
     }
@@ -105,15 +105,16 @@ impl Layout {
     pub fn obstacle(&self, nodes: &[String]) -> Option<String> {
         let lost = self.pods_on(nodes);
         let nodes = nodes.join(" and ");
-        let is_hit = |group: &&Group| group.primary().is_some_and(|primary| lost.contains(&primary.pod));
-        let hit: Vec<&Group> = self.status.groups.iter().filter(is_hit).collect();
-        if let Some(alone) = hit.iter().find(|group| group.replicas().all(|replica| lost.contains(&replica.pod))) {
+        let loses_primary = |group: &&Group| group.primary().is_some_and(|primary| lost.contains(&primary.pod));
+        let affected: Vec<&Group> = self.status.groups.iter().filter(loses_primary).collect();
+        if let Some(alone) = affected.iter().find(|group| group.replicas().all(|replica| lost.contains(&replica.pod))) {
             let pod = &alone.primary()?.pod;
             return Some(format!("the primary {pod} ran on {nodes}, and has no replica on another node"));
         }
-        let all = self.status.groups.len();
-        (all > 1 && hit.len() * 2 >= all)
-            .then(|| format!("{} of {all} primaries ran on {nodes}, and a failover needs the votes of most", hit.len()))
+        let shards = self.status.groups.len();
+        (shards > 1 && affected.len() * 2 >= shards).then(|| {
+            format!("{} of {shards} primaries ran on {nodes}, and a failover needs the votes of most", affected.len())
+        })
     }
 }
 

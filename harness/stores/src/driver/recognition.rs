@@ -9,7 +9,7 @@ use gauntlet_core::manifests::{Manifest, list, target_port};
 use serde_json::{Value, json};
 
 /// An upper bound on a store's members, since a manifest may state any number of replicas.
-const MOST_MEMBERS: u64 = 1_000;
+const MAX_MEMBERS: u64 = 1_000;
 
 pub const TOO_FEW_VOTERS: &str = "its pods are not three or more with names from a headless Service";
 pub const UNKNOWN_PRIMARY: &str = "cannot determine which member is the primary";
@@ -55,6 +55,8 @@ impl ServerSignature {
         self.candidate(server).filter(|_| may_serve).map(|candidate| candidate.port).or(is_started.then_some(self.port))
     }
 
+    /// The server's port: the default port, or else a port with a typical name. Any first port counts only if the
+    /// probes suggest a server, or if the command or image does (`is_named`).
     fn port_of(&self, server: &Container<'_>, is_named: bool) -> Option<u16> {
         let listed = server.workload.listed_ports();
         let unlisted = server.manifests.ports(server.workload).into_iter().filter(|port| !listed.contains(port));
@@ -62,16 +64,16 @@ impl ServerSignature {
         let commands = PROBES.map(|probe| server.spec[probe]["exec"].to_string()).concat();
         // An application's probes may also query its database, but an application seldom has a PVC.
         let is_probed = server.has_pvc() && self.probes.iter().any(|program| commands.contains(program));
-        let usual = ports.iter().find(|(_, port)| *port == self.port);
+        let default_port = ports.iter().find(|(_, port)| *port == self.port);
         let named = || ports.iter().find(|(name, _)| self.names.contains(&name.trim_start_matches("tcp-")));
-        usual.or_else(named).or(ports.first().filter(|_| is_named || is_probed)).map(|(_, port)| *port)
+        default_port.or_else(named).or(ports.first().filter(|_| is_named || is_probed)).map(|(_, port)| *port)
     }
 }
 
 /// `host:port` of a Service that leads to this port and to no other workload. Prefers a Service with a cluster IP.
 fn service(server: &Container<'_>, port: u16) -> Option<String> {
     let Container { manifests, workload, .. } = *server;
-    let is_own = |service: &&Manifest| {
+    let is_exclusive = |service: &&Manifest| {
         let spec = &service.object["spec"];
         let namespace = service.namespace();
         let selector = json!({"matchLabels": spec["selector"]});
@@ -79,12 +81,12 @@ fn service(server: &Container<'_>, port: u16) -> Option<String> {
         spec["type"] != "ExternalName" && !others.any(|other| other.is_serving() && other.initial_replicas() > 0)
     };
     let address = |service: &Manifest| {
-        let sent = list(&service.object["spec"], "ports")
+        let matching_port = list(&service.object["spec"], "ports")
             .find(|service_port| workload.port(target_port(service_port)) == Some(port));
-        let outside = if is_headless(service) { u64::from(port) } else { sent?["port"].as_u64()? };
-        Some((is_headless(service), format!("{}.{}.svc:{outside}", service.name(), service.namespace())))
+        let exposed_port = if is_headless(service) { u64::from(port) } else { matching_port?["port"].as_u64()? };
+        Some((is_headless(service), format!("{}.{}.svc:{exposed_port}", service.name(), service.namespace())))
     };
-    let found = manifests.services(workload).filter(is_own).filter_map(address).min().map(|(_, address)| address);
+    let found = manifests.services(workload).filter(is_exclusive).filter_map(address).min().map(|(_, address)| address);
     found.or_else(|| members(server, port)?.into_iter().next())
 }
 
@@ -96,7 +98,7 @@ pub fn members(server: &Container<'_>, port: u16) -> Option<Vec<String>> {
         .manifests
         .services(workload)
         .find(|service| is_headless(service) && spec["serviceName"] == service.name())?;
-    let ordinals = (0..workload.replicas().min(MOST_MEMBERS))
+    let ordinals = (0..workload.replicas().min(MAX_MEMBERS))
         .map(|n| n.saturating_add(spec["ordinals"]["start"].as_u64().unwrap_or(0)));
     Some(
         ordinals

@@ -24,6 +24,7 @@ pub const LOST_QUORUM: Duration = Duration::from_secs(20);
 /// The default time for members to catch up. It covers DNS caching, a failover and a full sync of the test data.
 const REJOINS_WITHIN: Duration = Duration::from_secs(120);
 
+/// A kind of store whose members hold copies of each other's data.
 #[async_trait]
 pub trait Replicated: Sync {
     fn election(&self, deployment: OverlayContract<'_>, store: &Store) -> Election;

@@ -22,6 +22,7 @@ impl Stated {
         let mut files = files(server);
         // If the command names no file, the image reads a default one, so all files count.
         let reads_all = !files.iter().any(|(name, _)| text.contains(name));
+        // A file may include another file, so search the text again after adding each one.
         while let Some(at) = files.iter().position(|(name, _)| reads_all || text.contains(name)) {
             text = format!("{}\n{text}", files.remove(at).1);
         }
@@ -84,9 +85,9 @@ fn files<'a>(server: &Container<'a>) -> Vec<(&'a str, &'a str)> {
 }
 
 /// The data directory of a server's image: the official image's, unless a volume is mounted at one of Bitnami's paths.
-pub fn usual_directory<'a>(server: &Container<'_>, official: &'a str, of_bitnami: &[&'a str]) -> &'a str {
+pub fn usual_directory<'a>(server: &Container<'_>, official: &'a str, bitnami_paths: &[&'a str]) -> &'a str {
     let mounts = || list(server.spec, "volumeMounts").filter_map(|mount| mount["mountPath"].as_str());
-    of_bitnami
+    bitnami_paths
         .iter()
         .find(|directory| mounts().any(|mount| Path::new(directory).starts_with(mount)))
         .unwrap_or(&official)

@@ -123,15 +123,16 @@ impl<'a> Group<'a> {
         let first = servers.first()?;
         let is_wanted = |pod: &Pod| servers.iter().any(|server| server.pod.name_any() == pod.name_any());
         let address = |service: &Service| {
-            let to = |pod: &Pod| addresses::by_service(pod, first.store.port.value, service);
-            let is_exact = self.servers.iter().all(|server| to(&server.pod).is_some() == is_wanted(&server.pod));
-            Some((addresses::is_headless(service), to(&first.pod).filter(|_| is_exact)?))
+            let address_of = |pod: &Pod| addresses::by_service(pod, first.store.port.value, service);
+            let is_exact =
+                self.servers.iter().all(|server| address_of(&server.pod).is_some() == is_wanted(&server.pod));
+            Some((addresses::is_headless(service), address_of(&first.pod).filter(|_| is_exact)?))
         };
         self.services.iter().filter_map(address).min().map(|(_, address)| address)
     }
 
-    /// A name in DNS for each of these servers, or else their Service, or else a Service for each.
-    /// Empty if there is none of these.
+    /// The addresses of these servers. Prefers a DNS name for each pod, then one Service for all of them, then a
+    /// Service for each. Empty if none of these exists.
     pub fn endpoints(&self, servers: &[&Server]) -> Vec<String> {
         let named =
             servers.iter().map(|server| addresses::by_name(&server.pod, server.store.port.value, self.services));
@@ -167,12 +168,12 @@ impl<'a> Group<'a> {
         if pods == 1 {
             return Ok(self.with_one_primary(kind));
         }
-        let own = |server: &&Server| {
+        let pod_endpoint = |server: &&Server| {
             self.endpoints(&[server])
                 .pop()
                 .filter(|endpoint| endpoint.starts_with(&format!("{}.", server.pod.name_any())))
         };
-        let endpoints: Option<Vec<String>> = self.servers.iter().map(own).collect();
+        let endpoints: Option<Vec<String>> = self.servers.iter().map(pod_endpoint).collect();
         let endpoints = endpoints.filter(|_| pods >= 3).ok_or_else(|| untestable(TOO_FEW_VOTERS))?;
         Ok(Shape { kind, endpoints, redundancy: Some(consensus()) })
     }
@@ -188,7 +189,7 @@ pub fn may_appear(deployment: OverlayContract<'_>) -> bool {
     deployment.contract.origin.has_operators
 }
 
-/// Whether servers of this protocol, or of any, may turn out to be a store with several members.
+/// Whether the cluster may turn out to have a store with several members. `protocol` limits this to one kind of store.
 pub fn may_be_replicated(deployment: OverlayContract<'_>, protocol: Option<&str>) -> bool {
     let candidates = || deployment.stores().filter(|store| store.is_inferred());
     let has_several = |protocol: &str| {

@@ -34,11 +34,12 @@ pub fn with_primary(deployment: OverlayContract<'_>, store: &Store) -> Tolerance
     let keeps_all =
         store.durability().map(|promise| Share { allowance: Allowance::NONE, promise: promise.value.clone() });
     // If no failover manager was seen and no operator could act as one, the primary must return with all its data.
-    let is_fixed = store.has_observed_members()
+    let has_fixed_primary = store.has_observed_members()
         && deployment.failover(&store.name).is_none()
         && !deployment.contract.origin.has_operators;
     Tolerance {
-        replicas: (members(deployment, store) > 1 && !is_fixed).then(|| asynchronous(deployment, store, DETECTS_AFTER)),
+        replicas: (members(deployment, store) > 1 && !has_fixed_primary)
+            .then(|| asynchronous(deployment, store, DETECTS_AFTER)),
         share: failover_share(deployment, store).or(keeps_all),
         ..without_replicas(store)
     }

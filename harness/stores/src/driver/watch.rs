@@ -65,11 +65,11 @@ impl<'a> Question<'a> {
         Sample { asked_us, answered_us: now_us(), status }
     }
 
-    /// Samples the status until the condition is decided or `patience` has elapsed. Records no result.
-    pub async fn wait(self, expected: StatusCheck, patience: Duration) -> StatusCheck {
+    /// Samples the status until the condition is decided or `timeout` has elapsed. Records no result.
+    pub async fn wait(self, expected: StatusCheck, timeout: Duration) -> StatusCheck {
         let what = format!("evidence that {}", expected.check.title());
         let expected = Mutex::new(expected);
-        let look = async || {
+        let poll = async || {
             let sample = self.sample().await;
             let mut expected = expected.lock();
             expected.samples.push(sample);
@@ -79,14 +79,14 @@ impl<'a> Question<'a> {
             }
         };
         // A timeout needs no handling: the last samples show what was still missing.
-        let _ = self.members.ctx.poll_until(&what, patience, look).await;
+        let _ = self.members.ctx.poll_until(&what, timeout, poll).await;
         expected.into_inner()
     }
 
     /// Waits for the condition within its limit, records the results, and returns whether it was met.
     pub async fn judge(self, expected: StatusCheck) -> bool {
-        let patience = Duration::from_micros(expected.limit_us);
-        record(self.members.ctx, self.wait(expected, patience).await)
+        let timeout = Duration::from_micros(expected.limit_us);
+        record(self.members.ctx, self.wait(expected, timeout).await)
     }
 
     /// Waits until the store has one primary with all its replicas. Records a result only if that does not happen.
@@ -111,9 +111,9 @@ pub fn record(ctx: &InspectionContext, sampled: StatusCheck) -> bool {
 pub async fn check_replication(ctx: &InspectionContext) -> Result<(), Error> {
     let deployment = ctx.overlay_contract();
     // Without a failover objective, replication is expected only of members that were seen to replicate.
-    let is_meant = |store: &Store| deployment.failover(&store.name).is_some() || store.has_observed_members();
+    let should_replicate = |store: &Store| deployment.failover(&store.name).is_some() || store.has_observed_members();
     for store in replicated::stores(deployment, |election| election != Election::ByMembers) {
-        if is_meant(store) && !store.cli.is_empty() {
+        if should_replicate(store) && !store.cli.is_empty() {
             Question::new(Members::new(ctx, store)?).is_replicating(replicated::promise(deployment, store)).await;
         }
     }

@@ -34,9 +34,9 @@ pub async fn read_with_samples(ctx: &InspectionContext, store: &Store) -> Result
     ask(ctx, store, &WITH_SAMPLES, READ_WITHIN).await
 }
 
-async fn ask(ctx: &InspectionContext, store: &Store, words: &[&str], within: Duration) -> Result<Inventory, String> {
+async fn ask(ctx: &InspectionContext, store: &Store, args: &[&str], within: Duration) -> Result<Inventory, String> {
     let pod = ToolPod::client(ctx, &Client::Store(store)).await.map_err(|error| error.message)?;
-    parse(&pod.exec_read_only(&[&["store", driver::for_store(store).protocol()], words].concat(), within).await?)
+    parse(&pod.exec_read_only(&[&["store", driver::for_store(store).protocol()], args].concat(), within).await?)
 }
 
 /// Parses the output of the agent's `inventory`.

@@ -55,6 +55,6 @@ impl Entry for DataDeclaration {
 /// The name patterns of a store's data that the contract declares as one of `declared`.
 pub fn patterns(deployment: OverlayContract<'_>, store: &Store, declared: &[Declared]) -> Vec<String> {
     let entries = deployment.entries::<DataDeclaration>();
-    let meant = entries.filter(|entry| store.runs_in(&entry.workload) && declared.contains(&entry.is));
-    meant.map(|entry| entry.name.clone()).collect()
+    let matching = entries.filter(|entry| store.runs_in(&entry.workload) && declared.contains(&entry.is));
+    matching.map(|entry| entry.name.clone()).collect()
 }

@@ -1,5 +1,5 @@
-//! Finds the credentials with which clients use a candidate's servers, by trying those of the deployment's own
-//! programs.
+//! Finds the credentials with which Gauntlet's clients can log in to a candidate, which is a server that looks like a
+//! store but is not yet confirmed. Tries the credentials that the deployment's own containers are given.
 
 use super::candidates::{ANSWERS_WITHIN, STARTS_WITHIN, is_manager};
 use crate::clients::inferred;
@@ -26,39 +26,47 @@ findings! {
         => format!("clients use TLS with {workload}; whether its callers trust its certificate is not tested");
 }
 
-/// Longer than the agent spends on trying credentials.
-const TRIED_WITHIN: Duration = Duration::from_secs(75);
+/// How long to wait for the agent's `store credentials` command. This is longer than the command's own timeout, so that
+/// its error is reported.
+const LOGIN_TIMEOUT: Duration = Duration::from_secs(75);
 
-/// Why none of the credentials are sufficient, and the best credentials that the server did accept.
-struct Refused {
+/// The server accepted no credentials that allow writes.
+struct LoginFailure {
+    /// The error of the server or of the agent.
     why: String,
-    best: Option<Box<Granted>>,
+    /// The credentials with the most permissions, if the server accepted a login but refused writes.
+    read_only: Option<Box<Granted>>,
 }
 
-impl fmt::Display for Refused {
+impl fmt::Display for LoginFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.why)
     }
 }
 
-/// Returns the candidate with the best working credentials, and with a `cli` that uses them. The credentials may be
-/// read-only, which is enough for a replica.
+/// Returns the candidate with the credentials that have the most permissions, and with a `cli` (the command that
+/// queries the server) that uses them. The credentials may be read-only, which is enough for a replica. The inner error
+/// means that the server accepted no login.
 pub async fn log_in(ctx: &InspectionContext, candidate: &Store) -> Result<Result<Store, Finding>, Error> {
     let container = candidate.inferred.as_ref().map_or("", |inferred| &inferred.container);
     let mut sources = Sources::read(ctx, candidate, &candidate.workload, container).await?;
-    let tool = ToolPod::without_credentials(ctx, candidate).await?;
-    let mut tried = attempt(ctx, &tool, candidate, &sources.candidates()).await;
-    if tried.is_err() {
+    let tool_pod = ToolPod::without_credentials(ctx, candidate).await?;
+    let mut login = try_credentials(ctx, &tool_pod, candidate, &sources.candidates()).await;
+    if login.is_err() {
+        // The credentials may be in files that the containers created at run time, or the server may still be starting.
+        // So also read those files, and retry for a while.
         sources.read_containers().await;
-        let all = sources.candidates();
+        let to_try = sources.candidates();
         let what = format!("{} to let a client log in", candidate.name.value);
-        let polled = ctx.poll_until(&what, STARTS_WITHIN, || attempt(ctx, &tool, candidate, &all)).await;
-        tried = polled.map_err(|late| late.last_seen);
+        let polled = ctx.poll_until(&what, STARTS_WITHIN, || try_credentials(ctx, &tool_pod, candidate, &to_try)).await;
+        login = polled.map_err(|late| late.last_seen);
     }
-    let granted = match tried {
+    let granted = match login {
         Ok(granted) => granted,
-        Err(Refused { best: Some(best), .. }) => *best,
-        Err(Refused { why, .. }) => return Ok(Err(with_line(NoCredentials { answer: why }.into(), candidate))),
+        Err(LoginFailure { read_only: Some(read_only), .. }) => *read_only,
+        Err(LoginFailure { why, .. }) => {
+            return Ok(Err(with_credentials_hint(NoCredentials { answer: why }.into(), candidate)));
+        }
     };
     if granted.client.tls.is_some() {
         ctx.remark(CertificateNotVerified { workload: candidate.workload.value.clone() });
@@ -66,71 +74,81 @@ pub async fn log_in(ctx: &InspectionContext, candidate: &Store) -> Result<Result
     with_cli(ctx, candidate, &sources, granted).await.map(Ok)
 }
 
-async fn attempt(
+/// Runs the agent in `tool_pod`, where it tries each of the credentials on one server of the candidate.
+async fn try_credentials(
     ctx: &InspectionContext,
-    tool: &ToolPod<'_>,
-    store: &Store,
-    all: &Candidates,
-) -> Result<Granted, Refused> {
-    let refused = |why: &str| Refused { why: causes(why), best: None };
-    let server = inferred::pods(ctx, store).iter().find_map(|pod| addresses::by_ip(pod, store.port.value));
-    let server = server.ok_or_else(|| refused("no pod has an address"))?;
-    let words = ["store", "credentials", driver::for_store(store).protocol(), &server];
-    let input = json!(all).to_string();
-    let printed = tool.exec_with_line(&words, &input, TRIED_WITHIN).await.map_err(|why| refused(&why))?;
-    let granted: Granted = serde_json::from_str(&printed).map_err(|_| refused("the agent's answer is invalid"))?;
-    match granted.refusal.clone().filter(|_| !is_manager(store)) {
-        Some(why) => Err(Refused { why, best: Some(Box::new(granted)) }),
+    tool_pod: &ToolPod<'_>,
+    candidate: &Store,
+    to_try: &Candidates,
+) -> Result<Granted, LoginFailure> {
+    let failure = |why: &str| LoginFailure { why: distinct_causes(why), read_only: None };
+    let address = inferred::pods(ctx, candidate).iter().find_map(|pod| addresses::by_ip(pod, candidate.port.value));
+    let address = address.ok_or_else(|| failure("no pod has an address"))?;
+    let args = ["store", "credentials", driver::for_store(candidate).protocol(), &address];
+    let input = json!(to_try).to_string();
+    let printed = tool_pod.exec_with_line(&args, &input, LOGIN_TIMEOUT).await.map_err(|why| failure(&why))?;
+    let granted: Granted = serde_json::from_str(&printed).map_err(|_| failure("the agent's answer is invalid"))?;
+    // A failover manager, such as a Sentinel, stores no data, so it need not accept writes.
+    match granted.refusal.clone().filter(|_| !is_manager(candidate)) {
+        Some(why) => Err(LoginFailure { why, read_only: Some(Box::new(granted)) }),
         None => Ok(granted),
     }
 }
 
-/// Sets the store's `cli` to the first of the driver's commands that works. If none works, uses the first, whose error
-/// will later show why.
+/// Stores the `granted` credentials in the candidate, and sets its `cli` to the first of the driver's commands that
+/// works. If none works, keeps the first command, so that later queries report its error.
 async fn with_cli(
     ctx: &InspectionContext,
     candidate: &Store,
     sources: &Sources<'_>,
     granted: Granted,
 ) -> Result<Store, Error> {
-    let with = |cli: Vec<String>, cli_input: Option<String>| {
+    let configured_store = |cli: Vec<String>, cli_input: Option<String>| {
         let mut store = Store { cli, ..candidate.clone() };
         store.inferred.get_or_insert_default().credentials = Some(Arc::new(Granted { cli_input, ..granted.clone() }));
         store
     };
-    let mut first = None;
+    let mut fallback = None;
+    // `observer` holds the credentials for status queries, which may differ from those for writes.
     let scripts = driver::for_store(candidate).credentials().cli(&granted.observer, candidate.port.value);
     let pod = inferred::pods(ctx, candidate).first().map(|pod| pod.name_any());
     if let Some((scripts, pod)) = scripts.zip(pod) {
         for script in &scripts.commands {
             let cli = sources.cli(script, &granted.observer);
-            let store = with(cli.words, cli.input);
+            let store = configured_store(cli.command_line, cli.input);
             let mut command: Vec<&str> = store.cli.iter().map(String::as_str).collect();
+            // Test the command with a query whose answer is known.
             command.extend(scripts.question);
             let printed = Members::new(ctx, &store)?.query(&pod, &command, ANSWERS_WITHIN).await;
             if printed.is_ok_and(|output| output.contains(scripts.answer)) {
                 return Ok(store);
             }
-            first.get_or_insert(store);
+            fallback.get_or_insert(store);
         }
     }
-    Ok(first.unwrap_or_else(|| with(candidate.cli.clone(), None)))
+    Ok(fallback.unwrap_or_else(|| configured_store(candidate.cli.clone(), None)))
 }
 
-/// Why a store cannot be used, with a hint if that may be due to its credentials.
-pub fn explained(why: Finding, store: &Store) -> Finding {
+/// Adds a hint about the contract's `credentials` to `why`, if the server refused writes with the store's credentials.
+pub fn hint_at_credentials(why: Finding, store: &Store) -> Finding {
     let credentials = store.inferred.as_ref().and_then(|inferred| inferred.credentials.as_ref());
-    if credentials.is_some_and(|credentials| credentials.refusal.is_some()) { with_line(why, store) } else { why }
+    if credentials.is_some_and(|credentials| credentials.refusal.is_some()) {
+        with_credentials_hint(why, store)
+    } else {
+        why
+    }
 }
 
-fn with_line(why: Finding, store: &Store) -> Finding {
+/// Adds a hint that shows how to supply the store's credentials in a contract.
+fn with_credentials_hint(why: Finding, store: &Store) -> Finding {
     let line = section::line(&store.workload);
     why.hint(&format!("name credentials in a contract, with the parts that they have: {line}"))
 }
 
-/// The causes in an error of the agent. Some clients repeat an error as its own cause.
-pub fn causes(error: &str) -> String {
+/// Shortens an error of the agent to its chain of causes. Removes duplicates, because some client libraries repeat an
+/// error as its own cause.
+pub fn distinct_causes(error: &str) -> String {
     let causes = error.rsplit("agent: ").next().unwrap_or_default().trim().split(": ");
-    let mut seen = BTreeSet::new();
-    causes.filter(|cause| seen.insert(*cause)).collect::<Vec<_>>().join(": ")
+    let mut reported = BTreeSet::new();
+    causes.filter(|cause| reported.insert(*cause)).collect::<Vec<_>>().join(": ")
 }

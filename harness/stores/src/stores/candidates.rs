@@ -1,5 +1,6 @@
-//! Lists the candidates for stores on a cluster: servers that the manifests suggest, their failover managers, and
-//! servers that operators have created.
+//! Lists the candidates for stores on a cluster. A candidate is a server that looks like a store, but is not yet
+//! confirmed to be one. The list has the servers that the manifests suggest, their failover managers (such as
+//! Sentinels), and servers that operators have created.
 
 use super::section::SECTION;
 use crate::clients::inferred;
@@ -29,17 +30,20 @@ findings! {
     );
 }
 
-/// A server without a readiness probe is ready before it has created its database.
+/// How long to retry while a server starts. A server without a readiness probe is ready before it has created its
+/// database.
 pub(super) const STARTS_WITHIN: Duration = Duration::from_secs(30);
 
-/// Longer than the agent tries to log in, so that its reason is reported.
+/// The timeout of a command. It is longer than the agent's own timeout for a login, so that the agent's error is
+/// reported.
 pub(super) const ANSWERS_WITHIN: Duration = Duration::from_secs(45);
 
 /// Prints the names of a container's processes, with nothing but a shell.
-const PROCESSES: &str = r#"for it in /proc/[0-9]*/comm; do read -r name < "$it" && echo "$name"; done; true"#;
+const LIST_PROCESSES: &str = r#"for it in /proc/[0-9]*/comm; do read -r name < "$it" && echo "$name"; done; true"#;
 
+/// Whether the candidate is a failover manager, such as a Sentinel, which chooses the primary and stores no data.
 pub(super) fn is_manager(candidate: &Store) -> bool {
-    candidate.inferred.as_ref().is_some_and(|signs| signs.is_manager)
+    candidate.inferred.as_ref().is_some_and(|inference| inference.is_manager)
 }
 
 pub(super) fn is_same_protocol(one: &Store, other: &Store) -> bool {
@@ -94,6 +98,7 @@ fn add<'a>(
     Ok(())
 }
 
+/// The contract's stores, and the candidates that these manifests suggest.
 fn recognised(ctx: &ResultContext, manifests: &Manifests<'_>) -> Result<Vec<Store>, Error> {
     let mut contract = ctx.overlay_contract().contract.clone();
     infer_stores(&mut contract, manifests, &[SECTION]).map_err(|problems| Error::harness(problems.to_string()))?;
@@ -113,9 +118,9 @@ pub(super) fn remark_on_transient(ctx: &ResultContext) {
     let namespaces = &ctx.overlay_contract().contract.prerequisites.namespaces;
     let is_server = |pod: &Pod| {
         let object = json!(pod);
-        let is_own = !ctx.access().is_shared
+        let belongs_to_run = !ctx.access().is_shared
             || namespaces.iter().any(|namespace| object["metadata"]["namespace"] == namespace.value);
-        is_own
+        belongs_to_run
             && custom::has_custom_owner(&object)
             && custom::is_transient(&object)
             && stores::is_store(&object["spec"]["containers"][0])
@@ -129,20 +134,20 @@ pub(super) fn remark_on_transient(ctx: &ResultContext) {
 
 /// The candidate with the settings that it has on the cluster, if its server runs there.
 pub(super) async fn running(ctx: &ResultContext, planned: &Store) -> Result<Result<Store, Unusable>, Error> {
-    let Some(signs) = &planned.inferred else { return Ok(Ok(planned.clone())) };
-    if is_replaced(ctx, planned).await? {
+    let Some(inference) = &planned.inferred else { return Ok(Ok(planned.clone())) };
+    if is_replaced_by_stub(ctx, planned).await? {
         return Ok(Err(Unusable::Absent(StoreReplaced.into())));
     }
     let pods = inferred::pods(ctx, planned);
     let Some(pod) = pods.first() else { return Ok(Err(Unusable::Absent(StoreIsNew.into()))) };
     let what = format!("the server of {} to run", planned.name.value);
-    if let Err(late) = ctx.poll_until(&what, STARTS_WITHIN, || runs_server(ctx, pod, signs)).await {
+    if let Err(late) = ctx.poll_until(&what, STARTS_WITHIN, || runs_server(ctx, pod, inference)).await {
         return Ok(Err(Unusable::Absent(Finding::quote(late.last_seen))));
     }
     Ok(with_live_settings(ctx, planned).await?.ok_or_else(|| Unusable::Untestable(StoreMoved.into())))
 }
 
-async fn is_replaced(ctx: &ResultContext, store: &Store) -> Result<bool, Error> {
+async fn is_replaced_by_stub(ctx: &ResultContext, store: &Store) -> Result<bool, Error> {
     let all = Manifest::rendered(ctx.rendered_objects().await?);
     let manifests = Manifests::new(&all);
     let image = inferred::server(&manifests, store).and_then(|server| server.spec["image"].as_str());
@@ -153,12 +158,12 @@ async fn is_replaced(ctx: &ResultContext, store: &Store) -> Result<bool, Error> 
 async fn with_live_settings(ctx: &ResultContext, planned: &Store) -> Result<Option<Store>, Error> {
     let all = inferred::live_manifests(ctx, planned).await?;
     // During an upgrade, the planned store is that of the next release.
-    let stays =
+    let is_unchanged =
         |endpoint: &str| ctx.next_release().is_err() || planned.endpoints.iter().any(|listed| listed.value == endpoint);
     let is_same = |store: &Store| {
         store.workload.value == planned.workload.value
             && is_manager(store) == is_manager(planned)
-            && store.endpoints.iter().all(|endpoint| stays(endpoint))
+            && store.endpoints.iter().all(|endpoint| is_unchanged(endpoint))
     };
     let found = recognised(ctx, &Manifests::new(&all))?.into_iter().find(is_same);
     Ok(found.map(|store| Store { name: planned.name.clone(), ..store }))
@@ -166,16 +171,16 @@ async fn with_live_settings(ctx: &ResultContext, planned: &Store) -> Result<Opti
 
 /// Checks that the pod runs a real server. A proxy speaks the same protocol, but may lead to a store that the run has
 /// not deployed. If the image has no shell to list processes with, the command or the image must name the server.
-async fn runs_server(ctx: &ResultContext, pod: &Pod, signs: &Inferred) -> Result<(), String> {
+async fn runs_server(ctx: &ResultContext, pod: &Pod, inference: &Inferred) -> Result<(), String> {
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();
-    let place = ContainerRef { namespace: &namespace, pod: &name, container: &signs.container };
-    let listed = exec::exec(ctx.access(), place, &["sh", "-c", PROCESSES], ANSWERS_WITHIN).await;
-    let programs = signs.programs.join(" or ");
+    let place = ContainerRef { namespace: &namespace, pod: &name, container: &inference.container };
+    let listed = exec::exec(ctx.access(), place, &["sh", "-c", LIST_PROCESSES], ANSWERS_WITHIN).await;
+    let programs = inference.programs.join(" or ");
     match listed.ok().filter(exec::Output::success) {
-        Some(output) if output.stdout.lines().any(|name| signs.programs.contains(&name)) => Ok(()),
-        Some(_) => Err(format!("no {programs} runs in its container {}", signs.container)),
-        None if signs.is_named => Ok(()),
+        Some(output) if output.stdout.lines().any(|name| inference.programs.contains(&name)) => Ok(()),
+        Some(_) => Err(format!("no {programs} runs in its container {}", inference.container)),
+        None if inference.is_named => Ok(()),
         None => Err(format!("its processes cannot be listed, and its command is not {programs}")),
     }
 }

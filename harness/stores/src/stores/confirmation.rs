@@ -1,7 +1,7 @@
 //! Finds out which stores a cluster has. Queries the servers of all candidates, groups the servers that list each other
 //! as peers, and tries a write on each group. Clients use only the stores that accept the write.
 
-use super::access::{causes, explained, log_in};
+use super::access::{distinct_causes, hint_at_credentials, log_in};
 use super::candidates::{self, ANSWERS_WITHIN, STARTS_WITHIN, is_manager, is_same_protocol};
 use super::joining::{self, StoreReadOnly};
 use super::proxies::{self, Reached};
@@ -52,22 +52,23 @@ pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error
         contract.objectives.consensus.retain(|objective| is_listed(&objective.store));
         let services = services(ctx, &suggested).await?;
         let (servers, mut unusable) = survey(ctx, suggested, &services).await?;
-        let reached = proxies::find(ctx, &servers, &services).await?;
-        let (servers, splits) = once_connected(ctx, servers, &services, &reached).await;
+        let proxy_ports = proxies::find(ctx, &servers, &services).await?;
+        let (servers, splits) = await_connections(ctx, servers, &services, &proxy_ports).await;
         let pods = ctx.view().snapshot().pods;
         let mut groups = joining::with_strays(joining::groups(servers, &services), &pods, &services);
         for listed in &mut contract.stores {
             let replicas: Vec<_> = groups.extract_if(.., |group| are_replicas(ctx, group, listed, &services)).collect();
             listed.others = joining::parts(replicas.iter().flatten());
         }
-        let tried: Vec<_> = groups.iter().map(|group| confirmed(ctx, group, &services, &splits, &unusable)).collect();
-        let tried = try_join_all(tried).await?;
-        for (group, found) in groups.iter().zip(tried) {
+        let outcomes: Vec<_> =
+            groups.iter().map(|group| confirmed(ctx, group, &services, &splits, &unusable)).collect();
+        let outcomes = try_join_all(outcomes).await?;
+        for (group, found) in groups.iter().zip(outcomes) {
             match found {
                 Ok((mut store, redundancy)) => {
                     store.inferred.get_or_insert_default().stated_primary =
                         warnings::stated_primary(ctx, &store, &services);
-                    store.inferred.get_or_insert_default().proxies = proxies::of_store(&reached, group, &store);
+                    store.inferred.get_or_insert_default().proxies = proxies::of_store(&proxy_ports, group, &store);
                     let added =
                         redundancy.map(|redundancy| add_default_objective(&mut contract, &store.name, &redundancy));
                     added.transpose().map_err(|problems| Error::harness(problems.to_string()))?;
@@ -77,23 +78,23 @@ pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error
             }
         }
         unusable.retain(|(store, _)| !is_manager(store));
-        unusable.iter_mut().for_each(|(store, why)| *why = or_replica(why.clone(), store, &contract.stores));
+        unusable.iter_mut().for_each(|(store, why)| *why = reclassify_as_replica(why.clone(), store, &contract.stores));
         Ok(Confirmed { contract: Arc::new(contract), unusable })
     })
 }
 
 /// Whether the servers follow a store that the contract lists as a single server.
 fn are_replicas(ctx: &InspectionContext, group: &[Server], listed: &Store, services: &[Service]) -> bool {
-    let own = Members::new(ctx, listed).map(|members| members.pods());
+    let listed_pods = Members::new(ctx, listed).map(|members| members.pods());
     let is_replica = |server: &Server| server.answer.role == Role::Replica && is_same_protocol(&server.store, listed);
     ctx.overlay_contract().listed_stores().any(|other| other.name == listed.name)
         && group.iter().all(is_replica)
-        && own.is_ok_and(|pods| pods.len() == 1 && joining::follows_another(group, &pods, services))
+        && listed_pods.is_ok_and(|pods| pods.len() == 1 && joining::follows_another(group, &pods, services))
 }
 
 /// Treats a read-only store as a replica if another store of its protocol is usable. A replica does not always report
 /// its primary.
-fn or_replica(why: Unusable, store: &Store, usable: &[Store]) -> Unusable {
+fn reclassify_as_replica(why: Unusable, store: &Store, usable: &[Store]) -> Unusable {
     let has_primary = usable.iter().any(|other| is_same_protocol(other, store));
     match why {
         Unusable::Untestable(why) if has_primary && why.is::<StoreReadOnly>() => Unusable::Replica(why),
@@ -136,6 +137,7 @@ async fn survey(
     Ok((servers, unusable))
 }
 
+/// Logs in to a candidate, and asks each of its pods for its role and peers.
 async fn servers_of(
     ctx: &InspectionContext,
     planned: &Store,
@@ -158,8 +160,8 @@ async fn servers_of(
         match asked {
             Ok(answer) => servers.push(Server { store: store.clone(), pod, answer }),
             Err(late) => {
-                let why = ServerSilent { pod: pod.name_any(), answer: causes(&late.last_seen) };
-                return Ok(Err(Unusable::Untestable(explained(why.into(), &store))));
+                let why = ServerSilent { pod: pod.name_any(), answer: distinct_causes(&late.last_seen) };
+                return Ok(Err(Unusable::Untestable(hint_at_credentials(why.into(), &store))));
             }
         }
     }
@@ -186,15 +188,16 @@ async fn logged_in(ctx: &InspectionContext, candidate: Store) -> Result<Result<S
 
 /// If the manifests show no endpoint for a candidate, uses the addresses of its pods.
 fn with_addresses(ctx: &InspectionContext, mut candidate: Store, services: &[Service]) -> Store {
-    let is_near = |service: &&Service| service.namespace().as_deref() == namespace(ctx, &candidate);
-    let near: Vec<Service> = services.iter().filter(is_near).cloned().collect();
+    let is_nearby = |service: &&Service| service.namespace().as_deref() == namespace(ctx, &candidate);
+    let nearby: Vec<Service> = services.iter().filter(is_nearby).cloned().collect();
     if candidate.endpoints.is_empty() {
         let port = candidate.port.value;
         let pods = inferred::pods(ctx, &candidate);
-        let own = pods.iter().filter_map(|pod| addresses::by_name(pod, port, &near).or(addresses::by_ip(pod, port)));
-        candidate.endpoints = own.map(Located::nowhere).collect();
+        let pod_addresses =
+            pods.iter().filter_map(|pod| addresses::by_name(pod, port, &nearby).or(addresses::by_ip(pod, port)));
+        candidate.endpoints = pod_addresses.map(Located::nowhere).collect();
     }
-    candidate.inferred.get_or_insert_default().services = near.iter().map(|service| json!(service)).collect();
+    candidate.inferred.get_or_insert_default().services = nearby.iter().map(|service| json!(service)).collect();
     candidate
 }
 
@@ -227,7 +230,7 @@ async fn confirmed(
         described => described,
     };
     Ok(match described {
-        Ok((store, redundancy)) => written(ctx, store).await?.map(|store| (store, redundancy)),
+        Ok((store, redundancy)) => probe_write(ctx, store).await?.map(|store| (store, redundancy)),
         Err(why) => Err(why),
     })
 }
@@ -236,10 +239,11 @@ async fn confirmed(
 /// loss of the primary.
 fn silent_manager(ctx: &InspectionContext, group: &[Server], silent: &[(Store, Unusable)]) -> Option<Finding> {
     let has = |role: Role| group.iter().any(|server| server.answer.role == role);
-    let own = &group.first().filter(|_| has(Role::Replica) && !has(Role::Manager))?.store;
-    let is_near = |store: &Store| is_same_protocol(store, own) && namespace(ctx, store) == namespace(ctx, own);
+    let group_store = &group.first().filter(|_| has(Role::Replica) && !has(Role::Manager))?.store;
+    let is_nearby =
+        |store: &Store| is_same_protocol(store, group_store) && namespace(ctx, store) == namespace(ctx, group_store);
     silent.iter().find_map(|(store, why)| match why {
-        Unusable::Untestable(why) if is_manager(store) && is_near(store) => {
+        Unusable::Untestable(why) if is_manager(store) && is_nearby(store) => {
             Some(ManagerSilent { workload: store.workload.value.clone(), why: why.clone() }.into())
         }
         _ => None,
@@ -255,7 +259,7 @@ async fn describe_again(
 }
 
 /// Gives the servers time to discover each other. Returns their latest answers, and any split that remains.
-async fn once_connected(
+async fn await_connections(
     ctx: &InspectionContext,
     servers: Vec<Server>,
     services: &[Service],
@@ -265,14 +269,14 @@ async fn once_connected(
         return (servers, vec![]);
     }
     let latest = Mutex::new(servers.clone());
-    let look = async || {
+    let poll = async || {
         let now = ask_again(ctx, &servers).await.map_err(|why| why.to_string())?;
         let split = splits::find(&now, services, proxies).into_iter().next();
         *latest.lock() = now;
         split.map_or(Ok(()), |split| Err(split.finding.to_string()))
     };
     // A timeout needs no handling: the latest answers show what was still missing.
-    let _ = ctx.poll_until("the servers to form one system", STARTS_WITHIN, look).await;
+    let _ = ctx.poll_until("the servers to form one system", STARTS_WITHIN, poll).await;
     let servers = latest.into_inner();
     let splits = splits::find(&servers, services, proxies);
     (servers, splits)
@@ -291,25 +295,25 @@ async fn ask_again(ctx: &InspectionContext, servers: &[Server]) -> Result<Vec<Se
     Ok(servers)
 }
 
-/// The store, if it accepts a write.
-async fn written(ctx: &InspectionContext, store: Store) -> Result<Result<Store, Unusable>, Error> {
+/// Returns the store if it accepts a write from Gauntlet's client.
+async fn probe_write(ctx: &InspectionContext, store: Store) -> Result<Result<Store, Unusable>, Error> {
     let driver = driver::for_store(&store);
     let protocol = driver.protocol();
     let tool = ToolPod::client(ctx, &Client::Store(&store)).await?;
     let members = Members::new(ctx, &store)?;
-    let own: Vec<String> =
+    let member_addresses: Vec<String> =
         members.pods().iter().filter_map(|pod| addresses::by_ip(pod, members.port(&pod.name_any()))).collect();
-    let mut words = vec!["store", protocol, "probe"];
+    let mut args = vec!["store", protocol, "probe"];
     if driver.follows_addresses() {
-        words.extend(own.iter().map(String::as_str));
+        args.extend(member_addresses.iter().map(String::as_str));
     }
     let what = format!("{} to accept a write", store.name.value);
-    let probed = ctx.poll_until(&what, STARTS_WITHIN, || tool.exec(&words, ANSWERS_WITHIN)).await;
+    let probed = ctx.poll_until(&what, STARTS_WITHIN, || tool.exec(&args, ANSWERS_WITHIN)).await;
     Ok(match probed {
         Ok(_) => Ok(store.clone()),
         Err(late) => {
-            let why = WriteRefused { protocol, answer: causes(&late.last_seen) };
-            Err(Unusable::Untestable(explained(why.into(), &store)))
+            let why = WriteRefused { protocol, answer: distinct_causes(&late.last_seen) };
+            Err(Unusable::Untestable(hint_at_credentials(why.into(), &store)))
         }
     })
 }

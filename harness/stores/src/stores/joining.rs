@@ -57,8 +57,9 @@ pub(super) fn with_strays(mut groups: Vec<Vec<Server>>, pods: &[Arc<Pod>], servi
                 && server.pod.namespace() == stray[0].pod.namespace()
                 && is_same_protocol(&server.store, &stray[0].store)
         };
-        let meant: Vec<usize> = (0..groups.len()).filter(|place| groups[*place].iter().any(is_primary)).collect();
-        match meant[..] {
+        let possible_groups: Vec<usize> =
+            (0..groups.len()).filter(|index| groups[*index].iter().any(is_primary)).collect();
+        match possible_groups[..] {
             [only] => groups[only].extend(stray),
             _ => groups.push(stray),
         }
@@ -70,7 +71,7 @@ fn is_outside(group: &[Server], pod: &Pod) -> bool {
     group.iter().all(|server| server.pod.name_any() != pod.name_any())
 }
 
-/// Whether all servers in `group` are replicas of one of the `pods` that has not answered.
+/// Whether `group` has no primary, and one of its servers names one of the `pods` outside the group as its peer.
 pub(super) fn follows_another(group: &[Server], pods: &[Arc<Pod>], services: &[Service]) -> bool {
     let is_followed = |pod: &Pod| is_outside(group, pod) && group.iter().any(|server| server.names(pod, services));
     group.iter().all(|server| server.answer.role != Role::Primary) && pods.iter().any(|pod| is_followed(pod))
@@ -90,9 +91,9 @@ pub(super) fn own_services(group: &[Server], pods: &[Arc<Pod>], services: &[Serv
         }
         Some(own)
     };
-    let near =
+    let in_namespace =
         services.iter().filter(|service| group.iter().any(|server| server.pod.namespace() == service.namespace()));
-    near.filter_map(own).collect()
+    in_namespace.filter_map(own).collect()
 }
 
 pub(super) fn sorted<'a>(servers: &'a [Server], services: &'a [Service]) -> Group<'a> {
@@ -104,13 +105,13 @@ pub(super) fn sorted<'a>(servers: &'a [Server], services: &'a [Service]) -> Grou
 /// Merges a group into one store: the first server's candidate, plus the workloads of the other servers.
 pub(super) fn joined(group: &Group<'_>) -> Store {
     let mut store = group.first().store.clone();
-    let signs = store.inferred.get_or_insert_default();
-    signs.is_cache |= group.is_cache();
-    signs.is_manager = false;
-    signs.obstacle = None;
-    let further = || group.servers.iter().copied().filter(|server| server.store.name.value != store.name.value);
-    signs.managers = parts(further().filter(|server| server.answer.role == Role::Manager));
-    store.others = parts(further().filter(|server| server.answer.role != Role::Manager));
+    let inferred = store.inferred.get_or_insert_default();
+    inferred.is_cache |= group.is_cache();
+    inferred.is_manager = false;
+    inferred.obstacle = None;
+    let other_workloads = || group.servers.iter().copied().filter(|server| server.store.name.value != store.name.value);
+    inferred.managers = parts(other_workloads().filter(|server| server.answer.role == Role::Manager));
+    store.others = parts(other_workloads().filter(|server| server.answer.role != Role::Manager));
     store
 }
 

@@ -3,7 +3,7 @@
 //! The manifests only suggest a proxy. Each suggested port is then asked which server answers there, so nothing is
 //! written through a proxy that leads to a store outside of the deployment.
 
-use super::access::causes;
+use super::access::distinct_causes;
 use super::candidates::{STARTS_WITHIN, is_same_protocol};
 use super::described::{self, NoAnswer};
 use crate::clients::tool::ToolPod;
@@ -36,7 +36,7 @@ findings! {
 
 /// Words in a proxy's settings that suggest that it may deliberately reject a client without TLS or from the wrong
 /// address.
-const CHOOSY: [&str; 4] = ["ssl", "tls", "reject", "rbac"];
+const ACCESS_CONTROL_WORDS: [&str; 4] = ["ssl", "tls", "reject", "rbac"];
 
 /// With this many connections, a proxy that chooses randomly between two servers is seen to reach both in 99.8 % of
 /// runs.
@@ -57,8 +57,9 @@ impl Reached {
 
 /// The proxies that lead only to the primary among these servers, one for each Service.
 pub(super) fn of_store(reached: &[Reached], group: &[Server], store: &Store) -> Vec<Proxy> {
-    let is_own = |port: &&Reached| port.primaries.len() == 1 && group.iter().any(|server| port.leads_to(server));
-    let mut proxies: Vec<Proxy> = reached.iter().filter(is_own).map(|port| port.proxy.clone()).collect();
+    let leads_only_to_group =
+        |port: &&Reached| port.primaries.len() == 1 && group.iter().any(|server| port.leads_to(server));
+    let mut proxies: Vec<Proxy> = reached.iter().filter(leads_only_to_group).map(|port| port.proxy.clone()).collect();
     // The store's own client may already connect to a connection pooler.
     proxies.retain(|proxy| store.endpoints.iter().all(|endpoint| endpoint.value != proxy.endpoint));
     proxies.dedup_by(|later, earlier| later.service == earlier.service);
@@ -70,11 +71,13 @@ pub fn may_have_proxy(ctx: &InspectionContext) -> bool {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
     ctx.overlay_contract().stores().filter(|store| store.is_inferred()).any(|store| {
-        let Some(own) = manifests.workloads.iter().find(|workload| store.runs_in(workload.name)) else { return false };
-        let hosts: Vec<String> = manifests.services(own).map(|service| service.name().to_owned()).collect();
+        let Some(store_workload) = manifests.workloads.iter().find(|workload| store.runs_in(workload.name)) else {
+            return false;
+        };
+        let hosts: Vec<String> = manifests.services(store_workload).map(|service| service.name().to_owned()).collect();
         let programs = driver::for_store(store).proxy_programs();
-        let near = manifests.workloads.iter().filter(|workload| workload.namespace == own.namespace);
-        let mut others = near.filter(|workload| workload.is_serving() && !store.runs_in(workload.name));
+        let in_namespace = manifests.workloads.iter().filter(|workload| workload.namespace == store_workload.namespace);
+        let mut others = in_namespace.filter(|workload| workload.is_serving() && !store.runs_in(workload.name));
         others.any(|workload| !suggested(&manifests, workload, programs, store.port.value, &hosts).is_empty())
     })
 }
@@ -90,23 +93,29 @@ pub(super) async fn find(
     let is_store = |workload: &Workload<'_>| servers.iter().any(|server| server.store.workload.value == workload.name);
     let mut reached = Vec::new();
     for workload in manifests.workloads.iter().filter(|workload| workload.is_serving() && !is_store(workload)) {
-        let is_near = |server: &&Server| server.pod.namespace().as_deref() == Some(workload.namespace);
+        let is_in_namespace = |server: &&Server| server.pod.namespace().as_deref() == Some(workload.namespace);
         let primaries: Vec<&Server> =
-            servers.iter().filter(is_near).filter(|server| server.answer.role == Role::Primary).collect();
-        let mut asked = BTreeSet::new();
+            servers.iter().filter(is_in_namespace).filter(|server| server.answer.role == Role::Primary).collect();
+        let mut asked_protocols = BTreeSet::new();
         for Server { store, pod, .. } in &primaries {
             let selecting = services.iter().filter(|service| addresses::selects(service, pod));
             let hosts: Vec<String> = selecting.map(ResourceExt::name_any).collect();
             let driver = driver::for_store(store);
             let found = suggested(&manifests, workload, driver.proxy_programs(), store.port.value, &hosts);
             let ports: Vec<Proxy> = found.into_iter().map(|suggestion| suggestion.proxy).collect();
-            if !ports.is_empty() && workload.initial_replicas() > 0 && asked.insert(driver.protocol()) {
+            if !ports.is_empty() && workload.initial_replicas() > 0 && asked_protocols.insert(driver.protocol()) {
                 admission::admit(ctx, &[], vec![inferred::target(&manifests, workload, store.port.value)]).await?;
                 match ask(ctx, store, &primaries, &ports).await? {
                     Ok(ports) => reached.extend(ports),
                     Err(answers) => {
                         let settings = Settings::from_workload(&manifests, workload).text;
-                        ctx.record(unreached(&check(ctx, &ports[0]), store, workload.name, &settings, &answers));
+                        ctx.record(judge_silent_proxy(
+                            &check(ctx, &ports[0]),
+                            store,
+                            workload.name,
+                            &settings,
+                            &answers,
+                        ));
                     }
                 }
             }
@@ -123,12 +132,18 @@ fn check(ctx: &InspectionContext, proxy: &Proxy) -> Check {
 
 /// The result for a proxy at whose ports no server answered; `answers` has what happened instead. The result is only a
 /// warning if the proxy may serve other clients, since a connection pooler can have its own users and databases.
-fn unreached(check: &Check, store: &Store, workload: &str, settings: &str, answers: &[NoAnswer]) -> CheckResult {
-    let is_choosy = CHOOSY.iter().any(|word| settings.to_lowercase().contains(word));
-    let is_certain = answers.iter().all(|answer| answer.is_closed) && !settings.is_empty() && !is_choosy;
+fn judge_silent_proxy(
+    check: &Check,
+    store: &Store,
+    workload: &str,
+    settings: &str,
+    answers: &[NoAnswer],
+) -> CheckResult {
+    let may_reject_client = ACCESS_CONTROL_WORDS.iter().any(|word| settings.to_lowercase().contains(word));
+    let is_certain = answers.iter().all(|answer| answer.is_closed) && !settings.is_empty() && !may_reject_client;
     let workload = workload.to_owned();
     let store = store.name.value.clone();
-    let answer = answers.iter().map(|answer| causes(&answer.message)).collect::<Vec<_>>().join("; ");
+    let answer = answers.iter().map(|answer| distinct_causes(&answer.message)).collect::<Vec<_>>().join("; ");
     match is_certain {
         true => check.failed(ProxyCloses { workload, store, answer }),
         false => check.warning(ProxyRefuses { workload, store, answer }),
@@ -155,23 +170,23 @@ async fn ask(
     if pods_by_id.is_empty() {
         return Ok(Ok(vec![]));
     }
-    let refusals = Mutex::new(Vec::new());
+    let last_failures = Mutex::new(Vec::new());
     let ask_all = async || {
         let mut answered = Vec::new();
-        let mut refused = Vec::new();
+        let mut failures = Vec::new();
         for proxy in ports {
             match ids_at(&tool, store, &proxy.endpoint).await {
                 Ok(ids) => answered.push((proxy, ids)),
-                Err(refusal) => refused.push(refusal),
+                Err(failure) => failures.push(failure),
             }
         }
-        *refusals.lock() = refused;
+        *last_failures.lock() = failures;
         if answered.is_empty() { Err("no server answers".to_owned()) } else { Ok(answered) }
     };
     // A proxy is often ready before its health checks have found the primary.
     let what = format!("{} to lead to a server", ports[0].workload);
     let Ok(answered) = ctx.poll_until(&what, STARTS_WITHIN, ask_all).await else {
-        return Ok(Err(refusals.into_inner()));
+        return Ok(Err(last_failures.into_inner()));
     };
     let mut reached = Vec::new();
     for (proxy, ids) in answered {
@@ -209,7 +224,7 @@ mod tests {
             ("DB_HOST=db", false, false),
         ] {
             let check = Check::new("a", SERVICE_ANSWERS, "p");
-            let result = unreached(
+            let result = judge_silent_proxy(
                 &check,
                 &store,
                 "front",

@@ -55,8 +55,8 @@ pub(super) fn find(servers: &[Server], services: &[Service], proxies: &[Reached]
         (Some(port.proxy.service.clone()), writable().filter(|server| port.leads_to(server)).collect::<Vec<_>>())
     };
     let balanced = services.iter().filter(|service| balances(service)).map(behind);
-    let meant = writable().map(configured).chain(balanced).chain(proxies.iter().map(proxied));
-    meant.filter_map(|(service, members)| split(service, &members, servers, services)).collect()
+    let expected_groups = writable().map(configured).chain(balanced).chain(proxies.iter().map(proxied));
+    expected_groups.filter_map(|(service, members)| split(service, &members, servers, services)).collect()
 }
 
 /// Whether the Service balances a client over all its pods. Clients of a headless Service choose a pod themselves, for
@@ -77,10 +77,10 @@ fn split(service: Option<String>, members: &[&Server], all: &[Server], services:
         return None;
     }
     let mut reached = BTreeSet::new();
-    let mut open = vec![*first];
-    while let Some(server) = open.pop() {
+    let mut to_visit = vec![*first];
+    while let Some(server) = to_visit.pop() {
         if reached.insert(server.pod.uid()) {
-            open.extend(linked(server, all, services));
+            to_visit.extend(linked(server, all, services));
         }
     }
     if members.iter().all(|member| reached.contains(&member.pod.uid())) {

@@ -30,9 +30,9 @@ const PROMOTION: &str = r"(?i:(?:replicaof|slaveof) no one)|pg_promote|pg_ctl\b.
 /// outside the store.
 pub(super) fn stated_primary(ctx: &InspectionContext, store: &Store, services: &[Service]) -> Option<String> {
     let host = candidates::followed_host(ctx, store)?;
-    let is_meant = |pod: &Pod| addresses::leads_to(&host, pod, services);
-    let is_own = Members::new(ctx, store).ok()?.pods().iter().any(|pod| is_meant(pod));
-    (!is_own && ctx.view().snapshot().pods.iter().any(|pod| is_meant(pod))).then_some(host)
+    let is_host_pod = |pod: &Pod| addresses::leads_to(&host, pod, services);
+    let leads_to_own_pod = Members::new(ctx, store).ok()?.pods().iter().any(|pod| is_host_pod(pod));
+    (!leads_to_own_pod && ctx.view().snapshot().pods.iter().any(|pod| is_host_pod(pod))).then_some(host)
 }
 
 /// A plan for each finding about the store.

@@ -113,8 +113,8 @@ impl<'a> OwnVolumes<'a> {
     /// Objects remain.
     pub async fn remove(&self) -> Result<(), Error> {
         let api: Api<Namespace> = Api::all(self.ctx.access().client.clone());
-        let own = api.get_opt(&self.namespace).await.with_context(|| format!("cannot get {}", self.namespace))?;
-        let volumes = retained_volumes::stop_retaining(self.ctx.access(), own.as_slice()).await;
+        let namespace = api.get_opt(&self.namespace).await.with_context(|| format!("cannot get {}", self.namespace))?;
+        let volumes = retained_volumes::stop_retaining(self.ctx.access(), namespace.as_slice()).await;
         apply::delete(self.ctx.access(), &[namespaces::object(&self.namespace)]).await?;
         let left = |snapshot: &Snapshot| {
             let in_namespace = |pod: &&Arc<Pod>| pod.namespace().as_ref() == Some(&self.namespace);

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use std::collections::BTreeSet;
 
 /// How many revisions a member may lack, since members are asked one by one while clients write.
-const IN_FLIGHT: u64 = 50;
+const MAX_LAG: u64 = 50;
 
 #[derive(Debug, Clone, Deserialize)]
 pub struct EtcdStatus {
@@ -37,12 +37,12 @@ impl Member {
     }
 
     /// The member's role and health, given the leader that a majority follows.
-    fn beside(&self, elected: Option<&Self>) -> status::Member {
+    fn to_status(&self, elected: Option<&Self>) -> status::Member {
         let health =
             match (&self.error, elected.filter(|leader| leader.cluster == self.cluster && leader.id == self.leader)) {
                 (Some(why), _) => return status::Member::silent(self.pod(), why),
                 (None, None) => Health::Detached("it follows no leader that has a majority".to_owned()),
-                (None, Some(leader)) if self.revision + IN_FLIGHT < leader.revision => {
+                (None, Some(leader)) if self.revision + MAX_LAG < leader.revision => {
                     Health::Detached(format!("it has revision {} of {}", self.revision, leader.revision))
                 }
                 (None, Some(_)) => Health::InSync,
@@ -86,8 +86,8 @@ impl EtcdStatus {
         if ids.len() != members as usize {
             return Err(format!("{} members answer, promised {members}", ids.len()));
         }
-        let led = leaders.first().filter(|_| leaders.len() == 1);
-        let leader = led.and_then(|leader| self.members.iter().find(|member| member.id == **leader));
+        let common_leader = leaders.first().filter(|_| leaders.len() == 1);
+        let leader = common_leader.and_then(|leader| self.members.iter().find(|member| member.id == **leader));
         leader.map(|leader| leader.pod().to_owned()).ok_or_else(|| "they follow no common leader".to_owned())
     }
 
@@ -95,7 +95,7 @@ impl EtcdStatus {
     pub fn group(&self, size: u32) -> Group {
         let leader = self.elected();
         let elected = self.members.iter().find(|member| Some(member.pod()) == leader.as_deref());
-        let members = self.members.iter().map(|member| member.beside(elected));
+        let members = self.members.iter().map(|member| member.to_status(elected));
         Group { problem: self.leader(size).err(), ..Group::of_everything(members.collect()) }
     }
 }

@@ -30,8 +30,8 @@ impl Restores for Snapshots {
 
     async fn restore(&self, server: &dyn EmptyServer) -> Result<Contents, NotRestored> {
         // `etcdutl` was added in etcd 3.5. Earlier releases restore with `etcdctl`.
-        let is_new = server.run(Image::Store, &["etcdutl", "version"]).await.is_ok();
-        let program = if is_new { "etcdutl" } else { "etcdctl" };
+        let has_etcdutl = server.run(Image::Store, &["etcdutl", "version"]).await.is_ok();
+        let program = if has_etcdutl { "etcdutl" } else { "etcdctl" };
         let restore = [program, "snapshot", "restore", "/work/dump/db", "--data-dir=/work/data"];
         match server.run(Image::Store, &restore).await {
             Err(NotRestored::Unknown(why)) if why.contains("expected sha256") => return Err(NotRestored::Damaged(why)),

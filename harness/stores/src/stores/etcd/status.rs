@@ -27,7 +27,7 @@ const SLOWEST_ELECTION: Duration = Duration::from_secs(2);
 
 /// The default if the contract promises no times: two elections, plus time for requests in flight. After a loss of
 /// quorum, members also need time to start.
-const USUAL: Budget = Budget { resume: Duration::from_secs(10), restore: Duration::from_secs(40) };
+const DEFAULT_BUDGET: Budget = Budget { resume: Duration::from_secs(10), restore: Duration::from_secs(40) };
 
 #[async_trait]
 impl Replicated for Etcd {
@@ -48,7 +48,9 @@ impl Replicated for Etcd {
     }
 
     fn budget(&self, deployment: OverlayContract<'_>, store: &Store, _: &Settings) -> Budget {
-        deployment.consensus(&store.name).map_or(USUAL, |objective| Budget::of_consensus(objective, SLOWEST_ELECTION))
+        deployment
+            .consensus(&store.name)
+            .map_or(DEFAULT_BUDGET, |objective| Budget::of_consensus(objective, SLOWEST_ELECTION))
     }
 
     fn obstacle(&self, deployment: OverlayContract<'_>, store: &Store, _: bool) -> Option<Obstacle> {

@@ -27,17 +27,17 @@ pub(super) const STATUS: &[StatusQuery] = &[
 ];
 
 /// What every client of NATS needs to connect.
-pub(super) fn connection(to: &Connection<'_>) -> ClientSpec {
+pub(super) fn connection(target: &Connection<'_>) -> ClientSpec {
     ClientSpec {
-        variables: vec![("NATS_URL", urls(to, &to.endpoints).join(","))],
+        variables: vec![("NATS_URL", urls(target, &target.endpoints).join(","))],
         password: Some("GAUNTLET_NATS_PASSWORD"),
         tls: Some("NATS"),
         settings: None,
     }
 }
 
-fn urls(to: &Connection<'_>, endpoints: &[&str]) -> Vec<String> {
-    let scheme = if to.store.client_tls.is_some() { "tls" } else { "nats" };
+fn urls(target: &Connection<'_>, endpoints: &[&str]) -> Vec<String> {
+    let scheme = if target.store.client_tls.is_some() { "tls" } else { "nats" };
     endpoints.iter().map(|endpoint| format!("{scheme}://{endpoint}")).collect()
 }
 
@@ -66,16 +66,16 @@ impl Driver for JetStream {
         status.split_once("\"store_dir\"")?.1.split('"').nth(1)
     }
 
-    fn client(&self, to: &Connection<'_>) -> ClientSpec {
-        let mut endpoints = to.endpoints.clone();
-        endpoints.sort_by_key(|endpoint| to.seed.derive(endpoint).0);
-        let subject = format!("gauntlet.{}.data", to.fleet);
-        let consumer = to.consumes.then_some(CONSUMER);
-        let order = urls(to, &endpoints);
-        let mut spec = connection(to);
+    fn client(&self, target: &Connection<'_>) -> ClientSpec {
+        let mut endpoints = target.endpoints.clone();
+        endpoints.sort_by_key(|endpoint| target.seed.derive(endpoint).0);
+        let subject = format!("gauntlet.{}.data", target.fleet);
+        let consumer = target.consumes.then_some(CONSUMER);
+        let order = urls(target, &endpoints);
+        let mut spec = connection(target);
         spec.variables.push(("NATS_JS_REPLICAS", self.stream_replicas.to_string()));
         spec.settings =
-            Some(json!({"stream": to.identifier, "subject": subject, "consumer": consumer, "order": order}));
+            Some(json!({"stream": target.identifier, "subject": subject, "consumer": consumer, "order": order}));
         spec
     }
 

@@ -41,9 +41,9 @@ fn streams_directory(store_dir: &str) -> String {
 /// stops the server immediately, without this mode.
 fn lame_duck(server: &Container<'_>, stated: &Stated) -> Option<Duration> {
     let lifecycle = server.spec["lifecycle"].to_string();
-    let is_asked = ["ldm", "USR2"].iter().any(|signal| lifecycle.contains(signal));
+    let is_signalled = ["ldm", "USR2"].iter().any(|signal| lifecycle.contains(signal));
     // The default applies unless a file in a Secret has the setting.
-    let elsewhere = server.option("lame_duck_duration").and_then(|setting| setting.text);
-    let time = stated.value("lame_duck_duration").or(elsewhere.as_deref()).unwrap_or("2m");
-    HumanDuration::parse(time).map(|duration| duration.0).filter(|_| is_asked)
+    let from_option = server.option("lame_duck_duration").and_then(|setting| setting.text);
+    let time = stated.value("lame_duck_duration").or(from_option.as_deref()).unwrap_or("2m");
+    HumanDuration::parse(time).map(|duration| duration.0).filter(|_| is_signalled)
 }

@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 /// The lag, in Raft entries, that writes in flight may cause. Clients keep only a few in flight;
 /// lags of 1 and 2 are usual.
-const IN_FLIGHT: u64 = 8;
+const MAX_LAG: u64 = 8;
 
 /// The answer to the command `peers`.
 #[derive(Debug, Clone, Deserialize)]
@@ -38,6 +38,7 @@ impl Server {
 
 #[derive(Debug, Clone, Deserialize)]
 pub struct Stream {
+    /// The Raft group of the stream itself.
     #[serde(flatten)]
     pub own: RaftGroup,
     #[serde(default)]
@@ -75,7 +76,7 @@ impl Follower {
         match self {
             Self { offline: true, lag, .. } => Health::Detached(format!("it is offline (lag {lag})")),
             Self { current: true, lag: 0, .. } => Health::InSync,
-            Self { lag: 1..=IN_FLIGHT, .. } => Health::Lagging,
+            Self { lag: 1..=MAX_LAG, .. } => Health::Lagging,
             Self { lag, .. } => Health::Detached(format!("it is not current (lag {lag})")),
         }
     }
@@ -97,14 +98,14 @@ impl Peers {
     /// The Raft groups of a stream and of its consumers. `holds` says what the stream contains.
     pub fn groups(&self, stream: &Stream, holds: Holds) -> Vec<Group> {
         let Stream { own, consumers } = stream;
-        let of_consumer = |consumer: &RaftGroup| Group {
+        let consumer_group = |consumer: &RaftGroup| Group {
             name: format!("consumer {} of {}", consumer.name, own.name),
             holds: Holds::Consumer,
             size: if consumer.replicas == 0 { own.replicas } else { consumer.replicas },
             ..self.group(consumer)
         };
         let first = Group { name: format!("stream {}", own.name), holds, size: own.replicas, ..self.group(own) };
-        std::iter::once(first).chain(consumers.iter().map(of_consumer)).collect()
+        std::iter::once(first).chain(consumers.iter().map(consumer_group)).collect()
     }
 
     fn group(&self, raft: &RaftGroup) -> Group {

@@ -11,7 +11,7 @@ const URL: &str = "nats://127.0.0.1:4222";
 const MAGIC: &[u8] = b"\xff\x06\x00\x00S2sTwO";
 
 /// Words in a server's error that mean that the archive is damaged.
-const DAMAGE: [&str; 4] = ["EOF", "corrupt", "checksum", "crc"];
+const DAMAGE_WORDS: [&str; 4] = ["EOF", "corrupt", "checksum", "crc"];
 
 pub struct Snapshots;
 
@@ -25,7 +25,7 @@ impl Restores for Snapshots {
             let archive = files.iter().find(|(path, bytes)| path.starts_with(directory) && bytes.starts_with(MAGIC));
             let Some((_, archive)) = archive else { continue };
             let name = saved["config"]["name"].as_str().unwrap_or_default().to_owned();
-            loosen(&mut saved["config"]);
+            reset_limits(&mut saved["config"]);
             streams.insert(format!("{name}/backup.json"), saved.to_string().into_bytes());
             streams.insert(format!("{name}/stream.tar.s2"), archive.clone());
             paths.push(directory);
@@ -51,7 +51,7 @@ impl Restores for Snapshots {
         server.contents().await?;
         match server.run(Image::Agent, &[PROGRAM, "agent", "nats", "account", "restore", "/work/dump"]).await {
             Ok(()) => server.contents().await,
-            Err(NotRestored::Unknown(why)) if DAMAGE.iter().any(|symptom| why.contains(symptom)) => {
+            Err(NotRestored::Unknown(why)) if DAMAGE_WORDS.iter().any(|symptom| why.contains(symptom)) => {
                 Err(NotRestored::Damaged(why))
             }
             Err(other) => Err(other),
@@ -67,7 +67,7 @@ fn description(bytes: &[u8]) -> Option<Value> {
 }
 
 /// Resets the settings that need the stream's cluster or disk, or would remove messages before they are read.
-fn loosen(config: &mut Value) {
+fn reset_limits(config: &mut Value) {
     config["num_replicas"] = json!(1);
     config["placement"] = Value::Null;
     config["max_bytes"] = json!(-1);

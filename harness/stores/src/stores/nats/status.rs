@@ -23,10 +23,10 @@ findings! {
 const SLOWEST_ELECTION: Duration = Duration::from_secs(9);
 
 /// The default if the contract promises no times. `gauntlet init` proposes the same values.
-const USUAL: Budget = Budget { resume: Duration::from_secs(24), restore: Duration::from_secs(40) };
+const DEFAULT_BUDGET: Budget = Budget { resume: Duration::from_secs(24), restore: Duration::from_secs(40) };
 
 /// The name prefix of the streams that Gauntlet's clients create.
-const OF_TESTS: &str = "GAUNTLET_";
+const TEST_STREAM_PREFIX: &str = "GAUNTLET_";
 
 #[async_trait]
 impl Replicated for JetStream {
@@ -43,7 +43,9 @@ impl Replicated for JetStream {
     }
 
     fn budget(&self, deployment: OverlayContract<'_>, store: &Store, _: &Settings) -> Budget {
-        deployment.consensus(&store.name).map_or(USUAL, |objective| Budget::of_consensus(objective, SLOWEST_ELECTION))
+        deployment
+            .consensus(&store.name)
+            .map_or(DEFAULT_BUDGET, |objective| Budget::of_consensus(objective, SLOWEST_ELECTION))
     }
 
     fn obstacle(&self, _: OverlayContract<'_>, _: &Store, loses_quorum: bool) -> Option<Obstacle> {
@@ -64,7 +66,7 @@ impl JetStream {
         for stream in &peers.streams {
             match stream.own.name.as_str() {
                 name if name == test_stream => groups.extend(peers.groups(stream, Holds::TestStream)),
-                name if name.starts_with(OF_TESTS) => {}
+                name if name.starts_with(TEST_STREAM_PREFIX) => {}
                 name => groups.extend(peers.groups(stream, Holds::Stream(name.to_owned()))),
             }
         }
@@ -75,7 +77,7 @@ impl JetStream {
             groups.push(Group { name: format!("stream {name}"), holds, problem, ..Group::default() });
         }
         Status {
-            error: unmatched(peers, &pods),
+            error: endpoint_mismatch(peers, &pods),
             certificates: [peers.not_covered(), self.misnamed.clone()].concat(),
             quorums: vec![self.quorum(pods, &groups)],
             groups,
@@ -87,11 +89,13 @@ impl JetStream {
     /// since it does not know which pods hold that stream's replicas.
     fn quorum(&self, pods: Vec<String>, groups: &[Group]) -> Quorum {
         let servers = self.servers as usize;
-        let of_cluster = Quorum::from_majority(pods, servers, "a majority has to elect a leader");
+        let cluster_quorum = Quorum::from_majority(pods, servers, "a majority has to elect a leader");
         let is_smaller = |group: &&Group| matches!(group.holds, Holds::Stream(_)) && (3..servers).contains(&group.size);
-        let Some(smallest) = groups.iter().filter(is_smaller).min_by_key(|group| group.size) else { return of_cluster };
+        let Some(smallest) = groups.iter().filter(is_smaller).min_by_key(|group| group.size) else {
+            return cluster_quorum;
+        };
         let because = format!("the {} needs a majority of its {} replicas", smallest.name, smallest.size);
-        Quorum { needed: servers - (smallest.size - 1) / 2, because, ..of_cluster }
+        Quorum { needed: servers - (smallest.size - 1) / 2, because, ..cluster_quorum }
     }
 }
 
@@ -105,7 +109,7 @@ fn servers(peers: &Peers) -> Group {
 }
 
 /// Why the endpoints do not tell which server runs in which pod.
-fn unmatched(peers: &Peers, pods: &[String]) -> Option<String> {
+fn endpoint_mismatch(peers: &Peers, pods: &[String]) -> Option<String> {
     if let Some(server) = peers.servers.iter().find(|server| !pods.iter().any(|pod| pod == server.pod())) {
         return Some(format!("the endpoint {} matches no pod", server.endpoint));
     }

@@ -23,7 +23,7 @@ findings! {
     NotOneCluster = "not-one-cluster" => "its servers do not form one cluster with JetStream enabled on every server";
 }
 
-const MONITOR: u16 = 8222;
+const MONITORING_PORT: u16 = 8222;
 const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 
 #[derive(Deserialize)]
@@ -47,9 +47,9 @@ impl Survey for JetStream {
         let mut answer = described::by_agent(members, pod).await?;
         // Only the monitoring port shows the routes of a server with `no_advertise`, and those of a leaf node.
         answer.links = answer.links.filter(|links| !links.is_empty());
-        if let Some(settings) = monitored(members, pod, "/varz").await {
-            let routes = monitored(members, pod, "/routez").await.ok_or("it does not list its routes")?;
-            add_monitored(&mut answer, &settings, &routes);
+        if let Some(settings) = fetch_monitoring(members, pod, "/varz").await {
+            let routes = fetch_monitoring(members, pod, "/routez").await.ok_or("it does not list its routes")?;
+            add_monitoring_data(&mut answer, &settings, &routes);
         }
         Ok(answer)
     }
@@ -98,16 +98,16 @@ fn misnamed(group: &Group<'_>, all: &[Facts]) -> Vec<NameNotCovered> {
 }
 
 /// Fetches `path` from the monitoring port; `None` if the server has no such port with plain HTTP.
-async fn monitored(members: Members<'_>, pod: &Pod, path: &str) -> Option<Value> {
+async fn fetch_monitoring(members: Members<'_>, pod: &Pod, path: &str) -> Option<Value> {
     let named = members.workload.ports.iter().find(|port| port.name.contains("monitor"));
-    let number = named.map_or(MONITOR, |port| port.port.value);
+    let number = named.map_or(MONITORING_PORT, |port| port.port.value);
     let name = pod.name_any();
     let port = Port { namespace: members.namespace(), pod: &name, number };
     let answer = forward::get(members.ctx.access(), port, path, ANSWERS_WITHIN).await.ok()?;
     serde_json::from_str(&answer.body).ok()
 }
 
-fn add_monitored(answer: &mut Answer, settings: &Value, routes: &Value) {
+fn add_monitoring_data(answer: &mut Answer, settings: &Value, routes: &Value) {
     let peers = list(&settings["cluster"], "urls").chain(list(routes, "routes").map(|route| &route["ip"]));
     answer.peers.extend(peers.filter_map(Value::as_str).map(str::to_owned));
     let addresses = list(routes, "routes").filter_map(|route| route["ip"].as_str()).map(str::to_owned);
@@ -139,7 +139,7 @@ mod tests {
         ] {
             let mut answer = Answer { role: Role::Primary, peers: vec![], links: None, facts: json!({}) };
             let settings = json!({"cluster": {"urls": ["c:6222"]}, "jetstream": {"config": storage}});
-            add_monitored(&mut answer, &settings, &json!({"routes": [route, route]}));
+            add_monitoring_data(&mut answer, &settings, &json!({"routes": [route, route]}));
             assert_eq!(answer.facts, json!({"routes": 1, "sync_interval": expected}));
             assert_eq!(answer.peers[..2], ["c:6222", "10.1.0.2"]);
         }

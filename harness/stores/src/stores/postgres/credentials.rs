@@ -40,14 +40,14 @@ impl CredentialRules for Postgres {
 
     /// The superuser comes first, since only it can see the full replication status.
     fn cli(&self, _: &Credentials, port: u16) -> Option<CliScripts> {
-        let of_superuser = "${POSTGRES_POSTGRES_PASSWORD:-${POSTGRESQL_POSTGRES_PASSWORD:-$password}}";
-        let ways = [
-            (of_superuser, "-U postgres -d postgres"),
+        let superuser_password = "${POSTGRES_POSTGRES_PASSWORD:-${POSTGRESQL_POSTGRES_PASSWORD:-$password}}";
+        let logins = [
+            (superuser_password, "-U postgres -d postgres"),
             ("$password", r#"-U "$user" -d "$database""#),
             ("$password", r#"-U "$user" -d "$database" -h 127.0.0.1"#),
             ("$password", r#"-U "$user" -d "$database" -h "$(uname -n)""#),
         ];
-        let commands = ways.map(|(password, options)| {
+        let commands = logins.map(|(password, options)| {
             let variables = format!(r#"PGPASSWORD="{password}" PGSSLCERT="$certificate" PGSSLKEY="$key""#);
             format!(r#"{PRIVATE_FILES}; {variables} psql -w -p {port} {options} "$@""#)
         });

@@ -18,27 +18,27 @@ const SCOPES: [&str; 2] = ["PATRONI_SCOPE", "SCOPE"];
 /// Whether Patroni decides which of the pods is the primary.
 pub fn elects_primary(workload: &Workload<'_>, container: &Value) -> bool {
     let name = program(container);
-    let is_called = || workload.commands().contains("patroni");
-    workload.replicas() > 1 && (name == "patroni" || name.starts_with("spilo") || is_called())
+    let runs_patroni = || workload.commands().contains("patroni");
+    workload.replicas() > 1 && (name == "patroni" || name.starts_with("spilo") || runs_patroni())
 }
 
 /// The `host:port` that leads to the primary: a pooler in front of it, if one serves the servers' port, or else a
 /// Service. `None` if neither can be determined from the manifests.
 pub fn endpoint(manifests: &Manifests<'_>, workload: &Workload<'_>, container: &Value, port: u16) -> Option<String> {
     let mut services = manifests.by_kind("Service").filter(|service| service.namespace() == workload.namespace);
-    let primary = services.find(|service| is_of_primary(service, workload, container))?;
+    let primary = services.find(|service| leads_to_primary(service, workload, container))?;
     let hosts = [primary.name().to_owned()];
-    let near = manifests.workloads.iter().filter(|other| other.namespace == workload.namespace);
-    let mut suggestions = near.flat_map(|other| suggested(manifests, other, POOLERS, port, &hosts));
+    let in_namespace = manifests.workloads.iter().filter(|other| other.namespace == workload.namespace);
+    let mut suggestions = in_namespace.flat_map(|other| suggested(manifests, other, POOLERS, port, &hosts));
     let pooler = suggestions.find(|suggestion| suggestion.is_certain && suggestion.port == u64::from(port));
     let has_port = list(&primary.object["spec"], "ports").any(|entry| entry["port"] == port);
     let direct = has_port.then(|| format!("{}.{}.svc:{port}", primary.name(), primary.namespace()));
     pooler.map(|suggestion| suggestion.proxy.endpoint).or(direct)
 }
 
-fn is_of_primary(service: &Manifest, workload: &Workload<'_>, container: &Value) -> bool {
+fn leads_to_primary(service: &Manifest, workload: &Workload<'_>, container: &Value) -> bool {
     let spec = &service.object["spec"];
-    let sends = || list(spec, "ports").any(|port| workload.port(target_port(port)).is_some());
+    let targets_workload_port = || list(spec, "ports").any(|port| workload.port(target_port(port)).is_some());
     let Some(selector) = spec["selector"].as_object().filter(|selector| !selector.is_empty()) else {
         let mut scopes = list(container, "env").filter(|variable| SCOPES.iter().any(|name| variable["name"] == *name));
         return spec["type"] != "ExternalName" && scopes.any(|scope| scope["value"] == service.name());
@@ -50,5 +50,5 @@ fn is_of_primary(service: &Manifest, workload: &Workload<'_>, container: &Value)
     !roles.is_empty()
         && roles.iter().all(|(_, value)| is_primary(value))
         && others.iter().all(|(key, value)| labels.get(key.as_str()).copied() == value.as_str())
-        && sends()
+        && targets_workload_port()
 }

@@ -18,16 +18,16 @@ impl Servers<'_> {
     /// # Errors
     /// The query failed.
     pub async fn query(&self, pod: &str, sql: &str) -> Result<String, String> {
-        let own = self.0.cli(pod);
-        match self.query_with(own, pod, sql).await {
-            Err(_) if own != self.0.store.cli => self.query_with(&self.0.store.cli, pod, sql).await,
+        let pod_cli = self.0.cli(pod);
+        match self.query_with(pod_cli, pod, sql).await {
+            Err(_) if pod_cli != self.0.store.cli => self.query_with(&self.0.store.cli, pod, sql).await,
             answer => answer,
         }
     }
 
     async fn query_with(&self, cli: &[String], pod: &str, sql: &str) -> Result<String, String> {
-        let own: Vec<&str> = cli.iter().map(String::as_str).collect();
-        let cli = if own.is_empty() { &PSQL[..] } else { &own[..] };
+        let configured: Vec<&str> = cli.iter().map(String::as_str).collect();
+        let cli = if configured.is_empty() { &PSQL[..] } else { &configured[..] };
         self.0.query(pod, &[cli, &["-XAtqc", sql]].concat(), ANSWERS_WITHIN).await
     }
 }

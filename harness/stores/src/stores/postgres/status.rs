@@ -21,7 +21,7 @@ const QUERY: &str = "SELECT pg_is_in_recovery(), pg_postmaster_start_time(), \
 
 #[async_trait]
 impl Replicated for Postgres {
-    /// A store has a failover objective whenever a manager was seen in it.
+    /// A store has a failover objective whenever a failover manager, such as Patroni, was seen in it.
     fn election(&self, deployment: OverlayContract<'_>, store: &Store) -> Election {
         if deployment.failover(&store.name).is_some() { Election::ByManager } else { Election::None }
     }

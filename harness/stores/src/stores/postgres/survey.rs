@@ -25,7 +25,7 @@ const QUERY: &str = r"SELECT 'standby' WHERE pg_is_in_recovery()
     WHERE name = 'primary_conninfo'";
 
 /// Labels by which a Service selects one particular pod.
-const OF_ONE_POD: [&str; 2] = ["statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"];
+const SINGLE_POD_LABELS: [&str; 2] = ["statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"];
 
 #[derive(Deserialize)]
 struct Facts {
@@ -40,10 +40,10 @@ impl Survey for PostgresSurvey {
     /// shell. If neither works, the server is assumed to be a primary, and must then accept a write.
     async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
         let name = pod.name_any();
-        let said = Servers(members).query(&name, QUERY).await;
-        let shown = members.query(&name, &["sh", "-c", include_str!("survey.sh")], ANSWERS_WITHIN).await;
-        let has_answered = said.is_ok();
-        let printed: Vec<String> = said.into_iter().chain(shown).collect();
+        let query_output = Servers(members).query(&name, QUERY).await;
+        let script_output = members.query(&name, &["sh", "-c", include_str!("survey.sh")], ANSWERS_WITHIN).await;
+        let has_answered = query_output.is_ok();
+        let printed: Vec<String> = query_output.into_iter().chain(script_output).collect();
         let answer = answer(&printed.join("\n"), pod);
         Ok(Answer { links: has_answered.then(|| answer.peers.clone()), ..answer })
     }
@@ -59,7 +59,9 @@ impl Survey for PostgresSurvey {
             return Ok(group.with_one_primary(kind));
         }
         if first.facts::<Facts>()?.has_manager {
-            let endpoint = following_primary(group).ok_or(Unusable::Untestable(NoServiceOfPrimary.into()))?;
+            // Whether replication is synchronous is not known here, so the objective lets a failover lose writes
+            // (`true`).
+            let endpoint = primary_endpoint(group).ok_or(Unusable::Untestable(NoServiceOfPrimary.into()))?;
             return Ok(Shape { kind, endpoints: vec![endpoint], redundancy: Some(managed_failover(true)) });
         }
         match group.with_role(Role::Replica).is_empty() {
@@ -90,17 +92,17 @@ fn answer(printed: &str, pod: &Pod) -> Answer {
 
 /// The address that always leads to the current primary. For a single Patroni workload, the manifests show this
 /// address, including any pooler in front of it.
-fn following_primary(group: &Group<'_>) -> Option<String> {
+fn primary_endpoint(group: &Group<'_>) -> Option<String> {
     let store = &group.first().store;
     let has_siblings = group.servers.iter().skip(1).any(|server| server.store.name.value == store.name.value);
     if has_siblings && store.inferred.as_ref().is_some_and(|signs| signs.obstacle.is_none()) {
         return store.endpoints.first().map(|endpoint| endpoint.value.clone());
     }
-    let is_fixed = |service: &Service| {
+    let selects_one_pod = |service: &Service| {
         let selector = service.spec.as_ref().and_then(|spec| spec.selector.as_ref());
-        selector.is_some_and(|labels| OF_ONE_POD.iter().any(|label| labels.contains_key(*label)))
+        selector.is_some_and(|labels| SINGLE_POD_LABELS.iter().any(|label| labels.contains_key(*label)))
     };
-    let services: Vec<Service> = group.services.iter().filter(|service| !is_fixed(service)).cloned().collect();
+    let services: Vec<Service> = group.services.iter().filter(|service| !selects_one_pod(service)).cloned().collect();
     Group { servers: group.servers.clone(), services: &services }.service(&[group.first()])
 }
 

@@ -97,8 +97,8 @@ struct Answer {
 impl Answer {
     /// The first of the slots for which the node accepts writes.
     fn first_slot(&self) -> Option<u16> {
-        let own = self.view.as_ref()?.primaries().find(|node| node.is_myself)?;
-        own.slots.first().map(|(from, _)| *from)
+        let myself = self.view.as_ref()?.primaries().find(|node| node.is_myself)?;
+        myself.slots.first().map(|(from, _)| *from)
     }
 }
 

@@ -62,15 +62,15 @@ fn add_line(line: &str, found: &mut Candidates) {
         ..Credentials::default()
     };
     let mut user = None;
-    for (place, (before, &word)) in words.iter().zip(words.iter().skip(1)).enumerate() {
-        match before.trim_start_matches("--").to_ascii_lowercase().as_str() {
+    for (index, (previous, &word)) in words.iter().zip(words.iter().skip(1)).enumerate() {
+        match previous.trim_start_matches("--").to_ascii_lowercase().as_str() {
             "user" | "setuser" => user = Some(word),
             "requirepass" | "masterauth" | "primaryauth" | "sentinel-pass" => {
                 found.credential_sets.push(credentials(None, Some(word)))
             }
             // The name of the primary comes first, except in `SENTINEL SET`.
             "auth-pass" => {
-                found.credential_sets.push(credentials(None, Some(words.get(place + 2).copied().unwrap_or(word))))
+                found.credential_sets.push(credentials(None, Some(words.get(index + 2).copied().unwrap_or(word))))
             }
             "-a" if line.contains("-cli ") => found.credential_sets.push(credentials(user, Some(word))),
             _ if user.is_none() => {}

@@ -148,9 +148,9 @@ impl Driver for Single {
     }
 
     fn tolerance(&self, deployment: OverlayContract<'_>, store: &Store) -> Tolerance {
-        let mut own = tolerance::without_replicas(store);
-        if own.persistence == Persistence::Never && self.saves {
-            own.persistence = Persistence::AtStop;
+        let mut base = tolerance::without_replicas(store);
+        if base.persistence == Persistence::Never && self.saves {
+            base.persistence = Persistence::AtStop;
         }
         // The contract's loss limit for drains applies to every fault, if it refers to this server's durability
         // promise.
@@ -158,7 +158,7 @@ impl Driver for Single {
             self.append_only && store.durability().is_some_and(|promise| promise.value == share.promise)
         };
         let share = tolerance::failover_share(deployment, store).or(tolerance::drain_share(deployment).filter(covers));
-        Tolerance { share, ..own }
+        Tolerance { share, ..base }
     }
 
     fn size_problem(&self, members: u32) -> Option<String> {

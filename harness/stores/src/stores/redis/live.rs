@@ -25,8 +25,8 @@ impl Nodes<'_> {
         self.0.query(pod, &self.command(pod, question), ANSWERS_WITHIN).await
     }
 
-    fn command<'b>(&'b self, pod: &str, words: &[&'b str]) -> Vec<&'b str> {
-        self.0.cli(pod).iter().map(String::as_str).chain(words.iter().copied()).collect()
+    fn command<'b>(&'b self, pod: &str, args: &[&'b str]) -> Vec<&'b str> {
+        self.0.cli(pod).iter().map(String::as_str).chain(args.iter().copied()).collect()
     }
 
     /// One node's view of its cluster.

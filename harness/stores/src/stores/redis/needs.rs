@@ -26,23 +26,23 @@ pub fn needs(server: &Container<'_>) -> Option<Needs> {
     let is_on = |names| stated.value(names) == Some("yes");
     let is_cluster = is_on("cluster-enabled") || stated.value("REDIS_NODES|VALKEY_NODES").is_some();
     // A server with both a plain and a TLS port may use either for its peers.
-    let secure = stated.value("tls-port").and_then(|port| port.parse::<u16>().ok());
+    let tls_port = stated.value("tls-port").and_then(|port| port.parse::<u16>().ok());
     let port_for = |setting| {
-        let is_listed = |secure: &u16| container_ports(server.spec).any(|(_, port)| port == *secure);
-        secure.filter(is_listed).filter(|_| is_on(setting)).unwrap_or(port)
+        let is_listed = |tls_port: &u16| container_ports(server.spec).any(|(_, port)| port == *tls_port);
+        tls_port.filter(is_listed).filter(|_| is_on(setting)).unwrap_or(port)
     };
     let bus = match stated.value("cluster-port") {
         None | Some("0") => port_for("tls-cluster").checked_add(BUS_OFFSET),
         Some(bus) => bus.parse().ok(),
     };
-    let is_watched = Container::all(server.manifests, server.workload).any(|container| is_sentinel(&container));
+    let has_sentinel = Container::all(server.manifests, server.workload).any(|container| is_sentinel(&container));
     let timeout = stated.value("shutdown-timeout").and_then(|timeout| timeout.parse().ok());
     Some(Needs {
         program: "Redis",
         peer_ports: [port_for("tls-replication")].into_iter().chain(bus.filter(|_| is_cluster)).collect(),
         siblings: if is_cluster {
             Siblings::Voting
-        } else if is_watched || (stated.has("replicaof|slaveof") && stated.names_first_pod(server)) {
+        } else if has_sentinel || (stated.has("replicaof|slaveof") && stated.names_first_pod(server)) {
             Siblings::Connected
         } else {
             Siblings::Unrelated

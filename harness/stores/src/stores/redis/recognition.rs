@@ -25,7 +25,7 @@ pub(super) const SENTINEL: ServerSignature = ServerSignature {
 
 pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     if is_sentinel(server) {
-        return manager(server);
+        return sentinel_candidate(server);
     }
     let mut candidate = SERVER.candidate(server)?;
     let settings = Settings::from_workload(server.manifests, server.workload);
@@ -37,8 +37,11 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     candidate.cli = cli(server, &candidate);
     let pods = server.workload.replicas();
     let sentinel = sentinel_of(server);
-    let is_read = Stated::from_server(server).has("cluster-enabled");
-    if (is("cluster-enabled", "yes") && is_read) || server.variable(&["REDIS_NODES", "VALKEY_NODES"]).is_some() {
+    // `settings` covers the whole workload, so check that this server itself reads the cluster setting.
+    let server_reads_setting = Stated::from_server(server).has("cluster-enabled");
+    if (is("cluster-enabled", "yes") && server_reads_setting)
+        || server.variable(&["REDIS_NODES", "VALKEY_NODES"]).is_some()
+    {
         let timeout_ms =
             directive("cluster-node-timeout").and_then(|timeout| timeout.parse().ok()).unwrap_or(NODE_TIMEOUT_MS);
         as_cluster(server, &mut candidate, append_only, timeout_ms);
@@ -64,7 +67,7 @@ pub fn recognise(server: &Container<'_>) -> Option<Candidate> {
     Some(candidate)
 }
 
-fn manager(sentinel: &Container<'_>) -> Option<Candidate> {
+fn sentinel_candidate(sentinel: &Container<'_>) -> Option<Candidate> {
     let mut candidate = SENTINEL.candidate(sentinel)?;
     candidate.inferred.is_manager = true;
     candidate.kind = json!({"redis": {"appendOnly": false}});
@@ -152,8 +155,8 @@ pub(super) fn sentinel_of<'a>(server: &Container<'a>) -> Option<Container<'a>> {
 }
 
 pub(super) fn password(server: &Container<'_>) -> Option<ConfigValue> {
-    let of_variable = || server.variable(&["REDIS_PASSWORD", "VALKEY_PASSWORD", "REDISCLI_AUTH", "AUTH"]);
-    server.option("requirepass").or_else(of_variable).filter(|password| password.text.as_deref() != Some(""))
+    let from_variable = || server.variable(&["REDIS_PASSWORD", "VALKEY_PASSWORD", "REDISCLI_AUTH", "AUTH"]);
+    server.option("requirepass").or_else(from_variable).filter(|password| password.text.as_deref() != Some(""))
 }
 
 /// The command that queries the server. It reads the password inside the container, so that no command line contains

@@ -23,7 +23,7 @@ struct View {
     name: String,
     host: String,
     /// Whether the Sentinel considers the primary up, with no failover in progress.
-    is_calm: bool,
+    is_primary_healthy: bool,
     replicas: usize,
     /// The number of Sentinels that this one knows, including itself.
     sentinels: usize,
@@ -40,7 +40,7 @@ impl View {
         Some(Self {
             name: text("name")?.to_owned(),
             host: text("ip")?.to_owned(),
-            is_calm: text("flags")? == "master",
+            is_primary_healthy: text("flags")? == "master",
             replicas: number("num-slaves")?,
             sentinels: number("num-other-sentinels")?.saturating_add(1),
             quorum: number("quorum")?,
@@ -76,7 +76,9 @@ impl Sentinels<'_> {
             Err(why) => return (Sentinel { problem: Some(why), ..silent }, None),
         };
         let has_quorum = self.has_quorum(pod, part, &view.name).await == Ok(true);
-        let problem = if !view.is_calm || self.0.pod_at(&view.host).is_some_and(|pod| servers.primaries() != [pod]) {
+        let problem = if !view.is_primary_healthy
+            || self.0.pod_at(&view.host).is_some_and(|pod| servers.primaries() != [pod])
+        {
             Some(format!("watches {}, which it does not reach or which is not the only primary", view.host))
         } else if view.replicas.saturating_add(1) < self.0.pods().len() {
             Some(format!("knows only {} of the replicas", view.replicas))
@@ -101,8 +103,8 @@ impl Sentinels<'_> {
     fn stated(&self) -> Option<Part> {
         let all = Manifest::rendered(self.0.ctx.deployed_objects());
         let manifests = Manifests::new(&all);
-        let mut near = manifests.workloads.iter().filter(|workload| workload.namespace == self.0.namespace());
-        let workload = near.find(|workload| self.0.store.runs_in(workload.name))?;
+        let mut in_namespace = manifests.workloads.iter().filter(|workload| workload.namespace == self.0.namespace());
+        let workload = in_namespace.find(|workload| self.0.store.runs_in(workload.name))?;
         let sentinel = sentinel_of(&Container::all(&manifests, workload).next()?)?;
         let candidate = recognise(&sentinel)?;
         Some(Part {
@@ -116,9 +118,9 @@ impl Sentinels<'_> {
 
     /// The pod name and the container of each Sentinel.
     fn each(&self) -> Vec<(String, Part)> {
-        let of_part =
+        let pods_of_part =
             |part: Part| self.0.pods_of(&part.workload).into_iter().map(move |pod| (pod.name_any(), part.clone()));
-        self.parts().into_iter().flat_map(of_part).collect()
+        self.parts().into_iter().flat_map(pods_of_part).collect()
     }
 
     /// # Errors
@@ -163,7 +165,7 @@ mod tests {
         let answer = "name quorum ip a runid  flags s_down,master num-slaves 1 num-other-sentinels 2 quorum 2 \
                       down-after-milliseconds 9";
         let view = View::parse(&answer.replace(' ', "\n")).unwrap();
-        assert_eq!((view.is_calm, view.sentinels, view.quorum), (false, 3, 2));
+        assert_eq!((view.is_primary_healthy, view.sentinels, view.quorum), (false, 3, 2));
         assert_eq!(View::parse("NOAUTH Authentication required."), None);
     }
 }

@@ -22,7 +22,7 @@ impl Replicated for Single {
     }
 
     async fn status(&self, question: Question<'_>) -> Status {
-        of_servers(question).await
+        server_status(question).await
     }
 
     fn needs_cli(&self) -> bool {
@@ -37,7 +37,7 @@ impl Replicated for Sentinel {
     }
 
     async fn status(&self, question: Question<'_>) -> Status {
-        let mut status = of_servers(question).await;
+        let mut status = server_status(question).await;
         if question.detail == Detail::Full {
             add_settings(&mut status, Nodes(question.members)).await;
             Sentinels(question.members).add_to(&mut status).await;
@@ -55,7 +55,7 @@ impl Replicated for Sentinel {
     }
 }
 
-async fn of_servers(question: Question<'_>) -> Status {
+async fn server_status(question: Question<'_>) -> Status {
     let nodes = Nodes(question.members);
     let pods = question.members.names();
     let ask = async |pod: &String| live::member(pod, &question.unless_lost(pod, nodes.replication(pod)).await);

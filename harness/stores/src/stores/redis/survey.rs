@@ -27,6 +27,7 @@ findings! {
 struct Facts {
     /// The answer to `CLUSTER NODES`, if it is a node of a cluster.
     nodes: Option<String>,
+    /// Whether Sentinels monitor the server.
     is_watched: bool,
     append_only: bool,
     saves: bool,

@@ -12,7 +12,7 @@ use gauntlet_histories::history::SLOTS;
 use serde_json::Value;
 
 /// The number of data types that every shard must hold for a comparison to be meaningful.
-const KINDS: usize = 6;
+const DATA_TYPES: usize = 6;
 
 impl TestData for Single {}
 
@@ -31,7 +31,7 @@ impl TestData for Cluster {
 
     fn gap(&self, filled: &Snapshot) -> Option<String> {
         let Snapshot::Keys(dump) = filled else { return None };
-        let full = dump.within(OWN).kinds_by_shard().values().filter(|kinds| kinds.len() == KINDS).count();
+        let full = dump.within(OWN).kinds_by_shard().values().filter(|kinds| kinds.len() == DATA_TYPES).count();
         (full < self.primaries as usize).then(|| format!("{full} of {} shards hold keys of every type", self.primaries))
     }
 
