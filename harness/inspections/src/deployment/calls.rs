@@ -1,6 +1,6 @@
-//! Calls that fail although the pods are ready. A call to an address in the caller's settings is a failure, and so is
-//! one that succeeds only because its host was replaced. The others are warnings, since a program may try what it does
-//! not need, and a policy may deny that on purpose.
+//! Reports calls between workloads that fail although the pods are ready. The check fails for a call to an address in
+//! the caller's settings, and for a call that succeeds only because a pod replaces its external host. Other failed
+//! calls are warnings, since a program may try what it does not need, and a policy may deny that on purpose.
 
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use gauntlet_cluster::connections::NotResolved;
@@ -26,7 +26,7 @@ pub(super) async fn check(ctx: &ResultContext) {
         return ctx.record(check.failed(InManifests { findings }));
     }
     let mut findings: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
-    // A name may belong to another deployment, or come from a Secret that Gauntlet generated.
+    // Ignore names that do not resolve: they may belong to another deployment, or come from a generated Secret.
     for (caller, obstacle) in calls.obstacles().filter(|(_, obstacle)| !obstacle.is::<NotResolved>()) {
         findings.entry(caller.to_string()).or_default().push(obstacle.clone());
     }
@@ -35,8 +35,9 @@ pub(super) async fn check(ctx: &ResultContext) {
     }
 }
 
-/// The calls to replaced external hosts that succeeded only because a rule for pods allowed them, grouped by caller.
-/// Jobs may fill a replacement with data under the replacement's own name.
+/// The calls to external hosts that a NetworkPolicy would block in production, grouped by caller. They succeeded here
+/// only because a pod replaces the host. Jobs are ignored, since they may call that pod on purpose to fill it with
+/// data.
 fn blocked_outside(calls: &Graph, manifests: &Manifests<'_>) -> BTreeMap<String, Vec<Finding>> {
     let workload =
         |peer: &Peer| manifests.workloads.iter().find(|workload| Peer::from_manifest(workload.manifest) == *peer);

@@ -31,7 +31,8 @@ impl Scenario for Conformance {
     }
 
     fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        // Without any object, each entry that can be compared is missing.
+        // Compare with no objects at all: every entry that can be compared then gives a result, which names its
+        // promise.
         let compared = gauntlet_conformance::check(self.info().name, deployment, &[], &Ok(vec![]));
         let settings =
             deployment.listed_stores().flat_map(|store| driver::for_store(store).settings(deployment, store));
@@ -40,10 +41,10 @@ impl Scenario for Conformance {
         }
         let contexts = deployment.workloads().filter_map(|workload| deployment.security_of(workload));
         let contexts = contexts.chain(deployment.security_of_unlisted()).flat_map(|context| &context.promise);
-        let sized =
+        let with_replica_counts =
             deployment.workloads().filter(|workload| workload.replicas_in.contains_key(deployment.overlay_name));
         let plan = Plan::inspection(already_decided).judges(compared.iter().map(|result| &result.check.promise));
-        Ok(vec![plan.judges(contexts).judges(sized.flat_map(|workload| &workload.replicas_promise))])
+        Ok(vec![plan.judges(contexts).judges(with_replica_counts.flat_map(|workload| &workload.replicas_promise))])
     }
 
     fn asks_api_server(&self, deployment: OverlayContract<'_>, objects: &[Value]) -> bool {

@@ -17,7 +17,7 @@ pub(super) fn check(ctx: &InspectionContext) {
     let snapshot = ctx.view().snapshot();
     let manifests = Manifest::rendered(ctx.deployed_objects());
     for endpoint in ctx.deployed_release().endpoints.iter().filter(|endpoint| lacks_role(endpoint, &snapshot)) {
-        // Lint has already reported a Service whose label nothing can set.
+        // Warn only of Services that lint could not decide. It has already reported those whose label nothing can set.
         let unchecked = gauntlet_lint::check(&manifests, &[], gauntlet_stores::stores::needs).unchecked;
         let mut objects = unchecked.iter().map(|finding| (finding.manifest.kind(), finding.manifest.name()));
         if objects.any(|object| object == ("Service", endpoint.service.as_str())) {

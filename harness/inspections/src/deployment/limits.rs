@@ -25,7 +25,7 @@ const NAME: &str = "gauntlet-limits";
 
 /// Parts of the messages with which Kubernetes' LimitRanger refuses a container. Bounds for whole pods are left out:
 /// the deployment's pods may have more containers.
-const OF_LIMIT_RANGER: [&str; 2] = [" usage per Container ", " ratio per Container "];
+const LIMIT_RANGER_PHRASES: [&str; 2] = [" usage per Container ", " ratio per Container "];
 
 /// Records a result for each namespace with promised defaults.
 ///
@@ -65,7 +65,7 @@ async fn dry_run(ctx: &ResultContext, namespace: &str) -> Result<Result<Value, S
 fn judge(check: &Check, promised: &Value, admitted: Result<Value, String>) -> CheckResult {
     match admitted {
         Ok(resources) => admitted_resources(check, promised, &resources),
-        Err(message) if OF_LIMIT_RANGER.iter().any(|part| message.contains(part)) => {
+        Err(message) if LIMIT_RANGER_PHRASES.iter().any(|part| message.contains(part)) => {
             check.failed(Finding::quote(message))
         }
         Err(message) => check.skipped(DryRunRefused { message }),

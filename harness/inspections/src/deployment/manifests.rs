@@ -72,61 +72,69 @@ impl Scenario for Manifests {
         let (expected_findings, findings): (Vec<_>, Vec<_>) = gauntlet_lint::one_per_cause(findings)
             .into_iter()
             .partition(|finding| origin.expected_findings.contains(&finding.id()));
-        let advised = if deployment.contract.is_written() { finding } else { with_advice };
+        let combine = if deployment.contract.is_written() { finding } else { with_advice };
         let (warnings, findings): (Vec<_>, Vec<_>) =
             findings.into_iter().partition(|finding| finding.problem.is_warning);
-        let results = |expected: BuiltInCheck| {
-            let promise = deployment.contract.promise_of(expected.id);
+        let results = |built_in: BuiltInCheck| {
+            let promise = deployment.contract.promise_of(built_in.id);
             let check = Check::new(self.info().name, MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
-            let judged = match advised(&findings, expected) {
+            let judged = match combine(&findings, built_in) {
                 // Only a cluster can show that workloads start and nodes can be drained.
-                None => (expected == REFERS).then(|| check.passed(AsExpected)),
+                None => (built_in == REFERS).then(|| check.passed(AsExpected)),
                 Some(finding) => Some(check.failed(finding)),
             };
-            let unasked = refusals.as_ref().err().filter(|_| expected == ACCEPTED).map(|error| {
+            let api_server_unavailable = refusals.as_ref().err().filter(|_| built_in == ACCEPTED).map(|error| {
                 let hints = error.hints.iter().map(|hint| format!("\nhint: {hint}")).collect::<String>();
                 check.inconclusive(Finding::quote(format!("no API server could be asked: {error}{hints}")))
             });
-            let ids = origin.expected_findings.iter().filter(|id| id.split(':').next() == Some(expected.id));
-            let singles: Vec<CheckResult> = ids.map(|id| single(&check, id, &expected_findings, expected)).collect();
+            let ids = origin.expected_findings.iter().filter(|id| id.split(':').next() == Some(built_in.id));
+            let expected_results: Vec<CheckResult> =
+                ids.map(|id| expected_finding_result(&check, id, &expected_findings, built_in)).collect();
             judged
                 .into_iter()
-                .chain(singles)
-                .chain(advised(&warnings, expected).map(|finding| check.warning(finding)))
-                .chain(unasked)
-                .chain(finding(&unchecked, expected).map(|finding| check.skipped(finding)))
+                .chain(expected_results)
+                .chain(combine(&warnings, built_in).map(|finding| check.warning(finding)))
+                .chain(api_server_unavailable)
+                .chain(finding(&unchecked, built_in).map(|finding| check.skipped(finding)))
         };
         Some(built_in_check::ALL.iter().copied().flat_map(results).collect())
     }
 }
 
+/// The body of a scenario that `check_manifests` decides completely. It is never meant to run.
 pub(super) async fn already_decided(_ctx: &InspectionContext) -> Result<(), Error> {
     Err(Error::harness("this scenario is decided by the manifests alone"))
 }
 
 /// The result for an expected finding. Its subject is the id, by which the engine matches this result and no other.
-fn single(check: &Check, id: &str, expected_findings: &[LintFinding<'_>], expected: BuiltInCheck) -> CheckResult {
+fn expected_finding_result(
+    check: &Check,
+    id: &str,
+    expected_findings: &[LintFinding<'_>],
+    built_in: BuiltInCheck,
+) -> CheckResult {
     let check = check.clone().about(Subject::entry(id));
-    let own: Vec<LintFinding<'_>> = expected_findings.iter().filter(|finding| finding.id() == id).cloned().collect();
-    match finding(&own, expected) {
-        Some(finding) if own.iter().all(|finding| finding.problem.is_warning) => check.warning(finding),
+    let matching: Vec<LintFinding<'_>> =
+        expected_findings.iter().filter(|finding| finding.id() == id).cloned().collect();
+    match finding(&matching, built_in) {
+        Some(finding) if matching.iter().all(|finding| finding.problem.is_warning) => check.warning(finding),
         Some(finding) => check.failed(finding),
         None => check.skipped(ExpectedFindingAbsent { id: id.to_owned() }),
     }
 }
 
 /// As [`finding`], with how to mark each finding as expected.
-fn with_advice(findings: &[LintFinding<'_>], expected: BuiltInCheck) -> Option<Finding> {
-    let all = finding(findings, expected)?;
+fn with_advice(findings: &[LintFinding<'_>], built_in: BuiltInCheck) -> Option<Finding> {
+    let all = finding(findings, built_in)?;
     let summary = all.message.lines().map(str::trim).filter(|line| !line.is_empty()).collect::<Vec<&str>>().join("; ");
-    let own = findings.iter().filter(|finding| finding.breaks == expected);
-    Some(own.fold(all.summarized(summary), |all, finding| all.hint(&expected_finding::advice(&[finding.id()]))))
+    let matching = findings.iter().filter(|finding| finding.breaks == built_in);
+    Some(matching.fold(all.summarized(summary), |all, finding| all.hint(&expected_finding::advice(&[finding.id()]))))
 }
 
 /// The findings against one built-in check, by object; `None` if there are none.
-fn finding(findings: &[LintFinding<'_>], expected: BuiltInCheck) -> Option<Finding> {
+fn finding(findings: &[LintFinding<'_>], built_in: BuiltInCheck) -> Option<Finding> {
     let mut found: BTreeMap<String, Vec<Finding>> = BTreeMap::new();
-    for finding in findings.iter().filter(|finding| finding.breaks == expected) {
+    for finding in findings.iter().filter(|finding| finding.breaks == built_in) {
         let object = format!("{} {}", finding.manifest.kind(), finding.manifest.name());
         found.entry(object).or_default().push(finding.problem.kind.clone());
     }

@@ -71,16 +71,16 @@ findings! {
 }
 
 /// The shortest watch time: longer than a program that fails at startup needs to exit.
-const SHORTEST: Duration = Duration::from_secs(15);
+const MIN_WATCH_TIME: Duration = Duration::from_secs(15);
 
 /// How long every container must have run by the end, since some fail late.
-const AGE: Duration = Duration::from_secs(60);
+const MIN_CONTAINER_AGE: Duration = Duration::from_secs(60);
 
-/// [`AGE`] for a smoke test, which should take less than a minute.
-const AGE_IN_SMOKE_TESTS: Duration = Duration::from_secs(30);
+/// [`MIN_CONTAINER_AGE`] for a smoke test, which should take less than a minute.
+const SMOKE_TEST_CONTAINER_AGE: Duration = Duration::from_secs(30);
 
 /// Caps the watch time for liveness probes that start later than a run can wait.
-const LONGEST: Duration = Duration::from_secs(60);
+const MAX_WATCH_TIME: Duration = Duration::from_secs(60);
 
 pub struct Ready;
 
@@ -147,7 +147,7 @@ impl Ready {
         }
         let mut watched: Vec<Watched<'_>> = ctx.workloads.iter().map(Watched::new).collect();
         let from = ready::now();
-        let age = if ctx.is_smoke_test { AGE_IN_SMOKE_TESTS } else { AGE };
+        let age = if ctx.is_smoke_test { SMOKE_TEST_CONTAINER_AGE } else { MIN_CONTAINER_AGE };
         let watched_for = watch_time(&ctx.workloads, &ctx.view().snapshot(), from, age);
         let mut changes = ctx.view().changes();
         let until = Instant::now() + watched_for;
@@ -155,7 +155,7 @@ impl Ready {
             loop {
                 changes.mark_unchanged();
                 let snapshot = ctx.view().snapshot();
-                watched.iter_mut().for_each(|workload| workload.look(&snapshot));
+                watched.iter_mut().for_each(|workload| workload.observe(&snapshot));
                 // Once a workload has failed, the verdict is certain and the watch can end.
                 let has_failed = ctx.workloads.iter().any(|workload| workload.has_failed(&snapshot));
                 if has_failed || timeout_at(until, changes.changed()).await.is_err() {
@@ -164,17 +164,17 @@ impl Ready {
             }
         };
         let pods = pods_of_services(ctx.deployed_objects(), &ctx.endpoints, &ctx.view().snapshot());
-        let further = endpoint::further_ports(ctx.deployed_objects(), &ctx.endpoints);
+        let further_ports = endpoint::further_ports(ctx.deployed_objects(), &ctx.endpoints);
         let promised = ports::promised(ctx.overlay_contract(), &ctx.view().snapshot());
-        let probing =
-            ctx.with_endpoints(ctx.endpoints.iter().cloned().chain(further).chain(pods).chain(promised).collect());
-        let (asked, replicates, is_cut_short) =
+        let probing = ctx
+            .with_endpoints(ctx.endpoints.iter().cloned().chain(further_ports).chain(pods).chain(promised).collect());
+        let (probed, replication, is_cut_short) =
             tokio::join!(probe_endpoints(&probing), check_members(planned, ctx), watch);
         let mut failed = failed_liveness(ctx, from).await?;
         if !is_cut_short && !failed.is_empty() {
             failed = failing_liveness(ctx, failed).await?;
             let snapshot = ctx.view().snapshot();
-            watched.iter_mut().for_each(|workload| workload.look(&snapshot));
+            watched.iter_mut().for_each(|workload| workload.observe(&snapshot));
         }
         ctx.phase(Phase::Judge);
         self.check_cron_jobs(ctx).await;
@@ -198,7 +198,7 @@ impl Ready {
             ctx.confirm_unremarkable();
         }
         // The pod results count even if no client could send requests.
-        asked.and(replicates.map(drop))
+        probed.and(replication.map(drop))
     }
 }
 
@@ -212,7 +212,8 @@ async fn check_members(planned: &InspectionContext, listed: &InspectionContext) 
     check_replication(&planned.with_contract(confirmed.as_ref().clone())).await
 }
 
-/// A program may look ready before it rejects a value that Gauntlet generated.
+/// Reassesses a failure if the program exited and uses a value that Gauntlet generated. Such a program may look ready
+/// before it rejects that value.
 async fn unless_crashed_with_generated(
     ctx: &InspectionContext,
     workload: &WorkloadRef,
@@ -232,7 +233,8 @@ async fn unless_crashed_with_generated(
     unless_generated(CheckResult { finding: not_started(crash, log, StartupDelays::default()), ..result }, generated)
 }
 
-/// A scenario begins only once the API has accepted every object and every workload that serves is ready.
+/// Records that the manifests were accepted and the workloads have started. This needs no test, because a scenario
+/// begins only once both are true.
 fn confirm_start(ctx: &InspectionContext) {
     let passed = |name, promise| ctx.check(name, promise).when(Situation::NoFault).passed(AsExpected);
     ctx.record(passed(MANIFESTS_ACCEPTED, built_in_check::ACCEPTED.id));
@@ -258,7 +260,8 @@ fn record_unserved_resources(ctx: &InspectionContext) {
     }
 }
 
-/// A workload may become ready without what an absent operator would create for it.
+/// Marks the start of each workload that depends on an absent operator as inconclusive. Such a workload may become
+/// ready without the objects that the operator would create for it.
 fn record_dependents(ctx: &InspectionContext) {
     let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
     for (workload, reason) in ctx.dependents() {
@@ -291,7 +294,7 @@ fn check_admission(ctx: &InspectionContext) {
     }
 }
 
-/// Jobs whose end was not awaited must not have failed meanwhile.
+/// Checks the Jobs whose end was not awaited: none may have failed meanwhile, or be running for too long.
 async fn check_running_jobs(ctx: &InspectionContext) {
     /// Long enough for a Job to replace a failed pod.
     const WITHIN: Duration = Duration::from_secs(10);
@@ -302,7 +305,7 @@ async fn check_running_jobs(ctx: &InspectionContext) {
     let settled = |snapshot: &Snapshot| settled(&jobs, snapshot, ready::now());
     let check = ctx.check(JOB_ENDS, built_in_check::STARTS.id).when(Situation::NoFault);
     let settled = ctx.view().until("jobs to run or to have ended", WITHIN, ctx.progress(), settled).await;
-    if !matches!(settled, Ok(Settled::InOrder)) {
+    if !matches!(settled, Ok(Settled::Healthy)) {
         let namespaces = jobs.iter().map(|job| job.namespace.clone()).collect();
         let snapshot = ctx.view().snapshot();
         let existing = Existing::read(ctx.access(), &namespaces).await;
@@ -341,7 +344,7 @@ async fn check_running_jobs(ctx: &InspectionContext) {
 #[derive(Debug, PartialEq, Eq)]
 enum Settled {
     /// Every job is running or has succeeded.
-    InOrder,
+    Healthy,
     /// A job has failed permanently.
     Failed,
 }
@@ -349,7 +352,7 @@ enum Settled {
 /// The state of these jobs once it is certain; otherwise their unmet conditions.
 fn settled(jobs: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp) -> Result<Settled, String> {
     match unmet_conditions(jobs, snapshot, now) {
-        unmet if unmet.is_empty() => Ok(Settled::InOrder),
+        unmet if unmet.is_empty() => Ok(Settled::Healthy),
         _ if jobs.iter().any(|job| job.has_failed(snapshot)) => Ok(Settled::Failed),
         unmet => Err(unmet.join("; ")),
     }
@@ -377,18 +380,19 @@ fn still_runs(
 /// several.
 fn pods_of_services(objects: &[Value], endpoints: &[Endpoint], snapshot: &Snapshot) -> Vec<Endpoint> {
     /// A few pods suffice: they are all alike, and clients of a headless Service can choose another pod.
-    const OF_HEADLESS: usize = 3;
+    const MAX_HEADLESS_PODS: usize = 3;
     /// More pods than most Services have. In a larger Service, a single pod gets few of the requests.
-    const OF_OTHERS: usize = 20;
+    const MAX_OTHER_PODS: usize = 20;
     let headless = endpoint::headless(objects);
-    let headless = headless.iter().flat_map(|members| reached(members, snapshot).into_iter().take(OF_HEADLESS));
+    let headless =
+        headless.iter().flat_map(|members| pod_endpoints(members, snapshot).into_iter().take(MAX_HEADLESS_PODS));
     let others = endpoint::members(objects, endpoints);
-    let others = others.iter().map(|members| reached(members, snapshot)).filter(|pods| pods.len() > 1);
-    headless.chain(others.flat_map(|pods| pods.into_iter().take(OF_OTHERS))).collect()
+    let others = others.iter().map(|members| pod_endpoints(members, snapshot)).filter(|pods| pods.len() > 1);
+    headless.chain(others.flat_map(|pods| pods.into_iter().take(MAX_OTHER_PODS))).collect()
 }
 
 /// An endpoint for each ready pod of a Service.
-fn reached(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
+fn pod_endpoints(members: &Members, snapshot: &Snapshot) -> Vec<Endpoint> {
     let is_member = |pod: &&Arc<Pod>| {
         pod.namespace().as_ref() == Some(&members.namespace) && selector::carries(pod.labels(), &members.labels)
     };
@@ -440,27 +444,27 @@ impl Ready {
     }
 }
 
-/// How long to watch: until every container has run for `least` and its liveness probe has run. Succeeded pods are
+/// How long to watch: until every container has run for `min_age` and its liveness probe has run. Succeeded pods are
 /// ignored.
-fn watch_time(workloads: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp, least: Duration) -> Duration {
+fn watch_time(workloads: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp, min_age: Duration) -> Duration {
     let pods = workloads.iter().flat_map(|workload| workload.pods(snapshot));
     let pods = pods.filter(|pod| pod.status.as_ref().and_then(|status| status.phase.as_deref()) != Some("Succeeded"));
     let times = pods.flat_map(|pod| {
         let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
         containers.map(|container| {
-            let tried_after = container.liveness_probe.as_ref().map(tried_after).unwrap_or_default();
+            let first_attempt_within = container.liveness_probe.as_ref().map(first_attempt_within).unwrap_or_default();
             let age = running::statuses(pod).iter().find(|status| status.name == container.name).and_then(|status| {
                 let started = status.state.as_ref()?.running.as_ref()?.started_at.as_ref()?;
                 Duration::try_from(now.duration_since(started.0)).ok()
             });
-            tried_after.max(least).saturating_sub(age.unwrap_or_default())
+            first_attempt_within.max(min_age).saturating_sub(age.unwrap_or_default())
         })
     });
-    times.max().unwrap_or_default().clamp(SHORTEST, LONGEST)
+    times.max().unwrap_or_default().clamp(MIN_WATCH_TIME, MAX_WATCH_TIME)
 }
 
 /// The latest time after container start at which a probe's first attempt has finished.
-fn tried_after(probe: &Probe) -> Duration {
+fn first_attempt_within(probe: &Probe) -> Duration {
     let seconds = probe.initial_delay_seconds.unwrap_or(0)
         + probe.period_seconds.unwrap_or(10)
         + probe.timeout_seconds.unwrap_or(1);
@@ -514,7 +518,7 @@ fn decided_after(probe: &Probe) -> Duration {
     // Event timestamps are in whole seconds, so add one.
     let attempt = seconds(probe.period_seconds, 10) + seconds(probe.timeout_seconds, 1) + Duration::from_secs(1);
     let restart = attempt.saturating_mul(probe.failure_threshold.unwrap_or(3).unsigned_abs());
-    restart.min(LONGEST).max(attempt)
+    restart.min(MAX_WATCH_TIME).max(attempt)
 }
 
 /// The failures since `from`, and earlier ones for a container that still runs and is about to be restarted.
@@ -528,19 +532,20 @@ async fn failed_liveness(ctx: &InspectionContext, from: Timestamp) -> Result<Pro
             events.list(&ListParams::default()).await.with_context(|| format!("cannot list events of {namespace}"))?;
         failed.extend(events.items.into_iter().filter_map(|event| {
             let pod = (namespace.to_owned(), event.involved_object.name.clone()?);
-            let is_failed = is_failed_liveness(&event, from) || is_ending(&event, *since.get(&pod)?);
+            let is_failed = is_failed_liveness(&event, from) || is_killed_for_liveness(&event, *since.get(&pod)?);
             is_failed.then(|| (pod, event.message.unwrap_or_default()))
         }));
     }
     Ok(failed)
 }
 
+/// When the event last occurred.
 fn last(event: &Event) -> Option<Timestamp> {
     event.last_timestamp.as_ref().map(|time| time.0).or_else(|| event.event_time.as_ref().map(|time| time.0))
 }
 
 /// Whether the container started at `started` is being killed for a failed liveness probe. It may take a while to exit.
-fn is_ending(event: &Event, started: Timestamp) -> bool {
+fn is_killed_for_liveness(event: &Event, started: Timestamp) -> bool {
     event.reason.as_deref() == Some("Killing")
         && event.message.as_deref().is_some_and(|message| message.contains("failed liveness probe"))
         && last(event).is_some_and(|last| last > started)
@@ -552,11 +557,12 @@ fn is_failed_liveness(event: &Event, from: Timestamp) -> bool {
         && last(event).is_some_and(|last| last >= from)
 }
 
-/// Pods of one workload over a while.
+/// What was observed of one workload's pods during the watch.
 struct Watched<'a> {
     workload: &'a WorkloadRef,
-    /// The first containers that were seen.
+    /// Each container as it was first seen.
     first: Running,
+    /// Each container as it was last seen.
     last: Running,
     were_ready: BTreeSet<String>,
     /// Pods that lost their readiness without being deleted.
@@ -570,9 +576,9 @@ impl<'a> Watched<'a> {
         Self { workload, first, last, were_ready: BTreeSet::new(), lost: BTreeSet::new() }
     }
 
-    fn look(&mut self, snapshot: &Snapshot) {
+    fn observe(&mut self, snapshot: &Snapshot) {
         self.last.clear();
-        // The pod of a finished job is no longer ready, which is expected.
+        // Ignore terminating pods, which are expected to lose their readiness.
         let pods = self.workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
         for pod in pods {
             for (name, instance) in running::containers(pod) {
@@ -621,9 +627,9 @@ impl<'a> Watched<'a> {
             return Some(check.failed(NoLongerReady { pods: self.lost.into_iter().collect() }));
         }
         let at_ms = restarts::first_ms(&restarted, &self.last);
-        let is_kept = restarted.is_empty();
+        let has_no_restarts = restarted.is_empty();
         let finding = Finding::from(Restarted { pods: self.first.into_keys().collect(), restarted });
-        let result = if is_kept { check.passed(finding) } else { check.failed(finding) };
+        let result = if has_no_restarts { check.passed(finding) } else { check.failed(finding) };
         Some(at_ms.into_iter().fold(result, CheckResult::at))
     }
 }
@@ -648,7 +654,7 @@ mod tests {
 
     #[test]
     fn it_is_watched_until_every_liveness_probe_was_tried() {
-        for (probe, now, least, seconds) in [
+        for (probe, now, min_age, seconds) in [
             (json!(null), "2026-01-01T00:00:00Z", 0, 15),
             (json!(null), "2026-01-01T00:00:20Z", 60, 40),
             (json!({"initialDelaySeconds": 5, "periodSeconds": 10}), "2026-01-01T00:00:00Z", 0, 16),
@@ -663,7 +669,7 @@ mod tests {
             let snapshot =
                 Snapshot { pods: vec![Arc::new(serde_json::from_value(pod).unwrap())], ..Snapshot::default() };
             let workload = WorkloadRef::new("Pod", "shop", "web");
-            let time = watch_time(&[workload], &snapshot, now.parse().unwrap(), Duration::from_secs(least));
+            let time = watch_time(&[workload], &snapshot, now.parse().unwrap(), Duration::from_secs(min_age));
             assert_eq!(time, Duration::from_secs(seconds), "{probe} {now}");
         }
     }
@@ -688,7 +694,7 @@ mod tests {
             let event = json!({"metadata": {}, "involvedObject": {}, "reason": reason, "message": message,
                 "lastTimestamp": "2026-01-01T00:00:05Z"});
             let event = serde_json::from_value(event).unwrap();
-            assert_eq!(is_ending(&event, started.parse().unwrap()), expected, "{message} {started}");
+            assert_eq!(is_killed_for_liveness(&event, started.parse().unwrap()), expected, "{message} {started}");
         }
     }
 
@@ -732,7 +738,7 @@ mod tests {
         let job = WorkloadRef::new("Job", "shop", "migrate").without_end();
         for (condition, expected) in [
             (Some("Failed"), Ok(Settled::Failed)),
-            (Some("Complete"), Ok(Settled::InOrder)),
+            (Some("Complete"), Ok(Settled::Healthy)),
             // Another pod may take the place of the one that failed.
             (None, Err("job migrate not complete".to_owned())),
         ] {
@@ -756,7 +762,7 @@ mod tests {
             ([(0, false), (0, true)], 0, 0),
         ] {
             let mut watched = Watched::new(&workload);
-            seen.iter().for_each(|(restarts, ready)| watched.look(&snapshot(*restarts, *ready)));
+            seen.iter().for_each(|(restarts, ready)| watched.observe(&snapshot(*restarts, *ready)));
             let restarts = restarts::restarts(&watched.first, &watched.last);
             assert_eq!((restarts.len(), watched.lost.len()), (restarted, lost), "{seen:?}");
             let disturbed = watched.disturbed(&BTreeMap::new());
@@ -772,8 +778,8 @@ mod tests {
         for (later, expected) in [(vec![0], 0), (vec![0, 1], 1)] {
             let workload = WorkloadRef::new("Deployment", "shop", "web");
             let mut watched = Watched::new(&workload);
-            watched.look(&creating);
-            later.iter().for_each(|restarts| watched.look(&snapshot(*restarts, true)));
+            watched.observe(&creating);
+            later.iter().for_each(|restarts| watched.observe(&snapshot(*restarts, true)));
             assert_eq!(restarts::restarts(&watched.first, &watched.last).len(), expected, "{later:?}");
         }
     }

@@ -17,8 +17,8 @@ pub fn check(scenario: &str, deployment: OverlayContract<'_>, objects: &[Value])
     let manifests = Manifests::new(&all);
     let results = deployment.listed_stores().filter_map(|store| {
         let promised = deployment.workload(&store.workload.value)?;
-        let place = (promised.namespace.as_str(), promised.name.as_str());
-        let found = manifests.workloads.iter().find(|workload| (workload.namespace, workload.name) == place)?;
+        let key = (promised.namespace.as_str(), promised.name.as_str());
+        let found = manifests.workloads.iter().find(|workload| (workload.namespace, workload.name) == key)?;
         Some(check_store(scenario, deployment, store, found, &Settings::from_workload(&manifests, found)))
     });
     results.flatten().collect()
@@ -39,7 +39,7 @@ fn check_store(
     let results = settings.filter_map(|setting| {
         let promise = setting.promise.filter(|promise| deployment.is_promised(promise))?;
         // A setting that the manifests lack may be in a Secret or a custom image.
-        let default = || is_known(found, configured).then_some(setting.default.as_str());
+        let default = || defaults_apply(found, configured).then_some(setting.default.as_str());
         let value = (setting.read)(configured, setting.name).or_else(default)?;
         let check = Check::new(scenario, setting.check, promise.as_str()).about(Subject::workload(found.name));
         let difference = PropertyDifference::new(setting.name, setting.expected.as_str(), value);
@@ -51,7 +51,7 @@ fn check_store(
 }
 
 /// Whether the documented server defaults apply to settings that the manifests lack.
-fn is_known(workload: &Workload<'_>, configured: &Settings) -> bool {
+fn defaults_apply(workload: &Workload<'_>, configured: &Settings) -> bool {
     let mut images = workload.containers().filter_map(|container| container["image"].as_str());
     configured.is_complete() && images.all(is_available_locally)
 }

@@ -1,5 +1,5 @@
-//! Cookie affinity: ingress-nginx chooses a pod for a new client, and a cookie brings the client back to it.
-//! Here nginx does so by a hash of that cookie. Pure.
+//! Cookie affinity: ingress-nginx chooses a pod for a new client, and a cookie brings the client back to it. Gauntlet's
+//! nginx imitates this by hashing the cookie. Pure.
 //!
 //! Rule: kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations,
 //! "Session Affinity" and "Service Upstream".
@@ -28,7 +28,7 @@ findings! {
 }
 
 /// The default cookie name.
-const COOKIE: &str = "INGRESSCOOKIE";
+const DEFAULT_COOKIE: &str = "INGRESSCOOKIE";
 
 /// Whether the annotations request affinity.
 pub fn is_wanted(wanted: &Annotations) -> bool {
@@ -45,8 +45,9 @@ pub fn without_effect(route: &Route) -> Option<Finding> {
     if boolean(annotations, "service-upstream") == Some(true) {
         return Some(Finding::from(ServiceChoosesPod));
     }
-    let is_lost = route.plain_path() != route.path && !annotations.contains_key("session-cookie-path");
-    is_lost.then(|| Finding::from(CookieForPattern { path: route.path.clone() }))
+    let has_pattern_as_cookie_path =
+        route.plain_path() != route.path && !annotations.contains_key("session-cookie-path");
+    has_pattern_as_cookie_path.then(|| Finding::from(CookieForPattern { path: route.path.clone() }))
 }
 
 /// Finds the pods of routes on which the controller chooses them by a cookie.
@@ -54,12 +55,12 @@ pub fn find_pods(routes: &mut [Route], objects: &[Value], pods: &[Arc<Pod>]) {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
     for route in routes.iter_mut().filter(|route| without_effect(route).is_none()) {
-        route.pods = behind(&manifests, route, pods).unwrap_or_default();
+        route.pods = pod_addresses(&manifests, route, pods).unwrap_or_default();
     }
 }
 
 /// Addresses of the ready pods to which a route's Service sends.
-fn behind(manifests: &Manifests<'_>, route: &Route, pods: &[Arc<Pod>]) -> Option<Vec<String>> {
+fn pod_addresses(manifests: &Manifests<'_>, route: &Route, pods: &[Arc<Pod>]) -> Option<Vec<String>> {
     let (host, number) = route.backend.as_ref().ok()?.rsplit_once(':')?;
     let name = host.strip_suffix(&format!(".{}.svc", route.namespace))?;
     let service = service_of(manifests, &route.namespace, &serde_json::json!({"name": name}))?;
@@ -92,7 +93,7 @@ fn address(pod: &Pod, target: &Value) -> Option<String> {
 fn cookie(route: &Route) -> &str {
     let is_plain =
         |name: &&str| !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
-    route.annotations.get("session-cookie-name").map(String::as_str).filter(is_plain).unwrap_or(COOKIE)
+    route.annotations.get("session-cookie-name").map(String::as_str).filter(is_plain).unwrap_or(DEFAULT_COOKIE)
 }
 
 /// The nginx variable that identifies a client. Paths of an Ingress share the cookie.

@@ -26,14 +26,14 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 /// Routes with a backend on which no pod answers: the last error for each URL.
 pub async fn silent(ctx: &DeploymentContext, proxy: &Proxy<'_>, routes: &[&Route]) -> BTreeMap<String, String> {
     let mut silent = BTreeMap::new();
-    let led = routes.iter().filter(|route| route.backend.is_ok());
-    for url in led.map(|route| route.url()).collect::<BTreeSet<String>>() {
-        let look = async || match proxy.request(&url, None).await {
+    let with_backend = routes.iter().filter(|route| route.backend.is_ok());
+    for url in with_backend.map(|route| route.url()).collect::<BTreeSet<String>>() {
+        let poll = async || match proxy.request(&url, None).await {
             Ok(answer) if answer.is_from_pod() => Ok(()),
             Ok(Response { status, .. }) => Err(format!("no pod answers: {}", reason(status))),
             Err(why) => Err(why),
         };
-        if let Err(late) = ctx.poll_until(&format!("an answer on {url}"), ANSWERS_WITHIN, look).await {
+        if let Err(late) = ctx.poll_until(&format!("an answer on {url}"), ANSWERS_WITHIN, poll).await {
             silent.insert(url, late.last_seen);
         }
     }

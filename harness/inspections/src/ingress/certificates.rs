@@ -64,13 +64,13 @@ fn ingress_hosts(ingress: &Manifest) -> Vec<Host> {
     let secret = |entry: &Value| entry["secretName"].as_str().map(str::to_owned);
     let host = |name: &str| {
         let is_named_host = |host: &Value| host.as_str().is_some_and(|host| host.eq_ignore_ascii_case(name));
-        let own = list(spec, "tls").find(|entry| list(entry, "hosts").any(is_named_host));
+        let tls_entry = list(spec, "tls").find(|entry| list(entry, "hosts").any(is_named_host));
         Host {
             ingress: ingress.name().to_owned(),
             namespace: ingress.namespace().to_owned(),
             name: name.to_owned(),
             is_named: !entries_naming(&ingress.object, name).is_empty(),
-            secrets: match own {
+            secrets: match tls_entry {
                 Some(entry) => secret(entry).into_iter().collect(),
                 None => list(spec, "tls").filter_map(secret).collect(),
             },
@@ -82,7 +82,7 @@ fn ingress_hosts(ingress: &Manifest) -> Vec<Host> {
 /// Whether the manifests ask a controller to create the Secret of a host: by an annotation of its Ingress, as for
 /// cert-manager, or by a custom resource that names it.
 pub fn is_requested(objects: &[Value], host: &Host, secret: &str) -> bool {
-    let asks = |manifest: &Manifest| match manifest.kind() {
+    let requests_secret = |manifest: &Manifest| match manifest.kind() {
         "Ingress" => {
             let mut annotations = manifest.object["metadata"]["annotations"].as_object().into_iter().flatten();
             manifest.name() == host.ingress
@@ -94,7 +94,9 @@ pub fn is_requested(objects: &[Value], host: &Host, secret: &str) -> bool {
                 && (manifest.name() == secret || manifest.object["spec"]["target"]["name"] == secret)
         }
     };
-    Manifest::rendered(objects).iter().any(|manifest| manifest.namespace() == host.namespace && asks(manifest))
+    Manifest::rendered(objects)
+        .iter()
+        .any(|manifest| manifest.namespace() == host.namespace && requests_secret(manifest))
 }
 
 /// Checks a Secret's `tls.crt` and `tls.key` for a host. If one is missing or they do not match, ingress-nginx serves
@@ -115,7 +117,7 @@ pub fn problem(
     if let Err(message) = covers(&certificate, host) {
         return Some(CertificateProblem::OtherHost { message });
     }
-    out_of_date(&certificate, now).or_else(|| foreign_key(certificate, key))
+    out_of_date(&certificate, now).or_else(|| key_problem(certificate, key))
 }
 
 /// The certificate and key, in one PEM file, that ingress-nginx serves for a host from a Secret's `tls.crt` and
@@ -178,7 +180,7 @@ fn out_of_date(certificate: &CertificateDer<'_>, now: UnixTime) -> Option<Certif
     }
 }
 
-fn foreign_key(certificate: CertificateDer<'static>, key: &[u8]) -> Option<CertificateProblem> {
+fn key_problem(certificate: CertificateDer<'static>, key: &[u8]) -> Option<CertificateProblem> {
     let key = match PrivateKeyDer::from_pem_slice(key) {
         Ok(key) => key,
         Err(error) => return Some(CertificateProblem::UnreadablePrivateKey { message: error.to_string() }),

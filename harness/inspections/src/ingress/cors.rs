@@ -24,10 +24,10 @@ findings! {
 }
 
 /// The default allowed methods.
-const METHODS: &str = "GET, PUT, POST, DELETE, PATCH, OPTIONS";
+const DEFAULT_METHODS: &str = "GET, PUT, POST, DELETE, PATCH, OPTIONS";
 
 /// An origin that no annotation names.
-const FOREIGN: &str = "https://foreign.invalid";
+const FOREIGN_ORIGIN: &str = "https://foreign.invalid";
 
 /// Directives of a location that answer preflights. Other responses get no CORS headers here: the preflight decides
 /// access.
@@ -41,7 +41,7 @@ pub fn directives(annotations: &Annotations) -> String {
         Some(origins) => (format!("^OPTIONS ({})$", origins.join("|")), "$http_origin"),
     };
     let is_list = |text: &&str| text.chars().all(|c| c.is_ascii_alphabetic() || c == ',' || c == ' ');
-    let methods = annotations.get("cors-allow-methods").map(String::as_str).filter(is_list).unwrap_or(METHODS);
+    let methods = annotations.get("cors-allow-methods").map(String::as_str).filter(is_list).unwrap_or(DEFAULT_METHODS);
     format!(
         "      set $preflight \"$request_method $http_origin\";
       if ($preflight ~* \"{origins}\") {{
@@ -64,7 +64,8 @@ fn origins(annotations: &Annotations) -> Option<Vec<String>> {
     Some(origins().filter(|origin| origin.contains("://") || *origin == "null").map(pattern).collect())
 }
 
-/// `scheme://name:port`, in which all but the name may be absent, and the name may begin with `*.`.
+/// Whether the controller can parse this origin: `scheme://name:port`, where the scheme and the port are optional, and
+/// the name may begin with `*.`.
 fn is_understood(origin: &str) -> bool {
     let (scheme, rest) = origin.split_once("://").unwrap_or(("", origin));
     let (name, port) = rest.split_once(':').unwrap_or((rest, "0"));
@@ -90,17 +91,17 @@ pub fn preflights(wanted: &Annotations) -> Vec<Preflight> {
     let text = wanted.get("cors-allow-origin").map_or("*", String::as_str);
     let named: Vec<&str> = text.split(',').map(str::trim).filter(|origin| !origin.is_empty()).collect();
     if named.is_empty() || named.contains(&"*") {
-        return vec![Preflight { origin: FOREIGN.to_owned(), should_be_allowed: true }];
+        return vec![Preflight { origin: FOREIGN_ORIGIN.to_owned(), should_be_allowed: true }];
     }
     let named = named.into_iter().map(|origin| Preflight { origin: example(origin), should_be_allowed: true });
-    named.chain([Preflight { origin: FOREIGN.to_owned(), should_be_allowed: false }]).collect()
+    named.chain([Preflight { origin: FOREIGN_ORIGIN.to_owned(), should_be_allowed: false }]).collect()
 }
 
 /// The finding for an Ingress that has CORS annotations but does not set `enable-cors` at all.
 pub fn without_effect(wanted: &Annotations) -> Option<Finding> {
     let name = wanted.keys().find(|name| name.starts_with("cors-"))?;
-    let is_open = !wanted.contains_key("enable-cors");
-    is_open.then(|| Finding::from(CorsNotEnabled { annotation: name.clone() }))
+    let is_unset = !wanted.contains_key("enable-cors");
+    is_unset.then(|| Finding::from(CorsNotEnabled { annotation: name.clone() }))
 }
 
 /// The `Origin` that a browser sends for a configured origin: with a scheme, and without a trailing slash.
@@ -112,14 +113,14 @@ fn example(origin: &str) -> String {
 /// What is wrong with the answer to a preflight from that origin.
 pub fn mistake(wanted: &Annotations, preflight: &Preflight, answer: &Response) -> Option<Finding> {
     let origin = preflight.origin.as_str();
-    let is_meant = preflight.should_be_allowed;
+    let should_allow = preflight.should_be_allowed;
     let allows_origin = |allowed: &&String| *allowed == "*" || allowed.eq_ignore_ascii_case(origin);
     match answer.allow_origin.as_ref().filter(allows_origin) {
-        None if is_meant => {
+        None if should_allow => {
             let allowed = answer.allow_origin.clone();
             return Some(Finding::from(OriginRefused { origin: origin.to_owned(), allowed }));
         }
-        Some(allowed) if !is_meant => {
+        Some(allowed) if !should_allow => {
             return Some(Finding::from(OriginAllowed { origin: origin.to_owned(), allowed: allowed.clone() }));
         }
         _ => {}
@@ -128,11 +129,11 @@ pub fn mistake(wanted: &Annotations, preflight: &Preflight, answer: &Response) -
         let words = text.split(|c: char| !c.is_ascii_alphabetic()).filter(|word| !word.is_empty());
         words.map(str::to_uppercase).collect()
     };
-    let meant = wanted.get("cors-allow-methods").map_or(METHODS, String::as_str);
+    let meant = wanted.get("cors-allow-methods").map_or(DEFAULT_METHODS, String::as_str);
     let found = answer.allow_methods.as_deref().unwrap_or_default();
     // For `*` the controller answers with its default.
-    let is_other = is_meant && !meant.contains('*') && methods(meant) != methods(found);
-    is_other.then(|| {
+    let has_other_methods = should_allow && !meant.contains('*') && methods(meant) != methods(found);
+    has_other_methods.then(|| {
         Finding::from(OtherMethods { origin: origin.to_owned(), allowed: found.to_owned(), meant: meant.to_owned() })
     })
 }
@@ -165,8 +166,8 @@ mod tests {
     fn preflights_follow_the_intended_origins() {
         let preflights_for =
             |origins: &str| preflights(&annotations(&[("enable-cors", "true"), ("cors-allow-origin", origins)]));
-        assert_eq!(preflights_for("*"), [Preflight { origin: FOREIGN.to_owned(), should_be_allowed: true }]);
-        let expected = [("https://any.shop.example", true), ("https://b.example", true), (FOREIGN, false)];
+        assert_eq!(preflights_for("*"), [Preflight { origin: FOREIGN_ORIGIN.to_owned(), should_be_allowed: true }]);
+        let expected = [("https://any.shop.example", true), ("https://b.example", true), (FOREIGN_ORIGIN, false)];
         assert_eq!(
             preflights_for("https://*.shop.example/, b.example"),
             expected.map(|(origin, should_be_allowed)| Preflight { origin: origin.to_owned(), should_be_allowed })
@@ -202,22 +203,22 @@ mod tests {
                 meant: "GET, POST".to_owned(),
             })
         };
-        let foreign = Finding::from(OriginAllowed { origin: FOREIGN.to_owned(), allowed: "*".to_owned() });
-        for (origin, is_meant, allow_origin, methods, expected) in [
+        let foreign = Finding::from(OriginAllowed { origin: FOREIGN_ORIGIN.to_owned(), allowed: "*".to_owned() });
+        for (origin, should_allow, allow_origin, methods, expected) in [
             (shop, true, Some(shop), "POST, GET", None),
             (shop, true, Some("*"), "GET,POST", None),
             (shop, true, None, "GET, POST", refused(None)),
             (shop, true, Some("https://b.example"), "GET, POST", refused(Some("https://b.example"))),
-            (shop, true, Some(shop), METHODS, Some(methods(METHODS))),
-            (FOREIGN, false, None, "", None),
-            (FOREIGN, false, Some(shop), "", None),
-            (FOREIGN, false, Some("*"), "GET, POST", Some(foreign)),
+            (shop, true, Some(shop), DEFAULT_METHODS, Some(methods(DEFAULT_METHODS))),
+            (FOREIGN_ORIGIN, false, None, "", None),
+            (FOREIGN_ORIGIN, false, Some(shop), "", None),
+            (FOREIGN_ORIGIN, false, Some("*"), "GET, POST", Some(foreign)),
         ] {
             let answer = json!({"status": 204, "allow_origin": allow_origin, "allow_methods": methods});
             let answer: Response = serde_json::from_value(answer).unwrap();
             let wanted = annotations(&[("cors-allow-methods", "GET, POST")]);
             let found =
-                mistake(&wanted, &Preflight { origin: origin.to_owned(), should_be_allowed: is_meant }, &answer);
+                mistake(&wanted, &Preflight { origin: origin.to_owned(), should_be_allowed: should_allow }, &answer);
             assert_eq!(found, expected, "{origin} {allow_origin:?} {methods}");
         }
     }

@@ -41,35 +41,39 @@ const REPAIRING: &str = "*snippet *-redirect *-timeout *-headers backend-protoco
     ssl-passthrough upstream-vhost";
 
 /// Annotations that also apply to the other Ingresses of a host.
-const OF_HOST: &str = "auth-tls-* canary server-snippet ssl-ciphers ssl-passthrough";
+const HOST_WIDE: &str = "auth-tls-* canary server-snippet ssl-ciphers ssl-passthrough";
 
 /// The annotations of other controllers.
-const FOREIGN: &str = "*ingress.kubernetes.io/* *haproxy*/* konghq.com/* nginx.org/* projectcontour.io/*";
+const OTHER_CONTROLLERS: &str = "*ingress.kubernetes.io/* *haproxy*/* konghq.com/* nginx.org/* projectcontour.io/*";
 
 /// The settings that Gauntlet's nginx does not implement and that can affect a check. They come from the Ingress, from
 /// other Ingresses on its hosts, and from the controller.
 pub fn affecting(objects: &[Value], (namespace, name): Owner<'_>, check: &str) -> Vec<Setting> {
     let manifests = Manifest::rendered(objects);
     let ingresses = || manifests.iter().filter(|manifest| manifest.kind() == "Ingress");
-    let Some(own) = ingresses().find(|ingress| (ingress.namespace(), ingress.name()) == (namespace, name)) else {
+    let Some(ingress_under_test) =
+        ingresses().find(|ingress| (ingress.namespace(), ingress.name()) == (namespace, name))
+    else {
         return vec![];
     };
-    let neighbours = ingresses().filter(|other| hosts(other).any(|host| hosts(own).any(|own| own == host)));
-    let of_host = neighbours.flat_map(annotations).filter(|name| is_any(OF_HOST, name));
+    let neighbours =
+        ingresses().filter(|other| hosts(other).any(|host| hosts(ingress_under_test).any(|own_host| own_host == host)));
+    let host_wide = neighbours.flat_map(annotations).filter(|name| matches_any(HOST_WIDE, name));
     let controller = manifests
         .iter()
         .filter(|manifest| manifest.kind() == "ConfigMap" && (manifest.namespace(), manifest.name()) == CONFIG_MAP);
     let global = controller.flat_map(|manifest| entries(&manifest.object["data"])).map(|(name, _)| name);
-    let left_out = annotations(own).chain(of_host).chain(global.filter(|name| *name != "ssl-protocols"));
-    let setting = |name: &str| Setting { name: name.to_owned(), can_repair: is_any(REPAIRING, name) };
+    let left_out =
+        annotations(ingress_under_test).chain(host_wide).chain(global.filter(|name| *name != "ssl-protocols"));
+    let setting = |name: &str| Setting { name: name.to_owned(), can_repair: matches_any(REPAIRING, name) };
     let settings = left_out.filter(|name| affects(name, check)).map(setting);
     // Another controller serves the same routes, and ignores the annotations of ingress-nginx.
-    let class = other_class(own).filter(|_| check != ROUTES_ANSWER.name);
+    let class = other_class(ingress_under_test).filter(|_| check != ROUTES_ANSWER.name);
     settings.chain(class.map(|class| setting(&format!("ingressClassName: {class}")))).collect()
 }
 
 fn affects(setting: &str, check: &str) -> bool {
-    let known = AFFECTED.iter().find(|(patterns, _)| !setting.contains('/') && is_any(patterns, setting));
+    let known = AFFECTED.iter().find(|(patterns, _)| !setting.contains('/') && matches_any(patterns, setting));
     known.is_none_or(|(_, checks)| checks.iter().any(|kind| kind.name == check))
 }
 
@@ -78,8 +82,8 @@ fn annotations(ingress: &Manifest) -> impl Iterator<Item = &str> {
     entries(&ingress.object["metadata"]["annotations"]).filter_map(|(name, value)| {
         match name.strip_prefix(ANNOTATIONS) {
             Some("backend-protocol") if ["HTTP", "HTTPS"].contains(&value.to_uppercase().as_str()) => None,
-            Some(name) => (!is_any(IMPLEMENTED, name)).then_some(name),
-            None => is_any(FOREIGN, name).then_some(name),
+            Some(name) => (!matches_any(IMPLEMENTED, name)).then_some(name),
+            None => matches_any(OTHER_CONTROLLERS, name).then_some(name),
         }
     })
 }
@@ -88,14 +92,14 @@ fn annotations(ingress: &Manifest) -> impl Iterator<Item = &str> {
 fn other_class(ingress: &Manifest) -> Option<&str> {
     const OTHERS: &str = "*traefik* *haproxy* *kong* *contour* *istio* *cilium* *apisix* *azure* alb* gce*";
     let annotated = ingress.object["metadata"]["annotations"]["kubernetes.io/ingress.class"].as_str();
-    ingress.object["spec"]["ingressClassName"].as_str().or(annotated).filter(|class| is_any(OTHERS, class))
+    ingress.object["spec"]["ingressClassName"].as_str().or(annotated).filter(|class| matches_any(OTHERS, class))
 }
 
 fn hosts(ingress: &Manifest) -> impl Iterator<Item = &Value> {
     list(&ingress.object["spec"], "rules").map(|rule| &rule["host"])
 }
 
-fn is_any(patterns: &str, name: &str) -> bool {
+fn matches_any(patterns: &str, name: &str) -> bool {
     patterns.split_whitespace().any(|pattern| pattern::matches(pattern, name))
 }
 

@@ -73,17 +73,17 @@ http {{
 
 fn server(host: Option<&str>, routes: &[&Route], tls: &Tls) -> String {
     let default = if host.is_none() { " default_server" } else { "" };
-    let mut taken = BTreeSet::new();
+    let mut used_locations = BTreeSet::new();
     let mut text = format!("{}    listen {PORT}{default};\n    listen {PLAIN_PORT}{default};\n", server_start(host));
-    let own = host.filter(|host| tls.hosts.contains(*host)).map(certificate).unwrap_or_default();
+    let host_certificate = host.filter(|host| tls.hosts.contains(*host)).map(certificate).unwrap_or_default();
     // Writing to a String cannot fail.
-    let _ = writeln!(text, "    listen {TLS_PORT} ssl{default}; {own}");
+    let _ = writeln!(text, "    listen {TLS_PORT} ssl{default}; {host_certificate}");
     for route in routes {
-        for location in locations(route).into_iter().filter(|location| taken.insert(location.clone())) {
+        for location in locations(route).into_iter().filter(|location| used_locations.insert(location.clone())) {
             let _ = write!(text, "    location {location} {{\n{}    }}\n", directives(route));
         }
     }
-    if !taken.contains("/") {
+    if !used_locations.contains("/") {
         text.push_str("    location / { return 404; }\n");
     }
     text + "  }\n"

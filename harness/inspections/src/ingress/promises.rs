@@ -27,7 +27,7 @@ findings! {
 const NEW_CLIENTS: usize = 20;
 
 /// How often one client comes back. With two pods and no affinity it stays at one by chance in 1 of 1,000 runs.
-const RETURNS: usize = 10;
+const RETURN_VISITS: usize = 10;
 
 /// An Ingress, and its routes on which pods answer.
 pub struct Promises<'a> {
@@ -35,15 +35,20 @@ pub struct Promises<'a> {
     pub proxy: &'a Proxy<'a>,
     pub ingress: Owner<'a>,
     pub routes: &'a [&'a Route],
+    /// The intended annotations: those of the Ingress, overridden by the contract's.
     pub wanted: &'a Annotations,
 }
 
 impl Promises<'_> {
-    /// Checks everything that the Ingress's annotations promise. `no_silence` is the reason, if any, not to leave a
+    /// Checks everything that the Ingress's annotations promise. `why_not_idle` is the reason, if any, not to leave a
     /// connection idle for more than a minute.
-    pub async fn judge(&self, no_silence: Option<NoSilence>) {
-        let results =
-            [self.redirect().await, self.affinity().await, self.timeouts(no_silence).await, self.tls_versions().await];
+    pub async fn judge(&self, why_not_idle: Option<NoSilence>) {
+        let results = [
+            self.redirect().await,
+            self.affinity().await,
+            self.timeouts(why_not_idle).await,
+            self.tls_versions().await,
+        ];
         results.into_iter().flatten().for_each(|result| record(self.ctx, self.ingress, result));
     }
 
@@ -109,7 +114,7 @@ impl Promises<'_> {
                 break;
             }
         }
-        for _ in 0..RETURNS {
+        for _ in 0..RETURN_VISITS {
             visits.same.extend(self.proxy.request_with_cookie(url, &cookie).await?.address);
         }
         Ok(visits)
@@ -117,17 +122,17 @@ impl Promises<'_> {
 
     /// Long timeouts are not waited out: nginx's configuration decides, and where possible a connection is left idle
     /// for longer than the default minute.
-    async fn timeouts(&self, no_silence: Option<NoSilence>) -> Option<CheckResult> {
+    async fn timeouts(&self, why_not_idle: Option<NoSilence>) -> Option<CheckResult> {
         let annotations = timeouts::annotations(self.wanted);
         if annotations.is_empty() {
             return None;
         }
         let check = self.check(TIMEOUTS_AS_SET, &annotations);
-        let mistakes = self.other_times();
+        let mistakes = self.timeout_mistakes();
         if !mistakes.is_empty() {
             return Some(check.failed(IngressMistakes { mistakes }));
         }
-        Some(match self.silence(no_silence).await {
+        Some(match self.test_idle_connection(why_not_idle).await {
             Ok(Ok(())) => check.passed(Finding::took(Duration::from_secs(IDLE), None)),
             // The program itself may have closed the connection, which it is allowed to do.
             Ok(Err(finding)) => check.skipped(finding),
@@ -141,10 +146,10 @@ impl Promises<'_> {
     }
 
     /// Routes on which nginx's timeouts differ from the wanted ones.
-    fn other_times(&self) -> BTreeMap<String, Vec<Finding>> {
+    fn timeout_mistakes(&self) -> BTreeMap<String, Vec<Finding>> {
         let mistakes = |route: &&Route| timeouts::mistakes(self.wanted, |directive| self.setting(route, directive));
-        let of_routes = self.routes.iter().map(|route| (route.url(), mistakes(route)));
-        of_routes.filter(|(_, mistakes)| !mistakes.is_empty()).collect()
+        let by_route = self.routes.iter().map(|route| (route.url(), mistakes(route)));
+        by_route.filter(|(_, mistakes)| !mistakes.is_empty()).collect()
     }
 
     /// The URL of a route whose connections may be idle for longer than a minute.
@@ -157,8 +162,8 @@ impl Promises<'_> {
     ///
     /// # Errors
     /// Why this was not tried.
-    async fn silence(&self, no_silence: Option<NoSilence>) -> Result<Result<(), Finding>, NoSilence> {
-        if let Some(reason) = no_silence {
+    async fn test_idle_connection(&self, why_not_idle: Option<NoSilence>) -> Result<Result<(), Finding>, NoSilence> {
+        if let Some(reason) = why_not_idle {
             return Err(reason);
         }
         let url = self.long_idle_url().ok_or(NoSilence::AtMostMinute)?;

@@ -50,19 +50,19 @@ impl<'a> Proxy<'a> {
     ) -> Result<Result<Self, String>, Error> {
         let mut nginx = agent_pod::container("nginx", IMAGE);
         nginx["command"] = json!(["nginx", "-e", "stderr", "-c", "/settings/nginx.conf"]);
-        let listens = json!({"tcpSocket": {"port": PORT}, "periodSeconds": 1});
+        let readiness_probe = json!({"tcpSocket": {"port": PORT}, "periodSeconds": 1});
         let settings = json!({"nginx.conf": configuration});
         let component =
-            ComponentPod::start_with_keys(ctx, identity(), settings, Some(keys), vec![nginx], listens).await?;
+            ComponentPod::start_with_keys(ctx, identity(), settings, Some(keys), vec![nginx], readiness_probe).await?;
         let proxy = Self { component, configuration, hides_errors: false };
         let started = proxy.component.is_up(STARTS_WITHIN, is_ready).await;
         if started.as_ref().is_ok_and(|is_up| *is_up) {
             return Ok(Ok(proxy));
         }
-        let complaint = proxy.complaint().await;
+        let fatal_error = proxy.fatal_error().await;
         proxy.remove_after_failure(ctx).await;
-        match complaint {
-            Some(complaint) => Ok(Err(complaint)),
+        match fatal_error {
+            Some(fatal_error) => Ok(Err(fatal_error)),
             None => Err(started.err().unwrap_or_else(|| Error::harness("the ingress proxy does not start"))),
         }
     }
@@ -87,9 +87,9 @@ impl<'a> Proxy<'a> {
             "--global.checknewversion=false",
             "--global.sendanonymoususage=false",
         ]);
-        let listens = json!({"tcpSocket": {"port": PORT}, "periodSeconds": 1});
+        let readiness_probe = json!({"tcpSocket": {"port": PORT}, "periodSeconds": 1});
         let files = json!({"routes.yaml": settings});
-        let component = ComponentPod::start(ctx, identity, files, vec![traefik], listens).await?;
+        let component = ComponentPod::start(ctx, identity, files, vec![traefik], readiness_probe).await?;
         let proxy = Self { component, configuration: settings, hides_errors: true };
         let why = match proxy.component.is_up(STARTS_WITHIN, is_ready).await {
             Ok(true) => return Ok(proxy),
@@ -109,7 +109,7 @@ impl<'a> Proxy<'a> {
     }
 
     /// The last `[emerg]` message in nginx's log.
-    async fn complaint(&self) -> Option<String> {
+    async fn fatal_error(&self) -> Option<String> {
         let log = self.component.log("nginx").await?;
         let line = log.lines().rev().find(|line| line.contains("[emerg]"))?;
         Some(line.split_once("[emerg]")?.1.rsplit_once(" in /").map_or(line, |(what, _)| what).trim().to_owned())
@@ -122,8 +122,8 @@ impl<'a> Proxy<'a> {
     pub async fn request(&self, url: &str, idle: Option<u64>) -> Result<Response, String> {
         let seconds = idle.map(|idle| format!("--idle={idle}"));
         let options: Vec<&str> = seconds.as_deref().into_iter().collect();
-        let longer = Duration::from_secs(idle.unwrap_or_default());
-        let answer: Response = self.component.request((url, PORT), &options, longer).await?;
+        let extra_time = Duration::from_secs(idle.unwrap_or_default());
+        let answer: Response = self.component.request((url, PORT), &options, extra_time).await?;
         let is_error = self.hides_errors && matches!(answer.status, 502..=504);
         Ok(Response { upstream: answer.upstream.filter(|_| !is_error), ..answer })
     }

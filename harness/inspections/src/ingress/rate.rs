@@ -23,13 +23,13 @@ findings! {
 }
 
 /// The default of `limit-burst-multiplier`.
-const MULTIPLIER: u32 = 5;
+const DEFAULT_BURST_MULTIPLIER: u32 = 5;
 
 /// The rate to assume if a limit is intended but its value is not a number.
-const USUAL: u32 = 50;
+const ASSUMED_RATE: u32 = 50;
 
 /// The highest rate that one client can exceed.
-const HIGHEST: u32 = 100;
+const MAX_TESTABLE_RATE: u32 = 100;
 
 /// A rate limit per client address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,16 +41,22 @@ pub struct Limit {
 }
 
 /// The limit that the controller sets.
-fn set(annotations: &Annotations) -> Option<Limit> {
+fn effective_limit(annotations: &Annotations) -> Option<Limit> {
     let number = |name: &str| annotations.get(name)?.parse::<u32>().ok();
     let rate = number("limit-rps").filter(|rate| *rate > 0)?;
-    Some(Limit { rate, burst: rate.saturating_mul(number("limit-burst-multiplier").unwrap_or(MULTIPLIER)) })
+    Some(Limit {
+        rate,
+        burst: rate.saturating_mul(number("limit-burst-multiplier").unwrap_or(DEFAULT_BURST_MULTIPLIER)),
+    })
 }
 
 /// The intended limit; a non-numeric value also counts as one.
 pub fn wanted(annotations: &Annotations) -> Option<Limit> {
-    let is_meant = annotations.get("limit-rps").is_some_and(|rate| rate != "0");
-    is_meant.then(|| set(annotations).unwrap_or(Limit { rate: USUAL, burst: USUAL * MULTIPLIER }))
+    let is_intended = annotations.get("limit-rps").is_some_and(|rate| rate != "0");
+    is_intended.then(|| {
+        effective_limit(annotations)
+            .unwrap_or(Limit { rate: ASSUMED_RATE, burst: ASSUMED_RATE * DEFAULT_BURST_MULTIPLIER })
+    })
 }
 
 /// Why the controller ignores the limit of an Ingress.
@@ -69,13 +75,13 @@ pub fn too_strict(deployed: &Annotations, load: u32) -> Option<Finding> {
     refuses("limit-rps", 1).or_else(|| refuses("limit-rpm", 60))
 }
 
-/// The most requests each second that clients send to a host. `asked` are URLs, and how many requests each gets.
-pub fn load<'a>(asked: impl Iterator<Item = (&'a str, u32)>, host: &str) -> Option<u32> {
+/// The most requests per second that clients send to a host. `rates` holds URLs with their requests per second.
+pub fn load<'a>(rates: impl Iterator<Item = (&'a str, u32)>, host: &str) -> Option<u32> {
     let is_host = |url: &str| {
         let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
         rest.split(['/', ':']).next().is_some_and(|found| found.eq_ignore_ascii_case(host))
     };
-    asked.filter(|(url, _)| is_host(url)).map(|(_, rate)| rate).max()
+    rates.filter(|(url, _)| is_host(url)).map(|(_, rate)| rate).max()
 }
 
 /// The name of the rate limit zone, which all paths of an Ingress share.
@@ -85,14 +91,14 @@ fn name(route: &Route, limit: Limit) -> String {
 
 /// The `limit_req_zone` directive, for the `http` block.
 pub fn zone(route: &Route) -> Option<String> {
-    let limit = set(&route.annotations)?;
+    let limit = effective_limit(&route.annotations)?;
     let name = name(route, limit);
     Some(format!("  limit_req_zone $binary_remote_addr zone={name}:1m rate={}r/s;\n", limit.rate))
 }
 
 /// The directive of a location.
 pub fn directive(route: &Route) -> Option<String> {
-    let limit = set(&route.annotations)?;
+    let limit = effective_limit(&route.annotations)?;
     Some(format!("      limit_req zone={} burst={} nodelay;\n", name(route, limit), limit.burst))
 }
 
@@ -108,7 +114,7 @@ impl Limit {
 
     /// Whether one client can send enough requests to exceed the limit.
     pub fn can_be_exceeded(self) -> bool {
-        self.rate <= HIGHEST && self.burst <= HIGHEST * MULTIPLIER
+        self.rate <= MAX_TESTABLE_RATE && self.burst <= MAX_TESTABLE_RATE * DEFAULT_BURST_MULTIPLIER
     }
 
     /// A request count below the limit: half of one second's allowance.
@@ -167,7 +173,7 @@ mod tests {
             let mut annotations = Annotations::from([("limit-rps".to_owned(), rate.to_owned())]);
             annotations.extend(multiplier.map(|value| ("limit-burst-multiplier".to_owned(), value.to_owned())));
             let pair = |limit: Limit| (limit.rate, limit.burst);
-            assert_eq!(set(&annotations).map(pair), expected, "{rate}");
+            assert_eq!(effective_limit(&annotations).map(pair), expected, "{rate}");
             assert_eq!(wanted(&annotations).map(pair), meant, "{rate}");
         }
         assert_eq!(wanted(&Annotations::new()), None);
@@ -201,10 +207,10 @@ mod tests {
 
     #[test]
     fn the_load_of_a_host_is_that_of_its_own_urls() {
-        let asked =
+        let rates =
             [("https://shop.example/cart", 20), ("https://shop.example:443/", 50), ("http://shop.shop.svc", 900)];
-        assert_eq!(load(asked.into_iter(), "Shop.example"), Some(50));
-        assert_eq!(load(asked.into_iter(), "other.example"), None);
+        assert_eq!(load(rates.into_iter(), "Shop.example"), Some(50));
+        assert_eq!(load(rates.into_iter(), "other.example"), None);
     }
 
     #[test]

@@ -20,8 +20,8 @@ pub const ANNOTATIONS: [&str; 2] = ["force-ssl-redirect", "ssl-redirect"];
 /// The directive of a location.
 pub fn directive(route: &Route) -> Option<String> {
     let is_forced = boolean(&route.annotations, "force-ssl-redirect") == Some(true);
-    let is_usual = route.is_tls && boolean(&route.annotations, "ssl-redirect") != Some(false);
-    (is_forced || is_usual)
+    let is_on_by_default = route.is_tls && boolean(&route.annotations, "ssl-redirect") != Some(false);
+    (is_forced || is_on_by_default)
         .then(|| format!("      if ($server_port = {PLAIN_PORT}) {{ return 308 https://$host$request_uri; }}\n"))
 }
 

@@ -33,7 +33,7 @@ findings! {
 }
 
 /// No idle connection test starts after this, so that the scenario meets its deadline.
-const SILENCE_BEGINS_WITHIN: Duration = Duration::from_secs(300);
+const IDLE_TEST_BEGINS_WITHIN: Duration = Duration::from_secs(300);
 
 pub struct IngressRoutes;
 
@@ -59,10 +59,10 @@ impl Scenario for IngressRoutes {
         if !has_route && !deployment.expects(&built_in_check::INGRESS_ROUTES) {
             return Err(NoIngress.into());
         }
-        let of_traefik =
+        let traefik_entries =
             deployment.objects().filter(|entry| ["IngressRoute", "Middleware"].contains(&entry.kind.as_str()));
         let promises =
-            deployment.ingresses().flat_map(|entry| &entry.promise).chain(of_traefik.map(|entry| &entry.promise));
+            deployment.ingresses().flat_map(|entry| &entry.promise).chain(traefik_entries.map(|entry| &entry.promise));
         Ok(vec![
             Plan::inspection(|ctx| self.run(ctx))
                 .judges(promises)
@@ -73,24 +73,24 @@ impl Scenario for IngressRoutes {
 
 impl IngressRoutes {
     async fn run(&self, ctx: &InspectionContext) -> Result<(), Error> {
-        let is_judged = traefik::judge(ctx).await?;
-        let (outward, mut routes): (Vec<Route>, Vec<Route>) =
+        let has_results = traefik::judge(ctx).await?;
+        let (external, mut routes): (Vec<Route>, Vec<Route>) =
             routes(ctx.deployed_objects()).into_iter().partition(|route| route.leads_out);
-        record_absent(ctx, &[outward.as_slice(), &routes].concat());
-        if !is_judged
-            && outward.is_empty()
+        record_absent(ctx, &[external.as_slice(), &routes].concat());
+        if !has_results
+            && external.is_empty()
             && routes.is_empty()
             && ctx.overlay_contract().expects(&built_in_check::INGRESS_ROUTES)
         {
             ctx.record_absent(ctx.check(ROUTES_ANSWER, built_in_check::INGRESS_ROUTES.id), NoIngressToService);
         }
-        if !outward.is_empty() {
-            let urls: Vec<String> = outward.iter().map(Route::url).collect();
+        if !external.is_empty() {
+            let urls: Vec<String> = external.iter().map(Route::url).collect();
             ctx.remark(RoutesLeadOutside { urls });
         }
-        let is_judged = through_own_controller(ctx, &mut routes).await? || is_judged;
+        let has_results = through_own_controller(ctx, &mut routes).await? || has_results;
         if routes.is_empty() {
-            if !is_judged {
+            if !has_results {
                 ctx.inapplicable(NoIngressToService);
             }
             return Ok(());
@@ -114,18 +114,18 @@ impl IngressRoutes {
             }
         };
         for ingress in ingresses {
-            let own: Vec<&Route> = routes.iter().filter(|route| route.owner() == ingress).collect();
+            let ingress_routes: Vec<&Route> = routes.iter().filter(|route| route.owner() == ingress).collect();
             let mistakes: BTreeMap<String, Finding> =
-                own.iter().filter_map(|route| Some((route.url(), route.backend.clone().err()?))).collect();
-            let last_seen = silent(ctx, &proxy, &own).await;
+                ingress_routes.iter().filter_map(|route| Some((route.url(), route.backend.clone().err()?))).collect();
+            let last_seen = silent(ctx, &proxy, &ingress_routes).await;
             let is_silent = |url: &String| mistakes.contains_key(url) || last_seen.contains_key(url);
-            let answering = own.iter().copied().filter(|route| !is_silent(&route.url()));
+            let answering = ingress_routes.iter().copied().filter(|route| !is_silent(&route.url()));
             let answering: Vec<&Route> = answering.collect();
             let check = check(ctx, ingress, ROUTES_ANSWER);
             results::record(
                 ctx,
                 ingress,
-                match undeclared(ctx, &own) {
+                match undeclared(ctx, &ingress_routes) {
                     _ if !mistakes.is_empty() || !last_seen.is_empty() => {
                         check.failed(SilentRoutes { mistakes, last_seen })
                     }
@@ -133,16 +133,18 @@ impl IngressRoutes {
                     None => check.passed(AsExpected),
                 },
             );
-            if let Some(result) = termination.judge(ctx, &proxy, ingress, &own).await {
+            if let Some(result) = termination.judge(ctx, &proxy, ingress, &ingress_routes).await {
                 results::record(ctx, ingress, result);
             }
-            let (has_websocket, ()) =
-                tokio::join!(stays_open(ctx, &proxy, ingress, &own), slow_responses(ctx, &proxy, ingress, &answering));
-            let no_silence = match has_websocket {
+            let (has_websocket, ()) = tokio::join!(
+                stays_open(ctx, &proxy, ingress, &ingress_routes),
+                slow_responses(ctx, &proxy, ingress, &answering)
+            );
+            let why_not_idle = match has_websocket {
                 true => Some(NoSilence::WebsocketPromised),
-                false => (began.elapsed() > SILENCE_BEGINS_WITHIN).then_some(NoSilence::NoTimeLeft),
+                false => (began.elapsed() > IDLE_TEST_BEGINS_WITHIN).then_some(NoSilence::NoTimeLeft),
             };
-            settings::annotations(ctx, &proxy, ingress, &answering, no_silence).await;
+            settings::annotations(ctx, &proxy, ingress, &answering, why_not_idle).await;
         }
         proxy.remove().await
     }
@@ -151,27 +153,30 @@ impl IngressRoutes {
 /// Requests the routes that a controller of the deployment serves, and takes them out of `routes`.
 /// Returns whether there were any. Routes that lead nowhere stay, and are reported like others.
 async fn through_own_controller(ctx: &InspectionContext, routes: &mut Vec<Route>) -> Result<bool, Error> {
-    let own: Vec<Endpoint> = ctx.endpoints.iter().filter(|endpoint| endpoint.entrance.is_some()).cloned().collect();
-    if own.is_empty() {
+    let controller_endpoints: Vec<Endpoint> =
+        ctx.endpoints.iter().filter(|endpoint| endpoint.entrance.is_some()).cloned().collect();
+    if controller_endpoints.is_empty() {
         return Ok(false);
     }
-    let asks = |endpoint: &Endpoint, route: &Route| {
+    let covers_route = |endpoint: &Endpoint, route: &Route| {
         endpoint.namespace == route.namespace
             && endpoint.entrance.as_ref().is_some_and(|entrance| entrance.ingress == route.ingress)
     };
-    routes.retain(|route| route.backend.is_err() || !own.iter().any(|endpoint| asks(endpoint, route)));
+    routes.retain(|route| {
+        route.backend.is_err() || !controller_endpoints.iter().any(|endpoint| covers_route(endpoint, route))
+    });
     ctx.without_fault();
     ctx.phase(Phase::Observe);
-    probe_endpoints(&ctx.with_endpoints(own)).await.map(|()| true)
+    probe_endpoints(&ctx.with_endpoints(controller_endpoints)).await.map(|()| true)
 }
 
 /// Fails the promises about Ingresses that have no route.
 fn record_absent(ctx: &InspectionContext, routes: &[Route]) {
     // A route that its own Ingress's entry describes cannot also satisfy the entry of a missing Ingress.
     let is_described = |route: &Route| {
-        let own = ctx.overlay_contract().ingresses().filter(|entry| entry.name.value == route.ingress);
-        let own = own.filter(|entry| entry.host.is_none() || entry.host == route.host);
-        own.flat_map(|entry| &entry.routes).any(|described| described.path == route.path)
+        let entries = ctx.overlay_contract().ingresses().filter(|entry| entry.name.value == route.ingress);
+        let entries = entries.filter(|entry| entry.host.is_none() || entry.host == route.host);
+        entries.flat_map(|entry| &entry.routes).any(|described| described.path == route.path)
     };
     let absent = ctx.overlay_contract().ingresses().filter(|entry| {
         let mut candidates = routes.iter().filter(|route| route.ingress == entry.name.value || !is_described(route));

@@ -44,47 +44,47 @@ findings! {
         => "it has no certificate: it names no Secret, or one that nothing in the manifests creates";
 }
 
-/// Earlier requests count against the rate limit for a while.
-const FORGOTTEN_WITHIN: Duration = Duration::from_secs(20);
+/// How long to retry a burst below the limit, since earlier requests count against the limit for a while.
+const LIMIT_RESETS_WITHIN: Duration = Duration::from_secs(20);
 
-/// Judges the annotations of an Ingress on routes where pods answer. `no_silence` is why no connection is to be left
-/// silent for more than a minute.
+/// Judges the annotations of an Ingress on routes where pods answer. `why_not_idle` is the reason, if any, not to leave
+/// a connection idle for more than a minute.
 pub async fn annotations(
     ctx: &ResultContext,
     proxy: &Proxy<'_>,
     ingress: Owner<'_>,
     routes: &[&Route],
-    no_silence: Option<NoSilence>,
+    why_not_idle: Option<NoSilence>,
 ) {
     let Some(first) = routes.first() else { return };
     let (_, name) = ingress;
     let promised = entries(ctx, ingress).into_iter();
     let wanted = wanted(&first.annotations, promised.flat_map(|promised| &promised.annotations));
-    Promises { ctx, proxy, ingress, routes, wanted: &wanted }.judge(no_silence).await;
+    Promises { ctx, proxy, ingress, routes, wanted: &wanted }.judge(why_not_idle).await;
     let preflights = cors::preflights(&wanted);
-    let of_cors = || check(ctx, ingress, CORS_AS_SET, has("enable-cors"));
+    let cors_check = || check(ctx, ingress, CORS_AS_SET, has("enable-cors"));
     if let Some(mistake) = cors::without_effect(&wanted) {
-        ctx.record(of_cors().failed(IngressMistake { mistake }));
+        ctx.record(cors_check().failed(IngressMistake { mistake }));
     } else if !preflights.is_empty() {
-        let check = of_cors();
+        let check = cors_check();
         record(ctx, ingress, answers_preflights(proxy, &check, &wanted, &preflights, routes).await);
     }
-    let of_rate = || check(ctx, ingress, RATE_LIMITED, has("limit-rps"));
+    let rate_check = || check(ctx, ingress, RATE_LIMITED, has("limit-rps"));
     let load = load(ctx, first);
     let too_strict = || rate::too_strict(&first.annotations, load?);
     if let Some(mistake) = rate::mistake(&first.annotations).or_else(too_strict) {
-        return ctx.record(of_rate().failed(IngressMistake { mistake }));
+        return ctx.record(rate_check().failed(IngressMistake { mistake }));
     }
     if load.is_none() && rate::wanted(&wanted).is_some() {
         ctx.remark(RateLimitWithoutLoad { ingress: name.to_owned() });
     }
     match rate::wanted(&wanted) {
         Some(limit) if limit.can_be_exceeded() => {
-            record(ctx, ingress, limits(ctx, proxy, &of_rate(), limit, &first.url()).await);
+            record(ctx, ingress, limits(ctx, proxy, &rate_check(), limit, &first.url()).await);
         }
         Some(Limit { rate: per_second, .. }) => {
             ctx.remark(RateLimitNotTried { ingress: name.to_owned(), per_second });
-            ctx.record(of_rate().skipped(RateLimitTooHigh { per_second }));
+            ctx.record(rate_check().skipped(RateLimitTooHigh { per_second }));
         }
         None => {}
     }
@@ -142,13 +142,13 @@ pub async fn answers_preflights(
 /// Sends a burst below the rate limit, then one above it.
 pub async fn limits(ctx: &ResultContext, proxy: &Proxy<'_>, check: &Check, limit: Limit, url: &str) -> CheckResult {
     let count = limit.below();
-    let look = async || match proxy.burst(url, count).await {
+    let poll = async || match proxy.burst(url, count).await {
         Ok(Burst { refused: 0, .. }) => Ok(Ok(())),
         Ok(sent) => Err(sent),
         Err(why) => Ok(Err(why)),
     };
     let what = format!("requests below the limit of {url} to be let in");
-    let sent = match ctx.poll_until(&what, FORGOTTEN_WITHIN, look).await {
+    let sent = match ctx.poll_until(&what, LIMIT_RESETS_WITHIN, poll).await {
         Ok(Ok(())) => proxy.burst(url, limit.above()).await,
         Ok(Err(why)) => Err(why),
         Err(late) => return check.failed(limit.seen(count, &late.last_seen)),
@@ -204,14 +204,14 @@ fn record_absent_certificate(ctx: &ResultContext, ingress: Owner<'_>) -> bool {
 struct HostsWithoutCertificate {
     mistakes: BTreeMap<String, Vec<Finding>>,
     /// Hosts whose Secret is absent or unreadable.
-    unread: Vec<String>,
+    unreadable: Vec<String>,
 }
 
 impl HostsWithoutCertificate {
     /// The check passes only if the certificate of every host was read.
     fn judge(self, check: &Check) -> CheckResult {
-        match self.mistakes.is_empty() && !self.unread.is_empty() {
-            true => check.skipped(CertificatesNotRead { hosts: self.unread }),
+        match self.mistakes.is_empty() && !self.unreadable.is_empty() {
+            true => check.skipped(CertificatesNotRead { hosts: self.unreadable }),
             false => as_set(check, self.mistakes),
         }
     }
@@ -221,11 +221,11 @@ impl HostsWithoutCertificate {
 fn by_ingress(judged: Vec<(&Host, Option<Vec<Finding>>)>) -> BTreeMap<Owner<'_>, HostsWithoutCertificate> {
     let mut found: BTreeMap<_, HostsWithoutCertificate> = BTreeMap::new();
     for (host, mistakes) in judged {
-        let of_ingress = found.entry(host.owner()).or_default();
+        let ingress_hosts = found.entry(host.owner()).or_default();
         match mistakes {
-            None => of_ingress.unread.push(host.name.clone()),
+            None => ingress_hosts.unreadable.push(host.name.clone()),
             Some(mistakes) if mistakes.is_empty() => {}
-            Some(mistakes) => drop(of_ingress.mistakes.insert(host.name.clone(), mistakes)),
+            Some(mistakes) => drop(ingress_hosts.mistakes.insert(host.name.clone(), mistakes)),
         }
     }
     found
@@ -238,9 +238,9 @@ pub fn is_judged(ctx: &ResultContext, host: &Host) -> bool {
     if !host.is_named {
         return promised.any(|entry| entry.host.as_deref() == Some(host.name.as_str()));
     }
-    let is_made = deployment.certificates().any(|made| host.secrets.contains(&made.secret.value));
+    let is_generated = deployment.certificates().any(|made| host.secrets.contains(&made.secret.value));
     // Gauntlet issues a certificate for the contract's hosts, and not for all that a rule with a wildcard serves.
-    !is_made || promised.any(|entry| !host.name.starts_with('*') || entry.host.as_ref() == Some(&host.name))
+    !is_generated || promised.any(|entry| !host.name.starts_with('*') || entry.host.as_ref() == Some(&host.name))
 }
 
 /// Why none of a host's Secrets has a certificate that clients accept. Empty if one of them has.

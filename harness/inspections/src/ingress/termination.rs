@@ -28,7 +28,7 @@ pub struct Termination {
     /// The default certificate and its key, in PEM.
     default: String,
     /// The certificate and key of each host that has its own, in PEM.
-    own: BTreeMap<String, String>,
+    host_key_pairs: BTreeMap<String, String>,
     /// Hosts with a Secret that cannot be used here, but may be valid in production.
     unknown: BTreeSet<String>,
 }
@@ -40,13 +40,13 @@ impl Termination {
     /// The default certificate could not be generated.
     pub async fn load(ctx: &ResultContext) -> Result<Self, Error> {
         let hosts = certificates::all_hosts(ctx.deployed_objects());
-        let mut own = BTreeMap::new();
+        let mut host_key_pairs = BTreeMap::new();
         let mut unknown = BTreeSet::new();
         for host in &hosts {
             for secret in &host.secrets {
                 match read(ctx, host, secret).await {
                     Served::Own(pair) => {
-                        own.entry(host.name.clone()).or_insert(pair);
+                        host_key_pairs.entry(host.name.clone()).or_insert(pair);
                     }
                     Served::Unknown => {
                         unknown.insert(host.name.clone());
@@ -55,21 +55,21 @@ impl Termination {
                 }
             }
         }
-        unknown.retain(|host| !own.contains_key(host));
-        Ok(Self { hosts, default: gauntlet_cluster::tls::self_signed(DEFAULT_HOST)?, own, unknown })
+        unknown.retain(|host| !host_key_pairs.contains_key(host));
+        Ok(Self { hosts, default: gauntlet_cluster::tls::self_signed(DEFAULT_HOST)?, host_key_pairs, unknown })
     }
 
     /// The TLS settings of nginx.
     pub fn settings(&self, objects: &[Value]) -> Tls {
         let versions = tls_versions::configured(objects).filter(|versions| tls_versions::is_valid(versions));
-        Tls { versions, hosts: self.own.keys().cloned().collect() }
+        Tls { versions, hosts: self.host_key_pairs.keys().cloned().collect() }
     }
 
     /// The files that those settings name.
     pub fn keys(&self) -> Value {
         let mut files = json!({});
         files[key_file(DEFAULT_SERVER)] = json!(self.default);
-        for (host, pair) in &self.own {
+        for (host, pair) in &self.host_key_pairs {
             files[key_file(host)] = json!(pair);
         }
         files
@@ -105,13 +105,13 @@ impl Termination {
 
     /// The hosts of these routes for which the Ingress or the contract names a Secret.
     fn judged(&self, ctx: &ResultContext, ingress: Owner<'_>, routes: &[&Route]) -> Vec<String> {
-        let is_to_judge = |host: &&Host| {
+        let should_judge = |host: &&Host| {
             host.owner() == ingress
                 && routes.iter().any(|route| route.host.as_ref() == Some(&host.name))
                 && !self.unknown.contains(&host.name)
                 && (promised(ctx, host).is_some() || (!host.secrets.is_empty() && is_judged(ctx, host)))
         };
-        self.hosts.iter().filter(is_to_judge).map(|host| host.name.clone()).collect()
+        self.hosts.iter().filter(should_judge).map(|host| host.name.clone()).collect()
     }
 }
 
@@ -122,7 +122,8 @@ enum Served {
     Unknown,
 }
 
-/// `settings::certificates` reports Secrets that are absent or unreadable.
+/// What the controller would serve for a host from the Secret `name`. An absent or unreadable Secret is not reported
+/// here, but by `settings::certificates`.
 async fn read(ctx: &ResultContext, host: &Host, name: &str) -> Served {
     let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), &host.namespace);
     let data = match api.get_opt(name).await {
@@ -145,6 +146,6 @@ async fn read(ctx: &ResultContext, host: &Host, name: &str) -> Served {
 /// The Secret that the contract names for a host.
 fn promised(ctx: &ResultContext, host: &Host) -> Option<String> {
     let entries = entries(ctx, host.owner()).into_iter();
-    let mut of_host = entries.filter(|entry| entry.host.as_ref() == Some(&host.name));
-    of_host.find_map(|entry| entry.tls.as_ref()).map(|secret| secret.as_str().to_owned())
+    let mut host_entries = entries.filter(|entry| entry.host.as_ref() == Some(&host.name));
+    host_entries.find_map(|entry| entry.tls.as_ref()).map(|secret| secret.as_str().to_owned())
 }

@@ -13,24 +13,24 @@ findings! {
 }
 
 /// Annotations, and the directives of nginx that they set.
-const TIMES: [(&str, &str); 3] = [
+const TIMEOUTS: [(&str, &str); 3] = [
     ("proxy-connect-timeout", "proxy_connect_timeout"),
     ("proxy-read-timeout", "proxy_read_timeout"),
     ("proxy-send-timeout", "proxy_send_timeout"),
 ];
 
-fn named(wanted: &Annotations) -> impl Iterator<Item = (&'static str, &'static str, &str)> {
-    TIMES.into_iter().filter_map(move |(name, directive)| Some((name, directive, wanted.get(name)?.as_str())))
+fn set_timeouts(wanted: &Annotations) -> impl Iterator<Item = (&'static str, &'static str, &str)> {
+    TIMEOUTS.into_iter().filter_map(move |(name, directive)| Some((name, directive, wanted.get(name)?.as_str())))
 }
 
 /// The timeout annotations that are set.
 pub fn annotations(wanted: &Annotations) -> Vec<&'static str> {
-    named(wanted).map(|(name, ..)| name).collect()
+    set_timeouts(wanted).map(|(name, ..)| name).collect()
 }
 
 /// The timeouts that differ from the wanted ones. `setting` returns nginx's value of a directive on the route.
 pub fn mistakes<'a>(wanted: &Annotations, setting: impl Fn(&str) -> Option<&'a str>) -> Vec<Finding> {
-    let differing = named(wanted).filter_map(|(name, directive, value)| {
+    let differing = set_timeouts(wanted).filter_map(|(name, directive, value)| {
         let found = setting(directive);
         // A wildcard also matches an absent directive.
         let is_match =

@@ -42,12 +42,15 @@ impl Judge<'_> {
             return Ok(vec![]);
         }
         let get = async |path: &str| prometheus.get(Side::Live, path).await;
-        let asked = async || {
+        let all_scraped = async || {
             last_scrape(&get("targets?state=active").await?).ok_or_else(|| "a target has not been scraped".to_owned())
         };
-        let harness = |late: TimedOut<String>| Error::harness(late.to_string());
-        let scraped =
-            self.ctx.poll_until("Prometheus to scrape every target", SEEN_WITHIN, asked).await.map_err(harness)?;
+        let to_error = |late: TimedOut<String>| Error::harness(late.to_string());
+        let scraped = self
+            .ctx
+            .poll_until("Prometheus to scrape every target", SEEN_WITHIN, all_scraped)
+            .await
+            .map_err(to_error)?;
         let evaluated = async || {
             let rules = get("rules?type=alert").await?;
             if is_evaluated_after(&rules, scraped) {
@@ -57,7 +60,7 @@ impl Judge<'_> {
             }
         };
         let rules =
-            self.ctx.poll_until("Prometheus to evaluate its rules", SEEN_WITHIN, evaluated).await.map_err(harness)?;
+            self.ctx.poll_until("Prometheus to evaluate its rules", SEEN_WITHIN, evaluated).await.map_err(to_error)?;
         let metrics = get("label/__name__/values").await.map_err(Error::harness)?;
         for alert in &self.monitoring.alerts {
             let check = self.check(ALERT_SILENT, &alert.name);
@@ -71,8 +74,8 @@ impl Judge<'_> {
         if self.monitoring.alerts.iter().all(|alert| alert.target.is_none()) {
             return Ok(None);
         }
-        let look = || prometheus.get(Side::Live, "targets?state=active");
-        let seen = self.ctx.poll_until("the targets of Prometheus", SEEN_WITHIN, look).await;
+        let poll = || prometheus.get(Side::Live, "targets?state=active");
+        let seen = self.ctx.poll_until("the targets of Prometheus", SEEN_WITHIN, poll).await;
         seen.map(Some).map_err(|late| Error::harness(late.to_string()))
     }
 
@@ -96,19 +99,21 @@ impl Judge<'_> {
         for alert in self.monitoring.alerts.iter().filter(|alert| alert.is_about_targets()) {
             let check = self.check(ALERT_FIRES, &alert.name);
             let has_answered = AtomicBool::new(false);
-            let other = OnceLock::new();
-            let look = async || {
+            let other_severity = OnceLock::new();
+            let poll = async || {
                 let delivered = prometheus.delivered().await?;
                 has_answered.store(true, Ordering::Relaxed);
                 match severity(&delivered, alert) {
                     Some(severity) if severity == alert.severity => Ok(()),
                     // Another rule of the same name may follow.
-                    Some(severity) => Err(format!("its severity is {}", other.get_or_init(|| severity.to_owned()))),
+                    Some(severity) => {
+                        Err(format!("its severity is {}", other_severity.get_or_init(|| severity.to_owned())))
+                    }
                     None => Err(format!("it does not fire: {}", alert.expression)),
                 }
             };
-            let seen = self.ctx.poll_until(&format!("the alert {}", alert.name), DELIVERED_WITHIN, look).await;
-            self.ctx.record(match (seen, other.into_inner()) {
+            let seen = self.ctx.poll_until(&format!("the alert {}", alert.name), DELIVERED_WITHIN, poll).await;
+            self.ctx.record(match (seen, other_severity.into_inner()) {
                 (Ok(()), _) if active.contains(&alert.name) => {
                     check.skipped(AlwaysActive { alert: alert.name.clone() })
                 }
@@ -137,11 +142,11 @@ fn silence(
     left_out_relabelings: &LeftOutRelabelings,
 ) -> CheckResult {
     let all = list(rules, "groups").flat_map(|group| list(group, "rules"));
-    let own: Vec<&Value> = all.filter(|rule| rule["name"] == alert.name.as_str()).collect();
+    let alert_rules: Vec<&Value> = all.filter(|rule| rule["name"] == alert.name.as_str()).collect();
     let query = |rule: &Value| rule["query"].as_str().unwrap_or_default().to_owned();
     let exists = |word: &&str| metrics.as_array().is_some_and(|all| all.contains(&(*word).into()));
     let has_series = |rule: &&Value| words(&query(rule)).any(|word| exists(&word));
-    match own.iter().find(|rule| rule["state"] != "inactive") {
+    match alert_rules.iter().find(|rule| rule["state"] != "inactive") {
         Some(rule) => {
             let expression = &query(rule);
             // Gauntlet serves the `kube_*` series itself, without relabelings.
@@ -149,8 +154,8 @@ fn silence(
             let finding = Finding::from(AlertActive { expression: expression.clone() });
             left_out_relabelings.judge(check, Failure::ActiveAlert { expression, reads_scraped_series }, finding)
         }
-        None if own.is_empty() => check.failed(NoAlertRule),
-        None if own.iter().any(has_series) => check.passed(AsExpected),
+        None if alert_rules.is_empty() => check.failed(NoAlertRule),
+        None if alert_rules.iter().any(has_series) => check.passed(AsExpected),
         None => check.skipped(NoSeries { alert: alert.name.clone() }),
     }
 }
@@ -163,8 +168,8 @@ fn active(rules: &Value) -> Vec<String> {
 
 /// The latest scrape time of all targets; `None` while any target has not been scraped.
 fn last_scrape(targets: &Value) -> Option<Timestamp> {
-    let asked = |target: &Value| time(&target["lastScrape"]).filter(|_| target["health"] != "unknown");
-    let times: Option<Vec<Timestamp>> = list(targets, "activeTargets").map(asked).collect();
+    let scraped_at = |target: &Value| time(&target["lastScrape"]).filter(|_| target["health"] != "unknown");
+    let times: Option<Vec<Timestamp>> = list(targets, "activeTargets").map(scraped_at).collect();
     Some(times?.into_iter().max().unwrap_or(Timestamp::UNIX_EPOCH))
 }
 
@@ -181,8 +186,10 @@ fn time(value: &Value) -> Option<Timestamp> {
 /// several.
 fn severity<'a>(delivered: &'a Value, alert: &Alert) -> Option<&'a str> {
     let all = delivered.as_array().into_iter().flatten().map(|delivered| &delivered["labels"]);
-    let own = all.filter(|labels| labels["alertname"] == alert.name.as_str());
-    own.map(|labels| labels["severity"].as_str().unwrap_or("none")).max_by_key(|severity| *severity == alert.severity)
+    let matching = all.filter(|labels| labels["alertname"] == alert.name.as_str());
+    matching
+        .map(|labels| labels["severity"].as_str().unwrap_or("none"))
+        .max_by_key(|severity| *severity == alert.severity)
 }
 
 #[cfg(test)]

@@ -56,21 +56,21 @@ pub fn near_limit(alert: &Alert) -> Option<Example> {
     Some(Example { name: series(selector)?, healthy: growing(0.75), cause: growing(1.25) })
 }
 
-/// The `up` series of the targets that Prometheus has `seen`. First only the targets of other monitors are down, and
-/// then only the targets of `monitor`. `None` if `monitor` has no targets.
-pub fn loss_of(monitor: &str, seen: &Value) -> Option<Vec<Example>> {
+/// The `up` series of `targets`, which is Prometheus's list of active targets. First only the targets of other monitors
+/// are down, and then only the targets of `monitor`. `None` if `monitor` has no targets.
+pub fn loss_of(monitor: &str, targets: &Value) -> Option<Vec<Example>> {
     let up = |target: &Value| {
         let labels = target["labels"].as_object().into_iter().flatten();
         let labels: Vec<String> = labels.map(|(name, value)| format!("{name}={value}")).collect();
         format!("up{{{}}}", labels.join(","))
     };
-    let own: BTreeSet<String> = monitor_targets(seen, monitor).into_iter().map(up).collect();
-    let all: BTreeSet<String> = list(seen, "activeTargets").map(up).collect();
+    let monitor_series: BTreeSet<String> = monitor_targets(targets, monitor).into_iter().map(up).collect();
+    let all: BTreeSet<String> = list(targets, "activeTargets").map(up).collect();
     let example = |name: String| {
-        let (healthy, cause) = if own.contains(&name) { (1.0, 0.0) } else { (0.0, 1.0) };
+        let (healthy, cause) = if monitor_series.contains(&name) { (1.0, 0.0) } else { (0.0, 1.0) };
         Example { name, healthy: Course::constant(healthy), cause: Course::constant(cause) }
     };
-    (!own.is_empty()).then(|| all.into_iter().map(example).collect())
+    (!monitor_series.is_empty()).then(|| all.into_iter().map(example).collect())
 }
 
 fn derived(expression: &str) -> Option<Example> {

@@ -20,7 +20,7 @@ pub fn pod_labels(pod: &Pod, port: i32) -> Discovered {
     let ready = ready.and_then(|condition| condition["status"].as_str()).unwrap_or("unknown").to_lowercase();
     let controller =
         list(metadata, "ownerReferences").find(|owner| owner["controller"] == true).unwrap_or(&Value::Null);
-    let own = labels(&[
+    let basic_labels = labels(&[
         ("pod_ip", &status["podIP"]),
         ("pod_host_ip", &status["hostIP"]),
         ("pod_phase", &status["phase"]),
@@ -30,7 +30,7 @@ pub fn pod_labels(pod: &Pod, port: i32) -> Discovered {
         ("pod_controller_kind", &controller["kind"]),
         ("pod_controller_name", &controller["name"]),
     ]);
-    [metadata_labels("pod", metadata), own, container_labels(&pod["spec"], port).unwrap_or_default()].concat()
+    [metadata_labels("pod", metadata), basic_labels, container_labels(&pod["spec"], port).unwrap_or_default()].concat()
 }
 
 /// The labels of the container that declares a port.
@@ -54,7 +54,7 @@ fn container_labels(spec: &Value, number: i32) -> Option<Discovered> {
 pub fn endpoint_labels(service: &Value, endpoint: &Endpoint, port: &EndpointPort, pod: Option<&Pod>) -> Discovered {
     let metadata = &service["metadata"];
     let endpoint = json!(endpoint);
-    let own = labels(&[
+    let basic_labels = labels(&[
         ("endpoint_hostname", &endpoint["hostname"]),
         ("endpoint_node_name", &endpoint["nodeName"]),
         ("endpoint_ready", &json!(endpoint["conditions"]["ready"].as_bool().unwrap_or(true))),
@@ -65,8 +65,9 @@ pub fn endpoint_labels(service: &Value, endpoint: &Endpoint, port: &EndpointPort
     ]);
     // An Endpoints object has the name and the labels of its Service.
     let endpoints = json!({"name": metadata["name"], "labels": metadata["labels"]});
-    let behind = pod.zip(port.port).map(|(pod, port)| pod_labels(pod, port)).unwrap_or_default();
-    [metadata_labels("service", metadata), metadata_labels("endpoints", &endpoints), own, behind].concat()
+    let backing_pod_labels = pod.zip(port.port).map(|(pod, port)| pod_labels(pod, port)).unwrap_or_default();
+    [metadata_labels("service", metadata), metadata_labels("endpoints", &endpoints), basic_labels, backing_pod_labels]
+        .concat()
 }
 
 /// The namespace, name, labels and annotations of an object.

@@ -16,36 +16,47 @@ const PHASES: [&str; 5] = ["Pending", "Running", "Succeeded", "Failed", "Unknown
 struct Series(BTreeMap<&'static str, String>);
 
 impl Series {
-    /// Adds a series. `of` holds the name of the label that identifies the object, and the object itself. Object names
-    /// never need escaping.
-    fn add(&mut self, metric: &'static str, of: (&str, &impl ResourceExt), more: &[(&str, &str)], value: i32) {
-        let name = of.1.name_any();
-        let namespace = of.1.namespace();
-        let place = namespace.as_deref().map(|namespace| ("namespace", namespace));
-        let labels = place.into_iter().chain([(of.0, name.as_str())]).chain(more.iter().copied());
+    /// Adds a series. `owner` holds the name of the label that identifies the object, and the object itself. Object
+    /// names never need escaping.
+    fn add(
+        &mut self,
+        metric: &'static str,
+        owner: (&str, &impl ResourceExt),
+        extra_labels: &[(&str, &str)],
+        value: i32,
+    ) {
+        let name = owner.1.name_any();
+        let namespace = owner.1.namespace();
+        let namespace_label = namespace.as_deref().map(|namespace| ("namespace", namespace));
+        let labels = namespace_label.into_iter().chain([(owner.0, name.as_str())]).chain(extra_labels.iter().copied());
         let labels: Vec<String> = labels.map(|(label, value)| format!("{label}=\"{value}\"")).collect();
         self.0.entry(metric).or_default().push_str(&format!("{metric}{{{}}} {value}\n", labels.join(",")));
     }
 
     fn pod(&mut self, pod: &Pod) {
-        let of = ("pod", pod);
+        let owner = ("pod", pod);
         let status = pod.status.clone().unwrap_or_default();
         for phase in PHASES {
-            self.add("kube_pod_status_phase", of, &[("phase", phase)], (status.phase.as_deref() == Some(phase)).into());
+            self.add(
+                "kube_pod_status_phase",
+                owner,
+                &[("phase", phase)],
+                (status.phase.as_deref() == Some(phase)).into(),
+            );
         }
         for (condition, holds) in [("true", is_ready(pod)), ("false", !is_ready(pod)), ("unknown", false)] {
-            self.add("kube_pod_status_ready", of, &[("condition", condition)], holds.into());
+            self.add("kube_pod_status_ready", owner, &[("condition", condition)], holds.into());
         }
         for container in status.container_statuses.iter().flatten() {
             let labels = [("container", container.name.as_str())];
-            self.add("kube_pod_container_status_restarts_total", of, &labels, container.restart_count);
-            self.add("kube_pod_container_status_ready", of, &labels, container.ready.into());
+            self.add("kube_pod_container_status_restarts_total", owner, &labels, container.restart_count);
+            self.add("kube_pod_container_status_ready", owner, &labels, container.ready.into());
         }
     }
 
     fn workloads(&mut self, snapshot: &Snapshot, namespaces: &BTreeSet<&str>) {
         for deployment in snapshot.deployments.iter().filter(|deployment| is_in(&***deployment, namespaces)) {
-            let of = ("deployment", &**deployment);
+            let owner = ("deployment", &**deployment);
             let status = deployment.status.clone().unwrap_or_default();
             for (metric, count) in [
                 ("kube_deployment_spec_replicas", deployment.spec.as_ref().and_then(|spec| spec.replicas)),
@@ -55,20 +66,20 @@ impl Series {
                 ("kube_deployment_status_replicas_unavailable", status.unavailable_replicas),
                 ("kube_deployment_status_replicas_updated", status.updated_replicas),
             ] {
-                self.add(metric, of, &[], count.unwrap_or(0));
+                self.add(metric, owner, &[], count.unwrap_or(0));
             }
         }
         for set in snapshot.stateful_sets.iter().filter(|stateful_set| is_in(&***stateful_set, namespaces)) {
-            let of = ("statefulset", &**set);
+            let owner = ("statefulset", &**set);
             let status = set.status.clone().unwrap_or_default();
             self.add(
                 "kube_statefulset_replicas",
-                of,
+                owner,
                 &[],
                 set.spec.as_ref().and_then(|spec| spec.replicas).unwrap_or(0),
             );
-            self.add("kube_statefulset_status_replicas", of, &[], status.replicas);
-            self.add("kube_statefulset_status_replicas_ready", of, &[], status.ready_replicas.unwrap_or(0));
+            self.add("kube_statefulset_status_replicas", owner, &[], status.replicas);
+            self.add("kube_statefulset_status_replicas_ready", owner, &[], status.ready_replicas.unwrap_or(0));
         }
     }
 }

@@ -1,5 +1,5 @@
-//! A harness Prometheus placed where the cluster's would run, and a second one whose targets are all unreachable and
-//! which sends its alerts to an Alertmanager.
+//! Gauntlet's own Prometheus, which has the namespace and labels of the cluster's. A second instance has only
+//! unreachable targets, and sends its alerts to an Alertmanager.
 
 use super::targets::{Target, configuration, gone};
 use gauntlet_clients::component_pod::{ComponentPod, PodIdentity};
@@ -112,7 +112,7 @@ pub struct Prometheus<'a> {
 }
 
 impl<'a> Prometheus<'a> {
-    /// Starts the Prometheus pod at `place`.
+    /// Starts the Prometheus pod with the namespace and labels of `identity`.
     ///
     /// # Errors
     /// Inner error: Prometheus rejected the rules, with its message. Outer error: it could not be run.
@@ -122,10 +122,12 @@ impl<'a> Prometheus<'a> {
         settings: &Settings,
     ) -> Result<Result<Self, String>, Error> {
         // Nothing listens on this port, so the pod is never ready and none of the deployment's Services routes to it.
-        let never = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
+        let never_ready = json!({"tcpSocket": {"port": 9}, "periodSeconds": 60});
         let containers = settings.containers(ctx.cluster().agent_image());
-        let prometheus =
-            Self { ctx, component: ComponentPod::start(ctx, identity, settings.files(), containers, never).await? };
+        let prometheus = Self {
+            ctx,
+            component: ComponentPod::start(ctx, identity, settings.files(), containers, never_ready).await?,
+        };
         match prometheus.started(&settings.sides()).await {
             Ok(()) => Ok(Ok(prometheus)),
             Err(error) => match prometheus.logged_error().await {
@@ -220,12 +222,12 @@ fn container(side: Side) -> Value {
 }
 
 /// The active targets of a monitor.
-pub(super) fn monitor_targets<'a>(seen: &'a Value, monitor: &str) -> Vec<&'a Value> {
+pub(super) fn monitor_targets<'a>(targets: &'a Value, monitor: &str) -> Vec<&'a Value> {
     let is_of_monitor = |target: &&Value| {
         let pool = target["scrapePool"].as_str().unwrap_or_default();
         pool.rsplit_once('/').is_some_and(|(name, _)| name == monitor)
     };
-    list(seen, "activeTargets").filter(is_of_monitor).collect()
+    list(targets, "activeTargets").filter(is_of_monitor).collect()
 }
 
 #[cfg(test)]

@@ -52,9 +52,9 @@ const MAX_REPEAT: u32 = 1000;
 #[derive(Debug, Default)]
 pub struct Rules {
     /// Prometheus's `relabel_configs`.
-    pub of_targets: Vec<Value>,
+    pub target_rules: Vec<Value>,
     /// Prometheus's `metric_relabel_configs`.
-    pub of_samples: Vec<Value>,
+    pub sample_rules: Vec<Value>,
     pub left_out: Vec<LeftOut>,
 }
 
@@ -107,7 +107,7 @@ pub fn rules(monitor: &Value, endpoint: &Value) -> Rules {
             is_written || not_modelled.iter().any(|prefix| label.contains(prefix))
         };
         let Some(label) = inputs(rule).into_iter().find(is_unknown) else {
-            rules.of_targets.push(relabel_config(rule));
+            rules.target_rules.push(relabel_config(rule));
             continue;
         };
         rules.left_out.push(LeftOut { label: label.to_owned(), changes: changes(rule) });
@@ -117,7 +117,7 @@ pub fn rules(monitor: &Value, endpoint: &Value) -> Rules {
     for rule in list(endpoint, "metricRelabelings") {
         let is_unknown = |label: &&str| written.contains(*label) || (is_mapped && may_be_mapped(label));
         let Some(label) = inputs(rule).into_iter().find(is_unknown) else {
-            rules.of_samples.push(relabel_config(rule));
+            rules.sample_rules.push(relabel_config(rule));
             continue;
         };
         let changes = if is_filter(rule) { Changes::Samples } else { changed_labels(rule) };
@@ -367,12 +367,12 @@ mod tests {
         ] {
             let found = rules(&monitor, &json!({"relabelings": relabelings}));
             let left_out: Vec<Changes> = found.left_out.iter().map(|rule| rule.changes.clone()).collect();
-            assert_eq!((found.of_targets.len(), left_out), (applied, expected), "{relabelings}");
+            assert_eq!((found.target_rules.len(), left_out), (applied, expected), "{relabelings}");
         }
         for first in [copy("node"), map] {
             let endpoint = json!({"relabelings": [first], "metricRelabelings": [keep("node"), keep("__name__")]});
             let found = rules(&monitor, &endpoint);
-            assert_eq!((found.of_samples.len(), found.left_out.len()), (1, 2), "{first}");
+            assert_eq!((found.sample_rules.len(), found.left_out.len()), (1, 2), "{first}");
             assert_eq!(found.left_out[1].changes, Samples);
         }
     }
@@ -382,7 +382,7 @@ mod tests {
         for family in ["node_label_pool", "namespace_label_team", "endpointslice_port_name"] {
             let keep = json!({"sourceLabels": [format!("__meta_kubernetes_{family}")], "action": "keep", "regex": "a"});
             let found = rules(&json!({"kind": "PodMonitor"}), &json!({"relabelings": [keep]}));
-            assert_eq!((found.of_targets.len(), found.left_out.len()), (1, 0), "{family}");
+            assert_eq!((found.target_rules.len(), found.left_out.len()), (1, 0), "{family}");
         }
     }
 

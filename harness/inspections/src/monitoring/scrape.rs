@@ -109,9 +109,9 @@ impl MonitoringScrape {
         let active = judge.silent_alerts(&prometheus).await?;
         judge.firing_alerts(&prometheus, &active).await;
         fleet.finish().await?;
-        let seen = judge.labelled_targets(&prometheus).await?;
+        let live_targets = judge.labelled_targets(&prometheus).await?;
         prometheus.remove().await?;
-        judge.replay_alerts(&rules, seen.as_ref()).await
+        judge.replay_alerts(&rules, live_targets.as_ref()).await
     }
 }
 
@@ -163,7 +163,7 @@ impl Judge<'_> {
             // On a busy machine scrapes time out occasionally, so one success per target is enough.
             let answered = Mutex::new(BTreeSet::new());
             let has_targets = AtomicBool::new(false);
-            let look = async || {
+            let poll = async || {
                 let seen = prometheus.get(Side::Live, "targets?state=active").await?;
                 has_targets.store(!monitor_targets(&seen, &target.name).is_empty(), Ordering::Relaxed);
                 let silent = {
@@ -179,14 +179,17 @@ impl Judge<'_> {
             };
             let what = format!("the targets of {}", target.name);
             let check = self.check(TARGET_SCRAPED, &target.name);
-            let failure = self.ctx.poll_until(&what, SEEN_WITHIN, look).await.err().map(|late| late.finding(None));
-            let own = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
-            let left_out: Vec<LeftOut> = own.flat_map(|(_, monitor)| relabelings::left_out(monitor)).collect();
+            let failure = self.ctx.poll_until(&what, SEEN_WITHIN, poll).await.err().map(|late| late.finding(None));
+            let matching_monitors = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
+            let left_out: Vec<LeftOut> =
+                matching_monitors.flat_map(|(_, monitor)| relabelings::left_out(monitor)).collect();
             let has_answers = !answered.into_inner().is_empty();
             let found = Found { has_targets: has_targets.into_inner(), has_answers };
-            let own = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
+            let matching_monitors = monitors(self.ctx.deployed_objects()).filter(|(name, _)| *name == target.name);
             // Scrape settings cannot explain why a monitor has no targets.
-            let settings = own.flat_map(|(_, monitor)| unimplemented_settings(monitor)).filter(|_| found.has_targets);
+            let settings = matching_monitors
+                .flat_map(|(_, monitor)| unimplemented_settings(monitor))
+                .filter(|_| found.has_targets);
             let result = scraped(&check, failure, found, &left_out);
             self.ctx.record(unimplemented::qualified(result, "the Prometheus Operator", settings));
         }
@@ -195,16 +198,17 @@ impl Judge<'_> {
     async fn metrics(&self, prometheus: &Prometheus<'_>) {
         let images = &self.ctx.overlay_contract().contract.images;
         for metric in &self.monitoring.metrics {
-            let look = async || {
+            let poll = async || {
                 let names = prometheus.get(Side::Live, "label/__name__/values").await?;
-                let names_metric = |name: &Value| name.as_str().is_some_and(|name| is_of(name, &metric.name));
+                let names_metric =
+                    |name: &Value| name.as_str().is_some_and(|name| belongs_to_metric(name, &metric.name));
                 names
                     .as_array()
                     .is_some_and(|names| names.iter().any(names_metric))
                     .then_some(())
                     .ok_or_else(|| "no series".to_owned())
             };
-            let seen = self.ctx.poll_until(&format!("the metric {}", metric.name), SEEN_WITHIN, look).await;
+            let seen = self.ctx.poll_until(&format!("the metric {}", metric.name), SEEN_WITHIN, poll).await;
             let check = self.check(METRIC_THERE, &metric.name);
             match seen {
                 Ok(()) => self.ctx.record(check.passed(AsExpected)),
@@ -257,14 +261,14 @@ fn scraped(check: &Check, failure: Option<Finding>, found: Found, left_out: &[Le
 }
 
 /// Whether a series belongs to a metric: a histogram has several.
-fn is_of(series: &str, metric: &str) -> bool {
+fn belongs_to_metric(series: &str, metric: &str) -> bool {
     series.strip_prefix(metric).is_some_and(|rest| ["", "_bucket", "_sum", "_count", "_total"].contains(&rest))
 }
 
 /// A monitor's targets that have never been scraped successfully, with the reason. A monitor without targets is listed
 /// itself.
-fn unscraped(seen: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BTreeMap<String, String> {
-    let targets = monitor_targets(seen, monitor);
+fn unscraped(response: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BTreeMap<String, String> {
+    let targets = monitor_targets(response, monitor);
     if targets.is_empty() {
         return [(monitor.to_owned(), "it selects no pod, or its relabelings drop all".to_owned())].into();
     }
@@ -274,10 +278,10 @@ fn unscraped(seen: &Value, monitor: &str, answered: &mut BTreeSet<String>) -> BT
         let name = labels["pod"].as_str().filter(|pod| !pod.is_empty()).or(labels["instance"].as_str());
         let name = name.unwrap_or_default().to_owned();
         // A pod may have several targets, each in its own pool.
-        let asked = format!("{} {name}", target["scrapePool"]);
+        let key = format!("{} {name}", target["scrapePool"]);
         if target["health"] == "up" {
-            answered.insert(asked);
-        } else if !answered.contains(&asked) {
+            answered.insert(key);
+        } else if !answered.contains(&key) {
             let why = target["lastError"].as_str().filter(|error| !error.is_empty()).unwrap_or("not scraped yet");
             silent.insert(name, why.to_owned());
         }
@@ -332,7 +336,10 @@ mod tests {
 
     #[test]
     fn a_histogram_has_several_series() {
-        assert!(is_of("jobs_seconds_bucket", "jobs_seconds") && !is_of("jobs_seconds_other", "jobs_seconds"));
+        assert!(
+            belongs_to_metric("jobs_seconds_bucket", "jobs_seconds")
+                && !belongs_to_metric("jobs_seconds_other", "jobs_seconds")
+        );
     }
 
     #[test]

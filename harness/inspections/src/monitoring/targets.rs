@@ -68,7 +68,7 @@ pub fn targets(objects: &[Value], live: &Live<'_>) -> Vec<Target> {
 /// The settings of a monitor that are left out here and can decide whether a scrape succeeds,
 /// such as credentials and limits.
 pub fn unimplemented_settings(monitor: &Value) -> Vec<Setting> {
-    const OF_MONITOR: [&str; 7] = [
+    const KNOWN_MONITOR_FIELDS: [&str; 7] = [
         "selector",
         "namespaceSelector",
         "endpoints",
@@ -77,7 +77,7 @@ pub fn unimplemented_settings(monitor: &Value) -> Vec<Setting> {
         "targetLabels",
         "podTargetLabels",
     ];
-    const OF_ENDPOINT: [&str; 11] = [
+    const KNOWN_ENDPOINT_FIELDS: [&str; 11] = [
         "port",
         "targetPort",
         "path",
@@ -91,9 +91,9 @@ pub fn unimplemented_settings(monitor: &Value) -> Vec<Setting> {
         "honorTimestamps",
     ];
     let spec = &monitor["spec"];
-    let mut settings = unimplemented::fields(spec, &OF_MONITOR);
+    let mut settings = unimplemented::fields(spec, &KNOWN_MONITOR_FIELDS);
     for endpoint in list(spec, "endpoints").chain(list(spec, "podMetricsEndpoints")) {
-        settings.extend(unimplemented::fields(endpoint, &OF_ENDPOINT));
+        settings.extend(unimplemented::fields(endpoint, &KNOWN_ENDPOINT_FIELDS));
         settings.extend(unimplemented::fields(&endpoint["tlsConfig"], &["insecureSkipVerify"]));
         if endpoint["scheme"] == "https" && endpoint["tlsConfig"]["insecureSkipVerify"] != true {
             settings.push(Setting { name: "insecureSkipVerify: false".to_owned(), can_repair: false });
@@ -110,12 +110,12 @@ fn labels(object: &Value) -> BTreeMap<&str, &str> {
 fn is_selected(monitor: &Manifest, namespace: &str, labels: &BTreeMap<&str, &str>) -> bool {
     let spec = &monitor.object["spec"];
     let mut named = list(&spec["namespaceSelector"], "matchNames").peekable();
-    let is_there = match named.peek() {
+    let is_in_namespace = match named.peek() {
         _ if spec["namespaceSelector"]["any"] == true => true,
         Some(_) => named.any(|name| name == namespace),
         None => monitor.namespace() == namespace,
     };
-    is_there && selects(&spec["selector"], labels)
+    is_in_namespace && selects(&spec["selector"], labels)
 }
 
 fn target(
@@ -129,7 +129,7 @@ fn target(
     let mut labels: BTreeMap<String, String> =
         labels.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
     labels.extend(copied_labels(monitor, &discovered));
-    if !rules.of_targets.is_empty() {
+    if !rules.target_rules.is_empty() {
         labels.extend(discovered);
     }
     let text = |field: &str, default: &str| endpoint[field].as_str().unwrap_or(default).to_owned();
@@ -139,8 +139,8 @@ fn target(
         path: text("path", "/metrics"),
         scheme: text("scheme", "http"),
         labels,
-        relabelings: rules.of_targets,
-        metric_relabelings: rules.of_samples,
+        relabelings: rules.target_rules,
+        metric_relabelings: rules.sample_rules,
     }
 }
 
@@ -175,17 +175,17 @@ fn service_targets(monitor: &Manifest, service: &Manifest, endpoint: &Value, liv
     let port_name = endpoint["port"].as_str().unwrap_or_default();
     let name = service.name();
     let namespace = service.namespace();
-    let to_target = |behind: &Endpoint, port: &EndpointPort| {
-        let address = format!("{}:{}", behind.addresses.first()?, port.port?);
-        let pod_name = behind.target_ref.as_ref().and_then(|target| target.name.as_deref()).unwrap_or_default();
+    let to_target = |backend: &Endpoint, port: &EndpointPort| {
+        let address = format!("{}:{}", backend.addresses.first()?, port.port?);
+        let pod_name = backend.target_ref.as_ref().and_then(|target| target.name.as_deref()).unwrap_or_default();
         let pod =
             live.pods.iter().find(|pod| pod.namespace().as_deref() == Some(namespace) && pod.name_any() == pod_name);
-        let discovered = discovery::endpoint_labels(&service.object, behind, port, pod.map(|pod| &**pod));
+        let discovered = discovery::endpoint_labels(&service.object, backend, port, pod.map(|pod| &**pod));
         let labels =
             [("job", name), ("service", name), ("namespace", namespace), ("endpoint", port_name), ("pod", pod_name)];
         Some(target(monitor, endpoint, address, &labels, discovered))
     };
-    let of_slice = |slice: &EndpointSlice| {
+    let slice_targets = |slice: &EndpointSlice| {
         let port = slice.ports.iter().flatten().find(|port| {
             port.name.as_deref().unwrap_or_default() == port_name
                 || endpoint["targetPort"].as_i64() == port.port.map(i64::from)
@@ -194,9 +194,9 @@ fn service_targets(monitor: &Manifest, service: &Manifest, endpoint: &Value, liv
                         && *target_port(service_port) == endpoint["targetPort"]
                 })
         });
-        slice.endpoints.iter().flatten().filter_map(|behind| to_target(behind, port?)).collect::<Vec<Target>>()
+        slice.endpoints.iter().flatten().filter_map(|backend| to_target(backend, port?)).collect::<Vec<Target>>()
     };
-    live.slices.iter().filter(is_of_service).flat_map(of_slice).collect()
+    live.slices.iter().filter(is_of_service).flat_map(slice_targets).collect()
 }
 
 fn pod_targets(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
@@ -211,14 +211,14 @@ fn pod_targets(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
     let name = pod.name_any();
     let namespace = pod.namespace().unwrap_or_default();
     let endpoints = list(&monitor.object["spec"], "podMetricsEndpoints");
-    let of_endpoint = |endpoint: &Value| {
+    let endpoint_target = |endpoint: &Value| {
         let wanted = endpoint["port"].as_str()?;
         let port = ports.iter().find(|port| port.name.as_deref() == Some(wanted))?.container_port;
         let job = format!("{}/{}", monitor.namespace(), monitor.name());
         let labels = [("job", job.as_str()), ("namespace", &namespace), ("endpoint", wanted), ("pod", &name)];
         Some(target(monitor, endpoint, format!("{address}:{port}"), &labels, discovery::pod_labels(pod, port)))
     };
-    endpoints.filter_map(of_endpoint).collect()
+    endpoints.filter_map(endpoint_target).collect()
 }
 
 /// The scrape targets on a pod of a promised target that has no monitor.

@@ -37,7 +37,7 @@ const SAMPLED_EVERY: u64 = 15;
 const EVALUATED_EVERY: u64 = 60;
 
 /// How many seconds late an alert may fire, since rules are evaluated periodically.
-const LATE: u64 = 300;
+const MAX_DELAY: u64 = 300;
 
 /// Comments that mark each query; `promtool` repeats them in its output.
 const SILENT: &str = "# silent while all is well";
@@ -92,7 +92,7 @@ impl Times {
         let range = longest_range(&alert.expression);
         let cause = (pending_for + range + evaluated_every + 60).next_multiple_of(SAMPLED_EVERY);
         let waited = cause + pending_for;
-        Self { evaluated_every, cause, waited, deadline: waited + range + LATE }
+        Self { evaluated_every, cause, waited, deadline: waited + range + MAX_DELAY }
     }
 }
 
@@ -111,18 +111,18 @@ fn test(alert: &Alert, times: &Times, examples: &[Example]) -> Value {
     });
     let fired = format!("ALERTS{{alertname={:?},alertstate=\"firing\",severity={:?}}}", alert.name, alert.severity);
     // Queries whether the alert has fired at any time up to `until`.
-    let question = |name: &str, until: u64, expected: Value| {
+    let query = |name: &str, until: u64, expected: Value| {
         let expression = format!("count(max_over_time({fired}[{until}s])) > bool 0 {name}");
         json!({"expr": expression, "eval_time": format!("{until}s"), "exp_samples": expected})
     };
-    let waits = (times.waited > times.cause).then(|| question(WAITS, times.waited - 1, json!([])));
-    let silent = question(SILENT, times.cause - 1, json!([]));
-    let fires = question(FIRES, times.deadline, json!([{"labels": "{}", "value": 1}]));
-    let questions: Vec<Value> = [Some(silent), waits, Some(fires)].into_iter().flatten().collect();
+    let waits = (times.waited > times.cause).then(|| query(WAITS, times.waited - 1, json!([])));
+    let silent = query(SILENT, times.cause - 1, json!([]));
+    let fires = query(FIRES, times.deadline, json!([{"labels": "{}", "value": 1}]));
+    let queries: Vec<Value> = [Some(silent), waits, Some(fires)].into_iter().flatten().collect();
     json!({
         "interval": format!("{SAMPLED_EVERY}s"),
         "input_series": series.collect::<Vec<Value>>(),
-        "promql_expr_test": questions,
+        "promql_expr_test": queries,
     })
 }
 
@@ -140,7 +140,7 @@ fn values(course: Course, count: u64) -> String {
 
 /// Turns the output of `promtool` into the check's result.
 fn result(check: &Check, alert: &Alert, times: &Times, succeeded: bool, text: &str) -> CheckResult {
-    let failed = |question: &str| text.lines().any(|line| line.contains("expr: ") && line.contains(question));
+    let failed = |query: &str| text.lines().any(|line| line.contains("expr: ") && line.contains(query));
     let promised_us = alert.pending_for.0.as_secs() * 1_000_000;
     let state = if succeeded {
         return check.passed(AsExpected);
@@ -206,9 +206,9 @@ mod tests {
 
     #[test]
     fn promtool_output_determines_the_finding() {
-        let failed = |question: &str| {
+        let failed = |query: &str| {
             format!(
-                "  FAILED:\n    expr: \"count(x) > bool 0 {question}\", time: 7m,\n        exp: nil\n        \
+                "  FAILED:\n    expr: \"count(x) > bool 0 {query}\", time: 7m,\n        exp: nil\n        \
                  got: {{}} 1E+00\n"
             )
         };

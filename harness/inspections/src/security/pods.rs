@@ -62,7 +62,7 @@ const LIVES_FOR: u64 = 360;
 const RUNNING_WITHIN: Duration = Duration::from_secs(90);
 
 /// Nodes with this annotation may filter system calls of containers that did not request it.
-const OWN_FILTER: &str = "gauntlet.dev/filters-system-calls";
+const NODE_FILTER_ANNOTATION: &str = "gauntlet.dev/filters-system-calls";
 
 pub struct SecurityPods;
 
@@ -110,11 +110,11 @@ impl SecurityPods {
         ctx.phase(Phase::Observe);
         ctx.view().complete().await;
         let snapshot = ctx.view().snapshot();
-        let mut looking = Vec::new();
+        let mut inspections = Vec::new();
         for promised in promised(ctx.overlay_contract()) {
-            looking.push(look_at_workload(ctx, promised, &snapshot));
+            inspections.push(inspect_workload(ctx, promised, &snapshot));
         }
-        let results = join_all(looking).await;
+        let results = join_all(inspections).await;
         ctx.phase(Phase::Judge);
         let mut removed = Ok(());
         for (result, cleanup) in results {
@@ -126,7 +126,7 @@ impl SecurityPods {
 }
 
 /// The result for a workload, and whether the pod that was created for it, if any, is gone.
-async fn look_at_workload(
+async fn inspect_workload(
     ctx: &InspectionContext,
     promised: Promised<'_>,
     snapshot: &Snapshot,
@@ -135,13 +135,13 @@ async fn look_at_workload(
     let check = check.about(Subject::workload(&promised.workload.name.value)).when(Situation::NoFault);
     if promised.workload.kind.is_serving() {
         let pod = choose(ctx, promised.workload, snapshot);
-        return (look_at(ctx, &check, promised, pod).await, Ok(()));
+        return (inspect_pod(ctx, &check, promised, pod).await, Ok(()));
     }
     let Some(idle) = IdlePod::for_workload(ctx, promised.workload) else {
         return (check.inconclusive(NoReadyPod), Ok(()));
     };
     let result = match idle.start().await {
-        Ok(Ok(pod)) => look_at(ctx, &check, promised, Some(pod)).await,
+        Ok(Ok(pod)) => inspect_pod(ctx, &check, promised, Some(pod)).await,
         Ok(Err(container)) => check.skipped(ImageWithoutSleep { container }),
         Err(error) => check.inconclusive(Finding::quote(error.to_string())),
     };
@@ -156,7 +156,12 @@ fn choose(ctx: &InspectionContext, workload: &WorkloadEntry, snapshot: &Snapshot
     ctx.seed.choose(&format!("pod of {}", workload.name.value), &pods).cloned()
 }
 
-async fn look_at(ctx: &InspectionContext, check: &Check, promised: Promised<'_>, pod: Option<Arc<Pod>>) -> CheckResult {
+async fn inspect_pod(
+    ctx: &InspectionContext,
+    check: &Check,
+    promised: Promised<'_>,
+    pod: Option<Arc<Pod>>,
+) -> CheckResult {
     let Some(pod) = pod else {
         return check.inconclusive(NoReadyPod);
     };
@@ -164,37 +169,39 @@ async fn look_at(ctx: &InspectionContext, check: &Check, promised: Promised<'_>,
         Ok(to_inspect) => to_inspect,
         Err(reason) => return check.inconclusive(reason),
     };
-    let has_own_filter = ctx.view().snapshot().nodes.iter().any(|node| node.annotations().contains_key(OWN_FILTER));
-    let mut seen = Vec::new();
-    let mut unseen = BTreeMap::new();
-    for (container, found) in join_all(to_inspect.into_iter().map(|inspected| look(ctx, inspected))).await {
+    let nodes_filter_calls =
+        ctx.view().snapshot().nodes.iter().any(|node| node.annotations().contains_key(NODE_FILTER_ANNOTATION));
+    let mut confinements = Vec::new();
+    let mut uninspected = BTreeMap::new();
+    for (container, found) in join_all(to_inspect.into_iter().map(|inspected| inspect_container(ctx, inspected))).await
+    {
         match found {
             Ok(mut found) => {
                 if let Some(Attempts { files: Err(why), .. }) = &found.attempts {
                     ctx.note(format!("only the mounts of {container} of {} are checked: {why}", pod.name_any()));
                 }
-                if has_own_filter && !asks_for_filter(&pod, &container) {
+                if nodes_filter_calls && !asks_for_filter(&pod, &container) {
                     found.processes.iter_mut().for_each(|process| process.filters_system_calls = false);
                 }
-                seen.push((container, found));
+                confinements.push((container, found));
             }
             Err(why) => {
                 let container = format!("{container} of {}", pod.name_any());
                 ctx.note(format!("{container} cannot be inspected: {why}"));
-                unseen.insert(container, why);
+                uninspected.insert(container, why);
             }
         }
     }
-    judge(check, confinement::compare(promised.security, &seen), unseen)
+    judge(check, confinement::compare(promised.security, &confinements), uninspected)
 }
 
 /// Any difference fails the check. It passes only if every container was inspected.
-fn judge(check: &Check, compared: Compared, unseen: BTreeMap<String, String>) -> CheckResult {
+fn judge(check: &Check, compared: Compared, uninspected: BTreeMap<String, String>) -> CheckResult {
     if !compared.differences.is_empty() {
         return check.failed(compared);
     }
-    if !unseen.is_empty() || compared.properties.is_empty() {
-        return check.inconclusive(HiddenContainers { errors: unseen });
+    if !uninspected.is_empty() || compared.properties.is_empty() {
+        return check.inconclusive(HiddenContainers { errors: uninspected });
     }
     check.passed(compared)
 }
@@ -206,7 +213,7 @@ struct InspectedContainer {
     pod: String,
     container: String,
     /// The name of the inspecting ephemeral container.
-    beside: String,
+    inspector: String,
     /// Where its pod mounts a token for the Kubernetes API, at whatever path.
     token: Option<String>,
     security: SecurityContext,
@@ -235,7 +242,7 @@ fn to_inspect(pod: &Pod) -> Result<Vec<InspectedContainer>, Finding> {
         namespace: namespace.clone(),
         pod: name.clone(),
         container: status.name.clone(),
-        beside: format!("gauntlet-look-{}", added + index),
+        inspector: format!("gauntlet-look-{}", added + index),
         token: token(pod, &status.name),
         security: security_of(pod, &status.name).cloned().unwrap_or_default(),
     });
@@ -251,17 +258,17 @@ fn security_of<'a>(pod: &'a Pod, container: &str) -> Option<&'a SecurityContext>
 
 /// A `securityContext` with the user of `process` and the privileges of its container. `None` for a privileged
 /// container, which is never copied.
-fn same_privileges(own: &SecurityContext, process: &Process) -> Option<Value> {
+fn same_privileges(container_level: &SecurityContext, process: &Process) -> Option<Value> {
     // The effective ids, which the image or the program may have chosen.
     let user = *process.users.get(1)?;
     let group = *process.groups.get(1)?;
-    (own.privileged != Some(true)).then(|| {
+    (container_level.privileged != Some(true)).then(|| {
         json!({
             "runAsUser": user,
             "runAsGroup": group,
             "runAsNonRoot": user != 0,
-            "allowPrivilegeEscalation": own.allow_privilege_escalation.unwrap_or(true),
-            "capabilities": own.capabilities.clone().unwrap_or_default(),
+            "allowPrivilegeEscalation": container_level.allow_privilege_escalation.unwrap_or(true),
+            "capabilities": container_level.capabilities.clone().unwrap_or_default(),
             "readOnlyRootFilesystem": true,
             "seccompProfile": {"type": "RuntimeDefault"},
         })
@@ -271,9 +278,9 @@ fn same_privileges(own: &SecurityContext, process: &Process) -> Option<Value> {
 /// Whether a container has a seccomp profile, its own or its pod's.
 fn asks_for_filter(pod: &Pod, container: &str) -> bool {
     let Some(spec) = &pod.spec else { return false };
-    let own = security_of(pod, container).and_then(|context| context.seccomp_profile.as_ref());
-    let of_pod = spec.security_context.as_ref().and_then(|context| context.seccomp_profile.as_ref());
-    own.or(of_pod).is_some_and(|profile| profile.type_ != "Unconfined")
+    let container_level = security_of(pod, container).and_then(|context| context.seccomp_profile.as_ref());
+    let pod_level = spec.security_context.as_ref().and_then(|context| context.seccomp_profile.as_ref());
+    container_level.or(pod_level).is_some_and(|profile| profile.type_ != "Unconfined")
 }
 
 /// The mount path of a container's Kubernetes API token. Tokens for other audiences do not count.
@@ -293,22 +300,25 @@ fn token(pod: &Pod, container: &str) -> Option<String> {
 }
 
 /// Inspects a container, and returns its name and confinement.
-async fn look(ctx: &InspectionContext, inspected: InspectedContainer) -> (String, Result<Confinement, String>) {
+async fn inspect_container(
+    ctx: &InspectionContext,
+    inspected: InspectedContainer,
+) -> (String, Result<Confinement, String>) {
     let found = read_and_attempt(ctx, &inspected).await;
     let found = found.map(|found| Confinement { token: found.token.or(inspected.token), ..found });
     (inspected.container, found)
 }
 
 async fn read_and_attempt(ctx: &InspectionContext, inspected: &InspectedContainer) -> Result<Confinement, String> {
-    let InspectedContainer { namespace, pod, container, beside, security, .. } = inspected;
-    let reader = ContainerRef { namespace, pod, container: beside };
+    let InspectedContainer { namespace, pod, container, inspector, security, .. } = inspected;
+    let reader = ContainerRef { namespace, pod, container: inspector };
     enter(ctx, reader, container, None).await?;
     let mut found = probe::confinement(ctx.access(), reader).await.map_err(|error| error.to_string())?;
     let Some(security) = found.processes.first().and_then(|first| same_privileges(security, first)) else {
         ctx.note(format!("nothing is attempted in {container} of {pod}, which is privileged"));
         return Ok(found);
     };
-    let name = format!("{beside}-attempts");
+    let name = format!("{inspector}-attempts");
     let second = ContainerRef { namespace, pod, container: &name };
     enter(ctx, second, container, Some(security)).await?;
     found.attempts = Some(probe::attempts(ctx.access(), second).await.map_err(|error| error.to_string())?);
@@ -318,15 +328,15 @@ async fn read_and_attempt(ctx: &InspectionContext, inspected: &InspectedContaine
 /// Adds an ephemeral container beside another one, and waits until it runs.
 async fn enter(
     ctx: &InspectionContext,
-    beside: ContainerRef<'_>,
+    inspector: ContainerRef<'_>,
     container: &str,
     security: Option<Value>,
 ) -> Result<(), String> {
     let access = ctx.access();
     let image = ctx.cluster().agent_image();
-    probe::add_container_beside(access, beside, container, image, LIVES_FOR, security).await?;
-    let what = format!("{beside} to run");
-    let running = ctx.view().until(&what, RUNNING_WITHIN, ctx.progress(), |snapshot| is_running(snapshot, beside));
+    probe::add_container_beside(access, inspector, container, image, LIVES_FOR, security).await?;
+    let what = format!("{inspector} to run");
+    let running = ctx.view().until(&what, RUNNING_WITHIN, ctx.progress(), |snapshot| is_running(snapshot, inspector));
     running.await.map_err(|error| error.to_string())
 }
 
@@ -401,7 +411,7 @@ mod tests {
         let to_inspect = to_inspect(&pod(&spec)).unwrap();
         let found: Vec<(&str, &str, Option<&str>)> = to_inspect
             .iter()
-            .map(|inspected| (inspected.container.as_str(), inspected.beside.as_str(), inspected.token.as_deref()))
+            .map(|inspected| (inspected.container.as_str(), inspected.inspector.as_str(), inspected.token.as_deref()))
             .collect();
         assert_eq!(found, [("web", "gauntlet-look-1", None), ("proxy", "gauntlet-look-2", Some("/api"))]);
     }
@@ -412,32 +422,32 @@ mod tests {
             "" => json!({}),
             profile => json!({"seccompProfile": {"type": profile}}),
         };
-        for (of_pod, own, expected) in [
+        for (pod_level, container_level, expected) in [
             ("", "", false),
             ("RuntimeDefault", "", true),
             ("", "RuntimeDefault", true),
             ("RuntimeDefault", "Unconfined", false),
         ] {
-            let containers = json!([{"name": "web", "securityContext": context(own)}]);
-            let pod = pod(&json!({"containers": containers, "securityContext": context(of_pod)}));
-            assert_eq!(asks_for_filter(&pod, "web"), expected, "{of_pod:?} {own:?}");
+            let containers = json!([{"name": "web", "securityContext": context(container_level)}]);
+            let pod = pod(&json!({"containers": containers, "securityContext": context(pod_level)}));
+            assert_eq!(asks_for_filter(&pod, "web"), expected, "{pod_level:?} {container_level:?}");
         }
     }
 
     #[test]
     fn attempts_have_the_user_of_the_process_and_the_privileges_of_its_container() {
-        let result_with = |own: &Value, user: u32| {
+        let result_with = |container_level: &Value, user: u32| {
             let process = Process { users: vec![user; 4], groups: vec![8; 4], ..Process::default() };
-            same_privileges(&from_value(own.clone()).unwrap(), &process)
+            same_privileges(&from_value(container_level.clone()).unwrap(), &process)
         };
         let capabilities = json!({"drop": ["ALL"], "add": ["NET_RAW"]});
         let strict = json!({"allowPrivilegeEscalation": false, "capabilities": capabilities});
-        for (own, user, expected) in
+        for (container_level, user, expected) in
             [(strict, 7, json!([7, 8, true, false, capabilities])), (json!({}), 0, json!([0, 8, false, true, {}]))]
         {
-            let found = result_with(&own, user).unwrap();
+            let found = result_with(&container_level, user).unwrap();
             let fields = ["runAsUser", "runAsGroup", "runAsNonRoot", "allowPrivilegeEscalation", "capabilities"];
-            assert_eq!(json!(fields.map(|field| found[field].clone())), expected, "{own}");
+            assert_eq!(json!(fields.map(|field| found[field].clone())), expected, "{container_level}");
         }
         assert_eq!(result_with(&json!({"privileged": true}), 0), None);
     }
@@ -455,14 +465,18 @@ mod tests {
         let seen = Compared { properties: vec!["user".to_owned()], differences: vec![] };
         let differs = Compared { differences: vec![PropertyDifference::new("user", "999", "0")], ..seen.clone() };
         let all = BTreeMap::new();
-        let unseen = BTreeMap::from([("proxy of web-0".to_owned(), "no answer".to_owned())]);
-        for (compared, unseen, outcome) in [
+        let uninspected = BTreeMap::from([("proxy of web-0".to_owned(), "no answer".to_owned())]);
+        for (compared, uninspected, outcome) in [
             (&seen, &all, Outcome::Passed),
-            (&seen, &unseen, Outcome::Inconclusive),
-            (&differs, &unseen, Outcome::Failed),
+            (&seen, &uninspected, Outcome::Inconclusive),
+            (&differs, &uninspected, Outcome::Failed),
             (&Compared::default(), &all, Outcome::Inconclusive),
         ] {
-            assert_eq!(judge(&check, compared.clone(), unseen.clone()).outcome, outcome, "{compared:?} {unseen:?}");
+            assert_eq!(
+                judge(&check, compared.clone(), uninspected.clone()).outcome,
+                outcome,
+                "{compared:?} {uninspected:?}"
+            );
         }
     }
 }

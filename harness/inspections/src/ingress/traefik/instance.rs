@@ -7,7 +7,7 @@ use gauntlet_core::manifests::{Manifest, Manifests, arguments, list};
 use serde_json::Value;
 
 /// The API group of early Traefik releases, which v3 does not support.
-const FIRST_GROUP: &str = "traefik.containo.us";
+const LEGACY_GROUP: &str = "traefik.containo.us";
 
 /// A Traefik's settings; unknown unless the deployment includes it.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -34,8 +34,8 @@ impl Instance {
         let image = |container: &Value| container["image"].as_str().unwrap_or_default().to_owned();
         let is_traefik = |container: &&Value| program(&image(container)) == "traefik";
         let container = workload.containers().find(is_traefik)?;
-        let words: Vec<String> = arguments(container).map(str::to_lowercase).collect();
-        let crosses = "--providers.kubernetescrd.allowcrossnamespace";
+        let args: Vec<String> = arguments(container).map(str::to_lowercase).collect();
+        let cross_namespace_flag = "--providers.kubernetescrd.allowcrossnamespace";
         let entry_point = |word: &String| word.strip_prefix("--entrypoints.")?.split('.').next().map(str::to_owned);
         let image = image(container);
         let tag = image.strip_prefix(without_tag(&image)).unwrap_or_default();
@@ -43,22 +43,26 @@ impl Instance {
         Some(Self {
             namespace: workload.namespace.to_owned(),
             labels: workload.labels().into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
-            crosses_namespaces: words.iter().any(|word| word == crosses || *word == format!("{crosses}=true")),
-            entry_points: words.iter().filter_map(entry_point).collect(),
+            crosses_namespaces: args
+                .iter()
+                .any(|word| word == cross_namespace_flag || *word == format!("{cross_namespace_flag}=true")),
+            entry_points: args.iter().filter_map(entry_point).collect(),
             release: numbers.parse().ok(),
         })
     }
 
     /// Whether it reads objects of that API group.
     pub fn knows(&self, object: &Manifest) -> bool {
-        object.group() != FIRST_GROUP || self.release.is_none_or(|release| release < 3)
+        object.group() != LEGACY_GROUP || self.release.is_none_or(|release| release < 3)
     }
 
+    /// Checks that this Traefik reads the IngressRoute, and has one of its entry points.
+    ///
     /// # Errors
     /// Why it serves no route of this IngressRoute.
     pub fn serves(&self, route: &Manifest) -> Result<(), String> {
         if !self.knows(route) {
-            return Err(format!("this release of Traefik does not read objects of {FIRST_GROUP}"));
+            return Err(format!("this release of Traefik does not read objects of {LEGACY_GROUP}"));
         }
         let mut named =
             list(&route.object["spec"], "entryPoints").filter_map(|entry_point| entry_point.as_str()).peekable();
@@ -95,17 +99,20 @@ mod tests {
 
     #[test]
     fn arguments_say_which_namespaces_a_route_may_lead_to() {
-        let crosses = |args: &[&str]| instance("traefik:v3.1", args).crosses_namespaces;
-        assert!(crosses(&["--providers.kubernetesCRD.allowCrossNamespace=true"]));
-        assert!(crosses(&["--providers.kubernetescrd.allowcrossnamespace"]));
-        assert!(!crosses(&["--providers.kubernetescrd.allowcrossnamespace=false"]) && !crosses(&[]));
+        let cross_namespace_flag = |args: &[&str]| instance("traefik:v3.1", args).crosses_namespaces;
+        assert!(cross_namespace_flag(&["--providers.kubernetesCRD.allowCrossNamespace=true"]));
+        assert!(cross_namespace_flag(&["--providers.kubernetescrd.allowcrossnamespace"]));
+        assert!(
+            !cross_namespace_flag(&["--providers.kubernetescrd.allowcrossnamespace=false"])
+                && !cross_namespace_flag(&[])
+        );
     }
 
     #[test]
     fn a_route_is_served_by_a_release_that_reads_it_on_an_entry_point_that_is_there() {
         for (image, group, entry_point, is_served) in [
-            ("traefik:v2.11", FIRST_GROUP, "web", true),
-            ("docker.io/traefik:3.1", FIRST_GROUP, "web", false),
+            ("traefik:v2.11", LEGACY_GROUP, "web", true),
+            ("docker.io/traefik:3.1", LEGACY_GROUP, "web", false),
             ("traefik:v3.1", "traefik.io", "Web", true),
             ("traefik", "traefik.io", "websecure", false),
             ("nginx", "traefik.io", "websecure", true),

@@ -1,5 +1,5 @@
-//! Requests IngressRoutes through a harness Traefik placed where the deployment's Traefik runs: a pod must answer, and
-//! CORS and rate limit middlewares must behave as intended.
+//! Requests IngressRoutes through Gauntlet's own Traefik, which has the namespace and labels of the deployment's. A pod
+//! must answer, and CORS and rate limit middlewares must behave as intended.
 //!
 //! - `instance`: the deployment's Traefik
 //! - `table`: the routing table built from its custom resources
@@ -60,11 +60,11 @@ pub fn has_route(deployment: OverlayContract<'_>) -> bool {
 /// The contract's entries for objects of a kind, optionally filtered by namespace and name.
 fn promised<'a>(deployment: OverlayContract<'a>, kind: &str, object: Option<(&str, &str)>) -> Vec<&'a ObjectFields> {
     let is_about_object = |fields: &&ObjectFields| {
-        let is_meant = |(namespace, name): (&str, &str)| {
+        let matches_object = |(namespace, name): (&str, &str)| {
             fields.name.as_deref().is_none_or(|stated| stated == name)
                 && fields.namespace.as_ref().is_none_or(|stated| stated.value == namespace)
         };
-        fields.kind.value == kind && !fields.absent && object.is_none_or(is_meant)
+        fields.kind.value == kind && !fields.absent && object.is_none_or(matches_object)
     };
     deployment.objects().filter(is_about_object).collect()
 }
@@ -131,10 +131,11 @@ fn object_check(
     (kind, object): (&str, (&str, &str)),
     subject: &Subject,
     name: CheckKind,
-    usual: BuiltInCheck,
+    built_in: BuiltInCheck,
 ) -> Check {
-    let promise =
-        promised(ctx.overlay_contract(), kind, Some(object)).first().map_or(usual.id, |entry| entry.promise.as_str());
+    let promise = promised(ctx.overlay_contract(), kind, Some(object))
+        .first()
+        .map_or(built_in.id, |entry| entry.promise.as_str());
     ctx.check(name, promise).when(Situation::NoFault).about(subject.clone())
 }
 
@@ -149,8 +150,8 @@ struct IngressRoute<'a> {
 
 impl IngressRoute<'_> {
     async fn judge(&self) {
-        let own: Vec<&Route> = self.rules.iter().map(|rule| &rule.route).collect();
-        let mut last_seen = silent(self.ctx, self.proxy, &own).await;
+        let rule_routes: Vec<&Route> = self.rules.iter().map(|rule| &rule.route).collect();
+        let mut last_seen = silent(self.ctx, self.proxy, &rule_routes).await;
         for rule in &self.rules {
             // Traefik's own response only says that the route does not exist.
             if let RuleStatus::Refused(why) = &rule.status
@@ -160,9 +161,9 @@ impl IngressRoute<'_> {
             }
         }
         let answering: Vec<&Route> =
-            own.iter().copied().filter(|route| !last_seen.contains_key(&route.url())).collect();
+            rule_routes.iter().copied().filter(|route| !last_seen.contains_key(&route.url())).collect();
         let check = check(self.ctx, self.owner, &self.subject, ROUTES_ANSWER);
-        self.record(match undeclared(self.ctx, &own) {
+        self.record(match undeclared(self.ctx, &rule_routes) {
             _ if !last_seen.is_empty() => check.failed(SilentRoutes { mistakes: BTreeMap::new(), last_seen }),
             Some(why) => check.skipped(why),
             None => check.passed(AsExpected),
@@ -188,8 +189,8 @@ impl IngressRoute<'_> {
             .flat_map(|entry| [&entry.has, &entry.exactly])
             .flat_map(|fields| list(&fields["spec"], "routes"));
         let listed = rules.flat_map(|rule| table::middlewares_of(self.owner.0, rule));
-        let own = self.rules.iter().flat_map(|rule| &rule.middlewares).cloned();
-        listed.chain(own).collect()
+        let deployed = self.rules.iter().flat_map(|rule| &rule.middlewares).cloned();
+        listed.chain(deployed).collect()
     }
 
     async fn middleware(&self, namespace: &str, name: &str, first: &Route, answering: &[&Route]) {

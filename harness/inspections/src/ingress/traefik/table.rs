@@ -14,8 +14,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The last middleware in the chain, so that only responses from a Service carry its header.
 const FROM_SERVICE: &str = "from-service";
 
-/// Middlewares that require credentials, restrict the source address or call other services. Test requests represent
-/// HTTPS requests.
+/// The middlewares that Gauntlet's Traefik omits. They require credentials, restrict the source address, call other
+/// services, or redirect to HTTPS, which a test request only pretends to use.
 const LEFT_OUT: [&str; 9] = [
     "basicAuth",
     "digestAuth",
@@ -32,7 +32,7 @@ const LEFT_OUT: [&str; 9] = [
 const ASSUMED: [&str; 3] = ["basicAuth", "digestAuth", "redirectScheme"];
 
 /// The fields of a reference to a Service that are implemented, or that do not decide whether a pod answers.
-const OF_SERVICE: [&str; 9] =
+const KNOWN_SERVICE_FIELDS: [&str; 9] =
     ["kind", "name", "namespace", "port", "scheme", "weight", "sticky", "strategy", "mirrors"];
 
 /// What is known about a rule before any request is sent.
@@ -81,8 +81,8 @@ struct Reader<'a> {
 pub fn read(manifests: &Manifests<'_>, instance: &Instance, is_running: &dyn Fn(&str, &Value) -> bool) -> Table {
     let mut reader = Reader { manifests, instance, is_running, table: Table::default(), unimplemented: vec![] };
     for route in manifests.by_kind("IngressRoute") {
-        for (at, rule) in list(&route.object["spec"], "routes").enumerate() {
-            reader.rule(route, at, rule);
+        for (index, rule) in list(&route.object["spec"], "routes").enumerate() {
+            reader.rule(route, index, rule);
         }
     }
     let header = json!({"headers": {"customResponseHeaders": {"X-Upstream": "service"}}});
@@ -120,12 +120,12 @@ impl Table {
 }
 
 impl Reader<'_> {
-    fn rule(&mut self, route: &Manifest, at: usize, rule: &Value) {
+    fn rule(&mut self, route: &Manifest, index: usize, rule: &Value) {
         let matched = rule["match"].as_str().unwrap_or_default();
         let example = example(matched);
         let (host, path) = example.clone().unwrap_or_default();
         let middlewares = middlewares_of(route.namespace(), rule);
-        let (status, backend) = match self.router(route, at, rule) {
+        let (status, backend) = match self.router(route, index, rule) {
             Err(status) => (status, String::new()),
             Ok(_) if example.is_none() => {
                 (RuleStatus::Untested(UntestedRoute::ComplexMatch { rule: matched.to_owned() }), String::new())
@@ -150,7 +150,7 @@ impl Reader<'_> {
     }
 
     /// Adds a router, and returns the address of its first backend.
-    fn router(&mut self, route: &Manifest, at: usize, rule: &Value) -> Result<String, RuleStatus> {
+    fn router(&mut self, route: &Manifest, index: usize, rule: &Value) -> Result<String, RuleStatus> {
         let namespace = route.namespace();
         self.instance.serves(route).map_err(RuleStatus::Refused)?;
         let mut middlewares = Vec::new();
@@ -158,8 +158,8 @@ impl Reader<'_> {
             middlewares.extend(self.middleware(namespace, reference, 0)?);
         }
         middlewares.push(FROM_SERVICE.to_owned());
-        let name = format!("{namespace}-{}-{at}", route.name());
-        let (service, address) = self.choice(&name, namespace, list(rule, "services"), 0)?;
+        let name = format!("{namespace}-{}-{index}", route.name());
+        let (service, address) = self.weighted_service(&name, namespace, list(rule, "services"), 0)?;
         let mut router = json!({"rule": rule["match"], "service": service, "middlewares": middlewares});
         if !rule["priority"].is_null() {
             router["priority"] = rule["priority"].clone();
@@ -212,7 +212,7 @@ impl Reader<'_> {
     }
 
     /// Adds a weighted service over the references, and returns its name and the first backend's address.
-    fn choice<'v>(
+    fn weighted_service<'v>(
         &mut self,
         name: &str,
         from: &str,
@@ -239,7 +239,7 @@ impl Reader<'_> {
         if reference["kind"] == "TraefikService" {
             return self.traefik_service(namespace, name, depth + 1);
         }
-        self.unimplemented.extend(unimplemented::fields(reference, &OF_SERVICE));
+        self.unimplemented.extend(unimplemented::fields(reference, &KNOWN_SERVICE_FIELDS));
         let missing = || RuleStatus::Refused(format!("there is no Service {name} in {namespace}"));
         let service = service_of(self.manifests, namespace, reference).ok_or_else(missing)?;
         let wanted = &reference["port"];
@@ -248,7 +248,7 @@ impl Reader<'_> {
         let port = port.and_then(|port| port["port"].as_u64());
         let port =
             port.ok_or_else(|| RuleStatus::Refused(format!("the Service {name} in {namespace} has no port {wanted}")))?;
-        self.is_behind(service)?;
+        self.ensure_pods_deployed(service)?;
         let address = format!("{name}.{namespace}.svc:{port}");
         let scheme = reference["scheme"].as_str().unwrap_or(if port == 443 { "https" } else { "http" });
         let key = format!("{namespace}-{name}-{port}");
@@ -266,16 +266,19 @@ impl Reader<'_> {
             found.ok_or_else(|| RuleStatus::Refused(format!("there is no TraefikService {name} in {namespace}")))?;
         let spec = &found.object["spec"];
         match &spec["mirroring"] {
-            Value::Null => {
-                self.choice(&format!("{namespace}-{name}"), namespace, list(&spec["weighted"], "services"), depth)
-            }
+            Value::Null => self.weighted_service(
+                &format!("{namespace}-{name}"),
+                namespace,
+                list(&spec["weighted"], "services"),
+                depth,
+            ),
             // Responses from mirrors are discarded.
             mirrored => self.service(namespace, mirrored, depth),
         }
     }
 
     /// Checks that the Service's backend pods are part of the deployment.
-    fn is_behind(&self, service: &Manifest) -> Result<(), RuleStatus> {
+    fn ensure_pods_deployed(&self, service: &Manifest) -> Result<(), RuleStatus> {
         let selector = &service.object["spec"]["selector"];
         if selector.as_object().is_none_or(Map::is_empty) {
             return Err(RuleStatus::Untested(UntestedRoute::ExternalService { service: service.name().to_owned() }));
@@ -311,12 +314,12 @@ fn example(rule: &str) -> Option<(Option<String>, String)> {
     let mut host = None;
     let mut path = None;
     while let Some(before) = parts.next() {
-        let asks = before.rsplit_once('(').map_or(before, |(before, _)| before);
-        let asks = asks.trim_start_matches([')', ' ', '&', '|', ',', '(']);
+        let matcher = before.rsplit_once('(').map_or(before, |(before, _)| before);
+        let matcher = matcher.trim_start_matches([')', ' ', '&', '|', ',', '(']);
         let Some(value) = parts.next() else {
-            return asks.is_empty().then(|| (host, path.unwrap_or_else(|| "/".to_owned())));
+            return matcher.is_empty().then(|| (host, path.unwrap_or_else(|| "/".to_owned())));
         };
-        match asks {
+        match matcher {
             "Host" => host = host.or(Some(value.to_owned())),
             "Path" | "PathPrefix" if !value.contains('{') => path = path.or(Some(value.to_owned())),
             // Another argument of the same matcher.

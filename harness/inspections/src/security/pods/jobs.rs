@@ -130,8 +130,8 @@ fn idle(template: &Value, agent_image: &str) -> Value {
 
 /// A container that only waits. It keeps its image if that determines its user or group. Otherwise it runs the agent,
 /// since the image may have no `sleep`.
-fn idle_container(container: &Value, of_pod: &Value, agent_image: &str) -> Value {
-    let is_set = |field: &str| !container["securityContext"][field].is_null() || !of_pod[field].is_null();
+fn idle_container(container: &Value, pod_security: &Value, agent_image: &str) -> Value {
+    let is_set = |field: &str| !container["securityContext"][field].is_null() || !pod_security[field].is_null();
     let mut idle = only(container, &["name", "image", "imagePullPolicy", "securityContext"]);
     if container["image"] == agent_image || (is_set("runAsUser") && is_set("runAsGroup")) {
         idle["image"] = json!(agent_image);
