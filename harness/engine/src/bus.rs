@@ -141,11 +141,11 @@ pub fn read_outline(path: &Path) -> Result<Vec<Record>, Error> {
     ];
     let unreadable = |error: String| Error::input(format!("cannot read {}: {error}", path.display()));
     let text = std::fs::read_to_string(path).map_err(|error| unreadable(error.to_string()))?;
-    let is_other = |line: &str| {
+    let is_unwanted = |line: &str| {
         let name = line.split_once(r#""event":""#).and_then(|(_, rest)| rest.split_once('"'));
         name.is_some_and(|(name, _)| !EVENTS.contains(&name))
     };
-    event::parse(&text.split_inclusive('\n').filter(|line| !is_other(line)).collect::<String>()).map_err(unreadable)
+    event::parse(&text.split_inclusive('\n').filter(|line| !is_unwanted(line)).collect::<String>()).map_err(unreadable)
 }
 
 #[cfg(test)]

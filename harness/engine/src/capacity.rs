@@ -12,22 +12,22 @@ use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 /// The interval between two samples.
-const EVERY: Duration = Duration::from_secs(1);
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The CPU utilization that the workers should stay below, and the utilization that counts as saturated.
-const TARGET: f64 = 0.85;
-const SATURATED: f64 = 0.95;
+const TARGET_LOAD: f64 = 0.85;
+const SATURATED_LOAD: f64 = 0.95;
 
 /// The CPU utilization allowed if all workers peaked at once. It exceeds 1 because peaks seldom coincide.
-const AT_PEAKS: f64 = 1.2;
+const MAX_LOAD_AT_PEAKS: f64 = 1.2;
 
 /// The number of samples over which a peak is averaged.
-const PEAK: usize = 20;
+const PEAK_SAMPLES: usize = 20;
 
 /// The number of samples over which the present, the sustained and the usual load are averaged.
-const PRESENT: usize = 3;
-const SUSTAINED: usize = 8;
-const USUAL: usize = 30;
+const PRESENT_SAMPLES: usize = 3;
+const SUSTAINED_SAMPLES: usize = 8;
+const USUAL_SAMPLES: usize = 30;
 
 /// The memory to leave free, in bytes.
 const SPARE_BYTES: u64 = 1 << 30;
@@ -46,15 +46,16 @@ struct Sample {
 }
 
 pub(crate) struct Capacity {
+    /// Whether the number of workers follows the measured load. See [`Schedule::adapts`].
     adapts: bool,
     processors: usize,
     /// Whether scenarios will run clients that write, and no sample includes the load of such clients yet.
     is_load_unknown: AtomicBool,
     free_bytes_before: Option<u64>,
     workers: AtomicUsize,
-    most_workers: AtomicUsize,
+    max_workers: AtomicUsize,
     launches: Semaphore,
-    most_launches: usize,
+    max_launches: usize,
     samples: Mutex<Vec<Sample>>,
 }
 
@@ -70,7 +71,7 @@ impl Drop for Admission<'_> {
 impl Capacity {
     pub fn new(schedule: &Schedule, has_writers: bool) -> Self {
         let processors = std::thread::available_parallelism().map_or(1, usize::from);
-        let most_launches =
+        let max_launches =
             if schedule.adapts { processors.div_ceil(PROCESSORS_PER_LAUNCH) } else { schedule.parallel.max(1) };
         Self {
             adapts: schedule.adapts,
@@ -78,9 +79,9 @@ impl Capacity {
             is_load_unknown: AtomicBool::new(has_writers),
             free_bytes_before: free_bytes(),
             workers: AtomicUsize::new(0),
-            most_workers: AtomicUsize::new(usize::MAX),
-            launches: Semaphore::new(most_launches),
-            most_launches,
+            max_workers: AtomicUsize::new(usize::MAX),
+            launches: Semaphore::new(max_launches),
+            max_launches,
             samples: Mutex::default(),
         }
     }
@@ -88,10 +89,10 @@ impl Capacity {
     /// Samples the load forever. No additional worker is admitted unless this future is polled.
     pub async fn measure(&self) {
         loop {
-            let is_launching = || self.launches.available_permits() < self.most_launches;
+            let is_launching = || self.launches.available_permits() < self.max_launches;
             let before = Ticks::read();
             let was_launching = is_launching();
-            tokio::time::sleep(EVERY).await;
+            tokio::time::sleep(SAMPLE_INTERVAL).await;
             let Some(busy) = Ticks::read().zip(before).map(|(now, before)| now.busy_since(before)) else { continue };
             let workers = self.workers.load(Ordering::Relaxed);
             let has_launch = was_launching || is_launching();
@@ -106,11 +107,11 @@ impl Capacity {
             let workers = self.workers.load(Ordering::Relaxed);
             let fits =
                 || has_room(&self.samples.lock(), workers) && self.has_memory(workers) && self.has_reserve(workers);
-            if workers < self.most_workers.load(Ordering::Relaxed) && (is_first || !self.adapts || fits()) {
+            if workers < self.max_workers.load(Ordering::Relaxed) && (is_first || !self.adapts || fits()) {
                 self.workers.fetch_add(1, Ordering::Relaxed);
                 return Some(Admission(self));
             }
-            tokio::time::sleep(EVERY / 4).await;
+            tokio::time::sleep(SAMPLE_INTERVAL / 4).await;
         }
         None
     }
@@ -139,14 +140,15 @@ impl Capacity {
 
     /// Whether a worker should pause. The first worker pauses only if the limit on the number of workers is exceeded.
     pub fn is_too_many(&self, is_first: bool) -> bool {
-        let is_saturated = self.adapts && mean(&self.samples.lock(), SUSTAINED, |sample| sample.busy) >= SATURATED;
-        self.workers.load(Ordering::Relaxed) > self.most_workers.load(Ordering::Relaxed) || (is_saturated && !is_first)
+        let is_saturated =
+            self.adapts && mean(&self.samples.lock(), SUSTAINED_SAMPLES, |sample| sample.busy) >= SATURATED_LOAD;
+        self.workers.load(Ordering::Relaxed) > self.max_workers.load(Ordering::Relaxed) || (is_saturated && !is_first)
     }
 
     /// Lowers the limit to one worker less than are running, but not below one.
     pub fn shrink(&self) {
         let fewer = self.workers.load(Ordering::Relaxed).saturating_sub(1).max(1);
-        self.most_workers.fetch_min(fewer, Ordering::Relaxed);
+        self.max_workers.fetch_min(fewer, Ordering::Relaxed);
     }
 
     /// Marks the current time, to be passed to [`Self::was_crowded_since`].
@@ -168,26 +170,33 @@ fn mean(samples: &[Sample], count: usize, value: impl Fn(&Sample) -> f64) -> f64
 
 /// Whether the load of this many workers has been measured, and leaves room for one more.
 fn has_room(samples: &[Sample], workers: usize) -> bool {
-    let is_seen = samples
-        .last_chunk::<PRESENT>()
+    let is_measured = samples
+        .last_chunk::<PRESENT_SAMPLES>()
         .is_some_and(|last| last.iter().all(|sample| sample.workers == workers && !sample.has_launch));
-    let of_one = |count| mean(samples, count, |sample| sample.busy / sample.workers.max(1) as f64);
-    let then = (workers + 1) as f64;
-    is_seen && of_one(PRESENT).max(of_one(USUAL)) * then <= TARGET && peak_of_one(samples) * then <= AT_PEAKS
+    let load_per_worker = |count| mean(samples, count, |sample| sample.busy / sample.workers.max(1) as f64);
+    let with_one_more = (workers + 1) as f64;
+    is_measured
+        && load_per_worker(PRESENT_SAMPLES).max(load_per_worker(USUAL_SAMPLES)) * with_one_more <= TARGET_LOAD
+        && peak_per_worker(samples) * with_one_more <= MAX_LOAD_AT_PEAKS
 }
 
 /// The highest sustained load of one worker in the whole run. A deployment that has needed it once will need it again.
-fn peak_of_one(samples: &[Sample]) -> f64 {
-    let of_one: Vec<f64> = samples
+fn peak_per_worker(samples: &[Sample]) -> f64 {
+    let load_per_worker: Vec<f64> = samples
         .iter()
         .filter(|sample| !sample.has_launch)
         .map(|sample| sample.busy / sample.workers.max(1) as f64)
         .collect();
-    of_one.windows(PEAK).map(|window| window.iter().sum::<f64>() / PEAK as f64).fold(0.0, f64::max)
+    load_per_worker
+        .windows(PEAK_SAMPLES)
+        .map(|window| window.iter().sum::<f64>() / PEAK_SAMPLES as f64)
+        .fold(0.0, f64::max)
 }
 
 fn is_crowded(samples: &[Sample]) -> bool {
-    samples.windows(PRESENT).any(|window| window.iter().all(|sample| sample.workers > 1 && sample.busy >= SATURATED))
+    samples
+        .windows(PRESENT_SAMPLES)
+        .any(|window| window.iter().all(|sample| sample.workers > 1 && sample.busy >= SATURATED_LOAD))
 }
 
 /// The kernel's count of the time of all processors.

@@ -82,14 +82,14 @@ fn keep_clusters(state_dir: &Path, run: &str, provider: &dyn Provider, cleaned: 
 async fn delete_clusters(
     state_dir: &Path,
     provider: &dyn Provider,
-    is_meant: impl Fn(&str) -> bool,
+    is_selected: impl Fn(&str) -> bool,
     cleaned: &mut Cleaned,
 ) {
     let ids = match provider.ids() {
         Ok(ids) => ids,
         Err(error) => return cleaned.errors.push(error),
     };
-    for id in ids.into_iter().filter(|id| is_meant(id) && retained::why(state_dir, id).is_none()) {
+    for id in ids.into_iter().filter(|id| is_selected(id) && retained::why(state_dir, id).is_none()) {
         match provider.discard(&id).await {
             Ok(()) => cleaned.done.push(format!("removed cluster {id} of a dead run")),
             Err(error) => cleaned.errors.push(error),

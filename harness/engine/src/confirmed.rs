@@ -30,10 +30,10 @@ impl Confirmed {
         let mut contract = self.with_unusable();
         for store in contract.stores.clone() {
             for part in &store.others {
-                let mut own = Store { cli: part.cli.clone(), ..store.clone() };
-                own.workload.value.clone_from(&part.workload);
-                own.inferred.get_or_insert_default().credentials.clone_from(&part.credentials);
-                contract.stores.push(own);
+                let mut copy = Store { cli: part.cli.clone(), ..store.clone() };
+                copy.workload.value.clone_from(&part.workload);
+                copy.inferred.get_or_insert_default().credentials.clone_from(&part.credentials);
+                contract.stores.push(copy);
             }
         }
         contract

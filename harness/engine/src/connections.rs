@@ -17,7 +17,7 @@ findings! {
 }
 
 /// The maximum number of failed calls listed for one failure. The HTML report lists all of them.
-const NAMED: usize = 8;
+const MAX_LISTED_CALLS: usize = 8;
 
 const READ_WITHIN: Duration = Duration::from_secs(15);
 
@@ -61,7 +61,8 @@ impl Connections {
         read.map_err(|error| error.doing("cannot read the connections of pods"))
     }
 
-    /// Adds the calls of an undisturbed deployment to the graph, and returns them.
+    /// Adds the calls of an undisturbed deployment to the graph, and returns them. If `has_failed`, also reports the
+    /// failed calls as possible causes.
     pub async fn record(&self, has_failed: bool) -> Vec<Edge> {
         let edges = self.edges().await;
         if has_failed {
@@ -103,7 +104,7 @@ impl Connections {
                 .iter()
                 .map(|obstacle| FailedCall { caller: edge.from.to_string(), obstacle: obstacle.clone() })
         });
-        calls.take(NAMED).for_each(|call| self.emitter.emit(Event::Remark { remark: call.into() }));
+        calls.take(MAX_LISTED_CALLS).for_each(|call| self.emitter.emit(Event::Remark { remark: call.into() }));
         let unresolved = edges.iter().filter(|edge| edge.obstacles.iter().any(Finding::is::<connections::NotResolved>));
         // A name with two labels, such as `db.shpo`, is more likely a Service with a wrong namespace than a host.
         let mut hosts = unresolved.map(|edge| edge.to.name.clone()).filter(|host| host.matches('.').count() > 1);

@@ -51,7 +51,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const CHANCE_FAILURES: i32 = 2;
 
 /// How often controllers may change their set of workloads.
-const STEPS: usize = 50;
+const MAX_STEPS: usize = 50;
 
 /// Whether a release may have controllers that create objects. A controller that is replaced by a stub creates nothing.
 pub(crate) fn are_expected(release: &Release) -> bool {
@@ -95,7 +95,7 @@ impl Controllers<'_> {
     pub async fn finish(&self, progress: &dyn Progress) -> Result<Created, StartupFailure> {
         let begun = Instant::now();
         let mut awaited = BTreeSet::new();
-        for _ in 0..STEPS {
+        for _ in 0..MAX_STEPS {
             let created = self.await_step(&awaited, begun).await?;
             let found = long_running(&created.objects);
             tokio::select! {
@@ -111,15 +111,18 @@ impl Controllers<'_> {
             }
             awaited = found;
         }
-        Err(Error::harness(format!("controllers have changed their workloads {STEPS} times, and do not stop")).into())
+        Err(Error::harness(format!("controllers have changed their workloads {MAX_STEPS} times, and do not stop"))
+            .into())
     }
 
     /// Remarks for the report about the result of [`Self::finish`].
     pub fn remarks(&self, created: &Created) -> Vec<Finding> {
         let snapshot = self.start.view.snapshot();
         let (running, ended): (Vec<_>, Vec<_>) =
-            ending(&created.objects).into_iter().partition(|workload| workload.is_pending(&snapshot));
-        let remark = |names: Vec<String>, new: fn(Vec<String>) -> Finding| (!names.is_empty()).then(|| new(names));
+            transient_workloads(&created.objects).into_iter().partition(|workload| workload.is_pending(&snapshot));
+        let remark = |names: Vec<String>, make_finding: fn(Vec<String>) -> Finding| {
+            (!names.is_empty()).then(|| make_finding(names))
+        };
         let unserved = created.unserved.iter().map(|unserved| unserved.resource.clone()).collect();
         let remarks = [
             remark(names(long_running(&created.objects)), |workloads| CreatedByControllers { workloads }.into()),
@@ -147,19 +150,19 @@ impl Controllers<'_> {
         loop {
             let ControllerState { created, is_silent } = self.look().await?;
             let snapshot = self.start.view.snapshot();
-            let ending = ending(&created.objects);
+            let transient = transient_workloads(&created.objects);
             let present: Vec<String> = created.objects.iter().map(name_of).collect();
-            let runs = self.awaits_ends && ending.iter().any(|workload| workload.is_pending(&snapshot));
-            if (self.awaits_ends && present != known) || runs || !created.unfinished.is_empty() {
+            let has_running_job = self.awaits_ends && transient.iter().any(|workload| workload.is_pending(&snapshot));
+            if (self.awaits_ends && present != known) || has_running_job || !created.unfinished.is_empty() {
                 last_work = Instant::now();
                 known = present;
             }
             was_unfinished |= !created.unfinished.is_empty();
             let is_at_rest = last_work.elapsed() >= QUIET_FOR && (!is_silent || begun.elapsed() >= BEGINS_WITHIN);
-            let has_news = long_running(&created.objects) != *awaited
-                || ending.iter().any(|workload| workload.has_failed(&snapshot));
+            let has_changed = long_running(&created.objects) != *awaited
+                || transient.iter().any(|workload| workload.has_failed(&snapshot));
             let within = if was_unfinished { DONE_WITHIN } else { ENDS_WITHIN };
-            if is_at_rest || has_news || started.elapsed() >= within {
+            if is_at_rest || has_changed || started.elapsed() >= within {
                 return Ok(created);
             }
             tokio::time::sleep(INTERVAL).await;
@@ -195,10 +198,10 @@ impl Controllers<'_> {
     /// of the same kinds and namespaces, because one resource may generate further ones.
     async fn live_resources(&self) -> Result<Vec<Manifest>, Error> {
         let access = self.start.cluster.access();
-        let mut places = BTreeSet::new();
+        let mut listed_kinds = BTreeSet::new();
         let mut live = Vec::new();
         for resource in &self.resources {
-            if places.insert((resource.group(), resource.kind(), resource.namespace()))
+            if listed_kinds.insert((resource.group(), resource.kind(), resource.namespace()))
                 && let Some(api) = apply::api_of(access, &resource.object).await?
             {
                 let listed = api.list(&ListParams::default()).await;
@@ -211,7 +214,8 @@ impl Controllers<'_> {
     }
 
     async fn await_up(&self, objects: &[Value], progress: &dyn Progress) -> Result<(), StartupFailure> {
-        let workloads: Vec<WorkloadRef> = long_running(objects).into_iter().chain(ending(objects)).collect();
+        let workloads: Vec<WorkloadRef> =
+            long_running(objects).into_iter().chain(transient_workloads(objects)).collect();
         let namespaces = workloads.iter().map(|workload| workload.namespace.clone()).collect();
         learn_secrets(self.start.cluster.access(), self.start.redactor, &namespaces).await.map_err(Error::harness)?;
         Start { workloads: &workloads, namespaces: &namespaces, ..self.start }.finish(progress).await
@@ -226,7 +230,7 @@ impl Controllers<'_> {
         progress: &dyn Progress,
     ) -> Result<(), StartupFailure> {
         let before = self.start.view.snapshot();
-        for job in ending(objects).into_iter().filter(|workload| failures(workload, &before) > 0) {
+        for job in transient_workloads(objects).into_iter().filter(|workload| failures(workload, &before) > 0) {
             let allowed = failures(&job, &before).max(CHANCE_FAILURES);
             let fails = |now: &Snapshot| match job.is_pending(now) {
                 true if !job.has_failed(now) && failures(&job, now) <= allowed => Err("it is retried".to_owned()),
@@ -277,7 +281,7 @@ pub(crate) fn long_running(objects: &[Value]) -> BTreeSet<WorkloadRef> {
 }
 
 /// The created workloads that run to completion. They count as up while they run, and their controller may delete them.
-fn ending(objects: &[Value]) -> Vec<WorkloadRef> {
+fn transient_workloads(objects: &[Value]) -> Vec<WorkloadRef> {
     let found = workloads(&Vec::from_iter(objects.iter().filter(|manifest| custom::is_transient(manifest)).cloned()));
     found.into_iter().map(|workload| WorkloadRef { is_deleted_at_end: true, may_run_on: true, ..workload }).collect()
 }

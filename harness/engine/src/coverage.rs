@@ -48,7 +48,7 @@ pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Cover
     let manifests = Manifests::new(&rendered);
     let running = ctx.confirmed.get().map(Confirmed::with_unusable);
     let planned = ctx.overlay_contract();
-    let scene = ScenarioFacts {
+    let facts = ScenarioFacts {
         deployment: OverlayContract { contract: running.as_ref().unwrap_or(planned.contract), ..planned },
         manifests: &manifests,
         endpoints: &ctx.endpoints,
@@ -66,7 +66,7 @@ pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Cover
         .iter()
         .chain(unlabelled_pods)
         .filter(has_run)
-        .map(|workload| scene.coverage(workload, programs(workload)))
+        .map(|workload| facts.coverage(workload, programs(workload)))
         .collect()
 }
 
@@ -79,12 +79,13 @@ fn program(ctx: &DeploymentContext, container: &Value) -> Program {
 }
 
 /// The kinds of the faults that took effect on a workload.
-pub(crate) fn faults_on(seen: &Observations, namespace: &str, workload: &str) -> BTreeSet<String> {
-    let proven = seen.faults.iter().filter(|fault| fault.effect.is_shown()).filter_map(|fault| fault.interval.as_ref());
-    let met = proven.filter(|fault| {
+pub(crate) fn faults_on(observations: &Observations, namespace: &str, workload: &str) -> BTreeSet<String> {
+    let proven =
+        observations.faults.iter().filter(|fault| fault.effect.is_shown()).filter_map(|fault| fault.interval.as_ref());
+    let on_workload = proven.filter(|fault| {
         fault.targets.iter().any(|target| target.namespace == namespace && target.workload == workload)
     });
-    met.map(|fault| fault.kind.clone()).collect()
+    on_workload.map(|fault| fault.kind.clone()).collect()
 }
 
 /// What has happened in a scenario.
@@ -106,14 +107,16 @@ impl<'a> ScenarioFacts<'a> {
         let mut requests: BTreeSet<Requests> =
             writers.iter().filter(|(name, _)| self.clients.contains_key(**name)).map(|(_, kind)| *kind).collect();
         let was_at_risk = !requests.is_empty() && !faults.is_empty();
-        let asked = self.endpoints.iter().filter(|endpoint| self.was_asked(endpoint) && is_behind(workload, endpoint));
-        requests.extend(asked.map(|endpoint| self.requests_to(endpoint)));
+        let requested_endpoints =
+            self.endpoints.iter().filter(|endpoint| self.was_asked(endpoint) && is_behind(workload, endpoint));
+        requests.extend(requested_endpoints.map(|endpoint| self.requests_to(endpoint)));
         let proxies = || self.deployment.stores().flat_map(|store| store.proxies());
-        let own_proxies = || proxies().filter(|proxy| proxy.workload == workload.name);
-        requests
-            .extend(own_proxies().any(|proxy| self.clients.contains_key(&proxy.client)).then_some(Requests::Writes));
-        let is_manager = self.deployment.stores().any(|store| store.involves(workload.name));
-        let assists_store = writers.is_empty() && (is_manager || own_proxies().next().is_some());
+        let workload_proxies = || proxies().filter(|proxy| proxy.workload == workload.name);
+        requests.extend(
+            workload_proxies().any(|proxy| self.clients.contains_key(&proxy.client)).then_some(Requests::Writes),
+        );
+        let is_involved_in_store = self.deployment.stores().any(|store| store.involves(workload.name));
+        let assists_store = writers.is_empty() && (is_involved_in_store || workload_proxies().next().is_some());
         let held = self.held_data(workload, &writers).filter(|_| !assists_store);
         let data = self.checked_data(workload, &writers).or(was_at_risk.then_some(Data::LossNotJudged)).or(held);
         let is_unwritten =
@@ -146,21 +149,21 @@ impl<'a> ScenarioFacts<'a> {
         let records = deployment
             .records()
             .filter(|records| records.requests().any(|request| self.serves(workload, request.host())));
-        let own = deployment.entries::<OwnClient>().filter(|client| is_this_workload(&client.workload.value));
+        let user_clients = deployment.entries::<OwnClient>().filter(|client| is_this_workload(&client.workload.value));
         stores
             .map(|store| (store.name.as_str(), Requests::Writes))
             .chain(pipelines.map(|pipeline| (pipeline.name.as_str(), Requests::Jobs)))
             .chain(records.map(|records| (records.name.as_str(), Requests::Records)))
-            .chain(own.map(|client| (client.name.as_str(), Requests::Records)))
+            .chain(user_clients.map(|client| (client.name.as_str(), Requests::Records)))
             .collect()
     }
 
     fn serves(&self, workload: &Workload<'a>, host: &str) -> bool {
-        let is_named = |service: &Manifest| {
+        let has_host_name = |service: &Manifest| {
             host == service.name()
                 || format!(".{host}.").contains(&format!(".{}.{}.", service.name(), service.namespace()))
         };
-        self.manifests.services(workload).any(is_named)
+        self.manifests.services(workload).any(has_host_name)
             || self.endpoints.iter().any(|endpoint| endpoint.host() == host && is_behind(workload, endpoint))
     }
 
@@ -202,7 +205,7 @@ impl<'a> ScenarioFacts<'a> {
     }
 
     fn checked_data(&self, workload: &Workload<'_>, writers: &BTreeMap<&str, Requests>) -> Option<Data> {
-        let shown = |result: &CheckResult| {
+        let data_status = |result: &CheckResult| {
             let subject = result.check.subject.as_ref().and_then(Subject::name)?;
             if result.check.is(PVC_USED) {
                 return (subject == workload.name).then_some(Data::FilesOnly);
@@ -218,7 +221,7 @@ impl<'a> ScenarioFacts<'a> {
                 Outcome::Inconclusive | Outcome::Unconfirmed | Outcome::Skipped => Data::LossNotJudged,
             })
         };
-        self.seen.checks.iter().filter_map(shown).max()
+        self.seen.checks.iter().filter_map(data_status).max()
     }
 }
 

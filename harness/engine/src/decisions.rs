@@ -11,9 +11,9 @@ use gauntlet_core::event::Event;
 pub(crate) fn hand_over(shared: &Shared, planned: &Planned, trials: &dyn Trials, trial: Trial) {
     let Trial { name, verdict, took_ms, .. } = trial.clone();
     // A trial that was aborted by the end of the run has no meaningful verdict, unless it had already failed.
-    let is_void = shared.why_ended().is_some() && verdict != Verdict::Failed;
+    let was_aborted = shared.why_ended().is_some() && verdict != Verdict::Failed;
     shared.emitter.emit(Event::TrialFinished { scenario: name.clone(), verdict, took_ms });
-    let decisions = if is_void { vec![Decision::Discard(name)] } else { trials.learn(trial) };
+    let decisions = if was_aborted { vec![Decision::Discard(name)] } else { trials.learn(trial) };
     decisions.into_iter().for_each(|decision| carry_out(shared, planned, decision));
 }
 

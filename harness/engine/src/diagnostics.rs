@@ -190,8 +190,14 @@ fn by_reason(problems: &[Missing]) -> Vec<String> {
 /// Namespaces of a system: those that its contract names, and those that its workloads are in.
 pub fn namespaces(system: &System) -> BTreeSet<String> {
     let contract = &system.contract;
-    let of_workloads = contract.workloads.iter().map(|workload| &workload.namespace);
-    contract.prerequisites.namespaces.iter().chain(of_workloads).map(|namespace| namespace.value.clone()).collect()
+    let workload_namespaces = contract.workloads.iter().map(|workload| &workload.namespace);
+    contract
+        .prerequisites
+        .namespaces
+        .iter()
+        .chain(workload_namespaces)
+        .map(|namespace| namespace.value.clone())
+        .collect()
 }
 
 #[cfg(test)]

@@ -28,7 +28,7 @@ pub(crate) struct DiagnosticsSession {
 
 struct State {
     reasons: Reasons,
-    room: ByteBudget,
+    budget: ByteBudget,
 }
 
 /// The number of bytes that the remaining collections may write in total.
@@ -36,9 +36,9 @@ struct ByteBudget(usize);
 
 impl ByteBudget {
     /// The bounds of a collection that may use `1 / part` of the remaining bytes.
-    fn bounds(&self, of_all: Bounds, part: usize) -> Bounds {
+    fn bounds(&self, total: Bounds, part: usize) -> Bounds {
         let all = self.0 / part;
-        Bounds { all, file: of_all.file.min(all), ..of_all }
+        Bounds { all, file: total.file.min(all), ..total }
     }
 
     fn take(&mut self, bytes: usize) {
@@ -69,7 +69,7 @@ impl Reasons {
 
 impl DiagnosticsSession {
     pub fn new(scenario: &str, collector: Collector) -> Self {
-        let state = State { reasons: Reasons::default(), room: ByteBudget(collector.bounds().all) };
+        let state = State { reasons: Reasons::default(), budget: ByteBudget(collector.bounds().all) };
         let directory = Directory::diagnostics(scenario);
         Self { scenario: scenario.to_owned(), directory, collector, state: Mutex::new(state) }
     }
@@ -116,20 +116,20 @@ impl DiagnosticsSession {
 
     /// Bounds for `1 / part` of the remaining budget.
     fn bounds(&self, part: usize) -> Bounds {
-        self.state.lock().room.bounds(self.collector.bounds(), part)
+        self.state.lock().budget.bounds(self.collector.bounds(), part)
     }
 
     fn took(&self, bytes: usize) {
-        self.state.lock().room.take(bytes);
+        self.state.lock().budget.take(bytes);
     }
 
     /// Saves the logs of a pod that is about to be deleted.
     pub async fn save_pod_logs(&self, access: &Access, pod: &Pod) {
         let directory = self.collector.path(&self.directory.join(DELETED_POD_LOGS));
-        let room = self.bounds(8).file;
+        let budget = self.bounds(8).file;
         // A node that is down does not answer.
         let taken =
-            tokio::time::timeout(LOGS_WITHIN, keep_logs(access, pod, &directory, self.collector.redactor(), room))
+            tokio::time::timeout(LOGS_WITHIN, keep_logs(access, pod, &directory, self.collector.redactor(), budget))
                 .await;
         self.took(taken.unwrap_or(0));
     }
@@ -166,16 +166,16 @@ mod tests {
     #[test]
     fn all_collections_together_stay_within_the_bound_of_one() {
         let bounds = Bounds::from_total_bytes(1_000_000);
-        let mut room = ByteBudget(bounds.all);
+        let mut budget = ByteBudget(bounds.all);
         let mut taken = 0;
         for part in [2, 2, 8, 1] {
-            let some = room.bounds(bounds, part).all;
+            let some = budget.bounds(bounds, part).all;
             assert!(some > 0);
-            room.take(some);
+            budget.take(some);
             taken += some;
         }
         assert_eq!(taken, bounds.all);
-        assert_eq!(room.bounds(bounds, 1).file, 0);
+        assert_eq!(budget.bounds(bounds, 1).file, 0);
     }
 
     #[test]

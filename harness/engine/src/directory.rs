@@ -167,19 +167,19 @@ impl RunRecord {
     /// Locks the record; `None` if its run is still active, or there is no record at this path.
     fn claim(path: PathBuf) -> Result<Option<Self>, Error> {
         let file = path.join("lock");
-        let untested = |error: std::io::Error| {
+        let lock_error = |error: std::io::Error| {
             Error::harness(format!("cannot test the lock {}: {error}", file.display()))
                 .hint("run `gauntlet clean` as the user who started that run")
         };
         let lock = match File::create(&file) {
             Ok(lock) => lock,
             Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => return Ok(None),
-            Err(error) => return Err(untested(error)),
+            Err(error) => return Err(lock_error(error)),
         };
         match lock.try_lock() {
             Ok(()) => Ok(Some(Self { path, _lock: lock })),
             Err(TryLockError::WouldBlock) => Ok(None),
-            Err(TryLockError::Error(error)) => Err(untested(error)),
+            Err(TryLockError::Error(error)) => Err(lock_error(error)),
         }
     }
 }

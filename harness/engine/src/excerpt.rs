@@ -23,8 +23,8 @@ pub(crate) fn files(run: &Path, directory: &Path, known: &mut BTreeSet<String>) 
         let bytes = run.join(&path).metadata().map_or(0, |metadata| metadata.len());
         (path, bytes)
     };
-    let news = below(run, directory).into_iter().filter(|path| known.insert(path.display().to_string()));
-    let files: Vec<(PathBuf, u64)> = news.map(sized).collect();
+    let new_files = below(run, directory).into_iter().filter(|path| known.insert(path.display().to_string()));
+    let files: Vec<(PathBuf, u64)> = new_files.map(sized).collect();
     let shares = shares(&files);
     let with_excerpt = |((path, bytes), share): ((PathBuf, u64), u64)| {
         let unreadable = |_| Excerpt { text: String::new(), is_truncated: true };
@@ -38,16 +38,16 @@ pub(crate) fn files(run: &Path, directory: &Path, known: &mut BTreeSet<String>) 
 /// The excerpt size of each file. Important files are allotted first.
 fn shares(files: &[(PathBuf, u64)]) -> Vec<u64> {
     let mut shares = vec![0; files.len()];
-    let mut left = TOTAL_LIMIT - TOTAL_LIMIT / 2;
+    let mut remaining = TOTAL_LIMIT - TOTAL_LIMIT / 2;
     for (share, (_, bytes)) in shares.iter_mut().zip(files).filter(|(_, (path, _))| is_important(path)) {
-        *share = (*bytes).min(IMPORTANT_FILE_LIMIT).min(left);
-        left -= *share;
+        *share = (*bytes).min(IMPORTANT_FILE_LIMIT).min(remaining);
+        remaining -= *share;
     }
-    left += TOTAL_LIMIT / 2;
+    remaining += TOTAL_LIMIT / 2;
     for (share, (_, bytes)) in shares.iter_mut().zip(files).filter(|(_, (path, _))| !has_objects(path)) {
-        let more = (*bytes).min(FILE_LIMIT).saturating_sub(*share).min(left);
+        let more = (*bytes).min(FILE_LIMIT).saturating_sub(*share).min(remaining);
         *share += more;
-        left -= more;
+        remaining -= more;
     }
     shares
 }

@@ -59,14 +59,14 @@ impl ScenarioContext {
             return Ok(None);
         }
         self.phase(Phase::Observe);
-        let seen = Box::pin(observe).await?;
+        let observed = Box::pin(observe).await?;
         self.phase(Phase::Heal);
         for mut fault in ongoing {
             self.heal(&mut fault).await?;
             self.prove_healing(fault).await;
         }
         self.phase(Phase::Recovery);
-        Ok(Some(seen))
+        Ok(Some(observed))
     }
 
     /// Saves the logs of the pods that these faults may destroy.

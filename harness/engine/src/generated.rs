@@ -36,13 +36,13 @@ impl System {
     fn encrypted_settings(&self, workload: &WorkloadRef, pod: Value) -> Vec<String> {
         let pod = Manifest { object: pod, file: String::new() };
         let needs = Workload::from_pod(&pod).map(|pod| pod.needs()).unwrap_or_default();
-        let mut own = vec![(workload.kind.as_str(), workload.name.as_str())];
-        own.extend(needs.iter().filter(|need| need.kind == "ConfigMap").map(|need| (need.kind, need.name)));
+        let mut used_objects = vec![(workload.kind.as_str(), workload.name.as_str())];
+        used_objects.extend(needs.iter().filter(|need| need.kind == "ConfigMap").map(|need| (need.kind, need.name)));
         let encrypted: Vec<Value> =
             self.given.iter().flatten().filter(|object| sops::has_ciphertext(object)).cloned().collect();
         let encrypted = Manifest::rendered(&encrypted);
         let used = encrypted.iter().filter(|manifest| {
-            manifest.namespace() == workload.namespace && own.contains(&(manifest.kind(), manifest.name()))
+            manifest.namespace() == workload.namespace && used_objects.contains(&(manifest.kind(), manifest.name()))
         });
         used.map(|manifest| format!("{} {}", manifest.kind(), manifest.name())).collect()
     }
@@ -51,9 +51,11 @@ impl System {
 /// Adds these generated values to the result of a workload that does not start, and makes the result inconclusive.
 pub fn unless_generated(result: CheckResult, generated: Vec<String>) -> CheckResult {
     match result.finding.read::<NotStarted>().filter(|_| !generated.is_empty()) {
-        Some(seen) => {
-            CheckResult { outcome: Outcome::Inconclusive, finding: NotStarted { generated, ..seen }.into(), ..result }
-        }
+        Some(not_started) => CheckResult {
+            outcome: Outcome::Inconclusive,
+            finding: NotStarted { generated, ..not_started }.into(),
+            ..result
+        },
         None => result,
     }
 }
@@ -67,14 +69,15 @@ pub(crate) fn mark_dependents_inconclusive(results: &mut [CheckResult], isolated
     }
     for result in results {
         let Some(NotStarted { cause, .. }) = not_started(result) else { continue };
-        let is_own = matches!(cause, StartupCause::CrashLoop { .. }) && isolated.contains(result.check.subject_name());
-        if may_depend_on_values(&cause) && !is_own {
+        let crashes_by_itself =
+            matches!(cause, StartupCause::CrashLoop { .. }) && isolated.contains(result.check.subject_name());
+        if may_depend_on_values(&cause) && !crashes_by_itself {
             result.outcome = Outcome::Inconclusive;
         }
     }
 }
 
-/// Whether a program ran and failed.
+/// Whether the program ran and then failed, so that a generated value may be the cause.
 pub(crate) fn may_depend_on_values(cause: &StartupCause) -> bool {
     match cause {
         StartupCause::CrashLoop { exit_code, .. } => !exit_code.is_some_and(|code| NOT_RUN.contains(&code)),
@@ -100,7 +103,7 @@ fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<
     let name = |required: RequiredObject<'_>| {
         required.key.map_or_else(|| required.name.to_owned(), |key| format!("{}/{key}", required.name))
     };
-    let is_hidden = |needed: &RequiredObject<'_>| {
+    let has_generated_part = |needed: &RequiredObject<'_>| {
         let sourced = prerequisites
             .sourced
             .iter()
@@ -109,7 +112,8 @@ fn used(prerequisites: &Prerequisites, pod: Value, failed: Option<&str>) -> Vec<
             sourced.flat_map(|source| &source.values).filter(|(key, _)| needed.key.is_none_or(|wanted| wanted == *key));
         values.flat_map(|(_, pieces)| pieces).any(|piece| piece.generated().is_some())
     };
-    let used = pod.secrets().filter(|needed| generated.contains(&(pod.namespace, needed.name)) || is_hidden(needed));
+    let used =
+        pod.secrets().filter(|needed| generated.contains(&(pod.namespace, needed.name)) || has_generated_part(needed));
     used.map(name).collect::<BTreeSet<String>>().into_iter().collect()
 }
 

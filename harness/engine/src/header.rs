@@ -82,7 +82,7 @@ pub fn redactor(contract: &Contract, rerun: &RerunCommand, scenarios: &[Planned]
         .with_secret_names(names)
 }
 
-/// What runs in place of each image. Images that only other overlays use are left out.
+/// The stub that runs in place of each image, by image name. Images that only other overlays use are left out.
 fn stubs(contract: &Contract, objects: &[Value]) -> BTreeMap<String, String> {
     let used = objects.iter().flat_map(images::containers).filter_map(|container| container["image"].as_str());
     let used: Vec<&str> = used.map(without_tag).collect();

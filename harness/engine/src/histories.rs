@@ -13,7 +13,7 @@ use std::fs::OpenOptions;
 use std::io::{Read as _, Write as _};
 use std::path::Path;
 
-/// The file of check inputs, and its name in schema version 1.
+/// The file of check inputs.
 const INPUTS: &str = "check-inputs.jsonl.gz";
 
 /// Histories by client, each with its file name in the scenario's directory.

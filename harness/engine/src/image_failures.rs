@@ -28,7 +28,7 @@ const ABSENT: [&str; 3] = ["command not found", "executable file not found", "no
 const COMMAND_ABSENT: [&str; 3] = ["not found", "env: ", "exec"];
 
 /// Fragments of log lines, in lower case, for errors that the deployment causes with any version of the program.
-const OF_ANY_VERSION: [&str; 12] = [
+const VERSION_INDEPENDENT_ERRORS: [&str; 12] = [
     "address already in use",
     "connection refused",
     "could not create any tcp/ip sockets",
@@ -86,9 +86,9 @@ pub(crate) fn unavailable(release: &Release) -> Option<Error> {
         else {
             return None;
         };
-        let meant =
+        let suggestion =
             official_image_meant(name).map(|official| format!("; did you mean {official}?")).unwrap_or_default();
-        Some(format!("cannot run the image {name}: {message}{meant}"))
+        Some(format!("cannot run the image {name}: {message}{suggestion}"))
     };
     let lines: Vec<String> = needed.collect::<BTreeSet<_>>().into_iter().filter_map(line).collect();
     (!lines.is_empty()).then(|| WAYS_OUT.into_iter().fold(Error::harness(lines.join("\n")), Error::hint))
@@ -141,10 +141,10 @@ impl Failing<'_> {
     /// Whether the packaged `program`, such as `redis-server 7.0.15`, is known to fail as the image's own program
     /// would.
     fn fails_in_any_version(&self, program: &str, image: &str) -> bool {
-        let is_of_system = |line: &String| has_any(line, &OF_ANY_VERSION);
+        let is_version_independent = |line: &String| has_any(line, &VERSION_INDEPENDENT_ERRORS);
         program.starts_with(SHELL)
             || is_same_release(program, image)
-            || exit_reason(self.lines).iter().any(is_of_system)
+            || exit_reason(self.lines).iter().any(is_version_independent)
     }
 
     fn outside_host(&self, objects: &[Value]) -> Option<String> {
@@ -174,7 +174,7 @@ impl Failing<'_> {
     /// Whether the container lacks a command or file that the real image would provide. A file that is missing from a
     /// volume does not count, because it would be missing with every image.
     fn lacks_file(&self) -> bool {
-        let is_of_image = |line: &String| {
+        let lacks_image_file = |line: &String| {
             let mut paths = absolute_paths(line);
             if paths.is_empty() && has_any(line, &COMMAND_ABSENT) && !line.contains("./") {
                 return true;
@@ -189,7 +189,7 @@ impl Failing<'_> {
             }
             !paths.iter().any(|path| self.is_on_volume(path))
         };
-        self.lines.iter().filter(|line| reports_absence(line)).any(is_of_image)
+        self.lines.iter().filter(|line| reports_absence(line)).any(lacks_image_file)
     }
 
     fn is_on_volume(&self, path: &str) -> bool {
@@ -286,7 +286,7 @@ mod tests {
     #[test]
     fn a_file_that_is_absent_from_a_volume_is_not_blamed_on_the_packaged_program() {
         let resolved = &ResolvedImage::Packaged { version: None, because: Some("offline".to_owned()) };
-        for (directory, script, log, is_of_image) in [
+        for (directory, script, log, lacks_image_file) in [
             ("/", "", "cat: can't open '/data/a.csv': No such file or directory", false),
             ("/", "", "/bin/sh: 1: /data/run: not found", false),
             ("/", "", "FATAL CONFIG FILE ERROR\n>>> 'dir /data/db'\nNo such file or directory", false),
@@ -302,7 +302,7 @@ mod tests {
                 "volumeMounts": [{"mountPath": "/data/"}]});
             let lines = &Vec::from_iter(log.lines().map(str::to_owned));
             let failing = Failing { container, resolved, lines, missed_hosts: &[], exits: false };
-            assert_eq!(failing.lacks_file(), is_of_image, "{log}");
+            assert_eq!(failing.lacks_file(), lacks_image_file, "{log}");
         }
     }
 

@@ -40,18 +40,19 @@ pub(crate) fn cause(pod: &Pod, container: Option<&str>, events: &[Event]) -> Opt
         if !ready::was_oom_killed(pod, &status.name) {
             return by_probe(pod, status, events);
         }
-        let limit = status.resources.as_ref().and_then(|own| Some(own.limits.as_ref()?.get("memory")?.0.clone()));
+        let limit =
+            status.resources.as_ref().and_then(|resources| Some(resources.limits.as_ref()?.get("memory")?.0.clone()));
         Some(OutOfMemory { container: status.name.clone(), limit }.into())
     })
 }
 
 fn by_probe(pod: &Pod, container: &Container, events: &[Event]) -> Option<Finding> {
     let started = ready::terminations(pod, &container.name).next()?.started_at.as_ref()?;
-    let latest = |start: String| {
+    let latest = |prefix: String| {
         let since = events.iter().filter(|event| event.last_timestamp.as_ref().is_some_and(|at| at > started));
-        let fitting =
-            since.filter(|event| event.message.as_ref().is_some_and(|text| text.to_lowercase().starts_with(&start)));
-        fitting.max_by_key(|event| event.last_timestamp.clone())?.message.clone()
+        let matching =
+            since.filter(|event| event.message.as_ref().is_some_and(|text| text.to_lowercase().starts_with(&prefix)));
+        matching.max_by_key(|event| event.last_timestamp.clone())?.message.clone()
     };
     let probes = [("liveness", &container.liveness_probe), ("startup", &container.startup_probe)];
     probes.into_iter().find_map(|(probe, specified)| {

@@ -9,19 +9,19 @@
 //! - [`bus`]: events to disk and to their consumers, in one order
 //! - [`diagnostics_session`]: when a scenario's diagnostics are collected
 //! - [`diagnostics`]: collecting them; [`excerpt`]: excerpts of their files for events
-//! - [`retained`]: why a cluster is retained; `reuse`: one cluster for run after run
+//! - [`retained`]: why a cluster is retained; `reuse`: keeps a cluster for the next run
 //! - [`directory`]: the run's directory of reports, and its record for `gauntlet clean`
 //! - [`plan`]: which scenarios run, and which are skipped and why
 //! - [`release`]: the deployed release of a system, and the one to upgrade to; `updates`: what an upgrade deletes
 //! - [`setup`]: from an overlay to a system in its steady state
-//! - `controllers`: waiting for what they create
-//! - [`phases`]: the order in which it is applied; `phase_run`: hooks and waits; `removal`: deleting old workloads
+//! - `controllers`: waiting for the workloads that controllers create
+//! - [`phases`]: the order of applying objects; `phase_run`: hooks and waits; `removal`: deleting old workloads
 //! - [`startup`]: why a system does not come up
 //! - [`generated`]: failures that values which Gauntlet generated may have caused
 //! - [`histories`]: client histories and check inputs, as files
 //! - [`listing`]: the files of a system, by digest
 //! - [`header`]: the run header
-//! - [`worker`]: scenarios one after the other on clusters; `replicas`, `spread`: whether one fits the next
+//! - [`worker`]: scenarios one after the other on clusters; `replicas`, `spread`: whether a cluster can be reused
 //! - [`trials`]: scenarios that are planned as they go; `decisions`: what becomes of each trial
 //! - `queue`: which scenario runs next; `capacity`: how many clusters the machine has room for
 //! - [`failure`]: what is known when a scenario has failed

@@ -74,10 +74,10 @@ impl ScenarioContext {
                 reached.push(Endpoint { address: service.spec.and_then(|spec| spec.cluster_ip), ..endpoint.clone() });
                 continue;
             }
-            match choose(&entrances.ways(endpoint.host())) {
+            match choose(&entrances.entry_points(endpoint.host())) {
                 Some(EntryPoint { address, secrets, denied }) => {
                     let certificate = match is_over_tls(&endpoint.url) {
-                        true => shown(self.access(), &secrets).await?,
+                        true => expected_certificates(self.access(), &secrets).await?,
                         false => ServerCertificate::Any,
                     };
                     reached.push(Endpoint { address, certificate, denied, ..endpoint.clone() });
@@ -136,31 +136,31 @@ fn with_kind(object: &DynamicObject, kind: &str) -> Value {
 impl Entrances {
     /// The entry points for a host, from Ingresses and routes. Gateway listeners count only if no Ingress or route
     /// matches, because their certificates do not apply to a host that an Ingress serves.
-    fn ways(&self, host: &str) -> Vec<EntryPoint> {
+    fn entry_points(&self, host: &str) -> Vec<EntryPoint> {
         let by_ingresses = self.ingresses.iter().filter_map(|ingress| ingress::entry_point(host, ingress));
         let by_routes = gateway::by_routes(host, &self.gateways, &self.routes);
-        let ways: Vec<EntryPoint> = by_ingresses.chain(by_routes).collect();
-        if ways.is_empty() { gateway::by_listeners(host, &self.gateways) } else { ways }
+        let entry_points: Vec<EntryPoint> = by_ingresses.chain(by_routes).collect();
+        if entry_points.is_empty() { gateway::by_listeners(host, &self.gateways) } else { entry_points }
     }
 }
 
 /// Picks the first served entry point that has an address, and accepts the certificates of all served entry points with
 /// that address. Without any Ingress or Gateway, falls back to DNS. `None` if no controller has published an address.
-fn choose(ways: &[EntryPoint]) -> Option<EntryPoint> {
-    if ways.is_empty() {
+fn choose(entry_points: &[EntryPoint]) -> Option<EntryPoint> {
+    if entry_points.is_empty() {
         return Some(EntryPoint::default());
     }
-    let served = || ways.iter().filter(|way| way.denied.is_none());
-    if let Some(address) = served().find_map(|way| way.address.clone()) {
-        let there = served().filter(|way| way.address.as_ref() == Some(&address));
-        let secrets = there.flat_map(|way| way.secrets.iter().cloned()).collect();
+    let served = || entry_points.iter().filter(|entry_point| entry_point.denied.is_none());
+    if let Some(address) = served().find_map(|entry_point| entry_point.address.clone()) {
+        let at_address = served().filter(|entry_point| entry_point.address.as_ref() == Some(&address));
+        let secrets = at_address.flat_map(|entry_point| entry_point.secrets.iter().cloned()).collect();
         return Some(EntryPoint { address: Some(address), secrets, denied: None });
     }
-    ways.iter().find(|way| way.denied.is_some()).cloned()
+    entry_points.iter().find(|entry_point| entry_point.denied.is_some()).cloned()
 }
 
 /// The certificates in these Secrets. A missing Secret contributes none, as for controllers.
-async fn shown(access: &Access, secrets: &BTreeSet<Secret>) -> Result<ServerCertificate, Error> {
+async fn expected_certificates(access: &Access, secrets: &BTreeSet<Secret>) -> Result<ServerCertificate, Error> {
     if secrets.is_empty() {
         return Ok(ServerCertificate::ForHost);
     }
@@ -183,7 +183,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn way(address: Option<&str>, secret: &str, denied: Option<&str>) -> EntryPoint {
+    fn entry_point(address: Option<&str>, secret: &str, denied: Option<&str>) -> EntryPoint {
         let secrets = [("shop".to_owned(), secret.to_owned())].into();
         EntryPoint { address: address.map(str::to_owned), secrets, denied: denied.map(str::to_owned) }
     }
@@ -193,18 +193,24 @@ mod tests {
         let at = Some("10.0.0.9");
         let both = EntryPoint {
             secrets: [("shop".into(), "a".into()), ("shop".into(), "b".into())].into(),
-            ..way(at, "a", None)
+            ..entry_point(at, "a", None)
         };
-        for (ways, expected) in [
+        for (entry_points, expected) in [
             (vec![], Some(EntryPoint::default())),
-            (vec![way(at, "a", None)], Some(way(at, "a", None))),
-            (vec![way(at, "a", None), way(at, "b", None)], Some(both)),
-            (vec![way(at, "a", None), way(Some("10.0.0.8"), "b", None)], Some(way(at, "a", None))),
-            (vec![way(at, "a", Some("why")), way(at, "b", None)], Some(way(at, "b", None))),
-            (vec![way(None, "b", None), way(at, "a", Some("why"))], Some(way(at, "a", Some("why")))),
-            (vec![way(None, "a", None)], None),
+            (vec![entry_point(at, "a", None)], Some(entry_point(at, "a", None))),
+            (vec![entry_point(at, "a", None), entry_point(at, "b", None)], Some(both)),
+            (
+                vec![entry_point(at, "a", None), entry_point(Some("10.0.0.8"), "b", None)],
+                Some(entry_point(at, "a", None)),
+            ),
+            (vec![entry_point(at, "a", Some("why")), entry_point(at, "b", None)], Some(entry_point(at, "b", None))),
+            (
+                vec![entry_point(None, "b", None), entry_point(at, "a", Some("why"))],
+                Some(entry_point(at, "a", Some("why"))),
+            ),
+            (vec![entry_point(None, "a", None)], None),
         ] {
-            assert_eq!(choose(&ways), expected, "{ways:?}");
+            assert_eq!(choose(&entry_points), expected, "{entry_points:?}");
         }
     }
 
@@ -232,8 +238,8 @@ mod tests {
         for (host, secret) in
             [("shop.example", "of-ingress"), ("cart.example", "of-gateway"), ("other.example", "of-gateway")]
         {
-            let expected = way(Some("10.0.0.9"), secret, None);
-            assert_eq!(choose(&entrances.ways(host)), Some(expected), "{host}");
+            let expected = entry_point(Some("10.0.0.9"), secret, None);
+            assert_eq!(choose(&entrances.entry_points(host)), Some(expected), "{host}");
         }
     }
 }

@@ -46,10 +46,10 @@ impl<'a> PhaseRun<'a> {
         run: &'a str,
         progress: &'a dyn Progress,
     ) -> Vec<Self> {
-        let mut left = release.charts();
+        let mut unassigned = release.charts();
         let new = |phase: &'a Phase| {
-            let charts =
-                left.extract_if(.., |chart| phase.objects.iter().any(|object| release.is_of_chart(object, chart)));
+            let charts = unassigned
+                .extract_if(.., |chart| phase.objects.iter().any(|object| release.is_of_chart(object, chart)));
             Self { phase, charts: charts.collect(), start, run, progress }
         };
         phases.iter().map(new).collect()
@@ -143,8 +143,8 @@ impl<'a> PhaseRun<'a> {
         live.retain(|(_, metadata)| {
             metadata.labels.as_ref().and_then(|labels| labels.get(RUN_LABEL)).is_some_and(|run| run == self.run)
         });
-        let own: Vec<Value> = live.into_iter().map(|(object, _)| object).collect();
-        removal::delete(self.start, &own, self.progress).await
+        let created_by_run: Vec<Value> = live.into_iter().map(|(object, _)| object).collect();
+        removal::delete(self.start, &created_by_run, self.progress).await
     }
 
     /// The given objects that exist, each with its metadata on the cluster.
@@ -167,7 +167,7 @@ fn is_among(workload: &WorkloadRef, others: &[WorkloadRef]) -> bool {
 }
 
 fn shows(snapshot: &Snapshot, live: &ObjectMeta) -> bool {
-    let is_up_to_date = |seen: &ObjectMeta| seen.uid == live.uid && seen.generation >= live.generation;
+    let is_up_to_date = |cached: &ObjectMeta| cached.uid == live.uid && cached.generation >= live.generation;
     snapshot.deployments.iter().any(|deployment| is_up_to_date(&deployment.metadata))
         || snapshot.stateful_sets.iter().any(|stateful_set| is_up_to_date(&stateful_set.metadata))
         || snapshot.daemon_sets.iter().any(|daemon_set| is_up_to_date(&daemon_set.metadata))

@@ -116,10 +116,10 @@ pub(crate) fn split(objects: &[Value], inputs: &[Input]) -> Vec<Phase> {
     let manifests = Manifest::rendered(objects);
     let resources = custom::active(&manifests, true);
     let mut phases = vec![Phase::default()];
-    let mut of_inputs = vec![Vec::new(); inputs.len()];
+    let mut manifests_by_input = vec![Vec::new(); inputs.len()];
     for manifest in &manifests {
         match input_of(&manifest.object, inputs).filter(|_| manifest.kind() != "Namespace") {
-            Some(at) => of_inputs[at].push(manifest),
+            Some(at) => manifests_by_input[at].push(manifest),
             None => phases[0].objects.push(manifest.object.clone()),
         }
     }
@@ -128,7 +128,7 @@ pub(crate) fn split(objects: &[Value], inputs: &[Input]) -> Vec<Phase> {
         let first = phases.len();
         let mut after: Vec<usize> =
             [0].into_iter().chain(input.after.iter().map(|earlier| last_phases[*earlier])).collect();
-        for group in groups(&of_inputs[at], input.rules, &resources) {
+        for group in groups(&manifests_by_input[at], input.rules, &resources) {
             phases.push(Phase::new(group, input.rules, after));
             after = vec![phases.len() - 1];
         }
@@ -170,14 +170,14 @@ pub(crate) async fn advance<'a, E>(
 }
 
 /// The objects of one input in groups, each of which waits for the one before. There is at least one.
-fn groups(own: &[&Manifest], rules: Rules, resources: &[&Manifest]) -> Vec<Vec<Value>> {
-    let has_webhook = own.iter().any(|manifest| {
+fn groups(manifests: &[&Manifest], rules: Rules, resources: &[&Manifest]) -> Vec<Vec<Value>> {
+    let has_webhook = manifests.iter().any(|manifest| {
         INTERCEPTING.contains(&manifest.kind()) || manifest.object["spec"]["conversion"]["strategy"] == "Webhook"
     });
     let mut groups: BTreeMap<(Step, bool), Vec<Value>> = BTreeMap::new();
-    for manifest in own {
+    for manifest in manifests {
         let is_later = has_webhook && resources.iter().any(|resource| std::ptr::eq(*resource, *manifest));
-        let steps = if rules == Rules::ArgoCd { steps(manifest, own) } else { [Step::default()].into() };
+        let steps = if rules == Rules::ArgoCd { steps(manifest, manifests) } else { [Step::default()].into() };
         for step in steps {
             groups.entry((step, is_later)).or_default().push(manifest.object.clone());
         }
@@ -187,14 +187,14 @@ fn groups(own: &[&Manifest], rules: Rules, resources: &[&Manifest]) -> Vec<Vec<V
 
 /// The steps in which an object is applied. Argo CD applies a CRD no later than the first of its custom resources.
 fn steps(manifest: &Manifest, all: &[&Manifest]) -> BTreeSet<Step> {
-    let own = sync::steps(&manifest.object);
+    let declared_steps = sync::steps(&manifest.object);
     if manifest.kind() != "CustomResourceDefinition" {
-        return own;
+        return declared_steps;
     }
     let spec = &manifest.object["spec"];
     let resources =
         all.iter().filter(|manifest| spec["group"] == manifest.group() && spec["names"]["kind"] == manifest.kind());
-    resources.flat_map(|resource| sync::steps(&resource.object)).chain(own).min().into_iter().collect()
+    resources.flat_map(|resource| sync::steps(&resource.object)).chain(declared_steps).min().into_iter().collect()
 }
 
 #[cfg(test)]

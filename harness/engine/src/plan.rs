@@ -192,8 +192,8 @@ pub fn needs(planned: &[Planned], deployment: OverlayContract<'_>) -> BTreeSet<C
 
 /// Why a scenario cannot run on this many worker nodes; `None` if it can.
 pub fn too_few_nodes(scenario: &dyn Scenario, deployment: OverlayContract<'_>, workers: usize) -> Option<SkipReason> {
-    let lacks_one = workers == 1 && scenario.needs_second_node(deployment);
-    lacks_one.then_some(SkipReason::NotApplicable { cause: Finding::from(OneWorkerNode) })
+    let lacks_second_node = workers == 1 && scenario.needs_second_node(deployment);
+    lacks_second_node.then_some(SkipReason::NotApplicable { cause: Finding::from(OneWorkerNode) })
 }
 
 /// Why a scenario cannot run on this deployment, including every missing capability; `None` if it can.

@@ -22,7 +22,8 @@ pub(crate) struct Queued {
 }
 
 /// Removes and returns the next scenario for a worker whose cluster was last disturbed by the scenario at `position`.
-/// If the rest can be spread over this many `workers`, a long scenario that would otherwise finish last goes first.
+/// With several `workers`, the longest scenario goes first if it takes at least one worker's share of the remaining
+/// time, since it would otherwise finish last.
 pub(crate) fn take(queue: &mut Vec<Queued>, position: Option<usize>, workers: u32) -> Option<Queued> {
     let all: Duration = queue.iter().map(|queued| queued.expected).sum();
     let longest = (0..queue.len()).rev().max_by_key(|at| queue[*at].expected);

@@ -103,7 +103,7 @@ async fn keep_logs(
 ) {
     let mut changes = view.changes();
     // Fetch within this task, so that aborting it cancels all fetches.
-    let free = Semaphore::new(AT_ONCE);
+    let permits = Semaphore::new(AT_ONCE);
     let mut known = BTreeSet::new();
     let mut fetching = FuturesUnordered::new();
     view.complete().await;
@@ -112,10 +112,10 @@ async fn keep_logs(
         for pod in terminating(&view.snapshot(), &namespaces, &mut known) {
             let diagnostics = &diagnostics;
             let access = &access;
-            let free = &free;
+            let permits = &permits;
             fetching.push(async move {
                 // The semaphore is never closed.
-                let _place = free.acquire().await;
+                let _permit = permits.acquire().await;
                 diagnostics.save_pod_logs(access, &pod).await;
             });
         }
@@ -131,8 +131,9 @@ fn terminating(snapshot: &Snapshot, namespaces: &BTreeSet<String>, known: &mut B
     let is_terminating = |pod: &&Arc<v1::Pod>| {
         pod.metadata.deletion_timestamp.is_some() && pod.namespace().is_some_and(|of| namespaces.contains(&of))
     };
-    let news = snapshot.pods.iter().filter(is_terminating).filter(|pod| pod.uid().is_some_and(|uid| known.insert(uid)));
-    news.cloned().collect()
+    let newly_terminating =
+        snapshot.pods.iter().filter(is_terminating).filter(|pod| pod.uid().is_some_and(|uid| known.insert(uid)));
+    newly_terminating.cloned().collect()
 }
 
 /// Records new Events about the run's namespaces and about nodes. Events that existed before the watch are skipped.
@@ -150,8 +151,8 @@ async fn record_events(
             Ok(watcher::Event::Apply(event)) => {
                 let seen = timeline::event_seen(&event);
                 warnings.lock().notice(&event, ready::now());
-                let is_of_node = event.involved_object.kind.as_deref() == Some("Node");
-                if !is_of_node && !run_namespaces.has(&seen.namespace).await {
+                let is_about_node = event.involved_object.kind.as_deref() == Some("Node");
+                if !is_about_node && !run_namespaces.has(&seen.namespace).await {
                     continue;
                 }
                 emitter.emit(Event::KubernetesEvent { scenario: Some(scenario.clone()), seen });

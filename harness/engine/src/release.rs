@@ -66,9 +66,9 @@ pub struct Release {
     pub(crate) deployed: Arc<[Value]>,
     /// What controllers have created, except [transient](custom::is_transient) objects.
     pub(crate) created: Arc<Created>,
-    /// Finds objects that controllers create later; `None` if the release has no controllers or is not on a cluster.
+    /// Finds objects that controllers create later; `None` if the release has no controllers or is not deployed yet.
     pub(crate) search: Option<Arc<Search>>,
-    /// For the name of each object that Helm creates, its release as `namespace/name`.
+    /// Maps the name of each object that Helm creates to its Helm release, as `namespace/name`.
     pub(crate) of_charts: BTreeMap<String, String>,
 }
 
@@ -81,14 +81,14 @@ impl Release {
             of_charts.extend(chart.objects.iter().map(|object| (name_of(object), release_id(chart))));
             // Helm waits for its transient hooks itself.
             workloads.retain(|workload| {
-                !chart.objects.iter().any(|object| hooks::is_transient(object) && is(object, workload))
+                !chart.objects.iter().any(|object| hooks::is_transient(object) && is_workload(object, workload))
             });
         }
         for hook in
             objects.iter().filter(|object| sync::is_transient(object) && phases::is_synced(object, &system.inputs))
         {
             // The hook's phase waits for the hook.
-            workloads.retain(|workload| !is(hook, workload));
+            workloads.retain(|workload| !is_workload(hook, workload));
         }
         let endpoints = endpoints(&system, &objects);
         let undeclared_ports = undeclared_ports(&objects, listens_on).into();
@@ -112,17 +112,18 @@ impl Release {
     /// objects do not become workloads.
     pub(crate) fn with_created(&self, mut created: Created) -> Self {
         created.objects.retain(|object| !custom::is_transient(object));
-        let further = workloads(&created.objects).into_iter().filter(|workload| !self.workloads.contains(workload));
+        let new_workloads =
+            workloads(&created.objects).into_iter().filter(|workload| !self.workloads.contains(workload));
         let deployed: Arc<[Value]> = self.objects.iter().cloned().chain(created.objects.clone()).collect();
-        let workloads = self.workloads.iter().cloned().chain(further).collect();
+        let workloads = self.workloads.iter().cloned().chain(new_workloads).collect();
         let endpoints = endpoints(&self.system, &deployed);
         Self { workloads, endpoints, deployed, created: Arc::new(created), ..self.clone() }
     }
 
     /// The system's namespaces, and the namespaces in which controllers have created workloads.
     pub(crate) fn namespaces(&self) -> BTreeSet<String> {
-        let of_workloads = self.workloads.iter().map(|workload| workload.namespace.clone());
-        diagnostics::namespaces(&self.system).into_iter().chain(of_workloads).collect()
+        let workload_namespaces = self.workloads.iter().map(|workload| workload.namespace.clone());
+        diagnostics::namespaces(&self.system).into_iter().chain(workload_namespaces).collect()
     }
 
     /// This release after its rollout over `previous`. The objects that operators created for `previous` are kept.
@@ -182,7 +183,8 @@ impl Release {
         let (before, others): (Vec<Value>, Vec<Value>) =
             self.objects.iter().cloned().partition(|object| self.is_of_chart(object, chart));
         let persistent: Vec<Value> = rendered.iter().filter(|object| !hooks::is_transient(object)).cloned().collect();
-        let has = |objects: &[Value], workload: &WorkloadRef| objects.iter().any(|object| is(object, workload));
+        let has =
+            |objects: &[Value], workload: &WorkloadRef| objects.iter().any(|object| is_workload(object, workload));
         let kept =
             self.workloads.iter().filter(|workload| !has(&before, workload) || has(&persistent, workload)).cloned();
         let workloads =
@@ -215,13 +217,14 @@ impl InProgress {
 /// Replaces the `planned` objects from `helm template` in `given` with what Helm `rendered` on a cluster. Objects that
 /// a later input replaced stay replaced, and objects that were removed from `given` stay removed.
 fn as_installed(given: &[Value], planned: &[Value], mut rendered: Vec<Value>) -> Vec<Value> {
-    let (own, others): (Vec<Value>, Vec<Value>) = given.iter().cloned().partition(|object| planned.contains(object));
+    let (from_chart, others): (Vec<Value>, Vec<Value>) =
+        given.iter().cloned().partition(|object| planned.contains(object));
     let names = |objects: &[Value]| objects.iter().map(name_of).collect::<BTreeSet<String>>();
-    let replaced = names(&others);
-    let taken_out = &names(planned) - &names(&own);
+    let replaced_names = names(&others);
+    let removed_names = &names(planned) - &names(&from_chart);
     rendered.retain(|object| {
         let name = name_of(object);
-        hooks::is_installed(object) && !replaced.contains(&name) && !taken_out.contains(&name)
+        hooks::is_installed(object) && !replaced_names.contains(&name) && !removed_names.contains(&name)
     });
     [others, rendered].concat()
 }
@@ -230,7 +233,7 @@ fn release_id(chart: &Package) -> String {
     format!("{}/{}", chart.namespace(), chart.name)
 }
 
-fn is(object: &Value, workload: &WorkloadRef) -> bool {
+fn is_workload(object: &Value, workload: &WorkloadRef) -> bool {
     let metadata = &object["metadata"];
     object["kind"] == workload.kind
         && metadata["name"] == workload.name
@@ -254,13 +257,20 @@ pub(crate) fn post_rendered(
         let is_whole_kind = object["kind"] != "Secret" && !system.known_objects().iter().any(is_alike);
         system.left_out.iter().any(|other| is_alike(other) && (is_whole_kind || name_of(other) == name_of(object)))
     };
-    let others: Vec<&Value> = system.known_objects().iter().filter(|known| !chart.objects.contains(known)).collect();
-    let replaced = |object: Value| {
+    let from_other_inputs: Vec<&Value> =
+        system.known_objects().iter().filter(|known| !chart.objects.contains(known)).collect();
+    let substitute = |object: Value| {
         let is_same_object =
             |other: &&Value| other["apiVersion"] == object["apiVersion"] && name_of(other) == name_of(&object);
-        others.iter().copied().find(is_same_object).filter(|_| hooks::is_installed(&object)).cloned().unwrap_or(object)
+        from_other_inputs
+            .iter()
+            .copied()
+            .find(is_same_object)
+            .filter(|_| hooks::is_installed(&object))
+            .cloned()
+            .unwrap_or(object)
     };
-    adapted(provider, objects.into_iter().filter(|object| !is_left_out(object)).map(replaced).collect(), system)
+    adapted(provider, objects.into_iter().filter(|object| !is_left_out(object)).map(substitute).collect(), system)
 }
 
 /// The endpoints that clients call: the Services of these objects, configured as the contract says, and the routes
@@ -275,18 +285,18 @@ fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
     let manifests = Manifests::new(&manifests);
     let stores: Vec<&Store> =
         system.overlay_contract().into_iter().flat_map(|deployment| deployment.stores()).collect();
-    let is_of_store = |endpoint: &Endpoint| {
+    let is_store_endpoint = |endpoint: &Endpoint| {
         let mut members =
             manifests.workloads.iter().filter(|workload| stores.iter().any(|store| store.involves(workload.name)));
         members.any(|workload| manifests.services(workload).any(|service| service.name() == endpoint.service))
     };
-    let mut endpoints = endpoint::without_peer_discovery(endpoints, objects, is_of_store);
+    let mut endpoints = endpoint::without_peer_discovery(endpoints, objects, is_store_endpoint);
     // The client of a store already follows its primary.
     let has_no_driver = |workload: &&Workload<'_>| !stores.iter().any(|store| store.involves(workload.name));
     let serving = manifests.workloads.iter().filter(|workload| workload.is_serving());
-    let mut of_roles = endpoint::of_roles(&manifests, &Vec::from_iter(serving.filter(has_no_driver)));
-    of_roles.retain(|role| endpoints.iter().all(|other| other.name != role.name));
-    endpoints.extend(of_roles);
+    let mut role_endpoints = endpoint::of_roles(&manifests, &Vec::from_iter(serving.filter(has_no_driver)));
+    role_endpoints.retain(|role| endpoints.iter().all(|other| other.name != role.name));
+    endpoints.extend(role_endpoints);
     endpoints.into()
 }
 

@@ -84,6 +84,7 @@ async fn delete_pods(access: &Access, pods: &[Arc<Pod>]) -> Result<(), Error> {
     Ok(())
 }
 
+/// Ignores the error of a deletion if the object no longer exists (404), or was replaced by another of its name (409).
 pub fn unless_gone<T>(deleted: Result<T, kube::Error>) -> Result<(), kube::Error> {
     match deleted {
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => Ok(()),

@@ -5,7 +5,7 @@ use gauntlet_core::Seed;
 use std::path::Path;
 
 /// Options whose values are names: of systems, overlays, scenarios and the like.
-const NAMING: [&str; 5] = ["--overlay", "--mutant", "--cluster", "--only", "--skip"];
+const OPTIONS_WITH_NAMES: [&str; 5] = ["--overlay", "--mutant", "--cluster", "--only", "--skip"];
 
 /// The parts that a rerun command adds to the original arguments.
 const ADDED: [&str; 8] = [
@@ -70,14 +70,14 @@ impl RerunCommand {
 
     /// The options and their name values, which are never redacted even if a Secret contains them.
     pub(crate) fn names(&self) -> Vec<String> {
-        let words: Vec<&str> = [&self.command, &self.previous, &self.selection]
+        let argv: Vec<&str> = [&self.command, &self.previous, &self.selection]
             .into_iter()
             .chain(&self.search)
             .flat_map(|part| part.split_whitespace())
             .collect();
-        let deployment = words.get(..3).map(|beginning| beginning.join(" "));
-        let options = words.iter().filter(|word| word.starts_with("--"));
-        let given = words.windows(2).filter(|pair| NAMING.contains(&pair[0])).map(|pair| &pair[1]);
-        options.chain(given).chain(&ADDED).map(|word| (*word).to_owned()).chain(deployment).collect()
+        let deployment = argv.get(..3).map(|beginning| beginning.join(" "));
+        let options = argv.iter().filter(|word| word.starts_with("--"));
+        let name_values = argv.windows(2).filter(|pair| OPTIONS_WITH_NAMES.contains(&pair[0])).map(|pair| &pair[1]);
+        options.chain(name_values).chain(&ADDED).map(|word| (*word).to_owned()).chain(deployment).collect()
     }
 }

@@ -60,6 +60,7 @@ pub fn all(state_dir: &Path) -> Result<BTreeMap<String, String>, Error> {
     Ok(ids.filter_map(|id| why(state_dir, &id).map(|why| (id, why))).collect())
 }
 
+/// Whether the cluster with this `id` was created by `run`.
 pub(crate) fn is_of(id: &str, run: &str) -> bool {
     id.strip_prefix(run).is_some_and(|rest| rest.starts_with('-'))
 }

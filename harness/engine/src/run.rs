@@ -124,9 +124,9 @@ fn left_out(rendered: &[Value], adapted: &[Value]) -> Option<Finding> {
         }
         kinds
     };
-    let taken = count(adapted);
+    let kept = count(adapted);
     let missing = count(rendered).into_iter().filter_map(|(kind, all)| {
-        let missing = all - taken.get(&kind).copied().unwrap_or(0);
+        let missing = all - kept.get(&kind).copied().unwrap_or(0);
         (missing > 0).then_some((kind, missing))
     });
     let kinds: BTreeMap<String, usize> = missing.collect();
@@ -135,11 +135,11 @@ fn left_out(rendered: &[Value], adapted: &[Value]) -> Option<Finding> {
 
 /// A remark that lists the node constraints that were removed because the provider's nodes cannot satisfy them.
 fn placed_anywhere(rendered: &[Value], adapted: &[Value]) -> Option<Finding> {
-    let asked = |objects: &[Value]| -> BTreeSet<String> {
+    let constraints_in = |objects: &[Value]| -> BTreeSet<String> {
         objects.iter().flat_map(|object| place_anywhere(&mut object.clone())).collect()
     };
-    let all = asked(rendered);
-    let kept = asked(adapted);
+    let all = constraints_in(rendered);
+    let kept = constraints_in(adapted);
     let constraints: Vec<String> = all.difference(&kept).cloned().collect();
     (!constraints.is_empty()).then_some(Finding::from(ConstraintsRemoved { constraints }))
 }
@@ -175,8 +175,8 @@ async fn execute(
             let misfits =
                 options.system.overlay_contract().and_then(|deployment| misfits(deployment, &rendered.objects));
             let placed = placed_anywhere(&rendered.objects, &objects);
-            let known = [left_out(&rendered.objects, &objects), placed, misfits, own_keys(&objects)];
-            for remark in known.into_iter().flatten().chain(options.provider.remarks(&objects)) {
+            let remarks = [left_out(&rendered.objects, &objects), placed, misfits, own_keys(&objects)];
+            for remark in remarks.into_iter().flatten().chain(options.provider.remarks(&objects)) {
                 emitter.emit(Event::Remark { remark });
             }
             if let Some(digest) = digest {
@@ -216,8 +216,8 @@ async fn execute(
     let release = Release::new(options.system.clone(), objects);
     let release = Arc::new(if options.is_smoke_test { release.without_end_of_jobs() } else { release });
     let writers = options.system.overlay_contract().map(|deployment| {
-        let own = deployment.entries::<OwnClient>().count();
-        deployment.stores().count() + deployment.records().count() + deployment.pipelines().count() + own
+        let user_clients = deployment.entries::<OwnClient>().count();
+        deployment.stores().count() + deployment.records().count() + deployment.pipelines().count() + user_clients
     });
     let shared = Arc::new(Shared {
         capacity: Capacity::new(&options.schedule, writers.is_some_and(|count| count > 0)),

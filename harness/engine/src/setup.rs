@@ -87,7 +87,7 @@ pub struct Deployer<'a> {
     pub scenario: &'a str,
     pub provider: &'a dyn Provider,
     pub release: &'a Release,
-    /// Another release is going to replace this one, and must not remove what operators have created.
+    /// Whether another release is going to replace this one. The upgrade must not remove what operators have created.
     pub is_upgraded: bool,
     /// Group the nodes into zones of several nodes each.
     pub has_zones: bool,
@@ -140,6 +140,7 @@ impl Deployer<'_> {
     /// As [`Self::deploy`].
     pub(crate) async fn update(&self, reused: &Reused) -> Result<Deployed, Failed> {
         let deployer = Deployer { run: run_of(reused.cluster.id()), ..*self };
+        // Pass `true` to keep the cluster even if the update fails.
         let deployed = deployer.set_up(reused.cluster.clone(), true, Some(reused)).await?;
         deployed.connections.add(reused.calls.clone());
         Ok(Deployed { used: true, disturbed_by: Some(0), earlier_runs: reused.earlier_runs, ..deployed })
@@ -252,8 +253,8 @@ impl Deployer<'_> {
         if self.has_zones && !access.is_shared {
             node_loss::group_into_zones(access, cluster.workers()).await?;
         }
-        let first = prerequisites::create(access, self.run, deployment, &system.directory);
-        stages.stage(Stage::Prerequisites, "namespaces, kinds, certificates, secrets", first).await
+        let create = prerequisites::create(access, self.run, deployment, &system.directory);
+        stages.stage(Stage::Prerequisites, "namespaces, kinds, certificates, secrets", create).await
     }
 
     async fn install(
@@ -356,19 +357,20 @@ impl Deployer<'_> {
         let release = self.release;
         let PhaseRun { start, run, progress, .. } = *phase;
         let access = start.cluster.access();
-        let (of_charts, others): (Vec<Value>, Vec<Value>) =
+        let (chart_objects, others): (Vec<Value>, Vec<Value>) =
             phase.begin().await?.into_iter().partition(|object| release.chart_of(object).is_some());
         if !others.is_empty() {
             self.apply(stages, access, others).await?;
         }
         for &chart in &phase.charts {
             let helm = HelmRun { start, step: Step::Install, chart, provider: self.provider, run, progress };
-            let own = of_charts.iter().filter(|object| release.is_of_chart(object, chart)).cloned().collect();
+            let objects_of_chart =
+                chart_objects.iter().filter(|object| release.is_of_chart(object, chart)).cloned().collect();
             let install = async {
-                self.report(apply::dry_run_until_admitted(access, run, own).await?);
+                self.report(apply::dry_run_until_admitted(access, run, objects_of_chart).await?);
                 helm.finish().await
             };
-            let rendered = judged(stages, Stage::Apply, helm.command(), install).await?;
+            let rendered = stage_with_checks(stages, Stage::Apply, helm.command(), install).await?;
             installed.add_rendered(chart, rendered);
         }
         let release = installed.current();
@@ -376,7 +378,7 @@ impl Deployer<'_> {
         if names.is_empty() {
             return phase.finish(&release).await;
         }
-        judged(stages, Stage::SteadyState, format!("of {}", names.join(", ")), phase.finish(&release)).await
+        stage_with_checks(stages, Stage::SteadyState, format!("of {}", names.join(", ")), phase.finish(&release)).await
     }
 
     /// The installed release with what its controllers create, once that is up.
@@ -405,7 +407,7 @@ impl Deployer<'_> {
         }
         let installed = installed?;
         let detail = "of what controllers create".to_owned();
-        let created = judged(stages, Stage::SteadyState, detail, controllers.finish(progress)).await?;
+        let created = stage_with_checks(stages, Stage::SteadyState, detail, controllers.finish(progress)).await?;
         controllers.remarks(&created).into_iter().for_each(|remark| self.emitter.emit(Event::Remark { remark }));
         let mut release = Release { search: Some(Arc::new(search)), ..installed.with_created(created) };
         release.system.resolved_images.extend(start.cluster.late_images().await?);
@@ -444,11 +446,11 @@ impl Deployer<'_> {
 /// Waits for the steady state, as a stage.
 async fn steady(stages: &Stages<'_>, start: Start<'_>, progress: &EventProgress) -> Result<(), StartupFailure> {
     let detail = format!("within {}", start.system.contract.steady_state.within);
-    judged(stages, Stage::SteadyState, detail, start.finish(progress)).await
+    stage_with_checks(stages, Stage::SteadyState, detail, start.finish(progress)).await
 }
 
 /// Runs a stage. A deployment that does not come up is reported as a check result, not as an error of the stage.
-async fn judged<T>(
+async fn stage_with_checks<T>(
     stages: &Stages<'_>,
     stage: Stage,
     detail: String,

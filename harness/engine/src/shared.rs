@@ -162,11 +162,11 @@ impl Shared {
     /// Queues the scenarios of the next version of Kubernetes. A deployment that did not start is tried again there.
     pub fn begin(&self, positions: Range<usize>) {
         let first = &self.options.schedule.first;
-        let mut times = BTreeMap::new();
+        let mut durations = BTreeMap::new();
         let queued = |position: usize| {
             let planned = &self.options.scenarios[position];
             let name = planned.scenario.info().name;
-            let expected = *times.entry(name).or_insert_with(|| planned.expected(&self.options.system));
+            let expected = *durations.entry(name).or_insert_with(|| planned.expected(&self.options.system));
             // A scenario that does not apply gets rank 0, so that it is skipped at once.
             let rank =
                 expected.map_or(0, |_| 1 + first.iter().position(|group| group.contains(name)).unwrap_or(first.len()));
@@ -235,10 +235,10 @@ impl Shared {
 
     pub fn exit(&self) -> ExitCode {
         let state = self.state.lock();
-        let open = state.left_something || is_disallowed_empty_run(&state.verdicts, self.options.allow_empty);
+        let is_incomplete = state.left_something || is_disallowed_empty_run(&state.verdicts, self.options.allow_empty);
         let is_cut_short = self.interrupted.is_cancelled();
         let is_signalled = is_cut_short && !self.options.timeout.has_expired();
-        let exit = ExitCode::from_verdicts(&state.verdicts, open || is_cut_short, is_signalled);
+        let exit = ExitCode::from_verdicts(&state.verdicts, is_incomplete || is_cut_short, is_signalled);
         match (&state.given_up, exit) {
             (Some(AbortReason::Error(error)), ExitCode::Inconclusive) => error.exit_code(),
             _ => exit,
@@ -257,6 +257,7 @@ pub(crate) struct State {
     verdicts: Vec<Verdict>,
     /// If set, no further scenario runs.
     given_up: Option<AbortReason>,
+    /// Whether a cluster could not be removed completely.
     left_something: bool,
     /// The scenarios that have a verdict.
     judged: BTreeSet<String>,

@@ -71,13 +71,13 @@ pub(crate) async fn run(
     ctx.check_late_workloads().await?;
     record_unusable_stores(scenario, &planned, &ctx);
     record_duplicate_names(&ctx);
-    ctx.observe(|seen| {
+    ctx.observe(|observations| {
         // If the scenario had nothing to do, these results say why.
         let is_reason = |result: &CheckResult| {
             result.check.is(ONE_SYSTEM) || (is_untested(&result.check) && result.outcome == Outcome::Inconclusive)
         };
-        if seen.checks.iter().any(is_reason) {
-            seen.without_fault |= seen.inapplicable.take().is_some();
+        if observations.checks.iter().any(is_reason) {
+            observations.without_fault |= observations.inapplicable.take().is_some();
         }
     });
     Ok(())
@@ -87,17 +87,18 @@ pub(crate) async fn run(
 fn record_duplicate_names(ctx: &ResultContext) {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
-    for (own, _) in manifests.unusable.iter().filter(|(workload, _)| workload.is_serving()) {
+    for (duplicate, _) in manifests.unusable.iter().filter(|(workload, _)| workload.is_serving()) {
         let first = manifests
             .workloads
             .iter()
-            .find(|workload| workload.name == own.name && workload.namespace != own.namespace);
+            .find(|workload| workload.name == duplicate.name && workload.namespace != duplicate.namespace);
         let Some(first) = first else { continue };
-        let subject = Subject::object(format!("{} {}/{}", own.kind, own.namespace, own.name));
+        let subject = Subject::object(format!("{} {}/{}", duplicate.kind, duplicate.namespace, duplicate.name));
         let why = SameName { namespace: first.namespace.to_owned() };
         if ctx.info.name == startup::SCENARIO {
             ctx.record_gap(subject, why.into());
-        } else if ctx.observe(|seen| !coverage::faults_on(seen, first.namespace, first.name).is_empty()) {
+        } else if ctx.observe(|observations| !coverage::faults_on(observations, first.namespace, first.name).is_empty())
+        {
             ctx.cannot_test(subject, why);
         }
     }
@@ -117,8 +118,10 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
         let had_plan =
             plans.iter().any(|plan| is_for_subject(plan) && (plan.obstacle().is_none() || plan.is_untestable))
                 || might_be_subject(scenario, ctx, store);
-        let was_met = ctx.overlay_contract().workloads_of(store).into_iter().any(|entry| {
-            ctx.observe(|seen| !coverage::faults_on(seen, &entry.namespace.value, &entry.name.value).is_empty())
+        let was_hit = ctx.overlay_contract().workloads_of(store).into_iter().any(|entry| {
+            ctx.observe(|observations| {
+                !coverage::faults_on(observations, &entry.namespace.value, &entry.name.value).is_empty()
+            })
         });
         let (Unusable::Absent(why) | Unusable::Replica(why) | Unusable::Untestable(why) | Unusable::Split(why)) =
             unusable;
@@ -126,14 +129,14 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
             ctx.inapplicable(StoreUnusable { store: store.name.value.clone(), why: why.clone() });
         }
         match unusable {
-            Unusable::Split(_) if had_plan || was_met || ctx.info.name == startup::SCENARIO => {
+            Unusable::Split(_) if had_plan || was_hit || ctx.info.name == startup::SCENARIO => {
                 let check = ctx.check(ONE_SYSTEM, built_in_check::KEEPS_DATA.id).when(Situation::NoFault);
                 ctx.check_step(&check.about(subject), Err(why.clone()));
             }
-            Unusable::Untestable(_) if had_plan || (was_met && !store.is_cache()) => {
+            Unusable::Untestable(_) if had_plan || (was_hit && !store.is_cache()) => {
                 ctx.cannot_test(subject, why.clone())
             }
-            Unusable::Untestable(_) | Unusable::Replica(_) if had_plan || was_met => {
+            Unusable::Untestable(_) | Unusable::Replica(_) if had_plan || was_hit => {
                 ctx.record_gap(subject, why.clone())
             }
             _ => {}
@@ -143,7 +146,7 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
 
 /// Whether this store, or another untestable store of its kind, might have been a subject of the scenario.
 fn might_be_subject(scenario: &dyn Scenario, ctx: &InspectionContext, store: &Store) -> bool {
-    let open = ctx.unusable_stores().iter().filter(|(other, why)| {
+    let untestable = ctx.unusable_stores().iter().filter(|(other, why)| {
         let counts = match why {
             Unusable::Untestable(_) => !other.is_cache(),
             Unusable::Replica(_) | Unusable::Split(_) => true,
@@ -152,10 +155,11 @@ fn might_be_subject(scenario: &dyn Scenario, ctx: &InspectionContext, store: &St
         counts && other.kind.image == store.kind.image
     });
     let mut contract = ctx.overlay_contract().contract.clone();
-    contract.stores = open.map(|(other, _)| other.clone()).collect();
+    contract.stores = untestable.map(|(other, _)| other.clone()).collect();
     contract.origin.has_operators = false;
-    let alone = ctx.with_contract(contract);
-    alone.overlay_contract().store(&store.name).is_some() && scenario.awaits_answers(alone.overlay_contract())
+    let with_untestable_only = ctx.with_contract(contract);
+    with_untestable_only.overlay_contract().store(&store.name).is_some()
+        && scenario.awaits_answers(with_untestable_only.overlay_contract())
 }
 
 /// Runs the plans, and brings the system to its steady state before each. The promises of a subject that is left out
@@ -210,7 +214,8 @@ async fn run_plans(scenario: &dyn Scenario, first: &ScenarioContext) -> Result<(
     Ok(())
 }
 
-/// Returns `false` if a failure that is already recorded explains why there is no steady state.
+/// Waits for the steady state, and prepares the context for the next subject. Returns `false` if a failure that is
+/// already recorded explains why there is no steady state.
 async fn prepare(ctx: &mut ScenarioContext) -> Result<bool, Error> {
     ctx.phase(Phase::SteadyState);
     if let Err(error) = ctx.steady_state(STEADY_WITHIN).await {

@@ -115,9 +115,9 @@ impl System {
     /// The overlay does not render, or its manifests cannot be used.
     pub async fn modelled(mut self, is_simulated: bool, sections: &[Section]) -> Result<Self, Error> {
         let rendered = self.render().await?;
-        let by = rendered.by.clone();
+        let renderer = rendered.by.clone();
         let objects = rendered.objects.clone();
-        let given = self.applied_by_sync(objects, by.chart().is_some());
+        let given = self.applied_by_sync(objects, renderer.chart().is_some());
         let model = Model::new(self.known_deployment()?, &Manifest::rendered(&given), is_simulated, sections)
             .map_err(|problems| Error::input(format!("these manifests cannot be used:\n{problems}")))?;
         if let Some(object) = model.objects.iter().find(|object| sops::has_ciphertext(object)) {
@@ -129,7 +129,7 @@ impl System {
         self.given = Some(given);
         self.left_out = model.left_out;
         self.remarks.extend(model.remarks);
-        Ok(self.with_objects(model.objects, by))
+        Ok(self.with_objects(model.objects, renderer))
     }
 
     /// Checks the Services that replace hosts outside of the cluster, once the system is rendered.
@@ -150,16 +150,16 @@ impl System {
     }
 
     /// Removes the objects that Argo CD skips, or creates only when a sync fails or the application is deleted.
-    fn applied_by_sync(&mut self, mut given: Vec<Value>, is_chart: bool) -> Vec<Value> {
+    fn applied_by_sync(&mut self, mut read_objects: Vec<Value>, is_chart: bool) -> Vec<Value> {
         if self.inputs.is_empty() {
-            let manifests = Manifest::rendered(&given);
+            let manifests = Manifest::rendered(&read_objects);
             self.inputs = [Input::new(&manifests, Rules::from_manifests(&manifests, is_chart), vec![])].into();
         }
-        let skipped =
-            given.extract_if(.., |object| sync::steps(object).is_empty() && phases::is_synced(object, &self.inputs));
+        let skipped = read_objects
+            .extract_if(.., |object| sync::steps(object).is_empty() && phases::is_synced(object, &self.inputs));
         let objects: Vec<String> = skipped.map(|object| apply::name_of(&object)).collect();
         self.remarks.extend((!objects.is_empty()).then(|| HooksNotApplied { objects }.into()));
-        given
+        read_objects
     }
 
     /// Fills in the main container of each workload for which the contract names none.
@@ -169,15 +169,15 @@ impl System {
         let manifests = Manifests::new(&manifests);
         let mut contract = Contract::clone(&self.contract);
         for workload in contract.workloads.iter_mut().filter(|workload| workload.container.is_none()) {
-            let place = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
-            let found = manifests.workloads.iter().find(|found| (found.kind, found.namespace, found.name) == place);
+            let identity = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
+            let found = manifests.workloads.iter().find(|found| (found.kind, found.namespace, found.name) == identity);
             let names = || {
                 found
                     .into_iter()
                     .flat_map(|found| found.containers())
                     .filter_map(|container| container["name"].as_str())
             };
-            workload.container = names().find(|name| *name == place.2).or_else(|| names().next()).map(str::to_owned);
+            workload.container = names().find(|name| *name == identity.2).or_else(|| names().next()).map(str::to_owned);
         }
         Self { contract: Arc::new(contract), ..self }
     }
@@ -186,9 +186,9 @@ impl System {
     #[must_use]
     pub(crate) fn with_namespaces(self, objects: &[Value]) -> Self {
         let mut contract = Contract::clone(&self.contract);
-        let of_releases =
+        let release_namespaces =
             self.charts().into_iter().filter_map(|chart| chart.namespace.as_deref()).map(namespaces::object);
-        contract.add_namespaces_of(&[objects.to_vec(), self.later_hooks(), of_releases.collect()].concat());
+        contract.add_namespaces_of(&[objects.to_vec(), self.later_hooks(), release_namespaces.collect()].concat());
         Self { contract: Arc::new(contract), ..self }
     }
 
@@ -209,11 +209,11 @@ impl System {
         }
     }
 
-    /// Sets the contract's expected failures, plus the `given` ones.
+    /// Sets the contract's expected failures, plus those of the command line, `from_options`.
     #[must_use]
-    pub fn expecting_failures(mut self, given: Vec<ExpectedFailure>) -> Self {
-        let of_contract = self.overlay_contract().map(OverlayContract::expected_failures).unwrap_or_default();
-        self.expected_failures = of_contract.into_iter().chain(given).collect();
+    pub fn expecting_failures(mut self, from_options: Vec<ExpectedFailure>) -> Self {
+        let from_contract = self.overlay_contract().map(OverlayContract::expected_failures).unwrap_or_default();
+        self.expected_failures = from_contract.into_iter().chain(from_options).collect();
         let subjects = self.expected_failures.iter().filter_map(|entry| entry.subject.clone());
         Arc::make_mut(&mut self.contract).origin.expected_findings = subjects.collect();
         self
@@ -238,8 +238,8 @@ impl System {
 
     /// A copy of the system with different objects.
     #[must_use]
-    pub fn with_objects(&self, objects: Vec<Value>, by: Renderer) -> Self {
-        let rendered = Arc::new(OnceCell::new_with(Some(Rendered { objects, by })));
+    pub fn with_objects(&self, objects: Vec<Value>, renderer: Renderer) -> Self {
+        let rendered = Arc::new(OnceCell::new_with(Some(Rendered { objects, by: renderer })));
         Self { rendered, previous: None, ..self.clone() }
     }
 

@@ -16,8 +16,9 @@ fn has_flux_policy(object: &Value, key: &str, value: &str) -> bool {
 }
 
 fn has_sync_option(object: &Value, declaration: &Value, option: &str) -> bool {
-    let own = object["metadata"]["annotations"]["argocd.argoproj.io/sync-options"].as_str().unwrap_or_default();
-    own.split(',').any(|stated| stated.trim() == option)
+    let object_options =
+        object["metadata"]["annotations"]["argocd.argoproj.io/sync-options"].as_str().unwrap_or_default();
+    object_options.split(',').any(|stated| stated.trim() == option)
         || list(&declaration["spec"]["syncPolicy"], "syncOptions").any(|stated| stated == option)
 }
 
@@ -30,7 +31,8 @@ pub(crate) fn is_forced(object: &Value, inputs: &[Input]) -> bool {
     })
 }
 
-/// Whether an object of the inputs `before` is deleted: none has it `now`, and its application prunes.
+/// Whether an upgrade from the inputs `before` to the inputs `now` deletes the object: no input contains it any more,
+/// and its application prunes. Namespaces are never deleted.
 pub(crate) fn is_pruned(object: &Value, before: &[Input], now: &[Input]) -> bool {
     let Some(application) = declaration(object, before).map(name_of) else { return false };
     let prunes = |declaration: &Value| {

@@ -88,7 +88,7 @@ impl Worker<'_> {
     async fn take(&mut self, queued: Queued) {
         let shared = self.shared;
         let planned = &shared.planned(queued);
-        if is_settled(shared, planned) {
+        if finish_if_unneeded(shared, planned) {
             return;
         }
         let installed = self.installed(planned).await;
@@ -119,7 +119,7 @@ impl Worker<'_> {
     async fn take_trials(&mut self, queued: Queued, trials: &dyn Trials) {
         let shared = self.shared;
         let planned = &shared.planned(queued);
-        if is_settled(shared, planned) {
+        if finish_if_unneeded(shared, planned) {
             return;
         }
         let started = Instant::now();
@@ -183,7 +183,7 @@ impl Worker<'_> {
             None => {}
         }
         if let Err(cause) = startup::check_images(startup::SCENARIO, &shared.release, &shared.emitter) {
-            not_up(shared, planned, cause, Facts::default());
+            handle_setup_failure(shared, planned, cause, Facts::default());
             return None;
         }
         let id = self.next_cluster_id();
@@ -193,21 +193,21 @@ impl Worker<'_> {
             Err(failed) => failed,
         };
         match cause {
-            _ if shared.abandoned().is_cancelled() && is_settled(shared, planned) => {}
+            _ if shared.abandoned().is_cancelled() && finish_if_unneeded(shared, planned) => {}
             StartupFailure::Failed(checks)
                 if !checks.iter().any(CheckResult::is_failed) && shared.capacity.was_crowded_since(mark) =>
             {
                 postpone(shared, queued, "the deployment did not start".to_owned());
             }
-            cause if need == ClusterNeed::PreviousRelease => previous_not_up(shared, planned, cause),
-            cause => not_up(shared, planned, cause, facts),
+            cause if need == ClusterNeed::PreviousRelease => handle_previous_setup_failure(shared, planned, cause),
+            cause => handle_setup_failure(shared, planned, cause, facts),
         }
         None
     }
 }
 
 /// Finishes a scenario that does not apply, or that the run no longer needs. Returns whether the scenario was finished.
-fn is_settled(shared: &Shared, planned: &Planned) -> bool {
+fn finish_if_unneeded(shared: &Shared, planned: &Planned) -> bool {
     let is_stopped = shared.stopped.is_cancelled();
     let abort = shared.stop_verdict();
     let verdict = match (planned.applies(&shared.options.system), is_stopped, abort) {
@@ -238,8 +238,8 @@ fn postpone(shared: &Shared, queued: Queued, verdict: String) {
     shared.postpone(queued);
 }
 
-/// What remained inconclusive, possibly because the machine was busy, in a scenario with no sign of a failure.
-fn left_open(verdict: &Verdict, observations: &Observations) -> Option<String> {
+/// Why a scenario without a failed check was inconclusive, if a busy machine could be the cause.
+fn inconclusive_reason(verdict: &Verdict, observations: &Observations) -> Option<String> {
     let Verdict::Inconclusive { reasons } = verdict else { return None };
     let open = reasons.iter().find_map(|reason| match reason {
         Reason::Unproven { fault, .. } => Some(format!("a proof of {fault} is missing")),
@@ -254,7 +254,8 @@ fn left_open(verdict: &Verdict, observations: &Observations) -> Option<String> {
 /// scenarios is the obstacle.
 async fn fits(shared: &Shared, queued: Queued, deployed: &Deployed) -> bool {
     match shared.planned(queued).cluster(&shared.options.system) {
-        // On an existing cluster, a retained deployment would conflict with a new one.
+        // On an existing cluster, a retained deployment would conflict with a new one. `keeps(true)` asks whether even
+        // a cluster without failures is retained.
         ClusterNeed::Shared if shared.options.keep.keeps(true) && deployed.cluster.access().is_shared => true,
         ClusterNeed::Shared if !deployed.used => true,
         ClusterNeed::Shared => {
@@ -295,7 +296,7 @@ async fn leftover(shared: &Shared, queued: Queued, deployed: &Deployed) -> Optio
 }
 
 /// Handles a failed setup: gives the current scenario its verdict and aborts the remaining ones.
-fn not_up(shared: &Shared, planned: &Planned, cause: StartupFailure, facts: Facts) {
+fn handle_setup_failure(shared: &Shared, planned: &Planned, cause: StartupFailure, facts: Facts) {
     match cause {
         StartupFailure::Error(error) => {
             let verdict = Verdict::error(format!("the system could not be set up: {error}"));
@@ -317,19 +318,20 @@ fn not_started(shared: &Shared, planned: &Planned) {
     }
 }
 
-/// Reports why the deployment does not come up, as the verdict of [`startup::SCENARIO`]. `own` is that scenario if the
-/// run planned it; otherwise it is added. Returns whether there was a failure to report.
-pub(crate) fn report_start_failure(shared: &Shared, own: Option<&Planned>) -> bool {
+/// Reports why the deployment does not come up, as the verdict of [`startup::SCENARIO`]. `startup_scenario` is that
+/// scenario if the run planned it; otherwise it is added. Returns whether there was a failure to report.
+pub(crate) fn report_start_failure(shared: &Shared, startup_scenario: Option<&Planned>) -> bool {
     let Some(StartFailure { planned, checks, facts }) = shared.take_start_failure() else { return false };
-    let name = own.map_or_else(|| shared.unjudged_name(startup::SCENARIO, planned.kubernetes), Planned::name);
+    let name =
+        startup_scenario.map_or_else(|| shared.unjudged_name(startup::SCENARIO, planned.kubernetes), Planned::name);
     // These failures cannot be expected failures, because nothing else was tested.
-    let seen = Observations { checks, ..Observations::default() };
-    finish_with(shared, (&name, own.unwrap_or(&planned)), seen, collected(shared, &planned), &facts);
+    let recorded = Observations { checks, ..Observations::default() };
+    finish_with(shared, (&name, startup_scenario.unwrap_or(&planned)), recorded, collected(shared, &planned), &facts);
     true
 }
 
 /// Handles a failed setup of the previous release, which says nothing about the release under test.
-fn previous_not_up(shared: &Shared, planned: &Planned, cause: StartupFailure) {
+fn handle_previous_setup_failure(shared: &Shared, planned: &Planned, cause: StartupFailure) {
     match cause {
         StartupFailure::Error(error) => {
             let verdict = Verdict::error(format!("the previous release could not be set up: {error}"));
@@ -340,8 +342,8 @@ fn previous_not_up(shared: &Shared, planned: &Planned, cause: StartupFailure) {
             shared.emitter.emit(Event::Note { scenario: Some(planned.name()), text });
             let checks =
                 checks.into_iter().map(|result| CheckResult { outcome: Outcome::Inconclusive, ..result }).collect();
-            let seen = Observations { checks, ..Observations::default() };
-            finish_with(shared, (&planned.name(), planned), seen, collected(shared, planned), &Facts::default());
+            let recorded = Observations { checks, ..Observations::default() };
+            finish_with(shared, (&planned.name(), planned), recorded, collected(shared, planned), &Facts::default());
         }
     }
 }
@@ -350,13 +352,14 @@ fn previous_not_up(shared: &Shared, planned: &Planned, cause: StartupFailure) {
 fn finish_with(
     shared: &Shared,
     (name, planned): Named<'_>,
-    seen: Observations,
+    recorded: Observations,
     diagnostics: Option<String>,
     facts: &Facts,
 ) {
     let unconfirmed = |result: &CheckResult| shared.options.system.contract.is_unconfirmed(&result.check.promise);
-    let checks = seen.checks.into_iter().map(|result| if unconfirmed(&result) { result.unconfirmed() } else { result });
-    let mut observations = Observations { checks: checks.collect(), without_fault: true, ..seen };
+    let checks =
+        recorded.checks.into_iter().map(|result| if unconfirmed(&result) { result.unconfirmed() } else { result });
+    let mut observations = Observations { checks: checks.collect(), without_fault: true, ..recorded };
     observations.explanations = shared.explain(&observations, facts);
     for result in observations.checks.iter().cloned() {
         shared.emitter.emit(Event::Checked { scenario: name.to_owned(), result });
@@ -383,8 +386,8 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
     let has_zones = planned.cluster(&shared.options.system) == ClusterNeed::Zones;
     // Keep the number of zones, for workloads that need one zone per pod.
     let nodes_per_zone = if has_zones { u8::try_from(NODES_PER_ZONE).unwrap_or(u8::MAX) } else { 1 };
-    let of_overlay = options.system.overlay_contract().and_then(|deployment| deployment.overlay.nodes);
-    let given_size = options.workers.or(of_overlay.map(NonZeroU8::get));
+    let overlay_nodes = options.system.overlay_contract().and_then(|deployment| deployment.overlay.nodes);
+    let requested_nodes = options.workers.or(overlay_nodes.map(NonZeroU8::get));
     let reuse = shared.reuse.as_ref().filter(|_| !planned.cluster(&options.system).is_particular());
     let mut wanted = ClusterSpec {
         id,
@@ -393,7 +396,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         objects: vec![],
         beforehand: vec![],
         needs: shared.needs.clone(),
-        workers: given_size.unwrap_or_else(|| nodes_needed(&release.objects).saturating_mul(nodes_per_zone)),
+        workers: requested_nodes.unwrap_or_else(|| nodes_needed(&release.objects).saturating_mul(nodes_per_zone)),
         has_separate_volumes: planned.cluster(&shared.options.system) == ClusterNeed::SeparateVolumes,
         kubernetes: planned.kubernetes,
         images: vec![],
@@ -424,7 +427,7 @@ async fn deploy(shared: &Shared, id: String, planned: &Planned) -> Result<Deploy
         release,
         is_upgraded: next.is_some(),
         has_zones,
-        has_given_size: given_size.is_some(),
+        has_given_size: requested_nodes.is_some(),
         run: options.run.as_str(),
         emitter: &shared.emitter,
         collector: &shared.collector,
@@ -478,8 +481,8 @@ fn releases<'a>(shared: &'a Shared, planned: &Planned) -> (&'a Arc<Release>, Opt
     }
 }
 
-/// Deletes or retains a cluster. `found` describes what did not pass on it.
-async fn retire(shared: &Shared, deployed: &Deployed, found: Option<&str>) {
+/// Deletes or retains a cluster. `failure` describes what did not pass on it.
+async fn retire(shared: &Shared, deployed: &Deployed, failure: Option<&str>) {
     let cluster = deployed.cluster.as_ref();
     match cluster.late_images().await {
         Ok(images) if images.is_empty() => {}
@@ -488,8 +491,8 @@ async fn retire(shared: &Shared, deployed: &Deployed, found: Option<&str>) {
     }
     if shared.reuse.as_ref().is_some_and(|reuse| reuse.retain(cluster.id(), &deployed.connections.graph())) {
         kept(shared, cluster, "kept for the next run of this deployment with --reuse");
-    } else if shared.options.keep.keeps(found.is_none()) {
-        let why = format!("kept by run {}: {}", shared.options.run, found.unwrap_or("--keep was given"));
+    } else if shared.options.keep.keeps(failure.is_none()) {
+        let why = format!("kept by run {}: {}", shared.options.run, failure.unwrap_or("--keep was given"));
         kept(shared, cluster, &why);
     } else if setup::tear_down(&Stages { emitter: &shared.emitter }, cluster).await {
         retained::forget(&shared.options.state_dir, cluster.id());
@@ -531,7 +534,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     let recorder = Recorder::start(&ctx, namespaces(shared, &ctx));
     let result = match attempt(shared, planned, &ctx).await {
         Ok(()) => Ok(()),
-        Err(Broken::Off(error)) => Err(error),
+        Err(Broken::Scenario(error)) => Err(error),
         Err(Broken::Cluster(error)) => {
             recorder.stop().await;
             cluster_ended(shared, planned, &deployed, error).await;
@@ -560,24 +563,24 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     }
     let verdict = match check_surroundings(shared, &ctx, &observations).await {
         Ok(()) => observations.judge(),
-        Err(error) => voided(error, &mut observations),
+        Err(error) => verdict_after_error(error, &mut observations),
     };
     observations.coverage = coverage::of_scenario(&ctx, &observations);
     let is_only_untested = untested::is_only_reason(&verdict);
     let may_be_repeated = unhealed.is_empty() && !is_only_untested && !shared.interrupted.is_cancelled();
-    let open =
-        left_open(&verdict, &observations).filter(|_| may_be_repeated && shared.capacity.was_crowded_since(mark));
-    if (is_stopped && unhealed.is_empty() && verdict != Verdict::Failed) || open.is_some() {
-        match open.filter(|_| !is_stopped) {
-            Some(open) => postpone(shared, queued, open),
+    let retry_reason = inconclusive_reason(&verdict, &observations)
+        .filter(|_| may_be_repeated && shared.capacity.was_crowded_since(mark));
+    if (is_stopped && unhealed.is_empty() && verdict != Verdict::Failed) || retry_reason.is_some() {
+        match retry_reason.filter(|_| !is_stopped) {
+            Some(retry_reason) => postpone(shared, queued, retry_reason),
             None => finish_without_running(shared, planned, Verdict::Skipped { reason: SkipReason::Stopped }),
         }
         ctx.diagnostics.forget();
         retire(shared, &deployed, None).await;
         return None;
     }
-    let clean = is_only_untested || matches!(verdict, Verdict::Passed(_) | Verdict::Skipped { .. });
-    let (diagnostics, facts) = diagnose(shared, &ctx, clean, before).await;
+    let is_clean = is_only_untested || matches!(verdict, Verdict::Passed(_) | Verdict::Skipped { .. });
+    let (diagnostics, facts) = diagnose(shared, &ctx, is_clean, before).await;
     observations.explanations = shared.explain(&observations, &facts);
     let took_ms = elapsed_ms(started);
     if !observations.faults.is_empty()
@@ -587,7 +590,7 @@ async fn run_on(shared: &Shared, queued: Queued, mut deployed: Deployed) -> Opti
     }
     let word = verdict.word();
     finish(shared, (&name, planned), verdict, observations, took_ms, diagnostics);
-    if clean {
+    if is_clean {
         if let Some(release) = ctx.upgraded.get().filter(|_| info.name == startup::SCENARIO) {
             deployed.adopt(release, &shared.emitter);
         }
@@ -667,9 +670,10 @@ fn why_skipped(shared: &Shared, planned: &Planned, deployed: &Deployed) -> Optio
         .or_else(|| too_few_nodes(planned.scenario, deployment, cluster.workers().len()))
 }
 
-/// Why a scenario was aborted.
+/// Why a scenario ended early.
 enum Broken {
-    Off(Error),
+    /// The scenario returned an error, panicked, missed its deadline or was cancelled.
+    Scenario(Error),
     /// The cluster terminated unexpectedly.
     Cluster(Error),
 }
@@ -774,8 +778,9 @@ fn deployment_context(shared: &Shared, planned: &Planned, deployed: &Deployed) -
 
 /// Runs the scenario's code within its deadline. A panic becomes an ordinary error.
 async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> Result<(), Broken> {
-    std::fs::create_dir_all(&ctx.directory)
-        .map_err(|error| Broken::Off(Error::harness(format!("cannot create {}: {error}", ctx.directory.display()))))?;
+    std::fs::create_dir_all(&ctx.directory).map_err(|error| {
+        Broken::Scenario(Error::harness(format!("cannot create {}: {error}", ctx.directory.display())))
+    })?;
     let scenario = planned.scenario;
     let mut task = tokio::spawn(subjects::run(scenario, ctx.clone(), shared.options.confirm_stores));
     let contract = ctx.confirmed.get().map_or(&ctx.contract, |confirmed| &confirmed.contract);
@@ -784,15 +789,15 @@ async fn attempt(shared: &Shared, planned: &Planned, ctx: &ScenarioContext) -> R
     let deadline = HumanDuration(planned.scenario.info().deadline.0 * u32::try_from(subjects).unwrap_or(1));
     let progress = EventProgress { emitter: shared.emitter.clone(), scenario: None };
     let overdue = tokio::time::sleep(deadline.0);
-    let off = |why: String| Broken::Off(Error::harness(why));
+    let aborted = |why: String| Broken::Scenario(Error::harness(why));
     let failed = tokio::select! {
         ended = &mut task => return match ended {
-            Ok(result) => result.map_err(Broken::Off),
-            Err(error) => Err(off(format!("the scenario panicked: {}", panic_message(error)))),
+            Ok(result) => result.map_err(Broken::Scenario),
+            Err(error) => Err(aborted(format!("the scenario panicked: {}", panic_message(error)))),
         },
-        () = overdue => off(format!("the scenario did not end within its deadline of {deadline}")),
-        () = shared.interrupted.cancelled() => off(shared.interruption().to_owned()),
-        () = shared.stopped.cancelled() => off("another scenario has failed".to_owned()),
+        () = overdue => aborted(format!("the scenario did not end within its deadline of {deadline}")),
+        () = shared.interrupted.cancelled() => aborted(shared.interruption().to_owned()),
+        () = shared.stopped.cancelled() => aborted("another scenario has failed".to_owned()),
         error = ctx.cluster().ended(&progress) => Broken::Cluster(error),
     };
     task.abort();
@@ -808,7 +813,7 @@ fn panic_message(error: tokio::task::JoinError) -> String {
 
 /// The verdict after an error that may explain all observations. The errors in `observations` are moved into the
 /// verdict.
-fn voided(error: Error, observations: &mut Observations) -> Verdict {
+fn verdict_after_error(error: Error, observations: &mut Observations) -> Verdict {
     let mut messages: Vec<String> = std::iter::once(error.message).chain(observations.errors.drain(..)).collect();
     messages.dedup();
     Verdict::Inconclusive { reasons: messages.into_iter().map(|message| Reason::Error { message }).collect() }
@@ -853,22 +858,23 @@ mod tests {
 
     #[test]
     fn a_fault_of_the_machine_is_named_before_the_error_that_followed() {
-        let mut seen = Observations { errors: vec!["late".into()], ..Observations::default() };
+        let mut recorded = Observations { errors: vec!["late".into()], ..Observations::default() };
         let reasons = ["no runtime", "late"].map(|message| Reason::Error { message: message.into() });
-        assert_eq!(voided(Error::harness("no runtime"), &mut seen).errors(), reasons);
-        assert!(seen.errors.is_empty());
+        assert_eq!(verdict_after_error(Error::harness("no runtime"), &mut recorded).errors(), reasons);
+        assert!(recorded.errors.is_empty());
     }
 
     #[test]
     fn only_a_scenario_in_which_nothing_seems_to_fail_may_run_again() {
         let check = gauntlet_core::Check::new("a", "in-time", "p");
         let finding = || gauntlet_core::Finding::quote("late");
-        let seen = |checks| Observations { checks, without_fault: true, ..Observations::default() };
-        let unknown = seen(vec![check.inconclusive(finding())]);
-        assert_eq!(left_open(&unknown.judge(), &unknown).as_deref(), Some("inconclusive: in-time"));
-        assert_eq!(left_open(&Verdict::error("late"), &seen(vec![check.failed(finding())])), None);
-        for decided in [seen(vec![check.failed(finding())]), seen(vec![check.passed(finding()).unconfirmed()])] {
-            assert_eq!(left_open(&decided.judge(), &decided), None);
+        let recorded = |checks| Observations { checks, without_fault: true, ..Observations::default() };
+        let unknown = recorded(vec![check.inconclusive(finding())]);
+        assert_eq!(inconclusive_reason(&unknown.judge(), &unknown).as_deref(), Some("inconclusive: in-time"));
+        assert_eq!(inconclusive_reason(&Verdict::error("late"), &recorded(vec![check.failed(finding())])), None);
+        for decided in [recorded(vec![check.failed(finding())]), recorded(vec![check.passed(finding()).unconfirmed()])]
+        {
+            assert_eq!(inconclusive_reason(&decided.judge(), &decided), None);
         }
     }
 }

@@ -61,7 +61,8 @@ impl DeploymentContext {
         self.contract.is_unconfirmed(promise)
     }
 
-    /// The inferred stores that [`Self::overlay_contract`] lacks, because clients cannot use them on this cluster.
+    /// The inferred stores that are left out of [`Self::overlay_contract`], because clients cannot use them on this
+    /// cluster.
     pub fn unusable_stores(&self) -> &[(Store, Unusable)] {
         self.confirmed.get().map_or(&[], |confirmed| &confirmed.unusable)
     }
@@ -136,7 +137,7 @@ impl DeploymentContext {
         &self.deployed_release().deployed
     }
 
-    /// Whether an operator has created this workload of the deployed objects.
+    /// Whether an operator created this workload, as opposed to the manifests.
     pub fn is_created(&self, workload: &Workload<'_>) -> bool {
         !self.deployed_release().objects.contains(&workload.manifest.object)
     }

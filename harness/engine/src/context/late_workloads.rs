@@ -32,7 +32,7 @@ findings! {
 const JOB_FAILURES: [&str; 3] = ["BackoffLimitExceeded", "DeadlineExceeded", "PodFailurePolicy"];
 
 /// How long the containers of a late workload must run before it passes, since some fail only after a while.
-const AGE: Duration = Duration::from_secs(30);
+const MIN_AGE: Duration = Duration::from_secs(30);
 
 impl ScenarioContext {
     /// Checks the late workloads; call this at the end of a scenario. After [`startup::SCENARIO`], these workloads
@@ -77,8 +77,10 @@ impl ScenarioContext {
         let known: Vec<String> = self.release.created.objects.iter().map(name_of).collect();
         let is_wanted = |object: &Value| {
             // Other scenarios create objects through kubectl and Helm, and their faults may let a Job fail.
-            let may_be_own = object["metadata"]["labels"][RUN_LABEL].is_string() && !custom::has_custom_owner(object);
-            let is_judged = self.info.name == startup::SCENARIO || !(may_be_own || custom::is_transient(object));
+            let may_be_from_scenario =
+                object["metadata"]["labels"][RUN_LABEL].is_string() && !custom::has_custom_owner(object);
+            let is_judged =
+                self.info.name == startup::SCENARIO || !(may_be_from_scenario || custom::is_transient(object));
             is_judged && !known.contains(&name_of(object))
         };
         let namespaces = self.release.namespaces();
@@ -102,8 +104,8 @@ impl ScenarioContext {
         if self.info.name != startup::SCENARIO || self.release.search.is_none() || self.earlier_runs > 0 {
             return Ok(());
         }
-        let of_jobs = ListParams::default().fields("involvedObject.kind=Job");
-        let events = Api::<Event>::all(self.access().client.clone()).list(&of_jobs).await;
+        let job_events = ListParams::default().fields("involvedObject.kind=Job");
+        let events = Api::<Event>::all(self.access().client.clone()).list(&job_events).await;
         let events = events.with_context(|| "cannot list the Events of Jobs")?;
         let job = |event: &Event| {
             WorkloadRef::new(
@@ -118,12 +120,17 @@ impl ScenarioContext {
                 continue;
             };
             let failed = job(event);
-            let is_others = self.access().is_shared && !self.release.namespaces().contains(&failed.namespace);
-            let is_scheduled =
+            let belongs_to_other_user =
+                self.access().is_shared && !self.release.namespaces().contains(&failed.namespace);
+            let is_from_cron_job =
                 applied.iter().any(|manifest| manifest.kind() == "CronJob" && failed.name.starts_with(manifest.name()));
-            let is_redone =
+            let has_completed_later =
                 events.iter().any(|event| event.reason.as_deref() == Some("Completed") && job(event) == failed);
-            if !(is_others || is_scheduled || is_redone || failed.exists(&self.view().snapshot())) {
+            if !(belongs_to_other_user
+                || is_from_cron_job
+                || has_completed_later
+                || failed.exists(&self.view().snapshot()))
+            {
                 let check = self.check(JOB_ENDS, built_in_check::STARTS.id).when(Situation::NoFault);
                 self.record(check.about(Subject::workload(&failed.name)).failed(DeletedJobFailed { reason }));
             }
@@ -131,7 +138,7 @@ impl ScenarioContext {
         Ok(())
     }
 
-    /// Watches the pods that were ready in `before`, until their containers have run for [`AGE`].
+    /// Watches the pods that were ready in `before`, until their containers have run for [`MIN_AGE`].
     async fn check_stays_ready(&self, workload: &WorkloadRef, before: &Snapshot) {
         let restarts = |pod: &Pod| ready::statuses(pod).map(|status| status.restart_count).sum::<i32>();
         let failed = |snapshot: &Snapshot| -> Vec<String> {
@@ -148,7 +155,7 @@ impl ScenarioContext {
         };
         let what = format!("{} to stay ready", workload.name);
         // A timeout means that nothing failed, even if the node's clock makes the containers look younger.
-        let pods = self.view().wait_for(&what, AGE, self.progress(), is_decided).await.unwrap_or_default();
+        let pods = self.view().wait_for(&what, MIN_AGE, self.progress(), is_decided).await.unwrap_or_default();
         let check = self.check(STAYS_READY, built_in_check::STAYS_READY.id).when(Situation::NoFault);
         let check = check.about(Subject::workload(&workload.name));
         if !pods.is_empty() {
@@ -162,5 +169,5 @@ impl ScenarioContext {
 fn is_young(pod: &Pod) -> bool {
     let mut starts =
         ready::statuses(pod).filter_map(|status| status.state.as_ref()?.running.as_ref()?.started_at.as_ref());
-    starts.any(|start| Duration::try_from(ready::now().duration_since(start.0)).unwrap_or_default() < AGE)
+    starts.any(|start| Duration::try_from(ready::now().duration_since(start.0)).unwrap_or_default() < MIN_AGE)
 }

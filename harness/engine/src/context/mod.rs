@@ -47,10 +47,11 @@ pub struct ScenarioContext {
     pub(crate) controls: Option<Arc<controls::Controls>>,
     /// Whether the command line sets the number of nodes.
     pub has_given_nodes: bool,
-    /// Whether the command line selects the scenario by name. If not, the scenario may run in a short form.
+    /// Whether the command line has `--only`, which then selected this scenario. If not, the scenario may run in a
+    /// short form.
     pub is_selected: bool,
-    /// Whether the command line has the scenario's full name. Only the full name permits effects outside of the
-    /// cluster.
+    /// Whether `--only` has the scenario's full name, and not just a part of it. Only the full name permits effects
+    /// outside of the cluster.
     pub is_named: bool,
 }
 

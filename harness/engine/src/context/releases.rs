@@ -68,10 +68,10 @@ impl ScenarioContext {
         let forced = Vec::from_iter(
             updated.iter().filter(|object| updates::is_forced(object, &release.system.inputs)).map(name_of),
         );
-        let is_of_update =
+        let rejects_update =
             |refusal: &Refusal| ["immutable", "Forbidden: updates"].iter().any(|part| refusal.message.contains(part));
         let mut refusals = apply::refusals(self.access(), &self.run, updated).await?;
-        refusals.retain(|refusal| !(forced.contains(&refusal.object) && is_of_update(refusal)));
+        refusals.retain(|refusal| !(forced.contains(&refusal.object) && rejects_update(refusal)));
         Ok(refusals)
     }
 
@@ -93,10 +93,10 @@ impl ScenarioContext {
     }
 
     /// The fault that rolls out a release, which may be the deployed one, phase by phase. Charts go through
-    /// `helm upgrade`; other objects are applied together with the objects in `beside`. [`Self::check_release`] records
-    /// the outcome.
-    pub fn upgrade_to(&self, release: &Arc<Release>, beside: Vec<Value>) -> Upgrade {
-        self.rollout(release, Step::Upgrade, beside)
+    /// `helm upgrade`; other objects are applied together with the objects in `extra_objects`. [`Self::check_release`]
+    /// records the outcome.
+    pub fn upgrade_to(&self, release: &Arc<Release>, extra_objects: Vec<Value>) -> Upgrade {
+        self.rollout(release, Step::Upgrade, extra_objects)
     }
 
     /// As [`Self::upgrade_to`], for `helm rollback` to the deployed release after one upgrade.
@@ -104,14 +104,14 @@ impl ScenarioContext {
         self.rollout(self.deployed_release(), Step::Rollback, vec![])
     }
 
-    fn rollout(&self, release: &Arc<Release>, step: Step, beside: Vec<Value>) -> Upgrade {
-        let parts = (self.clone(), release.clone(), beside);
+    fn rollout(&self, release: &Arc<Release>, step: Step, extra_objects: Vec<Value>) -> Upgrade {
+        let parts = (self.clone(), release.clone(), extra_objects);
         let roll_out = move || {
-            let (ctx, release, beside) = parts.clone();
+            let (ctx, release, extra_objects) = parts.clone();
             let work = async move {
                 let ended = match step {
                     Step::Rollback => ctx.roll_back_charts(&release).await,
-                    _ => ctx.roll_out_phases(&release, beside).await,
+                    _ => ctx.roll_out_phases(&release, extra_objects).await,
                 };
                 let has_succeeded = ended.is_ok();
                 *ctx.rolled_out.lock() = Some(ended);
@@ -122,14 +122,14 @@ impl ScenarioContext {
         Upgrade::new(Box::new(roll_out), release.workloads.to_vec())
     }
 
-    async fn roll_out_phases(&self, release: &Release, beside: Vec<Value>) -> Result<Release, StartupFailure> {
+    async fn roll_out_phases(&self, release: &Release, extra_objects: Vec<Value>) -> Result<Release, StartupFailure> {
         let namespaces = diagnostics::namespaces(&release.system);
         let start = self.start(release, &namespaces);
         let rolled_out = InProgress::new(release);
         let mut phases = phases::split(&release.objects, &release.system.inputs);
         // Add the extra objects to the first phase that has objects, because that phase creates the namespaces.
         let first = phases.iter().position(|phase| !phase.objects.is_empty()).unwrap_or(0);
-        phases[first].objects.extend(beside);
+        phases[first].objects.extend(extra_objects);
         let runs = PhaseRun::from_phases(&phases, release, start, &self.run, self.progress());
         let work = runs.iter().map(|phase| self.roll_out_phase(release, phase, &rolled_out).boxed()).collect();
         phases::advance(&phases, work).await.map_err(|(failure, _)| failure)?;
@@ -158,22 +158,22 @@ impl ScenarioContext {
     /// Deletes the objects that the Flux or Argo CD applications of the `next` release no longer contain.
     async fn prune(&self, next: &Release) -> Result<(), Error> {
         let before = self.deployed_release();
-        let mut gone = self.without_charts(before, &before.objects);
-        gone.retain(|object| updates::is_pruned(object, &before.system.inputs, &next.system.inputs));
-        if gone.is_empty() {
+        let mut pruned = self.without_charts(before, &before.objects);
+        pruned.retain(|object| updates::is_pruned(object, &before.system.inputs, &next.system.inputs));
+        if pruned.is_empty() {
             return Ok(());
         }
-        self.note(format!("pruning {}", Vec::from_iter(gone.iter().map(name_of)).join(", ")));
-        gone.iter_mut().for_each(|object| apply::label(object, &self.run));
-        apply::delete(self.access(), &gone).await?;
-        let old = workloads(&gone);
-        let are_ending = |snapshot: &Snapshot| {
-            let left = old
+        self.note(format!("pruning {}", Vec::from_iter(pruned.iter().map(name_of)).join(", ")));
+        pruned.iter_mut().for_each(|object| apply::label(object, &self.run));
+        apply::delete(self.access(), &pruned).await?;
+        let old = workloads(&pruned);
+        let are_terminating = |snapshot: &Snapshot| {
+            let with_pods = old
                 .iter()
                 .find(|workload| workload.pods(snapshot).any(|pod| pod.metadata.deletion_timestamp.is_none()));
-            left.map_or(Ok(()), |workload| Err(format!("{} still has pods", workload.name)))
+            with_pods.map_or(Ok(()), |workload| Err(format!("{} still has pods", workload.name)))
         };
-        self.view().until("the end of pruned pods", PRUNED_WITHIN, self.progress(), are_ending).await
+        self.view().until("the end of pruned pods", PRUNED_WITHIN, self.progress(), are_terminating).await
     }
 
     async fn roll_back_charts(&self, release: &Release) -> Result<Release, StartupFailure> {
@@ -212,7 +212,7 @@ impl ScenarioContext {
         self.faults.is_uninstalled.load(Ordering::Relaxed)
     }
 
-    /// Runs a Helm command, and records its success. Returns the objects that Helm rendered.
+    /// Runs a Helm command, and records its success. The result has the objects that Helm rendered.
     async fn helm(&self, release: &Release, step: Step, chart: &Package) -> Result<Ended, StartupFailure> {
         let namespaces = diagnostics::namespaces(&release.system);
         let start = self.start(release, &namespaces);

@@ -10,7 +10,8 @@ use std::collections::BTreeSet;
 
 /// Reasons that mean that the controller is still reconciling or the cluster lacks resources. They do not count against
 /// the deployment.
-const NOT_YET: [&str; 5] = ["Pending", "NotReconciled", "NoResources", "AddressNotAssigned", "AddressNotUsable"];
+const PENDING_REASONS: [&str; 5] =
+    ["Pending", "NotReconciled", "NoResources", "AddressNotAssigned", "AddressNotUsable"];
 
 /// The entry points for a host, from the routes that match it.
 pub fn by_routes(host: &str, gateways: &[Value], routes: &[Value]) -> Vec<EntryPoint> {
@@ -28,19 +29,20 @@ fn route_entry_points(host: &str, gateways: &[Value], route: &Value) -> Vec<Entr
     if !names.is_empty() && !names.iter().any(|name| covers(name, host)) {
         return vec![];
     }
-    let way = |parent: &Value| {
+    let entry_point = |parent: &Value| {
         let is_parent = |gateway: &&Value| {
             gateway["metadata"]["name"] == parent["name"] && namespace(gateway) == namespace_of(parent, route)
         };
         let gateway = gateways.iter().find(is_parent)?;
         // A route without hostnames inherits those of the listeners.
         let is_for_host = !names.is_empty() || listeners(host, gateway, &parent["sectionName"]).next().is_some();
-        let way = gateway_entry_point(host, gateway, &parent["sectionName"]);
-        is_for_host.then(|| EntryPoint { denied: way.denied.clone().or_else(|| denial(route, parent)), ..way })
+        let entry_point = gateway_entry_point(host, gateway, &parent["sectionName"]);
+        is_for_host
+            .then(|| EntryPoint { denied: entry_point.denied.clone().or_else(|| denial(route, parent)), ..entry_point })
     };
     let parents = list(&route["spec"], "parentRefs")
         .filter(|parent| parent["kind"].as_str().is_none_or(|kind| kind == "Gateway"));
-    parents.filter_map(way).collect()
+    parents.filter_map(entry_point).collect()
 }
 
 fn gateway_entry_point(host: &str, gateway: &Value, section: &Value) -> EntryPoint {
@@ -83,7 +85,7 @@ fn refused<'a>(mut conditions: impl Iterator<Item = &'a Value>, kinds: &[&str]) 
     let is_refusal = |condition: &&Value| {
         kinds.contains(&text(condition, "type"))
             && text(condition, "status") == "False"
-            && !NOT_YET.contains(&text(condition, "reason"))
+            && !PENDING_REASONS.contains(&text(condition, "reason"))
     };
     let found = conditions.find(is_refusal)?;
     let kind = text(found, "type");

@@ -29,9 +29,9 @@ const IN_FLIGHT_US: u64 = 5_000_000;
 /// Extreme pressure that lasts this long makes probes restart stores, and their clients fail in turn.
 const SUSTAINED_US: u64 = 60_000_000;
 
-/// Changes the outcome to inconclusive if a limit was narrowly exceeded while the machine was overloaded, or if
-/// requests failed, no pod was ready or a wait timed out under extreme CPU pressure. Where that pressure was sustained,
-/// also if clients were not served for any length of time.
+/// Changes the outcome to inconclusive if a limit was narrowly exceeded while the machine was overloaded. Extreme CPU
+/// pressure also explains failed requests, a Service without a ready pod, and a wait that timed out. Sustained extreme
+/// pressure explains an outage of any length.
 pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) -> CheckResult {
     let pressure = explaining_pressure(&result, readings, now_us).or_else(|| starvation(&result, readings, now_us));
     inconclusive_under(result, pressure)
@@ -111,11 +111,12 @@ fn sustained(readings: &Readings, from_us: u64, to_us: u64) -> Option<Pressure> 
     readings.during(from_us, to_us).filter(|pressure| readings.began_by(from_us) && pressure.explains_any_delay())
 }
 
-/// When a limit was exceeded that depends on the speed of the machine, in microseconds since 1970.
+/// The interval, in microseconds since 1970, in which a limit that depends on the machine's speed was exceeded. `None`
+/// for any other result, or if the limit was exceeded by more than [`EXCEEDED_AT_MOST`].
 fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
     let at_us = result.moment.as_ref().filter(|_| result.is_failed())?.at_ms * 1000;
     let finding = &result.finding;
-    let (times, from_us, to_us) = if let Some(Unavailable { us, limit_us, .. }) = finding.read() {
+    let (factor, from_us, to_us) = if let Some(Unavailable { us, limit_us, .. }) = finding.read() {
         // `at_us` is when the limit was reached.
         let from_us = at_us.saturating_sub(limit_us);
         (us as f64 / limit_us as f64, from_us, from_us + us)
@@ -130,7 +131,7 @@ fn time_of_excess(result: &CheckResult) -> Option<(u64, u64)> {
         (1.0, at_us.saturating_sub(late.limit_us), at_us)
     };
     // A limit of zero is exceeded by an infinite factor.
-    (times <= EXCEEDED_AT_MOST).then_some((from_us, to_us))
+    (factor <= EXCEEDED_AT_MOST).then_some((from_us, to_us))
 }
 
 #[cfg(test)]

@@ -46,7 +46,8 @@ findings! {
 
 const EVERY: Duration = Duration::from_secs(1);
 
-/// Samples CPU pressure until dropped, if the cluster has that capability.
+/// Samples this machine's CPU pressure until dropped. Takes no samples unless the cluster has
+/// [`Capability::MeasureProcessors`].
 pub(crate) struct Processors {
     readings: Arc<Mutex<Readings>>,
     measuring: Option<AbortOnDropHandle<()>>,
@@ -56,8 +57,8 @@ pub(crate) struct Processors {
 impl Processors {
     pub fn from_cluster(cluster: &dyn Cluster) -> Self {
         let readings: Arc<Mutex<Readings>> = Arc::default();
-        let can_tell = cluster.capabilities().contains(&Capability::MeasureProcessors);
-        let measuring = can_tell.then(|| AbortOnDropHandle::new(tokio::spawn(measure(readings.clone()))));
+        let can_measure = cluster.capabilities().contains(&Capability::MeasureProcessors);
+        let measuring = can_measure.then(|| AbortOnDropHandle::new(tokio::spawn(measure(readings.clone()))));
         Self { readings, measuring, begun: ready::now() }
     }
 
@@ -123,12 +124,12 @@ fn why_late(
     let pressure =
         readings.during(late.from_us, late.to_us).filter(|pressure| pressure.explains_timeout(late.timeout))?;
     // The values are small and not negative.
-    let whole = |number: f64| number.round() as u32;
+    let rounded = |number: f64| number.round() as u32;
     Some(Finding::from(BusyProcessors {
         pods: pods.iter().map(|pod| pod.name_any()).collect(),
-        waited_percent: whole(pressure.waited_percent),
-        stolen_percent: whole(pressure.stolen_percent),
-        runnable: whole(pressure.runnable),
+        waited_percent: rounded(pressure.waited_percent),
+        stolen_percent: rounded(pressure.stolen_percent),
+        runnable: rounded(pressure.runnable),
         processors: u32::try_from(pressure.processors).unwrap_or(u32::MAX),
     }))
 }

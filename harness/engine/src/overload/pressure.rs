@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// The typical duration of an exec probe on an idle machine; other probes take less.
-const ANSWER: Duration = Duration::from_millis(200);
+const PROBE_DURATION: Duration = Duration::from_millis(200);
 
 /// The shortest interval considered: any machine is busy for a few seconds when pods start.
 const SHORTEST_US: u64 = 10_000_000;
@@ -63,7 +63,7 @@ pub struct Pressure {
 
 impl Pressure {
     /// The slowdown factor compared with a dedicated CPU.
-    fn slower(&self) -> f64 {
+    fn slowdown(&self) -> f64 {
         let is_queue = self.waited_percent >= WAITED_PERCENT;
         let queue = if is_queue { (self.runnable / self.processors as f64).max(1.0) } else { 1.0 };
         queue / (1.0 - self.stolen_percent / 100.0).max(0.01)
@@ -71,17 +71,17 @@ impl Pressure {
 
     /// Whether everything took at least five times as long as usual.
     pub fn is_overload(&self) -> bool {
-        self.slower() >= 5.0
+        self.slowdown() >= 5.0
     }
 
     /// Whether everything took at least fifteen times as long as usual, which no deadline allows for.
     pub fn explains_any_delay(&self) -> bool {
-        self.slower() >= 15.0
+        self.slowdown() >= 15.0
     }
 
     /// Whether CPU contention alone can explain a probe exceeding `timeout`.
     pub fn explains_timeout(&self, timeout: Duration) -> bool {
-        self.explains_any_delay() || ANSWER.as_secs_f64() * self.slower() >= timeout.as_secs_f64()
+        self.explains_any_delay() || PROBE_DURATION.as_secs_f64() * self.slowdown() >= timeout.as_secs_f64()
     }
 }
 

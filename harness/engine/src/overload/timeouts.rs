@@ -76,9 +76,9 @@ fn late(events: &[Event], pod: &Pod, since: Timestamp, now: Timestamp) -> Option
 
 /// When an event was first and last seen.
 fn times_of(event: &Event) -> Option<(Timestamp, Timestamp)> {
-    let of_series = event.series.as_ref().and_then(|series| series.last_observed_time.as_ref()).map(|time| time.0);
+    let series_end = event.series.as_ref().and_then(|series| series.last_observed_time.as_ref()).map(|time| time.0);
     let once = event.event_time.as_ref().map(|time| time.0);
-    let last = event.last_timestamp.as_ref().map(|time| time.0).or(of_series).or(once)?;
+    let last = event.last_timestamp.as_ref().map(|time| time.0).or(series_end).or(once)?;
     Some((event.first_timestamp.as_ref().map(|time| time.0).or(once).unwrap_or(last), last))
 }
 
@@ -93,10 +93,10 @@ fn is_timeout(message: &str) -> bool {
         return why.starts_with("rpc error: code = DeadlineExceeded");
     }
     let Some((_, why)) = message.split_once(" probe failed: ") else { return false };
-    let of_request = why.strip_prefix("Get \"").and_then(|rest| rest.split_once("\": ")).map(|(_, why)| why);
-    let of_connection = of_request.unwrap_or(why);
-    of_request.is_some_and(|why| why.contains("Client.Timeout exceeded") || why.contains("deadline exceeded"))
-        || (of_connection.starts_with("dial tcp ") && of_connection.ends_with(": i/o timeout"))
+    let request_error = why.strip_prefix("Get \"").and_then(|rest| rest.split_once("\": ")).map(|(_, why)| why);
+    let connection_error = request_error.unwrap_or(why);
+    request_error.is_some_and(|why| why.contains("Client.Timeout exceeded") || why.contains("deadline exceeded"))
+        || (connection_error.starts_with("dial tcp ") && connection_error.ends_with(": i/o timeout"))
         || why.starts_with("command timed out: ")
         || (why.starts_with("command \"") && why.ends_with("\" timed out"))
         || why.starts_with("timeout: health rpc did not complete within ")

@@ -20,7 +20,7 @@ const CONFIGURATION: [&str; 2] = ["ConfigMap", "Secret"];
 
 /// The other kinds that can be updated on a reused cluster. Most kinds cannot, because their old version has lasting
 /// effects: a connection outlives a Service or a NetworkPolicy, and a pod outlives the rules that admitted it.
-const WITHOUT_TRACES: [&str; 2] = ["PodDisruptionBudget", "Ingress"];
+const SAFE_TO_UPDATE: [&str; 2] = ["PodDisruptionBudget", "Ingress"];
 
 /// What is deployed on a cluster, as digests by name.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -79,7 +79,7 @@ impl Changes {
             let is_edited = is_edited(&name_of(object));
             let is_outdated = images::names(object).any(|image| before.images.get(image) != after.images.get(image))
                 || edited.iter().any(|edited| uses(object, edited));
-            if is_outdated && !is_edited && is_any(object, &CONTROLLERS) {
+            if is_outdated && !is_edited && has_kind(object, &CONTROLLERS) {
                 changes.restarted.push(object.clone());
             } else if is_outdated || is_edited {
                 changes.deleted.extend(spec_path(object).map(|_| object.clone()));
@@ -93,6 +93,7 @@ impl Changes {
         obstacle.map_or(Ok(changes), Err)
     }
 
+    /// Why a change of this object needs a new cluster, as the end of a sentence. `None` if it can be rolled out.
     fn obstacle(&self, entry: &Entry, objects: &[Value]) -> Option<&'static str> {
         let object = &entry.reference;
         let is_among = |others: &[Value]| others.iter().any(|other| name_of(other) == name_of(object));
@@ -100,17 +101,17 @@ impl Changes {
             Some("and the data of that store would be those of the old version")
         } else if entry.is_of_chart && !is_among(&self.restarted) {
             Some("and Helm has to install it")
-        } else if is_any(object, &[CONTROLLERS, TASKS].concat()) && !is_among(objects) {
+        } else if has_kind(object, &[CONTROLLERS, TASKS].concat()) && !is_among(objects) {
             Some("and what it did would stay without it")
-        } else if is_any(object, &CONFIGURATION) {
+        } else if has_kind(object, &CONFIGURATION) {
             // The old version of a workload may have used an object that is now removed, such as a ConfigMap with a
             // hash suffix.
             let is_superseded =
-                is_among(&self.deleted) && self.deleted.iter().any(|object| is_any(object, &CONTROLLERS));
+                is_among(&self.deleted) && self.deleted.iter().any(|object| has_kind(object, &CONTROLLERS));
             let is_unused = !is_superseded && !objects.iter().any(|workload| uses(workload, object));
             is_unused.then_some("and it is not known which pods read it")
         } else {
-            let is_known = is_any(object, &[&CONTROLLERS[..], &TASKS, &WITHOUT_TRACES].concat());
+            let is_known = has_kind(object, &[&CONTROLLERS[..], &TASKS, &SAFE_TO_UPDATE].concat());
             (!is_known).then_some("which may have no effect on running pods")
         }
     }
@@ -124,7 +125,7 @@ impl Changes {
     }
 }
 
-fn is_any(object: &Value, kinds: &[&str]) -> bool {
+fn has_kind(object: &Value, kinds: &[&str]) -> bool {
     kinds.iter().any(|kind| object["kind"] == *kind)
 }
 
@@ -132,7 +133,7 @@ fn is_any(object: &Value, kinds: &[&str]) -> bool {
 fn uses(workload: &Value, object: &Value) -> bool {
     let field = if object["kind"] == "Secret" { "secret" } else { "configMap" };
     let spec = spec_path(workload).and_then(|path| workload.pointer(path));
-    is_any(object, &CONFIGURATION) && spec.is_some_and(|spec| refers(spec, field, &object["metadata"]["name"]))
+    has_kind(object, &CONFIGURATION) && spec.is_some_and(|spec| refers(spec, field, &object["metadata"]["name"]))
 }
 
 /// Whether a field at any depth that begins with `prefix`, such as `secretKeyRef`, has this name.

@@ -46,7 +46,7 @@ pub async fn check(cluster: &dyn Cluster, record: &Record, release: &Release, ch
         .map_or(Ok(()), |workload| Err(Error::harness(format!("the retained cluster has not recovered: {workload}"))))
 }
 
-/// The digests of the objects as the API has them, by name. Jobs may be deleted when they end.
+/// The digests of the live objects, by name. Jobs are left out, since they may be deleted when they end.
 pub async fn live_digests(access: &Access, contents: &Contents) -> Result<BTreeMap<String, String>, Error> {
     let kinds = access.kinds().await.with_context(|| "cannot discover the API's kinds")?;
     let mut digests = BTreeMap::new();

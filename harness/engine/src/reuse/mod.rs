@@ -1,8 +1,8 @@
 //! `--reuse`: one cluster is retained for each deployment, and the next run rolls out only what has changed. If reuse
 //! might affect the result, that run says why and replaces the cluster with a new one.
 //!
-//! - `record`: what is on the cluster; `inspection`: whether that is still true
-//! - `changes`: what has to be rolled out; [`rollout`]: old clients and images
+//! - `record`: what is on the cluster; `inspection`: whether the cluster still matches the record
+//! - `changes`: what has to be rolled out; [`rollout`]: removes old clients, and checks the images
 
 mod changes;
 mod inspection;
@@ -129,8 +129,8 @@ impl Reuse {
             Some("it is not known how changes affect what operators have created".to_owned())
         } else {
             let deployment = options.system.overlay_contract()?;
-            let seeing = applying.find(|scenario| sees_history(scenario, deployment, old.has_had_faults))?;
-            Some(format!("{} would be affected by what earlier runs have done to the pods", seeing.name()))
+            let affected = applying.find(|scenario| sees_history(scenario, deployment, old.has_had_faults))?;
+            Some(format!("{} would be affected by what earlier runs have done to the pods", affected.name()))
         }
     }
 
@@ -222,7 +222,7 @@ async fn contents(provider: &dyn Provider, release: &Release, wanted: &ClusterSp
         _ => String::new(),
     };
     let images: BTreeMap<String, String> =
-        system.resolved_images.iter().map(|(name, supply)| (name.clone(), version(supply))).collect();
+        system.resolved_images.iter().map(|(name, image)| (name.clone(), version(image))).collect();
     let is_ordered = |object: &Value| {
         phases::is_synced(object, &system.inputs) && (sync::is_hook(object) || sync::wave(object) != 0)
     };

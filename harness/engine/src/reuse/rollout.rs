@@ -15,8 +15,8 @@ use kube::api::{Api, DeleteParams, ListParams};
 pub async fn delete_clients(access: &Access) -> Result<(), Error> {
     let doing = || "cannot delete the clients of earlier runs";
     let api: Api<Namespace> = Api::all(access.client.clone());
-    let of_clients = ListParams::default().labels(&format!("{AGENT_LABEL}=clients"));
-    for namespace in api.list(&of_clients).await.with_context(doing)? {
+    let client_namespaces = ListParams::default().labels(&format!("{AGENT_LABEL}=clients"));
+    for namespace in api.list(&client_namespaces).await.with_context(doing)? {
         unless_gone(api.delete(&namespace.name_any(), &DeleteParams::default()).await).with_context(doing)?;
     }
     Ok(())

@@ -29,15 +29,15 @@ impl Start<'_> {
     ) -> (Vec<(Problem, Outcome)>, Vec<CheckResult>) {
         let dependents = self.dependents().await;
         let snapshot = self.view.snapshot();
-        let mut own = Vec::new();
-        let mut named = BTreeSet::new();
+        let mut unexplained = Vec::new();
+        let mut reported = BTreeSet::new();
         let mut results = Vec::new();
         for (problem, outcome) in problems {
             let Some(reason) = cause(self.system, &dependents, &problem) else {
-                own.push((problem, outcome));
+                unexplained.push((problem, outcome));
                 continue;
             };
-            if results.len() < NAMED && named.insert(problem.workload.clone()) {
+            if results.len() < NAMED && reported.insert(problem.workload.clone()) {
                 let log = last_lines(self.access(), &snapshot, self.redactor, &problem).await;
                 let seen =
                     result(self.scenario, deployment, problem, Outcome::Inconclusive, log, StartupDelays::default());
@@ -45,7 +45,7 @@ impl Start<'_> {
                 results.push(CheckResult { finding, ..seen });
             }
         }
-        (own, results)
+        (unexplained, results)
     }
 
     /// The dependents that the manifests and the calls so far show.

@@ -43,7 +43,7 @@ findings! {
 const HOOK_ENDS_WITHIN: Duration = Duration::from_secs(300);
 
 /// How many hooks may use up their time before Helm itself counts as stuck.
-const SLOW_HOOKS: u32 = 6;
+const MAX_SLOW_HOOKS: u32 = 6;
 
 /// How long the watch cache may take to show a failure that Helm has seen.
 const SHOWS_WITHIN: Duration = Duration::from_secs(5);
@@ -76,12 +76,15 @@ impl HelmRun<'_> {
         };
         let helm = Helm { step, chart, access: start.access(), run, timeout: self.timeout(), change: &change };
         start.view.complete().await;
-        let hooks = Hooks { of_others: self.of_others(), ..Hooks::after(&start.view.snapshot(), start.namespaces) };
+        let hooks = Hooks {
+            from_other_inputs: self.from_other_inputs(),
+            ..Hooks::after(&start.view.snapshot(), start.namespaces)
+        };
         let processors = Processors::from_cluster(start.cluster);
         let mut ended = tokio::select! {
             ended = helm.finish() => ended?,
             problem = self.await_failure(&hooks) => return Err(self.judge(problem, &hooks, &processors).await),
-            () = tokio::time::sleep(self.timeout() * SLOW_HOOKS) => {
+            () = tokio::time::sleep(self.timeout() * MAX_SLOW_HOOKS) => {
                 return Err(Error::harness(format!("`{}` does not end", self.command())).into());
             }
         };
@@ -104,10 +107,10 @@ impl HelmRun<'_> {
     }
 
     /// The workloads and hooks of other inputs, which may be applied at the same time.
-    fn of_others(&self) -> Vec<WorkloadRef> {
-        let own = Vec::from_iter(self.chart.objects.iter().chain(&self.chart.later_hooks).map(name_of));
+    fn from_other_inputs(&self) -> Vec<WorkloadRef> {
+        let chart_objects = Vec::from_iter(self.chart.objects.iter().chain(&self.chart.later_hooks).map(name_of));
         let mut all = [self.start.system.known_objects(), &self.start.system.later_hooks()].concat();
-        all.retain(|object| !own.contains(&name_of(object)));
+        all.retain(|object| !chart_objects.contains(&name_of(object)));
         workloads(&all)
             .into_iter()
             .map(|workload| WorkloadRef::new(workload.kind, workload.namespace, workload.name))
@@ -178,7 +181,7 @@ impl HelmRun<'_> {
         let snapshot = self.start.view.snapshot();
         let hook = problem.workload.clone();
         let events = hooks.created(&snapshot).remove(&hook).unwrap_or_default();
-        let is_open = hook.is_undecided(&snapshot) || self.lacks_secret_of_user(&problem.cause);
+        let is_inconclusive = hook.is_undecided(&snapshot) || self.lacks_secret_of_user(&problem.cause);
         let workloads = self.watched(hooks, &snapshot);
         let after = Some(hooks.begun.elapsed());
         let start = Start { workloads: &workloads, ..self.start };
@@ -192,7 +195,7 @@ impl HelmRun<'_> {
             let hook = format!("{} {}", hook.kind, hook.name);
             let cause = result.finding.clone();
             (result.check, result.finding) = (self.check(), Finding::from(HookFailed { hook, events, cause }));
-            if is_open {
+            if is_inconclusive {
                 result.outcome = Outcome::Inconclusive;
             }
         }
@@ -236,14 +239,15 @@ struct Hooks<'a> {
     namespaces: &'a BTreeSet<String>,
     /// The UIDs of the objects that existed before the command.
     earlier: BTreeSet<Option<String>>,
-    of_others: Vec<WorkloadRef>,
+    /// The workloads and hooks of other inputs, which do not count as hooks of this command.
+    from_other_inputs: Vec<WorkloadRef>,
     begun: Instant,
 }
 
 impl<'a> Hooks<'a> {
     fn after(snapshot: &Snapshot, namespaces: &'a BTreeSet<String>) -> Self {
         let earlier = jobs_and_pods(snapshot).map(|(_, metadata)| metadata.uid.clone()).collect();
-        Self { namespaces, earlier, of_others: vec![], begun: Instant::now() }
+        Self { namespaces, earlier, from_other_inputs: vec![], begun: Instant::now() }
     }
 
     /// The hooks created so far, each with its hook events, such as `pre-install`.
@@ -256,7 +260,10 @@ impl<'a> Hooks<'a> {
             (is_new && metadata.owner_references.is_none())
                 .then(|| (WorkloadRef::new(kind, namespace, name), events.clone()))
         };
-        jobs_and_pods(snapshot).filter_map(hook).filter(|(workload, _)| !self.of_others.contains(workload)).collect()
+        jobs_and_pods(snapshot)
+            .filter_map(hook)
+            .filter(|(workload, _)| !self.from_other_inputs.contains(workload))
+            .collect()
     }
 
     /// The problem of the hook that has not succeeded. Helm runs only one hook at a time.

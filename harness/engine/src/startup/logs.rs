@@ -53,6 +53,7 @@ impl StartLogs {
         for workload in start.workloads {
             let Some((pod, container)) = workload.working(snapshot) else { continue };
             let place = ContainerRef { namespace: &workload.namespace, pod: &pod, container: &container };
+            // `false` selects the current instance of the container, not the previous one.
             match exec::logs(start.cluster.access(), place, false, Some(LINES)).await {
                 Ok(tail) => startup.read_log(Instant::now(), workload, &tail),
                 // The workload then gets the same timeout as one that logs nothing.

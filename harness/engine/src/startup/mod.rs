@@ -145,15 +145,15 @@ impl Start<'_> {
         let begun = Instant::now();
         let processors = Processors::from_cluster(self.cluster);
         let condition = |snapshot: &Snapshot| {
-            let mut lacking = match self.system.has_promises() {
+            let mut unmet = match self.system.has_promises() {
                 true => unmet_conditions(self.workloads, snapshot, ready::now()),
                 false => jobs.unmet_conditions(Instant::now(), self.workloads, snapshot, ready::now()),
             };
-            lacking.extend(part.unmet_conditions(snapshot));
+            unmet.extend(part.unmet_conditions(snapshot));
             if begun.elapsed() < SCALED_WITHIN.min(within / 2) {
-                lacking.extend(below_minimum(self.system.known_objects(), snapshot));
+                unmet.extend(below_minimum(self.system.known_objects(), snapshot));
             }
-            if lacking.is_empty() { Ok(()) } else { Err(lacking.join("; ")) }
+            if unmet.is_empty() { Ok(()) } else { Err(unmet.join("; ")) }
         };
         let timed_out = tokio::select! {
             waited = self.view.until("the steady state", within, progress, condition) => match waited {
@@ -207,7 +207,7 @@ impl Start<'_> {
     ) -> Result<Vec<Problem>, Error> {
         let mut startup = self.startup(within);
         let mut logs = StartLogs::default();
-        let mut patience = DependentsTimer::default();
+        let mut dependents_timer = DependentsTimer::default();
         let begun = Instant::now();
         self.view.complete().await;
         loop {
@@ -217,7 +217,7 @@ impl Start<'_> {
             let beside = Vec::from_iter(beside.iter().filter(|workload| workload.exists(&snapshot)).cloned());
             let all = Start { workloads: &[self.workloads, &beside].concat(), ..*self };
             logs.read_progress(&all, &snapshot, &mut startup).await;
-            let (awaited, present) = patience.judged(&all, all.problems(&snapshot, &existing)).await;
+            let (awaited, present) = dependents_timer.judged(&all, all.problems(&snapshot, &existing)).await;
             let mut certain = startup.permanent_problems(Instant::now(), &awaited, &snapshot, &present);
             certain.retain(|problem| part::is_judged(problem, &beside, &present, &snapshot));
             if self.is_any_tolerated(&mut startup, &certain, &snapshot).await {
@@ -231,7 +231,7 @@ impl Start<'_> {
                     return Err(without_driver(workload, &driver));
                 }
                 certain = startup.stalled_problems(Instant::now(), &awaited, &snapshot, &existing);
-                certain.extend(patience.given_up(self, &awaited, (&snapshot, &existing), begun.elapsed()));
+                certain.extend(dependents_timer.given_up(self, &awaited, (&snapshot, &existing), begun.elapsed()));
                 certain.retain(|problem| !beside.contains(&problem.workload));
             }
             if !certain.is_empty() {
@@ -250,8 +250,8 @@ impl Start<'_> {
         let mut is_tolerated = false;
         for crash in certain.iter().filter(|problem| problem.is_crash()) {
             let Some(pod) = &crash.pod else { continue };
-            let met = self.cluster.met_delays(&crash.workload.namespace, pod).await;
-            is_tolerated |= startup.is_tolerated(Instant::now(), crash, &met)
+            let delays = self.cluster.met_delays(&crash.workload.namespace, pod).await;
+            is_tolerated |= startup.is_tolerated(Instant::now(), crash, &delays)
                 || may_be_too_early(crash, snapshot, &late_policies(self.cluster).await);
         }
         is_tolerated
@@ -261,13 +261,13 @@ impl Start<'_> {
         [problems(self.workloads, snapshot, existing), retried_jobs(self.workloads, snapshot)].concat()
     }
 
-    /// Turns problems into check results. `early` is the elapsed time if the wait ended before its timeout. Other
+    /// Turns problems into check results. `ended_after` is the elapsed time if the wait ended before its timeout. Other
     /// startup problems, which may still resolve, are then reported too, so that users can fix them together.
     async fn judge(
         &self,
         deployment: OverlayContract<'_>,
         mut problems: Vec<Problem>,
-        early: Option<Duration>,
+        ended_after: Option<Duration>,
         processors: &Processors,
     ) -> StartupFailure {
         let limit = |problem| limit_of_simulation(problem, self.has_given_size && self.fits_a_node(problem));
@@ -276,7 +276,7 @@ impl Start<'_> {
         {
             return StartupFailure::Error(error);
         }
-        let others = match early {
+        let others = match ended_after {
             Some(after) => self.others(&problems, after).await,
             None => vec![],
         };
@@ -284,7 +284,7 @@ impl Start<'_> {
         let snapshot = self.view.snapshot();
         let all = problems.drain(..).map(|problem| (problem, Outcome::Failed));
         let all = all.chain(others.into_iter().map(|problem| (problem, Outcome::Inconclusive)));
-        let (mut all, of_dependents) = self.set_dependents_aside(deployment, all.collect()).await;
+        let (mut all, dependent_results) = self.set_dependents_aside(deployment, all.collect()).await;
         // Always report a workload with generated values, even if many workloads that wait for it fill the list.
         let has_generated = |problem: &Problem| !self.system.generated_values(problem, &snapshot).is_empty();
         if let Some(at) = all.iter().position(|(problem, _)| has_generated(problem)).filter(|at| *at >= NAMED) {
@@ -314,10 +314,10 @@ impl Start<'_> {
             let with_external_cause: Vec<WorkloadRef> =
                 with_external_cause.map(|((problem, _), _)| problem.workload.clone()).collect();
             for ((problem, outcome), external_cause) in all.iter_mut().zip(&external_causes) {
-                let is_own = is_mistake(problem, &snapshot)
+                let has_own_cause = has_invalid_pod_spec(problem, &snapshot)
                     || (!with_external_cause.contains(&problem.workload)
                         && is_independent(problem, &isolated, &creators));
-                if external_cause.is_some() || !is_own {
+                if external_cause.is_some() || !has_own_cause {
                     *outcome = Outcome::Inconclusive;
                 }
             }
@@ -334,20 +334,20 @@ impl Start<'_> {
             };
             let delays = met_delays(self.cluster, &problem, &snapshot, &policies).await;
             let late = StartupDelays { may_be_too_early: may_be_too_early(&problem, &snapshot, &policies), delays };
-            let busy = self.why_late(&problem, &snapshot, processors).await;
+            let overload = self.why_late(&problem, &snapshot, processors).await;
             let generated = self.system.generated_values(&problem, &snapshot);
             let mut result =
                 unless_generated(result(self.scenario, deployment, problem, outcome, log, late), generated);
             if let Some(why) = external_cause.as_ref().and_then(|error| error.message.lines().next()) {
                 result.finding = result.finding.hint(why);
             }
-            results.push(match busy {
+            results.push(match overload {
                 Some(finding) => CheckResult { outcome: Outcome::Inconclusive, finding, ..result },
                 None => processors.unless_start_overloaded(killed::explained(result, kill)),
             });
         }
         mark_dependents_inconclusive(&mut results, &isolated);
-        results.extend(of_dependents);
+        results.extend(dependent_results);
         StartupFailure::Failed(results)
     }
 
@@ -376,8 +376,9 @@ impl Start<'_> {
         }
         // Exit codes from 128 up mean that a signal killed the container.
         let exits = matches!(problem.cause, StartupCause::CrashLoop { exit_code: Some(1..128), .. });
-        let is_meant = |container: &&Value| problem.container.as_ref().is_none_or(|name| container["name"] == *name);
-        images::containers(&pod).filter(is_meant).find_map(|container| {
+        let is_failing_container =
+            |container: &&Value| problem.container.as_ref().is_none_or(|name| container["name"] == *name);
+        images::containers(&pod).filter(is_failing_container).find_map(|container| {
             if let Some(error) = self.cluster.shortcoming(&pod["spec"], container, &lines) {
                 return Some(Error { message: error.message + &image_failures::quoted(&lines), ..error });
             }
@@ -458,7 +459,7 @@ pub async fn last_lines(access: &Access, snapshot: &Snapshot, redactor: &Redacto
 }
 
 /// Whether the kubelet or the runtime refused to start the container because of its pod spec.
-fn is_mistake(problem: &Problem, snapshot: &Snapshot) -> bool {
+fn has_invalid_pod_spec(problem: &Problem, snapshot: &Snapshot) -> bool {
     let Some(pod) = problem.pod_in(snapshot) else { return false };
     let statuses = gauntlet_cluster::ready::statuses(pod);
     let mut reasons = statuses.filter_map(|status| status.state.as_ref()?.waiting.as_ref()?.reason.as_deref());

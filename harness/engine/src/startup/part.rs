@@ -30,11 +30,12 @@ impl Part {
 /// Whether a problem counts against the part. While other inputs are starting, one of their later waves may still
 /// create an object that the part lacks.
 pub(super) fn is_judged(problem: &Problem, beside: &[WorkloadRef], present: &[Problem], snapshot: &Snapshot) -> bool {
-    let starts = |workload: &WorkloadRef| {
+    let is_starting = |workload: &WorkloadRef| {
         workload.is_pending(snapshot) && present.iter().all(|other| other.workload != *workload)
     };
-    let may_come = matches!(problem.cause, StartupCause::MissingObject { .. }) && beside.iter().any(starts);
-    !beside.contains(&problem.workload) && !may_come
+    let may_be_created_later =
+        matches!(problem.cause, StartupCause::MissingObject { .. }) && beside.iter().any(is_starting);
+    !beside.contains(&problem.workload) && !may_be_created_later
 }
 
 impl Start<'_> {
@@ -51,12 +52,12 @@ impl Start<'_> {
         let synced = Manifest::rendered(&synced);
         let mut results = Vec::new();
         for found in deadlock::in_waves(&synced) {
-            let own = input_of(&found.workload.manifest.object, inputs);
+            let workload_input = input_of(&found.workload.manifest.object, inputs);
             let is_generated = |manifest: &Manifest| !self.system.known_objects().contains(&manifest.object);
             if found
                 .definitions
                 .iter()
-                .all(|definition| input_of(&definition.object, inputs) == own && is_generated(definition))
+                .all(|definition| input_of(&definition.object, inputs) == workload_input && is_generated(definition))
             {
                 let cause = StartupCause::MissingObject { object: found.object };
                 let problem = Problem { workload: found.workload.into(), pod: None, container: None, cause };

@@ -22,7 +22,7 @@ use tokio::time::Instant;
 const SECOND_US: u64 = 1_000_000;
 
 /// A kubelet's longest back-off.
-const LONGEST_US: u64 = 300 * SECOND_US;
+const MAX_BACK_OFF_US: u64 = 300 * SECOND_US;
 
 /// One run of a container that has exited and is waiting to be restarted.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -35,14 +35,15 @@ struct Exit {
 }
 
 impl Exit {
-    /// How much of the `waited` window is back-off left over from faults that made the container exit.
+    /// How much of the `waited` window is back-off left over from faults that made the container exit. `hindrances` are
+    /// the windows in which faults explain such an exit.
     fn tolerated_us(&self, waited: TimeWindow, hindrances: &[TimeWindow]) -> u64 {
         // Timestamps in the API have a resolution of one second.
-        let met = hindrances
+        let overlapping = hindrances
             .iter()
             .filter(|hindrance| hindrance.from_us < self.ended_us + SECOND_US && self.started_us <= hindrance.to_us);
-        let Some(free_us) = met.map(|hindrance| hindrance.to_us).max() else { return 0 };
-        waited.to_us.saturating_sub(waited.from_us.max(free_us)).min(LONGEST_US)
+        let Some(fault_end_us) = overlapping.map(|hindrance| hindrance.to_us).max() else { return 0 };
+        waited.to_us.saturating_sub(waited.from_us.max(fault_end_us)).min(MAX_BACK_OFF_US)
     }
 }
 

@@ -12,9 +12,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 impl InspectionContext {
-    /// Changes the outcome to inconclusive if the check fails only because these pods' probes timed out on an
-    /// overloaded machine since the scenario began, or after a minute of extreme pressure.
-    /// Otherwise adds why a container was killed.
+    /// Changes a failed result to inconclusive in two cases: the only problem of these pods is that their probes timed
+    /// out on an overloaded machine, or the failure follows a minute of extreme CPU pressure. If a container was
+    /// killed, a result that stays failed also gets the reason for that.
     pub async fn unless_overloaded(
         &self,
         result: CheckResult,

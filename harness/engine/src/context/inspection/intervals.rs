@@ -37,6 +37,7 @@ struct Shortage {
     is_any_down: bool,
 }
 
+/// Whether the pod is not terminating.
 fn is_staying(pod: &Pod) -> bool {
     pod.metadata.deletion_timestamp.is_none()
 }
@@ -189,6 +190,7 @@ impl Intervals {
         })
     }
 
+    /// When the workload first recovered after one of its pods had stopped.
     fn first_return(&self, stop: &Target) -> u64 {
         let extend = |end_us, absence: TimeWindow| if absence.contains(end_us) { absence.to_us } else { end_us };
         self.absences(stop).fold(stop.window.from_us, extend)
@@ -201,8 +203,8 @@ impl Intervals {
         let earliest_us = if target.impact.is_replacement() { effective_us } else { healed_us };
         let next_us = self.faults.iter().map(|fault| fault.window.from_us).find(|from_us| *from_us > earliest_us);
         let extend = |end_us: u64, absence: TimeWindow| {
-            let is_own = absence.from_us < next_us.unwrap_or(OPEN) || absence.contains(end_us);
-            if is_own { end_us.max(absence.to_us) } else { end_us }
+            let is_caused_by_fault = absence.from_us < next_us.unwrap_or(OPEN) || absence.contains(end_us);
+            if is_caused_by_fault { end_us.max(absence.to_us) } else { end_us }
         };
         self.absences(target).fold(earliest_us, extend)
     }

@@ -2,8 +2,9 @@
 //!
 //! - `noticed`: background checks that run in every scenario
 //! - `faults`: the faults so far; `intervals`: when they were in place, and what they hit
-//! - `steady_state`: waits for it; `back_off`: waits that do not count the back-off that faults have caused
-//! - `inconclusive`: causes of a failure that are not the system's
+//! - `steady_state`: waits for the steady state; `back_off`: waits that do not count the back-off that faults have
+//!   caused
+//! - `inconclusive`: failures that the deployment did not cause
 
 mod back_off;
 mod faults;
@@ -66,7 +67,8 @@ impl InspectionContext {
         ctx
     }
 
-    /// The scenario's name in a form that is valid in object names. Unique on the cluster, also for each subject.
+    /// The scenario's name in a form that is valid in object names. It differs for each subject, and for each run that
+    /// reuses the cluster.
     pub fn slug(&self) -> String {
         let slug = self.name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
         let slug = if self.earlier_runs == 0 { slug } else { format!("{slug}-r{}", self.earlier_runs + 1) };

@@ -28,10 +28,10 @@ impl InspectionContext {
     pub async fn wait_for_steady_state(&self, deadline: Duration) -> Result<Result<(), Error>, TimedOut<String>> {
         let workloads = self.long_running_workloads();
         let condition = |snapshot: &Snapshot| match unmet_conditions(&workloads, snapshot, ready::now()) {
-            lacking if lacking.is_empty() => Ok(None),
-            lacking => match workloads.iter().find(|workload| workload.has_failed(snapshot)) {
+            unmet if unmet.is_empty() => Ok(None),
+            unmet => match workloads.iter().find(|workload| workload.has_failed(snapshot)) {
                 Some(job) => Ok(Some(job.name.clone())),
-                None => Err(lacking.join("; ")),
+                None => Err(unmet.join("; ")),
             },
         };
         Ok(match self.await_recovery("the steady state", deadline, condition).await? {

@@ -22,8 +22,8 @@ impl ResultContext {
             return result;
         }
         let dependents = self.dependents();
-        let meant = result.check.subject.iter().flat_map(|subject| self.workloads_behind(subject));
-        let reasons: Option<Vec<_>> = meant.map(|workload| dependents.get(&workload)).collect();
+        let workloads = result.check.subject.iter().flat_map(|subject| self.workloads_behind(subject));
+        let reasons: Option<Vec<_>> = workloads.map(|workload| dependents.get(&workload)).collect();
         let Some(reason) = reasons.and_then(|mut reasons| reasons.pop()) else { return result };
         let seen = result.is_failed().then(|| result.finding.clone());
         let finding = Finding::from(OperatorAbsent { seen, ..reason.clone() });
@@ -33,11 +33,11 @@ impl ResultContext {
     fn workloads_behind(&self, subject: &Subject) -> Vec<Peer> {
         let absent = &self.release.system.absent_operators;
         let snapshot = self.view().snapshot();
-        let of_manifests = absent
+        let declared_dependents = absent
             .dependents()
             .keys()
             .map(|dependent| WorkloadRef::new(&dependent.kind, &dependent.namespace, &dependent.name));
-        let all = self.workloads.iter().cloned().chain(of_manifests);
+        let all = self.workloads.iter().cloned().chain(declared_dependents);
         let peer = |WorkloadRef { kind, namespace, name, .. }| Peer { kind, namespace, name };
         match subject {
             Subject::Workload(name) => all.filter(|workload| workload.name == *name).map(peer).collect(),

@@ -98,8 +98,10 @@ impl ResultContext {
     /// real program.
     fn answered_by_stub(&self, result: &CheckResult) -> Option<Finding> {
         // The check that a Service always has a ready pod does not depend on which port answers.
-        let is_of_answers = result.outcome == Outcome::Passed && !result.check.is(ALWAYS_A_POD);
-        let Some(Subject::Client(name)) = result.check.subject.as_ref().filter(|_| is_of_answers) else { return None };
+        let depends_on_answers = result.outcome == Outcome::Passed && !result.check.is(ALWAYS_A_POD);
+        let Some(Subject::Client(name)) = result.check.subject.as_ref().filter(|_| depends_on_answers) else {
+            return None;
+        };
         let endpoint = self.endpoints.iter().find(|endpoint| endpoint.name == *name)?;
         let port = self.undeclared_ports().iter().find(|port| port.is_behind(endpoint))?;
         Some(Finding::from(UndeclaredPorts { ports: vec![port.clone()] }))
@@ -212,9 +214,9 @@ impl ResultContext {
         self.observe(|observations| observations.without_fault = true);
     }
 
-    /// What the scenario has recorded so far, also for earlier subjects.
+    /// The results that the scenario has recorded so far, including those for earlier subjects.
     pub fn results(&self) -> Vec<CheckResult> {
-        self.observe(|seen| seen.checks.clone())
+        self.observe(|observations| observations.checks.clone())
     }
 
     pub(crate) fn observe<T>(&self, change: impl FnOnce(&mut Observations) -> T) -> T {

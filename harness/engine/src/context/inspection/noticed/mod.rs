@@ -118,14 +118,15 @@ impl InspectionContext {
         if self.faults.is_disturbed.load(Ordering::Relaxed) {
             return;
         }
-        let is_looked_at = self.observe(|seen| seen.checks.iter().any(|result| result.check.is(STAYS_READY)));
+        let has_readiness_result =
+            self.observe(|observations| observations.checks.iter().any(|result| result.check.is(STAYS_READY)));
         let snapshot = self.view().snapshot();
         let mut changes = self.repeated_warnings(&snapshot);
         for (workload, ready) in
             self.workloads.iter().zip(self.noticed.ready_pods.iter()).filter(|(workload, _)| workload.is_serving())
         {
             changes.extend(self.moved(workload, ready, &snapshot));
-            if !is_looked_at {
+            if !has_readiness_result {
                 changes.extend(self.not_kept_ready(workload, ready, &snapshot));
             }
         }
@@ -134,6 +135,7 @@ impl InspectionContext {
         }
     }
 
+    /// A failed result if pods of the workload were replaced although nothing disturbed them.
     fn moved(&self, workload: &WorkloadRef, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
         let pods = ready.moved(workload, snapshot);
         let check = self.undisturbed(PODS_STAY, built_in_check::STAYS_READY.id, Subject::workload(&workload.name));
@@ -142,6 +144,7 @@ impl InspectionContext {
         Some(Change { result, namespace: workload.namespace.clone(), pods: BTreeSet::new() })
     }
 
+    /// A failed result if a container of the workload has exited, or one of its pods has lost readiness.
     fn not_kept_ready(&self, workload: &WorkloadRef, ready: &ReadyPods, snapshot: &Snapshot) -> Option<Change> {
         let check = self.undisturbed(STAYS_READY, built_in_check::STAYS_READY.id, Subject::workload(&workload.name));
         let unready = ready.unready(workload, snapshot);
@@ -207,17 +210,17 @@ impl Ended {
     }
 }
 
-/// The workload's first container termination since `since` that `counts` accepts. Kubernetes timestamps have a
+/// The workload's first container termination since `since` that `is_relevant` accepts. Kubernetes timestamps have a
 /// resolution of one second.
 fn first_end(
     workload: &WorkloadRef,
     snapshot: &Snapshot,
     since: Timestamp,
-    counts: impl Fn(&Pod, &ContainerStateTerminated) -> bool,
+    is_relevant: impl Fn(&Pod, &ContainerStateTerminated) -> bool,
 ) -> Option<Ended> {
     let ended = |pod: &Pod, end: &ContainerStateTerminated| {
         let at = end.finished_at.as_ref()?.0;
-        (at >= since && counts(pod, end)).then(|| Ended { pod: pod.name_any(), exit_code: end.exit_code, at })
+        (at >= since && is_relevant(pod, end)).then(|| Ended { pod: pod.name_any(), exit_code: end.exit_code, at })
     };
     let pods = workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
     let ends = pods.flat_map(|pod| terminated(pod).into_iter().filter_map(|end| ended(pod, end)).collect::<Vec<_>>());

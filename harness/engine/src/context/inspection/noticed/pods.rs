@@ -27,14 +27,15 @@ impl ReadyPods {
     pub fn unready(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
         let now = workload.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none());
         // The cluster's clock may differ from this machine's, so cluster timestamps are compared only with each other.
-        let has_lost = |pod: &&Arc<Pod>| {
-            let first = self.first(pod);
-            first.is_some_and(|first| !is_ready(pod) || became_ready(pod) != became_ready(first))
+        let has_lost_readiness = |pod: &&Arc<Pod>| {
+            let baseline = self.first(pod);
+            baseline.is_some_and(|baseline| !is_ready(pod) || became_ready(pod) != became_ready(baseline))
         };
-        now.filter(has_lost).cloned().collect()
+        now.filter(has_lost_readiness).cloned().collect()
     }
 
-    /// Whether a container of the pod has terminated since the baseline.
+    /// Whether the pod may have restarted since the baseline: its restart count has grown, it is not ready, or it was
+    /// not in the baseline.
     pub fn has_restarted(&self, pod: &Pod) -> bool {
         self.first(pod).is_none_or(|first| restarts(pod) > restarts(first) || !is_ready(pod))
     }
@@ -44,6 +45,7 @@ impl ReadyPods {
         self.first(pod).is_some_and(|first| restarts(pod) > restarts(first))
     }
 
+    /// The same pod as it was at the baseline; `None` if it was not ready then, or did not exist.
     fn first(&self, pod: &Pod) -> Option<&Arc<Pod>> {
         self.0.get(&pod.uid()?)
     }
@@ -83,11 +85,11 @@ fn revision(pod: &Pod) -> Option<&String> {
     REVISIONS.iter().find_map(|label| pod.labels().get(*label))
 }
 
-/// Whether the node is schedulable and ready. Pods are expected to move off other nodes.
+/// Whether the node is schedulable and ready. If it is not, its pods are expected to move.
 fn is_in_use(node: &Node) -> bool {
-    let is_closed = node.spec.as_ref().and_then(|spec| spec.unschedulable).unwrap_or(false);
+    let is_cordoned = node.spec.as_ref().and_then(|spec| spec.unschedulable).unwrap_or(false);
     let conditions = node.status.iter().flat_map(|status| status.conditions.iter().flatten());
-    !is_closed && conditions.into_iter().all(|condition| condition.type_ != "Ready" || condition.status == "True")
+    !is_cordoned && conditions.into_iter().all(|condition| condition.type_ != "Ready" || condition.status == "True")
 }
 
 #[cfg(test)]

@@ -19,7 +19,7 @@ impl ServingPods {
     pub fn observe(&mut self, endpoints: &[Endpoint], snapshot: &Snapshot, at_us: u64) {
         for endpoint in endpoints {
             // Terminating pods do not count: a `preStop` hook may outlast a stub's startup, but no real program's.
-            let serving = snapshot.pods.iter().filter(|pod| is_of(endpoint, pod) && is_ready(pod)).count();
+            let serving = snapshot.pods.iter().filter(|pod| is_behind(endpoint, pod) && is_ready(pod)).count();
             let moments = self.0.entry(endpoint.name.clone()).or_default();
             if moments.last().is_none_or(|(_, last)| *last != serving) {
                 moments.push((at_us, serving));
@@ -52,7 +52,7 @@ impl InspectionContext {
     }
 }
 
-fn is_of(endpoint: &Endpoint, pod: &Pod) -> bool {
+fn is_behind(endpoint: &Endpoint, pod: &Pod) -> bool {
     pod.namespace().as_deref() == Some(&endpoint.namespace) && selector::carries(pod.labels(), &endpoint.labels)
 }
 

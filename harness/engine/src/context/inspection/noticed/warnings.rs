@@ -9,12 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// How often a warning must occur to be reported, while undisturbed and in total. Single warnings are common while pods
 /// start.
-const SEEN: usize = 2;
-const IN_ALL: i32 = 3;
+const MIN_IN_SCENARIO: usize = 2;
+const MIN_IN_TOTAL: i32 = 3;
 
 /// The event reason of failed probes. Probes fail during faults, so occurrences before the scenario do not count.
 const PROBE_FAILED: &str = "Unhealthy";
-const SEEN_OF_PROBES: usize = 3;
+const MIN_PROBE_FAILURES: usize = 3;
 
 /// Reasons that concern the cluster or have no consequences.
 const IGNORED_REASONS: [&str; 4] =
@@ -35,6 +35,7 @@ struct Warning {
     text: String,
     count: i32,
     is_of_probe: bool,
+    /// The times at which the Event was created or updated.
     seen: Vec<Timestamp>,
 }
 
@@ -52,9 +53,9 @@ impl Warning {
 
 /// Whether a readiness or a startup probe has failed. Such failures are judged by their effect, a pod that is not
 /// ready: a deployment may tolerate them on purpose, with a `failureThreshold` that outlasts an election.
-fn is_of_readiness(event: &Event) -> bool {
-    let is_of_liveness = event.message.as_deref().is_some_and(|message| message.contains("Liveness probe"));
-    event.reason.as_deref() == Some(PROBE_FAILED) && !is_of_liveness
+fn is_readiness_failure(event: &Event) -> bool {
+    let is_liveness_failure = event.message.as_deref().is_some_and(|message| message.contains("Liveness probe"));
+    event.reason.as_deref() == Some(PROBE_FAILED) && !is_liveness_failure
 }
 
 /// Whether the text can be a `pod-template-hash`. Kubernetes maps each decimal digit of the hash to a fixed character.
@@ -83,7 +84,7 @@ impl Warnings {
         let reason = event.reason.as_deref().unwrap_or_default();
         // Autoscalers warn until metrics are available, so they are tested under load instead.
         let is_judged = about.kind.as_deref() != Some("HorizontalPodAutoscaler") && !IGNORED_REASONS.contains(&reason);
-        let is_judged = is_judged && !is_of_readiness(event);
+        let is_judged = is_judged && !is_readiness_failure(event);
         let is_from_harness =
             [&about.name, &event.message].into_iter().flatten().any(|text| text.contains(HARNESS_PREFIX));
         if event.type_.as_deref() != Some("Warning") || !is_judged || is_from_harness {
@@ -113,8 +114,9 @@ impl Warnings {
     ) -> BTreeMap<String, Repeated> {
         let mut repeated: BTreeMap<String, Repeated> = BTreeMap::new();
         let is_repeated = |warning: &&Warning| {
-            let seen = warning.seen.iter().filter(|at| **at >= since).count();
-            warning.count >= IN_ALL && seen >= if warning.is_of_probe { SEEN_OF_PROBES } else { SEEN }
+            let occurrences = warning.seen.iter().filter(|at| **at >= since).count();
+            warning.count >= MIN_IN_TOTAL
+                && occurrences >= if warning.is_of_probe { MIN_PROBE_FAILURES } else { MIN_IN_SCENARIO }
         };
         for warning in self.0.values().filter(is_repeated) {
             let is_pod = warning.kind == "Pod";
@@ -127,14 +129,14 @@ impl Warnings {
                 |workload: &&WorkloadRef| is_in_same_namespace(workload) && warning.is_about(workload);
             let workload =
                 if is_pod { workloads.iter().find(owns_pod) } else { workloads.iter().find(is_pod_controller) };
-            let whose = match workload {
+            let owner = match workload {
                 Some(workload) => workload.name.clone(),
                 // A deleted pod, or an object that is not part of the deployment.
                 None if is_pod || !workloads.iter().any(is_in_same_namespace) => continue,
                 None => warning.name.clone(),
             };
             let about = format!("{} {}, {} times", warning.kind, warning.name, warning.count);
-            let repeated = repeated.entry(whose).or_default();
+            let repeated = repeated.entry(owner).or_default();
             repeated.namespace.clone_from(&warning.namespace);
             repeated.messages.insert(about, warning.text.clone());
             repeated.is_of_workload |= workload.is_some();
