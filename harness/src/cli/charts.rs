@@ -29,7 +29,8 @@ pub struct ChartArgs {
     #[arg(long, value_name = "GROUP/VERSION[/KIND]", value_delimiter = ',', value_parser = api, hide_short_help = true)]
     pub api_versions: Vec<String>,
 
-    /// The version that charts see. It is no option: the command takes it from its cluster or API server.
+    /// The Kubernetes version that charts see. This is not an option: the command takes it from its cluster or API
+    /// server.
     #[arg(skip)]
     pub kube_version: Option<String>,
 }
@@ -59,8 +60,9 @@ impl ChartArgs {
         }
     }
 
-    /// One of the given options that are for a chart of the command line. `--api-versions` is for all that are met.
-    fn given(&self) -> Option<&'static str> {
+    /// The first option that is set and that applies only to a chart named on the command line. `--api-versions` does
+    /// not count, because it also applies to charts that other inputs refer to.
+    fn first_chart_option(&self) -> Option<&'static str> {
         let all = [
             ("--values", self.values.is_empty()),
             ("--set", self.set.is_empty()),
@@ -73,10 +75,10 @@ impl ChartArgs {
     /// Checks that the options have an effect on these inputs.
     ///
     /// # Errors
-    /// None is a chart, or `--version` or `--release-name` is not for exactly one.
+    /// No input is a chart, or `--version` or `--release-name` does not apply to exactly one chart.
     pub fn check(&self, inputs: &[impl AsRef<Path>]) -> Result<(), Error> {
         let paths = || inputs.iter().map(|input| input.as_ref());
-        if let Some((option, path)) = self.given().zip(paths().next()).filter(|_| !paths().any(is_chart)) {
+        if let Some((option, path)) = self.first_chart_option().zip(paths().next()).filter(|_| !paths().any(is_chart)) {
             return Err(Error::input(format!("{option} is for Helm charts, and {} is not one", path.display())));
         }
         if self.version.is_some() && paths().filter(|path| is_remote(path)).count() != 1 {

@@ -73,10 +73,10 @@ pub struct KindArgs {
 }
 
 impl KindArgs {
-    /// The versions of `--kubernetes`, each once.
+    /// The versions of `--kubernetes`, without duplicates.
     ///
     /// # Errors
-    /// One is no version that Gauntlet runs.
+    /// Gauntlet does not support one of the versions.
     pub fn versions(&self) -> Result<Vec<Kubernetes>, Error> {
         let mut versions = Vec::new();
         for text in &self.kubernetes {

@@ -1,5 +1,5 @@
-//! Turns the paths of a command line into what its input may read.
-//! The directory of a contract is granted when it is loaded.
+//! Grants read access to the paths that the command line names.
+//! The directory of a contract is granted later, when the contract is loaded.
 
 use super::{ChartArgs, Command, InitArgs, LintArgs, RenderArgs, RunArgs};
 use gauntlet_confinement::grants::{allow_path, allow_repository, allow_working_directory, check_output};
@@ -8,11 +8,11 @@ use gauntlet_core::Error;
 use std::path::Path;
 
 impl Command {
-    /// Grants what the caller has named as input, and checks the paths for output.
+    /// Grants read access to the input paths, and checks that the output paths are safe to write to.
     ///
     /// # Errors
-    /// A link of the repository redirects output, a path of `--allow-read` is missing, or the kernel cannot confine
-    /// although that is required.
+    /// A symlink in the repository redirects an output path, a path of `--allow-read` is missing, or the kernel cannot
+    /// confine although that is required.
     pub fn grant(&self) -> Result<(), Error> {
         match self {
             Self::Run(arguments) => arguments.grant(),
@@ -28,7 +28,8 @@ impl Command {
 
 impl RunArgs {
     fn grant(&self) -> Result<(), Error> {
-        // A system has its own repository, whatever the working directory has under its name.
+        // Skip systems with a contract, which are granted when they are loaded. A local path may happen to have the
+        // name of a bundled system.
         let inputs = self.deployments.iter().filter(|named| !gauntlet_systems::is_known(named));
         inputs.chain(&self.from).map(Path::new).for_each(allow_input);
         self.schedule.iter().for_each(|file| allow_path(file));
@@ -52,12 +53,12 @@ impl InitArgs {
     }
 }
 
-fn allow_input(named: &Path) {
-    match named.canonicalize() {
-        _ if named == Path::new("-") => allow_working_directory(),
-        Ok(_) => allow_repository(named),
+fn allow_input(path: &Path) {
+    match path.canonicalize() {
+        _ if path == Path::new("-") => allow_working_directory(),
+        Ok(_) => allow_repository(path),
         // A pipe has no path.
-        Err(_) => allow_path(named),
+        Err(_) => allow_path(path),
     }
 }
 

@@ -51,7 +51,8 @@ pub struct ImageArgs {
 }
 
 impl ImageArgs {
-    /// Where images come from. If `is_packaged`, that is only archives, unless `--pull` is given.
+    /// Where images come from. `is_packaged` says that the contract asks for packaged programs: images then come only
+    /// from archives, unless `--pull` is given.
     ///
     /// # Errors
     /// A variable is invalid, or a file does not exist.
@@ -79,12 +80,12 @@ impl ImageArgs {
     }
 }
 
-/// Adds the mirrors that Docker's daemon has for its default registry. Those with credentials in their URL are left
+/// Adds the Docker Hub mirrors from the text of Docker's `daemon.json`. Mirrors with credentials in their URL are left
 /// out.
 fn add_mirrors_of_docker(settings: &mut Settings, daemon: &str) {
     let Ok(daemon) = serde_json::from_str(daemon) else { return };
-    for (scheme, place) in list(&daemon, "registry-mirrors").filter_map(|url| url.as_str()?.split_once("://")) {
-        let Ok(mirror) = format!("docker.io={place}").parse::<Mirror>() else { continue };
+    for (scheme, address) in list(&daemon, "registry-mirrors").filter_map(|url| url.as_str()?.split_once("://")) {
+        let Ok(mirror) = format!("docker.io={address}").parse::<Mirror>() else { continue };
         settings.insecure.extend((scheme == "http").then(|| mirror.host.clone()));
         settings.mirrors.push(mirror);
     }

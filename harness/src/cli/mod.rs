@@ -60,19 +60,19 @@ pub fn parse() -> Result<Cli, Error> {
 /// Converts an unknown argument or subcommand to Gauntlet's error format. `None` for the rest: help, and errors of
 /// value parsers.
 fn explained(error: &clap::Error) -> Option<Error> {
-    let (word, meant) = match error.kind() {
+    let (argument, suggestion) = match error.kind() {
         ErrorKind::UnknownArgument => (ContextKind::InvalidArg, ContextKind::SuggestedArg),
         ErrorKind::InvalidSubcommand => (ContextKind::InvalidSubcommand, ContextKind::SuggestedSubcommand),
         _ => return None,
     };
-    let word = error.get(word)?.to_string();
+    let argument = error.get(argument)?.to_string();
     let message = match error.kind() {
-        ErrorKind::InvalidSubcommand => format!("there is no command `{word}`"),
-        _ if word.starts_with('-') => format!("this command has no option `{word}`"),
-        _ => format!("unexpected argument `{word}`"),
+        ErrorKind::InvalidSubcommand => format!("there is no command `{argument}`"),
+        _ if argument.starts_with('-') => format!("this command has no option `{argument}`"),
+        _ => format!("unexpected argument `{argument}`"),
     };
-    let meant = error.get(meant).map(|meant| format!("did you mean `{meant}`?"));
-    Some(Error::input(message).hint(meant.unwrap_or_else(|| "see --help for usage".to_owned())))
+    let suggestion = error.get(suggestion).map(|suggestion| format!("did you mean `{suggestion}`?"));
+    Some(Error::input(message).hint(suggestion.unwrap_or_else(|| "see --help for usage".to_owned())))
 }
 
 /// Parses an integer in `from..=to`.

@@ -7,7 +7,7 @@ use gauntlet_core::Error;
 use gauntlet_core::duration::HumanDuration;
 
 /// The ids of the options that only `run` has.
-const OF_RUNS: [&str; 13] = [
+const RUN_ONLY_OPTIONS: [&str; 13] = [
     "allow_empty",
     "exact",
     "fail_fast",
@@ -26,7 +26,7 @@ const OF_RUNS: [&str; 13] = [
 #[derive(Debug, Args)]
 #[command(
     after_help = SEARCH_EXAMPLES,
-    mut_args = |option| if OF_RUNS.contains(&option.get_id().as_str()) { option.hide(true) } else { option },
+    mut_args = |option| if RUN_ONLY_OPTIONS.contains(&option.get_id().as_str()) { option.hide(true) } else { option },
     mut_arg("shard", |option| option.help(SHARD).long_help(SHARD))
 )]
 pub struct SearchArgs {
@@ -46,13 +46,13 @@ pub struct SearchArgs {
 }
 
 impl SearchArgs {
-    /// Refuses what only a run can do.
+    /// Rejects the options that only `gauntlet run` has.
     ///
     /// # Errors
-    /// The first such option.
+    /// Such an option is set, or several versions of Kubernetes are named.
     pub fn check(&self) -> Result<(), Error> {
         let run = &self.run;
-        let given = [
+        let run_only_options = [
             ("--allow-empty", run.allow_empty),
             ("--exact", run.exact),
             ("--fail-fast", run.fail_fast),
@@ -67,7 +67,7 @@ impl SearchArgs {
             ("--skip", !run.skip.is_empty()),
             ("--smoke", run.smoke),
         ];
-        if let Some((option, _)) = given.into_iter().find(|(_, is_given)| *is_given) {
+        if let Some((option, _)) = run_only_options.into_iter().find(|(_, is_given)| *is_given) {
             let hint = "it is one of `gauntlet run`, which replays a finding with --schedule FILE";
             return Err(Error::input(format!("a search has no option `{option}`")).hint(hint));
         }

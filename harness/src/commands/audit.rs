@@ -42,8 +42,8 @@ use tries::{Effort, Target, Try};
 pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     let found = systems::load(&arguments.system, &gauntlet_scenarios::registry::sections())?;
     let deployment = found.contract.for_overlay(None);
-    let known = registry::of_system(&found.directory)?;
-    let scenario = |name: &str| known.iter().copied().find(|scenario| scenario.info().name == name);
+    let known_scenarios = registry::of_system(&found.directory)?;
+    let scenario = |name: &str| known_scenarios.iter().copied().find(|scenario| scenario.info().name == name);
     let effort = |name: &str| scenario(name).and_then(|scenario| effort(scenario, deployment));
     let mut mutants = systems::mutants(&found.directory)?;
     mutants.retain(|mutant| is_chosen(&mutant.id(), &arguments.only));
@@ -53,68 +53,74 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
         ));
     }
     // Scenarios without a mutant also run on the healthy deployment, since they can raise false alarms too.
-    let mut scenarios = deployment.map(|deployment| applicable(&known, deployment)).unwrap_or_default();
+    let mut scenarios = deployment.map(|deployment| applicable(&known_scenarios, deployment)).unwrap_or_default();
     scenarios.retain(|name| is_chosen(name, &arguments.only));
     let tries = tries::tries(&found.contract, &mutants, &scenarios, arguments.healthy, effort);
-    let inputs = arguments.shard.map(|_| inputs(arguments, &found, &tries)).transpose()?;
+    let shard_inputs = arguments.shard.map(|_| shard_inputs(arguments, &found, &tries)).transpose()?;
     let tries = match arguments.shard {
-        Some(shard) => shard.select(tries, |one| expected(&known, one)),
+        Some(shard) => shard.select(tries, |attempt| expected_duration(&known_scenarios, attempt)),
         None => tries,
     };
     let interrupted = interrupt::token()?;
-    let mut all = Vec::new();
+    let mut audited_results = Vec::new();
     // Quick runs get one cluster per processor. Runs with faults get fewer, since promises set time limits.
-    for tries in tries.chunk_by(|one, next| one.effort == next.effort) {
-        let has_faults = tries.first().is_some_and(|one| one.effort == Effort::Faults);
+    for tries in tries.chunk_by(|attempt, next| attempt.effort == next.effort) {
+        let has_faults = tries.first().is_some_and(|attempt| attempt.effort == Effort::Faults);
         let parallel = arguments.parallel.map_or_else(|| clusters_at_once(has_faults), usize::from);
-        all.extend(results(arguments, tries, parallel, &interrupted).await?);
+        audited_results.extend(results(arguments, tries, parallel, &interrupted).await?);
     }
-    print_line(matrix(&all));
-    let planned: usize = tries.iter().map(|one| one.scenarios.len()).sum();
-    if all.len() < planned {
-        print_line(format!("interrupted: {} of {planned} planned results are missing", planned - all.len()));
+    print_line(matrix(&audited_results));
+    let planned: usize = tries.iter().map(|attempt| attempt.scenarios.len()).sum();
+    if audited_results.len() < planned {
+        print_line(format!(
+            "interrupted: {} of {planned} planned results are missing",
+            planned - audited_results.len()
+        ));
     }
     // A shard without runs passes: there may be more shards than runs.
-    let exit = if tries.is_empty() { ExitCode::Passed } else { exit_code(&all) };
+    let exit = if tries.is_empty() { ExitCode::Passed } else { exit_code(&audited_results) };
     let exit = if interrupted.is_cancelled() { ExitCode::Interrupted } else { exit };
-    let lacking: Vec<Audited> = tries.iter().flat_map(|one| missing(one, &all)).collect();
-    all.extend(lacking);
+    let missing_results: Vec<Audited> =
+        tries.iter().flat_map(|attempt| results_of_interrupted(attempt, &audited_results)).collect();
+    audited_results.extend(missing_results);
     let system = found.contract.name.value.clone();
-    arguments.junit.write(|| junit(&system, &all))?;
-    print_json(|| json::audit(&system, &all, exit));
-    if let Some((shard, inputs)) = arguments.shard.zip(inputs) {
-        save(&AuditShard { system, shard, inputs, results: all }, arguments)?;
+    arguments.junit.write(|| junit(&system, &audited_results))?;
+    print_json(|| json::audit(&system, &audited_results, exit));
+    if let Some((shard, shard_inputs)) = arguments.shard.zip(shard_inputs) {
+        save(&AuditShard { system, shard, inputs: shard_inputs, results: audited_results }, arguments)?;
     }
     Ok(exit)
 }
 
 /// How long a run usually takes.
-fn expected(known: &[&dyn Scenario], one: &Try) -> Duration {
-    let infos = known.iter().map(|scenario| scenario.info());
-    let run = infos.filter(|info| one.scenarios.iter().any(|name| name == info.name));
-    let scenarios: Duration = run.map(|info| info.expected.0).sum();
-    if one.effort == Effort::Manifests { scenarios } else { scenarios + plan::USUAL_START }
+fn expected_duration(known_scenarios: &[&dyn Scenario], attempt: &Try) -> Duration {
+    let infos = known_scenarios.iter().map(|scenario| scenario.info());
+    let attempted = infos.filter(|info| attempt.scenarios.iter().any(|name| name == info.name));
+    let scenarios: Duration = attempted.map(|info| info.expected.0).sum();
+    if attempt.effort == Effort::Manifests { scenarios } else { scenarios + plan::USUAL_START }
 }
 
 /// The inputs that must be equal in all shards, so that `gauntlet merge` can combine their results.
-fn inputs(arguments: &AuditArgs, found: &Found, tries: &[Try]) -> Result<Inputs, Error> {
-    let short = |text: String| digest::abbreviated(&digest::hash_bytes(text.as_bytes())).to_owned();
-    let runs = tries.iter().map(|one| format!("{} {:?} {:?}\n", one.overlay, one.scenarios, one.target.mutant_name()));
-    let inputs = [
+fn shard_inputs(arguments: &AuditArgs, found: &Found, tries: &[Try]) -> Result<Inputs, Error> {
+    let short_hash = |text: String| digest::abbreviated(&digest::hash_bytes(text.as_bytes())).to_owned();
+    let runs = tries
+        .iter()
+        .map(|attempt| format!("{} {:?} {:?}\n", attempt.overlay, attempt.scenarios, attempt.target.mutant_name()));
+    let shard_inputs = [
         ("their system", found.contract.name.value.clone()),
-        ("the system's directory", short(listing::checksums(&found.directory)?)),
-        ("their mutants", short(listing::checksums(&found.directory.join("mutants"))?)),
-        ("their runs", short(runs.collect())),
+        ("the system's directory", short_hash(listing::checksums(&found.directory)?)),
+        ("their mutants", short_hash(listing::checksums(&found.directory.join("mutants"))?)),
+        ("their runs", short_hash(runs.collect())),
         ("the version of Gauntlet", env!("CARGO_PKG_VERSION").to_owned()),
     ];
     let commit = revision::head(Path::new(&arguments.system)).map(|commit| ("their commit", commit.id));
-    Ok(inputs.into_iter().chain(commit).map(|(name, value)| (name.to_owned(), value)).collect())
+    Ok(shard_inputs.into_iter().chain(commit).map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
 /// Results with the grade `Unclear` for a run that did not happen because the audit was interrupted.
-fn missing(one: &Try, all: &[Audited]) -> Vec<Audited> {
-    let mut results = grade::graded(one, &RunModel::default(), false, Duration::ZERO);
-    results.retain(|result| all.iter().all(|known| known.name() != result.name()));
+fn results_of_interrupted(attempt: &Try, finished: &[Audited]) -> Vec<Audited> {
+    let mut results = grade::graded(attempt, &RunModel::default(), false, Duration::ZERO);
+    results.retain(|result| finished.iter().all(|existing| existing.name() != result.name()));
     results
 }
 
@@ -176,32 +182,43 @@ async fn results(
     }
 }
 
-fn command(arguments: &AuditArgs, one: &Try) -> Result<Command, Error> {
+/// The `gauntlet run` command for an attempt.
+fn command(arguments: &AuditArgs, attempt: &Try) -> Result<Command, Error> {
     let program = std::env::current_exe().with_context(|| "cannot find this program")?;
     let mut command = Command::new(program);
-    command.args(["run", &arguments.system, "--overlay", &one.overlay, "--exact", "--only", &one.scenarios.join(",")]);
+    command.args([
+        "run",
+        &arguments.system,
+        "--overlay",
+        &attempt.overlay,
+        "--exact",
+        "--only",
+        &attempt.scenarios.join(","),
+    ]);
     // A run that only skips its scenario is not an error here: the audit grades it as `Skipped`.
     command.arg("--allow-empty");
     // Several scenarios share one cluster.
     command.args(["--parallel", "1", "--events", "-", "--report"]).arg(&arguments.report);
     command.args(arguments.allow_run.then_some("--allow-run"));
-    if let Target::Mutant { mutant, .. } = &one.target {
+    if let Target::Mutant { mutant, .. } = &attempt.target {
         command.args(["--mutant", &mutant.id()]);
     }
-    let mut run =
-        registry::all().into_iter().filter(|scenario| one.scenarios.iter().any(|name| name == scenario.info().name));
-    if run.any(|scenario| scenario.info().cluster == ClusterNeed::PreviousRelease) {
-        command.args(["--from", &one.overlay]);
+    let mut attempted = registry::all()
+        .into_iter()
+        .filter(|scenario| attempt.scenarios.iter().any(|name| name == scenario.info().name));
+    if attempted.any(|scenario| scenario.info().cluster == ClusterNeed::PreviousRelease) {
+        command.args(["--from", &attempt.overlay]);
     }
     Ok(command)
 }
 
-async fn audited(command: Command, one: Try, interrupted: CancellationToken) -> Result<Vec<Audited>, Error> {
+/// Executes one attempt, and grades each of its scenarios.
+async fn audited(command: Command, attempt: Try, interrupted: CancellationToken) -> Result<Vec<Audited>, Error> {
     let started = Instant::now();
-    let decided = one.clone();
-    let is_decided = move |records: &[Record]| grade::is_decided(&decided, records);
+    let attempt_copy = attempt.clone();
+    let is_decided = move |records: &[Record]| grade::is_decided(&attempt_copy, records);
     let output = events_of(command, is_decided, &interrupted).await?;
-    Ok(grade::graded(&one, &RunModel::from_records(&output.records), output.is_ended_early, started.elapsed()))
+    Ok(grade::graded(&attempt, &RunModel::from_records(&output.records), output.is_ended_early, started.elapsed()))
 }
 
 #[cfg(test)]
@@ -211,7 +228,7 @@ mod tests {
     #[test]
     fn each_scenario_gets_the_least_effort_that_it_needs() {
         let found = systems::load("cordum", &gauntlet_scenarios::registry::sections()).unwrap();
-        for (name, expected) in [
+        for (name, expected_duration) in [
             ("deployment.conformance", Some(Effort::Manifests)),
             ("deployment.manifests", Some(Effort::Manifests)),
             ("deployment.ready", Some(Effort::Cluster)),
@@ -220,15 +237,17 @@ mod tests {
             ("release.upgrade", None),
         ] {
             let scenario = registry::all().into_iter().find(|scenario| scenario.info().name == name);
-            assert_eq!(effort(scenario.unwrap(), found.contract.for_overlay(None)), expected, "{name}");
+            assert_eq!(effort(scenario.unwrap(), found.contract.for_overlay(None)), expected_duration, "{name}");
         }
     }
 
     #[test]
     fn mutants_are_chosen_by_a_part_of_their_name() {
         let only = |filters: &[&str]| filters.iter().map(|filter| (*filter).to_owned()).collect::<Vec<String>>();
-        for (filters, expected) in [(&[][..], true), (&["b/two"], true), (&["one", "a.b"], true), (&["one"], false)] {
-            assert_eq!(is_chosen("a.b/two", &only(filters)), expected, "{filters:?}");
+        for (filters, expected_duration) in
+            [(&[][..], true), (&["b/two"], true), (&["one", "a.b"], true), (&["one"], false)]
+        {
+            assert_eq!(is_chosen("a.b/two", &only(filters)), expected_duration, "{filters:?}");
         }
     }
 }

@@ -18,39 +18,39 @@ pub fn check(arguments: &CheckArgs) -> Result<ExitCode, Error> {
     let path = super::run_directory(&arguments.run)?;
     let run = RunModel::from_records(&bus::read(&path.join("events.jsonl"))?);
     let directory = Directory::existing(path);
-    let judged = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));
+    let outcomes = run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. }));
     // Skip the search itself: it saves histories only for its findings, and each finding is a separate outcome.
-    let judged = judged.filter(|outcome| outcome.observations.searched.is_none());
-    let mut saved = false;
+    let outcomes = outcomes.filter(|outcome| outcome.observations.searched.is_none());
+    let mut has_saved_inputs = false;
     let mut rechecked = Vec::<Recheck>::new();
     let mut unreadable = Vec::<Error>::new();
-    for outcome in judged {
+    for outcome in outcomes {
         match recheck_inputs(&directory, outcome) {
             Ok(checked) => {
-                saved |= checked.is_some();
+                has_saved_inputs |= checked.is_some();
                 let checked = checked.unwrap_or_default();
                 rechecked.push(recheck(&outcome.scenario, &outcome.verdict, &outcome.observations, &checked));
             }
             Err(error) => unreadable.push(error.doing(format!("{} was not checked", outcome.scenario))),
         }
     }
-    if !saved && unreadable.is_empty() {
+    if !has_saved_inputs && unreadable.is_empty() {
         let error = format!("{} contains nothing to recheck", directory.path().display());
         let hint = "scenarios save the inputs of their checks in scenarios/<name>/check-inputs.jsonl.gz";
         return Err(Error::input(error).hint(hint));
     }
     print_line(report::render(&rechecked, arguments.all).trim_end());
     print_json(|| json::recheck(&rechecked, &Vec::from_iter(unreadable.iter().map(Error::to_string))));
-    let differ = rechecked.iter().filter(|recheck| recheck.differs()).count();
-    match (differ, rechecked.len()) {
+    let differing = rechecked.iter().filter(|recheck| recheck.differs()).count();
+    match (differing, rechecked.len()) {
         (_, 0) => {}
         (0, _) => print_line("rechecked: no result changed"),
         (n, all) => print_line(format!("rechecked: {n} of {all} scenarios differ")),
     }
-    let Some(first) = unreadable.pop() else {
-        return Ok(if differ == 0 { ExitCode::Passed } else { ExitCode::Failed });
+    let Some(last_error) = unreadable.pop() else {
+        return Ok(if differing == 0 { ExitCode::Passed } else { ExitCode::Failed });
     };
-    Err(unreadable.into_iter().fold(first, |all, error| Error { message: format!("{error}\n{all}"), ..all }))
+    Err(unreadable.into_iter().fold(last_error, |all, error| Error { message: format!("{error}\n{all}"), ..all }))
 }
 
 /// Rechecks the saved inputs of a scenario; `None` if it saved none.

@@ -10,14 +10,18 @@ use gauntlet_provider_embedded::Embedded;
 /// # Errors
 /// The cluster cannot be reached, or the user did not confirm. Cleanup failures are printed and set the exit code.
 pub async fn clean(CleanArgs { cluster: arguments, images }: &CleanArgs) -> Result<ExitCode, Error> {
+    // A dead run may have left node faults on an existing cluster, so allow the access that healing them needs.
     let details = Details { node_faults: arguments.context.is_some(), ..Details::default() };
     let mut cleaned = providers::choose(arguments, &details)?.clean(arguments.yes).await?;
     if *images {
-        let (removed, left) = Embedded::default().clean_images()?;
-        cleaned.done.extend((removed > 0).then(|| format!("removed {} MiB of images", removed.div_ceil(1 << 20))));
+        let (bytes_removed, bytes_in_use) = Embedded::default().clean_images()?;
         cleaned
-            .remarks
-            .extend((left > 0).then(|| format!("{} MiB of images are in use, and stay", left.div_ceil(1 << 20))));
+            .done
+            .extend((bytes_removed > 0).then(|| format!("removed {} MiB of images", bytes_removed.div_ceil(1 << 20))));
+        cleaned.remarks.extend(
+            (bytes_in_use > 0)
+                .then(|| format!("{} MiB of images are in use, and stay", bytes_in_use.div_ceil(1 << 20))),
+        );
     }
     cleaned.done.iter().for_each(print_line);
     cleaned.elsewhere.iter().for_each(|run| print_line(format!("{run}: clean up there with --cluster")));

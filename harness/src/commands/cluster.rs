@@ -42,7 +42,7 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
             } else if provider.ids()?.contains(&name) {
                 provider.discard(&name).await?;
             } else if let Some(why) = retained::why(&provider.state_dir, &name) {
-                return elsewhere(&provider.state_dir, &name, forget, &why);
+                return forget_remote(&provider.state_dir, &name, forget, &why);
             } else {
                 return Err(Error::input(format!("no cluster is called `{name}`")).hint("see gauntlet cluster list"));
             }
@@ -63,7 +63,7 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
 }
 
 /// Handles a deployment retained on a remote cluster. It can only be removed there; `forget` drops its local record.
-fn elsewhere(state_dir: &Path, name: &str, forget: bool, why: &str) -> Result<ExitCode, Error> {
+fn forget_remote(state_dir: &Path, name: &str, forget: bool, why: &str) -> Result<ExitCode, Error> {
     if !forget {
         return Err(Error::input(format!("{name} is not on this machine: {why}"))
             .hint("remove it on that cluster: gauntlet clean --cluster kubeconfig --context NAME")
@@ -95,7 +95,7 @@ impl Row {
 }
 
 /// One row for each cluster on this machine and for each deployment retained on another cluster.
-fn list(provider: &Embedded, of_kind: Vec<String>) -> Result<Vec<Row>, Error> {
+fn list(provider: &Embedded, kind_clusters: Vec<String>) -> Result<Vec<Row>, Error> {
     let alive = RunRecord::alive(&provider.state_dir)?;
     let why = |id: &str| why(&provider.state_dir, id, &alive);
     let mut rows = BTreeMap::new();
@@ -104,7 +104,7 @@ fn list(provider: &Embedded, of_kind: Vec<String>) -> Result<Vec<Row>, Error> {
         let note = Vec::from_iter(cluster.note.into_iter().chain([why(&cluster.id)])).join("; ");
         rows.insert(cluster.id.clone(), Row { name: cluster.id, state: cluster.state, kubeconfig, note });
     }
-    for name in of_kind {
+    for name in kind_clusters {
         let note = why(&name);
         rows.insert(name.clone(), Row { name, state: "kind", kubeconfig: None, note });
     }

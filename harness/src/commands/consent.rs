@@ -19,7 +19,7 @@ pub struct Plan<'a> {
     pub objects: &'a [Value],
     /// The charts that Helm installs. Their objects and hooks are among `objects`.
     pub charts: BTreeSet<String>,
-    /// Files of CustomResourceDefinitions, which are created first.
+    /// Descriptions of the contract's files of CustomResourceDefinitions, which are created first.
     pub kinds: Vec<String>,
     /// Other users' namespaces in which Gauntlet's pods will run temporarily.
     pub beside: BTreeSet<String>,
@@ -42,14 +42,14 @@ impl fmt::Display for Plan<'_> {
         writeln!(f, "on the cluster of context {} this run will", self.cluster.context)?;
         writeln!(f, "  create   namespaces {}, and one for each group of clients", namespaces.join(", "))?;
         writeln!(f, "           {} objects: {}", self.objects.len(), counts.join(", "))?;
-        let loose = self.loose();
-        if !loose.is_empty() {
-            writeln!(f, "           without a namespace: {}", loose.join(", "))?;
+        let cluster_scoped = self.cluster_scoped();
+        if !cluster_scoped.is_empty() {
+            writeln!(f, "           without a namespace: {}", cluster_scoped.join(", "))?;
         }
         if !self.beside.is_empty() {
-            let beside: Vec<&str> = self.beside.iter().map(String::as_str).collect();
+            let shared_namespaces: Vec<&str> = self.beside.iter().map(String::as_str).collect();
             let pods = "pods that receive no traffic, during network tests, also in the shared namespaces";
-            writeln!(f, "           {pods}: {}", beside.join(", "))?;
+            writeln!(f, "           {pods}: {}", shared_namespaces.join(", "))?;
         }
         if self.copies_keys {
             let copy = "a temporary copy of the Ingresses' certificates and private keys";
@@ -66,8 +66,8 @@ impl fmt::Display for Plan<'_> {
         for (name, summary) in &self.scenarios {
             writeln!(f, "           {name}: {summary}")?;
         }
-        let end = if self.keep { "nothing: --keep leaves everything" } else { "everything that it has created" };
-        writeln!(f, "  remove   {end}; all of it carries the label {RUN_LABEL}")?;
+        let removed = if self.keep { "nothing: --keep leaves everything" } else { "everything that it has created" };
+        writeln!(f, "  remove   {removed}; all of it carries the label {RUN_LABEL}")?;
         match self.keep {
             true => Ok(()),
             false => writeln!(f, "           and volumes that were provisioned for its PVCs, also retained ones"),
@@ -82,7 +82,7 @@ impl Plan<'_> {
             .capabilities
             .contains(&Capability::DrainNodes)
             .then_some("cordon and drain nodes in turn, including other users' pods on them");
-        let agents = node_agent::GIVE.iter().any(|power| self.capabilities.contains(power)).then_some(
+        let agents = node_agent::GIVE.iter().any(|capability| self.capabilities.contains(capability)).then_some(
             "a privileged agent on every node kills containers and partitions the network of this run's pods, \
              and reverts that after 30 s without contact with Gauntlet",
         );
@@ -93,10 +93,11 @@ impl Plan<'_> {
         }
     }
 
-    fn loose(&self) -> Vec<String> {
-        let is_loose = |object: &&Value| object["metadata"]["namespace"].is_null() && object["kind"] != "Namespace";
-        let loose = self.objects.iter().filter(is_loose).map(gauntlet_cluster::apply::name_of);
-        loose.chain(self.kinds.iter().cloned()).collect()
+    fn cluster_scoped(&self) -> Vec<String> {
+        let has_no_namespace =
+            |object: &&Value| object["metadata"]["namespace"].is_null() && object["kind"] != "Namespace";
+        let cluster_scoped = self.objects.iter().filter(has_no_namespace).map(gauntlet_cluster::apply::name_of);
+        cluster_scoped.chain(self.kinds.iter().cloned()).collect()
     }
 }
 

@@ -66,7 +66,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
         files.push((into.join(SCHEMA_FILE), SCHEMA.to_owned()));
     }
     if !proposal.definitions.is_empty() {
-        files.push((into.join(DEFINITIONS), stream(&proposal.definitions)));
+        files.push((into.join(DEFINITIONS), yaml_stream(&proposal.definitions)));
     }
     files.extend(read.further.into_iter().map(|(path, text)| (into.join(path), text)));
     let mut files: Vec<(PathBuf, Vec<u8>)> = files.into_iter().map(|(path, text)| (path, text.into())).collect();
@@ -81,7 +81,7 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
             others.join(", ")
         ));
     }
-    proposal.left_out.iter().map(missing).for_each(print_line);
+    proposal.left_out.iter().map(describe_left_out).for_each(print_line);
     Ok(ExitCode::Passed)
 }
 
@@ -97,15 +97,20 @@ fn check_deployed_directly(read: &manifests::Read, path: &Path) -> Result<(), Er
 /// The overlay's Helm values files, relative to the contract. A contract has no `--set`, and can only name files below
 /// the directory that contains both the contract and the chart. Values that cannot be named so are merged into an
 /// additional file.
-async fn values(given: &ChartArgs, read: &mut manifests::Read, into: &Path) -> Result<Vec<String>, Error> {
+async fn values(chart_arguments: &ChartArgs, read: &mut manifests::Read, into: &Path) -> Result<Vec<String>, Error> {
     const MERGED: &str = "deploy/values.yaml";
     let Some(chart) = read.by.chart() else { return Ok(vec![]) };
-    let ups = |path: &str| path.split('/').take_while(|part| *part == "..").count();
-    let named = |file: &PathBuf| {
-        Some(manifests::relative(&file.canonicalize().ok()?, into)).filter(|relative| ups(relative) <= ups(&read.path))
+    let parent_levels = |path: &str| path.split('/').take_while(|part| *part == "..").count();
+    let relative_path = |file: &PathBuf| {
+        Some(manifests::relative(&file.canonicalize().ok()?, into))
+            .filter(|relative| parent_levels(relative) <= parent_levels(&read.path))
     };
-    if let Some(files) =
-        given.values.iter().map(named).collect::<Option<Vec<String>>>().filter(|_| given.set.is_empty())
+    if let Some(files) = chart_arguments
+        .values
+        .iter()
+        .map(relative_path)
+        .collect::<Option<Vec<String>>>()
+        .filter(|_| chart_arguments.set.is_empty())
     {
         return Ok(files);
     }
@@ -168,12 +173,12 @@ fn confirmed(text: &str) -> (String, usize) {
 }
 
 /// Describes an object left out of the contract, with the line that mentions it.
-fn missing(left_out: &LeftOut) -> String {
+fn describe_left_out(left_out: &LeftOut) -> String {
     let LeftOut { line, object, reason } = left_out;
     format!("{CONTRACT}:{line}: left out: {object}: {reason}")
 }
 
-fn stream(objects: &[Value]) -> String {
+fn yaml_stream(objects: &[Value]) -> String {
     objects.iter().map(|object| format!("---\n{object:#}\n")).collect()
 }
 
@@ -200,11 +205,11 @@ fn print_summary(arguments: &InitArgs, contract: &Contract, files: &[(PathBuf, V
     for (path, _) in files {
         print_line(format!("wrote {}", path.display()));
     }
-    let listeners = contract.images.len();
+    let stubs = contract.images.len();
     let state = if contract.promises.is_empty() { "" } else { ", all of it unconfirmed" };
     print_line(format!(
         "read {objects} objects; proposed{state}: workloads {}, promises {}, images replaced by \
-         stubs {listeners}",
+         stubs {stubs}",
         contract.workloads.len(),
         contract.promises.len(),
     ));
@@ -228,9 +233,9 @@ fn print_summary(arguments: &InitArgs, contract: &Contract, files: &[(PathBuf, V
 
 /// Makes the path absolute and resolves symlinks in the part of it that exists.
 fn absolute(path: &Path) -> Result<PathBuf, Error> {
-    let whole = std::path::absolute(path).with_context(|| format!("cannot find {}", path.display()))?;
-    let there = whole.ancestors().find_map(|ancestor| Some((ancestor, ancestor.canonicalize().ok()?)));
-    let Some((ancestor, resolved)) = there else { return Ok(whole) };
+    let absolute_path = std::path::absolute(path).with_context(|| format!("cannot find {}", path.display()))?;
+    let existing = absolute_path.ancestors().find_map(|ancestor| Some((ancestor, ancestor.canonicalize().ok()?)));
+    let Some((ancestor, resolved)) = existing else { return Ok(absolute_path) };
     if !resolved.is_dir() {
         return Err(Error::input(format!(
             "{} is a file, so nothing can be put into {}",
@@ -239,7 +244,7 @@ fn absolute(path: &Path) -> Result<PathBuf, Error> {
         ))
         .hint("name a directory with --into"));
     }
-    let rest = whole.strip_prefix(ancestor).unwrap_or(Path::new(""));
+    let rest = absolute_path.strip_prefix(ancestor).unwrap_or(Path::new(""));
     Ok(manifests::plain(&resolved.join(rest)))
 }
 

@@ -52,7 +52,7 @@ pub async fn lint(mut arguments: LintArgs) -> Result<ExitCode, Error> {
     print_json(|| report.json());
     arguments.junit.write(|| report.junit())?;
     Ok(match report.exit_code() {
-        ExitCode::Inconclusive if is_all_of_other_tools(&entries) => ExitCode::BadInput,
+        ExitCode::Inconclusive if needs_only_other_tools(&entries) => ExitCode::BadInput,
         code => code,
     })
 }
@@ -110,7 +110,7 @@ fn mark_expected(expected_findings: &[ExpectedFinding], report: &mut Report) {
 }
 
 /// Whether everything in the input needs a tool that Gauntlet does not run, so that there is nothing to check.
-fn is_all_of_other_tools(entries: &[Entry]) -> bool {
+fn needs_only_other_tools(entries: &[Entry]) -> bool {
     let selected = || entries.iter().filter(|entry| entry.is_selected);
     selected().any(|entry| matches!(entry.application.content, Err(NotRead::OtherTool(_))))
         && selected().flat_map(Entry::manifests).all(gauntlet_gitops::is_of_controller)

@@ -16,8 +16,8 @@ use serde_json::{Value, json};
 /// The system does not exist.
 pub async fn list(arguments: &ListArgs) -> Result<ExitCode, Error> {
     if arguments.built_in_checks {
-        built_in_check::ALL.into_iter().map(explained).for_each(print_line);
-        print_json(|| json!({"built_in_checks": Vec::from_iter(built_in_check::ALL.into_iter().map(described))}));
+        built_in_check::ALL.into_iter().map(check_as_text).for_each(print_line);
+        print_json(|| json!({"built_in_checks": Vec::from_iter(built_in_check::ALL.into_iter().map(check_as_json))}));
         return Ok(ExitCode::Passed);
     }
     let scenarios = match &arguments.system {
@@ -46,13 +46,13 @@ fn list_overlays(name: &str) -> Value {
     }
 }
 
-fn described(check: BuiltInCheck) -> Value {
+fn check_as_json(check: BuiltInCheck) -> Value {
     json!({"id": check.id, "summary": check.says, "reason": check.reason, "url": check.url()})
 }
 
 /// Formats a built-in check with its reason and documentation link.
-fn explained(expected: BuiltInCheck) -> String {
-    format!("{}: {}\n  why: {}\n  {}", expected.id, expected.says, expected.reason, expected.url())
+fn check_as_text(check: BuiltInCheck) -> String {
+    format!("{}: {}\n  why: {}\n  {}", check.id, check.says, check.reason, check.url())
 }
 
 /// Prints each scenario and why it is skipped for this system, and returns the same as JSON.
@@ -97,14 +97,14 @@ fn list_all() -> Result<Vec<Value>, Error> {
         };
         let names: Vec<&str> =
             systems.iter().filter(|(found, _)| applies(found)).map(|(_, name)| name.as_str()).collect();
-        let every = !scenario.info().needs_contract && names.len() == systems.len();
-        let whose = match (every, scenario.info().needs_contract) {
+        let applies_everywhere = !scenario.info().needs_contract && names.len() == systems.len();
+        let applies_to = match (applies_everywhere, scenario.info().needs_contract) {
             (true, _) => "every deployment".to_owned(),
             (_, true) => names.join(", "),
             (_, false) if names.is_empty() => "every deployment that it applies to".to_owned(),
             (_, false) => format!("{}, and every deployment that it applies to", names.join(", ")),
         };
-        print_line(format!("  {:22} {}\n  {:22} for {whose}", info.name, info.summary, ""));
+        print_line(format!("  {:22} {}\n  {:22} for {applies_to}", info.name, info.summary, ""));
         listed.push(json!({
             "name": info.name,
             "summary": info.summary,

@@ -23,18 +23,18 @@ const HINT: &str =
 /// # Errors
 /// A shard is missing, duplicated or unreadable, or the shards had different inputs. Nothing is written then.
 pub fn merge(arguments: &MergeArgs) -> Result<ExitCode, Error> {
-    let found = |file| -> Result<Vec<PathBuf>, Error> {
+    let directories_containing = |file| -> Result<Vec<PathBuf>, Error> {
         let all = arguments.paths.iter().map(|path| directories_with(path, file)).collect::<Result<Vec<_>, Error>>()?;
-        let mut known = BTreeSet::new();
+        let mut seen_directories = BTreeSet::new();
         Ok(all
             .concat()
             .into_iter()
-            .filter(|directory| known.insert(directory.canonicalize().unwrap_or_else(|_| directory.clone())))
+            .filter(|directory| seen_directories.insert(directory.canonicalize().unwrap_or_else(|_| directory.clone())))
             .collect())
     };
-    let audits = found(AUDIT)?;
+    let audits = directories_containing(AUDIT)?;
     let mut runs = Vec::new();
-    for directory in found("events.jsonl")? {
+    for directory in directories_containing("events.jsonl")? {
         if is_shard(&bus::read_outline(&directory.join("events.jsonl"))?) {
             runs.push(directory);
         }
@@ -62,7 +62,7 @@ fn is_shard(records: &[Record]) -> bool {
     matches!(records.first().map(|record| &record.event), Some(Event::RunStarted(RunHeader { part_of: Some(_), .. })))
 }
 
-fn refused(why: String) -> Error {
+fn merge_error(why: String) -> Error {
     Error::input(format!("cannot merge: {why}")).hint(HINT)
 }
 
@@ -78,7 +78,7 @@ fn merge_run(shards: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCode, Dir
     let schedules: Vec<(&PathBuf, String)> =
         shards.iter().zip(&parts).flat_map(|(shard, part)| std::iter::repeat(shard).zip(found_files(part))).collect();
     let id = run_id::unused(&arguments.report);
-    let records = merge::merge(parts, id.clone()).map_err(refused)?;
+    let records = merge::merge(parts, id.clone()).map_err(merge_error)?;
     let summary = open_summary(arguments)?;
     let directory = Directory::create(&arguments.report, &id)?;
     let lines = records.iter().map(|record| record.to_line().map(|line| line + "\n"));
@@ -138,7 +138,7 @@ fn merge_audit(directories: &[PathBuf], arguments: &MergeArgs) -> Result<(ExitCo
         .iter()
         .zip(&shards)
         .map(|(directory, shard)| (directory.display().to_string(), shard.shard, shard.inputs.clone()));
-    shard::check_complete(&described.collect::<Vec<_>>()).map_err(refused)?;
+    shard::check_complete(&described.collect::<Vec<_>>()).map_err(merge_error)?;
     let system = shards.first().map(|shard| shard.system.clone()).unwrap_or_default();
     let all: Vec<Audited> = shards.into_iter().flat_map(|shard| shard.results).collect();
     let summary = open_summary(arguments)?;

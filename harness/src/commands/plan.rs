@@ -74,11 +74,11 @@ impl RunPlan {
     /// A test would run a command on this machine, and is neither bundled nor allowed by the command line.
     pub fn check_host_commands(&self, arguments: &RunArgs) -> Result<(), Error> {
         let Some(deployment) = self.system.overlay_contract().filter(|_| !arguments.allow_run) else { return Ok(()) };
-        let foreign = self.planned_tests().filter(|test| !gauntlet_systems::is_bundled(Path::new(test.file())));
-        let Some(place) = foreign.flat_map(|test| test.host_commands(deployment)).next() else {
+        let not_bundled = self.planned_tests().filter(|test| !gauntlet_systems::is_bundled(Path::new(test.file())));
+        let Some(location) = not_bundled.flat_map(|test| test.host_commands(deployment)).next() else {
             return Ok(());
         };
-        Err(Error::input(format!("{place}: this step runs a command on this machine, with your permissions"))
+        Err(Error::input(format!("{location}: this step runs a command on this machine, with your permissions"))
             .hint("if you trust the tests, add --allow-run; otherwise leave this one out with --skip"))
     }
 
@@ -94,6 +94,7 @@ impl RunPlan {
 /// # Errors
 /// The input is invalid.
 pub async fn list(arguments: &RunArgs) -> Result<Vec<String>, Error> {
+    // Listing has no provider, so plan as for a cluster whose nodes pull no images.
     let plan = RunPlan::new(arguments, None, false).await?;
     plan.system
         .remarks
@@ -149,22 +150,22 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
 fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
     let plans =
         |planned: &Planned| system.overlay_contract().and_then(|deployment| planned.scenario.plan(deployment).ok());
-    let mut leave_out = |is_meant: &dyn Fn(&Planned, Info) -> bool| {
+    let mut leave_out = |is_opt_in: &dyn Fn(&Planned, Info) -> bool| {
         let left_out =
-            planned.extract_if(.., |planned| arguments.only.is_empty() && is_meant(planned, planned.scenario.info()));
+            planned.extract_if(.., |planned| arguments.only.is_empty() && is_opt_in(planned, planned.scenario.info()));
         let names: BTreeSet<&str> =
             left_out.filter(|planned| plans(planned).is_some()).map(|planned| planned.scenario.info().name).collect();
         (!names.is_empty()).then(|| names.into_iter().map(str::to_owned).collect::<Vec<String>>())
     };
-    let long = leave_out(&|planned, info| {
+    let long_running = leave_out(&|planned, info| {
         let is_promised = match info.is_optional {
             true => plans(planned).iter().flatten().any(|plan| !plan.promises.is_empty()),
             false => !system.contract.promises.is_empty(),
         };
         info.takes_long && !is_promised
     });
-    let reaching = leave_out(&|_, info| info.may_reach_outside && arguments.cluster.cluster == "kubeconfig");
-    system.remarks.extend(long.map(|scenarios| Finding::from(LongScenarios { scenarios })));
-    system.remarks.extend(reaching.map(|scenarios| Finding::from(MayReachOutside { scenarios })));
+    let reaching_outside = leave_out(&|_, info| info.may_reach_outside && arguments.cluster.cluster == "kubeconfig");
+    system.remarks.extend(long_running.map(|scenarios| Finding::from(LongScenarios { scenarios })));
+    system.remarks.extend(reaching_outside.map(|scenarios| Finding::from(MayReachOutside { scenarios })));
     (system, planned)
 }

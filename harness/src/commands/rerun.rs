@@ -33,10 +33,10 @@ fn whole(time: Duration) -> String {
 
 /// The command for the whole run of which this run is a shard. It omits every option in which shards may differ.
 pub fn unsharded_command(arguments: &RunArgs, rerun: &RerunCommand) -> String {
-    let mut words = QuotedArgs(vec![rerun.whole()]);
-    words.options("--seed", arguments.seed);
-    words.0.extend(Some(scenarios(arguments)).filter(|options| !options.is_empty()));
-    words.joined()
+    let mut argv = QuotedArgs(vec![rerun.whole()]);
+    argv.options("--seed", arguments.seed);
+    argv.0.extend(Some(scenarios(arguments)).filter(|options| !options.is_empty()));
+    argv.joined()
 }
 
 /// Redacts the values of `--set` that look like secrets, or that occur as secrets in the rendered `objects`.
@@ -48,77 +48,77 @@ pub fn redact<'a>(set: &mut [String], objects: impl IntoIterator<Item = &'a Valu
 
 /// The options that affect how a scenario runs.
 fn command(arguments: &RunArgs, overlay: Option<&str>) -> String {
-    let mut words = QuotedArgs(vec!["gauntlet run".to_owned()]);
+    let mut argv = QuotedArgs(vec!["gauntlet run".to_owned()]);
     let cluster = &arguments.cluster;
     let kind = &arguments.kind;
-    words.0.extend(arguments.deployments.iter().map(|deployment| quoted(deployment)));
-    words.options("--app", &arguments.apps);
-    words.options("--values", arguments.chart.values.iter().map(|file| file.display()));
-    words.options("--set", &arguments.chart.set);
-    words.options("--version", &arguments.chart.version);
-    words.options("--release-name", &arguments.chart.release_name);
-    words.options("--api-versions", &arguments.chart.api_versions);
-    words.options("--load-restrictor", &arguments.render.load_restrictor);
-    words.options("--allow-read", arguments.render.allow_read.iter().map(|path| path.display()));
-    words.flag("--require-confinement", arguments.render.require_confinement);
-    words.options("--namespace", &arguments.namespace);
-    words.options("--overlay", overlay);
-    words.options("--schedule", arguments.schedule.as_deref().map(Path::display));
-    words.options("--get", &arguments.get);
-    words.options("--expect-failure", &arguments.expect_failure);
-    words.0.extend(arguments.strict.then(|| "--strict".to_owned()));
-    words.option("--cluster", &cluster.cluster);
-    words.options("--nodes", arguments.nodes);
-    words.options("--context", &cluster.context);
-    words.options("--kubeconfig", cluster.kubeconfig.as_deref().map(Path::display));
-    words.options("--agent-image", &arguments.agent_image);
-    words.options("--kind-config", &kind.kind_config);
-    words.options("--kubernetes", kind.kubernetes.first().filter(|_| !has_several_versions(arguments)));
-    words.options("--node-image", &kind.node_image);
-    words.options("--ready-within", kind.ready_within);
-    words.options("--mutant", &arguments.mutant);
+    argv.0.extend(arguments.deployments.iter().map(|deployment| quoted(deployment)));
+    argv.options("--app", &arguments.apps);
+    argv.options("--values", arguments.chart.values.iter().map(|file| file.display()));
+    argv.options("--set", &arguments.chart.set);
+    argv.options("--version", &arguments.chart.version);
+    argv.options("--release-name", &arguments.chart.release_name);
+    argv.options("--api-versions", &arguments.chart.api_versions);
+    argv.options("--load-restrictor", &arguments.render.load_restrictor);
+    argv.options("--allow-read", arguments.render.allow_read.iter().map(|path| path.display()));
+    argv.flag("--require-confinement", arguments.render.require_confinement);
+    argv.options("--namespace", &arguments.namespace);
+    argv.options("--overlay", overlay);
+    argv.options("--schedule", arguments.schedule.as_deref().map(Path::display));
+    argv.options("--get", &arguments.get);
+    argv.options("--expect-failure", &arguments.expect_failure);
+    argv.0.extend(arguments.strict.then(|| "--strict".to_owned()));
+    argv.option("--cluster", &cluster.cluster);
+    argv.options("--nodes", arguments.nodes);
+    argv.options("--context", &cluster.context);
+    argv.options("--kubeconfig", cluster.kubeconfig.as_deref().map(Path::display));
+    argv.options("--agent-image", &arguments.agent_image);
+    argv.options("--kind-config", &kind.kind_config);
+    argv.options("--kubernetes", kind.kubernetes.first().filter(|_| !has_several_versions(arguments)));
+    argv.options("--node-image", &kind.node_image);
+    argv.options("--ready-within", kind.ready_within);
+    argv.options("--mutant", &arguments.mutant);
     let images = &arguments.images;
-    words.options("--image", arguments.image.iter().map(|(name, image)| format!("{name}={image}")));
-    words.options("--image-archive", images.image_archive.iter().map(|file| file.display()));
-    words.options("--pull", images.pull);
-    words.options("--registry-mirror", &images.registry_mirror);
-    words.options("--registry-ca", images.registry_ca.iter().map(|file| file.display()));
-    words.options("--insecure-registry", &images.insecure_registry);
-    words.options("--allow-host", &images.allow_host);
-    words.flag("--stubs", arguments.stubs);
-    words.flag("--allow-node-faults", arguments.allow_node_faults);
-    words.flag("--allow-run", arguments.allow_run);
-    words.flag("--allow-host-access", arguments.allow_host_access);
-    words.flag("--ideal", arguments.ideal);
-    words.options("--dns-ttl", arguments.dns_ttl);
-    words.flag("--no-install", arguments.no_install);
-    words.joined()
+    argv.options("--image", arguments.image.iter().map(|(name, image)| format!("{name}={image}")));
+    argv.options("--image-archive", images.image_archive.iter().map(|file| file.display()));
+    argv.options("--pull", images.pull);
+    argv.options("--registry-mirror", &images.registry_mirror);
+    argv.options("--registry-ca", images.registry_ca.iter().map(|file| file.display()));
+    argv.options("--insecure-registry", &images.insecure_registry);
+    argv.options("--allow-host", &images.allow_host);
+    argv.flag("--stubs", arguments.stubs);
+    argv.flag("--allow-node-faults", arguments.allow_node_faults);
+    argv.flag("--allow-run", arguments.allow_run);
+    argv.flag("--allow-host-access", arguments.allow_host_access);
+    argv.flag("--ideal", arguments.ideal);
+    argv.options("--dns-ttl", arguments.dns_ttl);
+    argv.flag("--no-install", arguments.no_install);
+    argv.joined()
 }
 
 /// The options that choose this machine's share of the run, plus the options from [`scenarios`].
 fn selection(arguments: &RunArgs) -> String {
-    let mut words = QuotedArgs(vec![]);
-    words.options("--shard", arguments.shard);
-    words.options("--parallel", arguments.parallel);
-    words.0.push(scenarios(arguments));
-    words.joined()
+    let mut argv = QuotedArgs(vec![]);
+    argv.options("--shard", arguments.shard);
+    argv.options("--parallel", arguments.parallel);
+    argv.0.push(scenarios(arguments));
+    argv.joined()
 }
 
 /// The options for scenario selection, repetitions and retained clusters.
 fn scenarios(arguments: &RunArgs) -> String {
-    let mut words = QuotedArgs(vec![]);
-    words.options("--kubernetes", has_several_versions(arguments).then(|| arguments.kind.kubernetes.join(",")));
-    words.options("--repeat", arguments.repeat);
-    words.flag("--fail-fast", arguments.fail_fast);
-    words.flag("--allow-empty", arguments.allow_empty);
-    words.flag("--keep", arguments.keep == Some(KeepClusters::All));
-    words.flag("--keep=failed", arguments.keep == Some(KeepClusters::Failed));
-    words.flag("--reuse", arguments.reuse);
-    words.options("--skip", &arguments.skip);
-    words.flag("--smoke", arguments.smoke);
-    words.flag("--exact", arguments.exact);
-    words.options("--only", &arguments.only);
-    words.joined()
+    let mut argv = QuotedArgs(vec![]);
+    argv.options("--kubernetes", has_several_versions(arguments).then(|| arguments.kind.kubernetes.join(",")));
+    argv.options("--repeat", arguments.repeat);
+    argv.flag("--fail-fast", arguments.fail_fast);
+    argv.flag("--allow-empty", arguments.allow_empty);
+    argv.flag("--keep", arguments.keep == Some(KeepClusters::All));
+    argv.flag("--keep=failed", arguments.keep == Some(KeepClusters::Failed));
+    argv.flag("--reuse", arguments.reuse);
+    argv.options("--skip", &arguments.skip);
+    argv.flag("--smoke", arguments.smoke);
+    argv.flag("--exact", arguments.exact);
+    argv.options("--only", &arguments.only);
+    argv.joined()
 }
 
 /// Whether the run uses several Kubernetes versions. If so, a scenario's rerun command names the version that it ran
@@ -164,8 +164,8 @@ mod tests {
     use gauntlet_core::Seed;
 
     fn arguments(command: &str) -> RunArgs {
-        let words = shlex::split(command).unwrap();
-        match Cli::try_parse_from(words).unwrap().command {
+        let argv = shlex::split(command).unwrap();
+        match Cli::try_parse_from(argv).unwrap().command {
             Command::Run(arguments) => *arguments,
             other => panic!("{other:?}"),
         }

@@ -30,9 +30,9 @@ use std::sync::Arc;
 /// # Errors
 /// The input is invalid (detected before anything is started), or reports cannot be written.
 pub async fn run(arguments: RunArgs, search: Option<Settings>, verbose: bool) -> Result<ExitCode, Error> {
-    let streams = arguments.events.is_some();
+    let streams_events = arguments.events.is_some();
     let ended = checked_run(arguments, search, verbose).await;
-    if streams && let Err(error) = &ended {
+    if streams_events && let Err(error) = &ended {
         console::stream(error);
     }
     ended
@@ -109,8 +109,8 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
     console::redact_with(redactor.clone());
     // An existing cluster reports its version with a vendor suffix, such as `v1.32.7-eks-4f2`.
-    let of_cluster = versions.get("kubernetes").and_then(|reported| Kubernetes::nearest(reported));
-    let version = wanted_versions.first().copied().or(of_cluster).unwrap_or_default();
+    let cluster_version = versions.get("kubernetes").and_then(|reported| Kubernetes::nearest(reported));
+    let version = wanted_versions.first().copied().or(cluster_version).unwrap_or_default();
     let validator = Arc::new(ControlPlane { version, no_install: arguments.no_install });
     let options = Options {
         known_scenarios: registry::with_tests(&tests),
@@ -150,9 +150,9 @@ fn reporters(
     summary: Option<markdown::Writer>,
     verbose: bool,
 ) -> Vec<Box<dyn Reporter>> {
-    let streams = arguments.events.is_some();
+    let streams_events = arguments.events.is_some();
     let style = Style { live: console::is_watched(), colour: console::wants_colour(), verbose };
-    let terminal = Terminal::new(style, directory.path().to_owned(), streams || console::is_json());
+    let terminal = Terminal::new(style, directory.path().to_owned(), streams_events || console::is_json());
     let mut reporters: Vec<Box<dyn Reporter>> = vec![
         Box::new(junit::Writer::new(directory.junit(), directory.path().to_owned())),
         Box::new(html::Writer::new(directory.html_report())),
@@ -163,7 +163,7 @@ fn reporters(
         reporters.push(Box::new(junit::Writer::new(file.clone(), directory.path().to_owned())));
     }
     reporters.extend(summary.map(|writer| Box::new(writer) as Box<dyn Reporter>));
-    if streams {
+    if streams_events {
         reporters.push(Box::new(Stream::new(std::io::stdout())));
     }
     reporters

@@ -23,7 +23,7 @@ pub fn select_shard(shard: Option<Shard>, planned: Vec<Planned>, system: &System
 }
 
 /// Decides the order and parallelism of the scenarios. Scenarios that failed in the last run come first, then the smoke
-/// tests, then scenarios that often find defects.
+/// tests, and then the rest.
 ///
 /// # Errors
 /// The provider cannot supply as many clusters as are asked for.
@@ -36,16 +36,16 @@ pub fn schedule(
     // A retained cluster never frees its slot for another, so such runs default to one cluster at a time.
     let is_serial = arguments.reuse || arguments.keep == Some(KeepClusters::All);
     let parallel = provider.parallelism(arguments.parallel.map(usize::from).or(is_serial.then_some(1)))?;
-    let named = |is_meant: fn(gauntlet_core::Info) -> bool| {
+    let names_where = |predicate: fn(gauntlet_core::Info) -> bool| {
         planned
             .iter()
             .map(|planned| planned.scenario.info())
-            .filter(|info| is_meant(*info))
+            .filter(|info| predicate(*info))
             .map(|info| info.name.to_owned())
             .collect()
     };
     let failed = if planned.len() > 1 { failed_last_time(&arguments.report, system) } else { BTreeSet::new() };
-    let first = vec![failed, named(|info| info.is_smoke_test)];
+    let first = vec![failed, names_where(|info| info.is_smoke_test)];
     Ok(Schedule { parallel, adapts: arguments.parallel.is_none() && parallel > 1, first })
 }
 

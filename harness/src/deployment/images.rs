@@ -19,9 +19,9 @@ pub async fn replaced(mut system: System, replacements: &[(String, String)]) -> 
     for (name, image) in replacements {
         let objects = system.all_objects().await?;
         let used: BTreeSet<&str> = objects.iter().flat_map(names).map(without_tag).collect();
-        let is_meant = |used: &&&str| without_tag(name) == name && short_name(used) == short_name(name);
+        let is_match = |used: &&&str| without_tag(name) == name && short_name(used) == short_name(name);
         let entry = |used: &&str| Image::new((*used).to_owned(), ImageSource::Image(image.clone()));
-        let entries: Vec<Image> = used.iter().filter(is_meant).map(entry).collect();
+        let entries: Vec<Image> = used.iter().filter(is_match).map(entry).collect();
         if entries.is_empty() {
             let error =
                 Error::input(format!("--image: `{name}` is not the name, without a tag, of an image of the manifests"));
@@ -38,14 +38,14 @@ pub async fn replaced(mut system: System, replacements: &[(String, String)]) -> 
 
 /// Adds a listening stub for each unavailable image of the system and of its previous release.
 pub async fn with_stubs(mut system: System, resolved_images: &ResolvedImages) -> System {
-    let lacking = resolved_images
+    let unavailable = resolved_images
         .iter()
-        .filter(|(_, supply)| matches!(supply, ResolvedImage::Unavailable { .. } | ResolvedImage::Missing { .. }));
-    let lacking: BTreeSet<&str> = lacking.map(|(name, _)| name.as_str()).collect();
+        .filter(|(_, resolved)| matches!(resolved, ResolvedImage::Unavailable { .. } | ResolvedImage::Missing { .. }));
+    let unavailable: BTreeSet<&str> = unavailable.map(|(name, _)| name.as_str()).collect();
     if let Some(previous) = &mut system.previous {
-        add(Arc::make_mut(previous), &lacking).await;
+        add(Arc::make_mut(previous), &unavailable).await;
     }
-    add(&mut system, &lacking).await;
+    add(&mut system, &unavailable).await;
     system
 }
 

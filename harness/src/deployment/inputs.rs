@@ -31,7 +31,7 @@ struct Found {
     read: Option<Read>,
     /// The applications at the path. Empty for manifests that declare none.
     applications: Vec<Application>,
-    /// The indices of the applications to run.
+    /// The indices of the applications to run, which `--app` names or which are chosen by default.
     named: Vec<usize>,
 }
 
@@ -83,11 +83,11 @@ impl Found {
 
     /// Whether this input is an overlay of `base`, and a Service would select the pods of both if both were deployed.
     fn replaces_base(&self, base: &Self) -> bool {
-        let [own, other] =
+        let [overlay, base_input] =
             [self, base].map(|input| Some((input.read.as_ref()?, Path::new(&input.path).canonicalize().ok()?)));
-        own.zip(other).is_some_and(|((own, directory), (other, base))| {
+        overlay.zip(base_input).is_some_and(|((overlay, directory), (base_input, base))| {
             directory != base
-                && shared_service(&own.manifests, &other.manifests).is_some()
+                && shared_service(&overlay.manifests, &base_input.manifests).is_some()
                 && references::local_paths(&directory).contains(&base)
         })
     }
@@ -97,6 +97,7 @@ impl Found {
         (0..self.applications.len()).filter(|at| self.applications[*at].parent.is_none()).collect()
     }
 
+    /// The overlay name under which reports show this input.
     fn overlay(&self) -> String {
         match &self.read {
             Some(read) if self.named == self.roots() => read.overlay.clone(),
@@ -106,7 +107,7 @@ impl Found {
 
     /// The files and directories that this input is rendered from.
     fn sources(&self, deployed: &[Manifest]) -> Vec<PathBuf> {
-        let is_deployed = |own: &Manifest| deployed.iter().any(|manifest| manifest.object == own.object);
+        let is_deployed = |candidate: &Manifest| deployed.iter().any(|manifest| manifest.object == candidate.object);
         let used = self
             .applications
             .iter()
@@ -172,10 +173,11 @@ fn append(all: &mut Selection, next: Selection, input: &str) {
     let earlier =
         all.units.iter().flat_map(|unit| &unit.manifests).map(|manifest| (name_of(&manifest.object), &manifest.object));
     let earlier = BTreeMap::from_iter(earlier);
-    let own = next.units.iter().flat_map(|unit| &unit.manifests).map(|manifest| &manifest.object);
-    let replacing =
-        own.filter(|own| own["kind"] != "Namespace" && earlier.get(&name_of(own)).is_some_and(|other| other != own));
-    let objects: Vec<String> = replacing.map(name_of).collect();
+    let object = next.units.iter().flat_map(|unit| &unit.manifests).map(|manifest| &manifest.object);
+    let redefined = object.filter(|object| {
+        object["kind"] != "Namespace" && earlier.get(&name_of(object)).is_some_and(|other| other != object)
+    });
+    let objects: Vec<String> = redefined.map(name_of).collect();
     all.remarks.extend((!objects.is_empty()).then(|| ObjectsReplaced { input: input.to_owned(), objects }.into()));
     let count = all.units.len();
     for unit in next.units {
@@ -205,6 +207,7 @@ fn merged(units: &[Unit]) -> Vec<Manifest> {
     manifests::last_of_each(kept.cloned().collect())
 }
 
+/// Builds the system that deploys `units`, with an empty contract.
 fn system(inputs: &[Found], mut units: Vec<Unit>) -> Result<System, Error> {
     let last = inputs.last().ok_or_else(|| Error::input("no deployment is named"))?;
     let overlay = last.overlay();
@@ -227,10 +230,10 @@ fn system(inputs: &[Found], mut units: Vec<Unit>) -> Result<System, Error> {
             .declared_by(unit.declaration.map(|declaration| declaration.object))
     };
     system.inputs = units.into_iter().map(input).collect();
-    let by = renderers.pop().unwrap_or_else(|| Renderer::File(PathBuf::from(&last.path)));
+    let renderer = renderers.pop().unwrap_or_else(|| Renderer::File(PathBuf::from(&last.path)));
     system.earlier_charts = renderers.iter().filter_map(Renderer::chart).cloned().collect();
     system.commit = revision::head(Path::new(&last.path));
     let sources = Vec::from_iter(inputs.iter().flat_map(|input| input.sources(&manifests)));
     system.sources = sources::from_inputs(&sources, &manifests).into();
-    Ok(system.with_objects(manifests.into_iter().map(|manifest| manifest.object).collect(), by))
+    Ok(system.with_objects(manifests.into_iter().map(|manifest| manifest.object).collect(), renderer))
 }

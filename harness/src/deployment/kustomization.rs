@@ -12,6 +12,7 @@ pub struct Kustomization {
     pub components: Vec<PathBuf>,
     /// Files with patches.
     pub patches: Vec<PathBuf>,
+    /// Whether the kustomization sets `namePrefix` or `nameSuffix`.
     pub renames: bool,
 }
 

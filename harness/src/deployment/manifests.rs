@@ -19,8 +19,9 @@ use std::path::{Component, Path, PathBuf};
 /// Manifests and where they were read from.
 pub struct Read {
     pub manifests: Vec<Manifest>,
-    /// Earlier definitions of objects in `manifests`.
+    /// Earlier definitions of objects that are defined more than once. `manifests` has only the last definition.
     pub replaced: Vec<Manifest>,
+    /// How the manifests were rendered.
     pub by: Renderer,
     /// The name for the overlay.
     pub overlay: String,
@@ -28,11 +29,11 @@ pub struct Read {
     pub path: String,
     /// The kustomize load restrictor with which `path` renders.
     pub restrictor: LoadRestrictor,
-    /// Additional files to write, with paths relative to the contract.
+    /// Additional files that `gauntlet init` must write: each path, relative to the contract, with its text.
     pub further: Vec<(PathBuf, String)>,
 }
 
-const IS_OF_CHART: &str = "Helm templates are rendered with their whole chart: name its directory";
+const TEMPLATE_HINT: &str = "Helm templates are rendered with their whole chart: name its directory";
 
 /// The annotation in which kustomize records an object's source file.
 const ORIGIN: &str = "config.kubernetes.io/origin";
@@ -43,8 +44,8 @@ pub fn system_name(manifests: &[Manifest], overlay: &str) -> String {
     for namespace in manifests.iter().filter_map(Manifest::stated_namespace) {
         *count.entry(namespace).or_default() += 1;
     }
-    let most = count.into_iter().filter(|(name, _)| *name != "default").max_by_key(|(_, n)| *n);
-    most.map_or(overlay, |(name, _)| name).to_owned()
+    let most_common = count.into_iter().filter(|(name, _)| *name != "default").max_by_key(|(_, n)| *n);
+    most_common.map_or(overlay, |(name, _)| name).to_owned()
 }
 
 /// The path that means stdin, as in `kubectl apply -f -`.
@@ -66,9 +67,9 @@ pub fn read_standard_input(namespace: Option<&str>) -> Result<(Read, String), Er
     Ok((Read { manifests, replaced, by, overlay, path, restrictor, further: vec![] }, text))
 }
 
-/// Reads manifests for a contract in the directory `into`, which need not exist. A chart is rendered with these
-/// settings.
-/// `namespace` is for objects that name none, and that of a chart's release.
+/// Reads the manifests at `from`. File names in the result are relative to the directory `into`, which need not exist.
+/// `settings` are for a chart. `namespace` is for objects that set none, and is also the namespace of a chart's
+/// release.
 ///
 /// # Errors
 /// There are no manifests, or they cannot be read or rendered.
@@ -116,17 +117,18 @@ pub async fn read(
     for path in &files {
         manifests.extend(file(path, into)?);
     }
-    let beside = Path::new("deploy").join(&name);
-    let resources = files.iter().map(|file| format!("  - {}\n", Value::from(relative(file, &into.join(&beside)))));
+    let wrapper_directory = Path::new("deploy").join(&name);
+    let resources =
+        files.iter().map(|file| format!("  - {}\n", Value::from(relative(file, &into.join(&wrapper_directory)))));
     let text = format!("resources:\n{}", resources.collect::<String>());
-    let path = beside.display().to_string();
+    let path = wrapper_directory.display().to_string();
     // The files stay where they are, outside of the directory of this kustomization.
     read(
         manifests,
         Renderer::File(from.to_owned()),
         path,
         LoadRestrictor::Off,
-        vec![(beside.join(KUSTOMIZATIONS[0]), text)],
+        vec![(wrapper_directory.join(KUSTOMIZATIONS[0]), text)],
     )
 }
 
@@ -159,11 +161,11 @@ fn from_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path
 fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut found = files_in(directory)?;
     found.retain(|file| !is_contract(file));
-    let named = |names: &[&str]| {
-        let is_named = |path: &&PathBuf| path.file_name().is_some_and(|name| names.iter().any(|known| name == *known));
-        found.iter().find(is_named)
+    let find_named = |names: &[&str]| {
+        let has_name = |path: &&PathBuf| path.file_name().is_some_and(|name| names.iter().any(|known| name == *known));
+        found.iter().find(has_name)
     };
-    if let Some(file) = named(&[chart::CHART]) {
+    if let Some(file) = find_named(&[chart::CHART]) {
         let directory = file.parent().unwrap_or(directory).display().to_string();
         return Err(Error::input(format!("{} belongs to a Helm chart, not to manifests", file.display()))
             .hint(format!("name the chart's directory: {directory}")));
@@ -171,12 +173,12 @@ fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let is_manifest = |path: &&PathBuf| {
         path.extension().is_some_and(|extension| ["yaml", "yml", "json"].iter().any(|known| extension == *known))
     };
-    let own: Vec<PathBuf> =
+    let top_level_files: Vec<PathBuf> =
         found.iter().filter(|path| path.parent() == Some(directory)).filter(is_manifest).cloned().collect();
-    if !own.is_empty() {
-        return Ok(own);
+    if !top_level_files.is_empty() {
+        return Ok(top_level_files);
     }
-    if let Some(overlay) = named(&KUSTOMIZATIONS).and_then(|file| file.parent()) {
+    if let Some(overlay) = find_named(&KUSTOMIZATIONS).and_then(|file| file.parent()) {
         return Err(Error::input(format!("{} contains overlays, but is not one itself", directory.display()))
             .hint(format!("name one of them: {} is the first", overlay.display())));
     }
@@ -200,12 +202,12 @@ pub fn is_contract(file: &Path) -> bool {
 pub(super) fn files_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let is_hidden = |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
     // Skip Gauntlet's own files: reports are written below the current directory by default, and contain manifests.
-    let is_of_gauntlet = |path: &Path| path.ends_with(TESTS) || path.join("events.jsonl").exists();
+    let is_gauntlet_directory = |path: &Path| path.ends_with(TESTS) || path.join("events.jsonl").exists();
     let mut files = Vec::new();
     for path in gauntlet_confinement::entries(directory)?.into_iter().filter(|path| !is_hidden(path)) {
         if path.is_file() {
             files.push(path);
-        } else if path.is_dir() && !path.is_symlink() && !is_of_gauntlet(&path) {
+        } else if path.is_dir() && !path.is_symlink() && !is_gauntlet_directory(&path) {
             files.extend(files_in(&path)?);
         }
     }
@@ -215,7 +217,7 @@ pub(super) fn files_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
 fn file(path: &Path, into: &Path) -> Result<Vec<Manifest>, Error> {
     let shown = relative(path, into);
     let objects = render::read(path).map_err(|error| match is_template(path) {
-        true => error.hint(IS_OF_CHART),
+        true => error.hint(TEMPLATE_HINT),
         false => error,
     })?;
     Ok(objects.objects.into_iter().map(|object| Manifest { object, file: shown.clone() }).collect())
@@ -241,13 +243,14 @@ async fn kustomization(
     if let Err(why @ NotRendered::Unavailable(_)) = result {
         return Err(why);
     }
-    let Ok((asked, Rendered { objects, by })) = result else {
+    let Ok((origin_base, Rendered { objects, by })) = result else {
         // Render it directly, so that an error refers to the user's kustomization.
         let Rendered { objects, by } = render::render(directory, None, restrictor, api_versions).await?;
         return Ok((objects.into_iter().map(|object| Manifest { object, file: shown.clone() }).collect(), by));
     };
     let manifest = |mut object: Value| {
-        let file = taken_origin(&mut object).map_or_else(|| shown.clone(), |path| relative(&asked.join(path), into));
+        let file =
+            taken_origin(&mut object).map_or_else(|| shown.clone(), |path| relative(&origin_base.join(path), into));
         Manifest { object, file }
     };
     Ok((objects.into_iter().map(manifest).collect(), by))

@@ -6,11 +6,11 @@
 //! - [`manifests`]: manifests as objects, each with its file
 //! - [`namespace`]: advice on `--namespace` for objects that set none
 //! - [`own_tests`]: the user's tests
-//! - `previous`: manifests from before an upgrade, deployed by the contract of the new ones
-//! - [`repository`]: the applications of a repository, also those of Flux and Argo CD
+//! - `previous`: the release from which an upgrade starts
+//! - [`repository`]: the applications of a repository, including those that Flux and Argo CD declare
 //! - `requests`: the URLs of `--get`
 //! - [`revision`]: the files of a git revision
-//! - [`selection`]: the applications that a run deploys; `unread`: what it needs and has not read
+//! - [`selection`]: the applications that a run deploys; `unread`: needed applications that could not be read
 //! - `sources`: the files that manifests are rendered from; [`kustomization`]: those of a kustomization
 
 pub mod images;
@@ -50,8 +50,8 @@ findings! {
         => format!("its pods need {nodes} nodes to be restarted and drained; use --nodes to test with fewer");
 }
 
-/// Loads the deployment that the arguments select. `pulls_images` is whether the run's clusters have nodes of their
-/// own, which pull images.
+/// Loads the deployment that the arguments select. `pulls_images` says whether the nodes of the run's clusters pull
+/// their own images, as those of kind and of existing clusters do.
 ///
 /// # Errors
 /// The deployment does not exist or cannot be read.
@@ -109,10 +109,11 @@ fn is_found(input: &str) -> bool {
     Path::new(input).exists() || is_remote(Path::new(input))
 }
 
+/// Loads the deployment that the command line names, with or without a contract. Its model is not built yet.
 async fn named(arguments: &RunArgs) -> Result<System, Error> {
-    let known = arguments.deployments.iter().find(|named| systems::is_known(named));
-    let named = known.or(arguments.deployments.first()).map_or(".", String::as_str);
-    if known.is_some() {
+    let with_contract = arguments.deployments.iter().find(|named| systems::is_known(named));
+    let named = with_contract.or(arguments.deployments.first()).map_or(".", String::as_str);
+    if with_contract.is_some() {
         if arguments.deployments.len() > 1 {
             return Err(Error::input(format!("{named} is a system with a contract, which is deployed alone"))
                 .hint("add the other manifests to its overlay"));
@@ -148,9 +149,9 @@ async fn named(arguments: &RunArgs) -> Result<System, Error> {
 ///
 /// # Errors
 /// No promise or built-in check has that id, or there is no reason.
-pub fn expected_failures(contract: &Contract, given: &[String]) -> Result<Vec<ExpectedFailure>, Error> {
+pub fn expected_failures(contract: &Contract, option_values: &[String]) -> Result<Vec<ExpectedFailure>, Error> {
     let ids = contract.promises.iter().map(|promise| promise.id.as_str());
-    let known: Vec<&str> = ids.chain(built_in_check::ALL.map(|expected| expected.id)).collect();
+    let known_ids: Vec<&str> = ids.chain(built_in_check::ALL.map(|expected| expected.id)).collect();
     let parse = |text: &String| {
         let (id, reason) = text.split_once('=').unwrap_or((text, ""));
         let entry = |promise: &str, subject: Option<String>| ExpectedFailure {
@@ -161,13 +162,13 @@ pub fn expected_failures(contract: &Contract, given: &[String]) -> Result<Vec<Ex
             reason: reason.to_owned(),
             link: None,
         };
-        if !known.contains(&id) && id.contains(':') {
+        if !known_ids.contains(&id) && id.contains(':') {
             let ExpectedFinding { built_in_check, id, .. } = ExpectedFinding::parse(text)?;
             return Ok(entry(contract.promise_of(built_in_check.id), Some(id)));
         }
-        if !known.contains(&id) {
+        if !known_ids.contains(&id) {
             let error = Error::input(format!("--expect-failure: no promise is called `{id}`"));
-            return Err(suggest::sentence(id, known.iter().copied()).into_iter().fold(error, Error::hint));
+            return Err(suggest::sentence(id, known_ids.iter().copied()).into_iter().fold(error, Error::hint));
         }
         if reason.trim().is_empty() {
             return Err(Error::input(format!("--expect-failure {id}: a reason is required"))
@@ -181,7 +182,7 @@ pub fn expected_failures(contract: &Contract, given: &[String]) -> Result<Vec<Ex
         }
         Ok(entry(id, None))
     };
-    given.iter().map(parse).collect()
+    option_values.iter().map(parse).collect()
 }
 
 /// The overlay of that name, or the default one.
@@ -212,11 +213,11 @@ pub async fn ensure_renderer(manifests: &Path, no_install: bool) -> Result<(), E
 }
 
 /// The error for an unknown deployment. Suggests `--only` if the name matches a scenario.
-fn unknown(named: &str) -> Error {
-    let error = Error::input(format!("`{named}` is not a directory, a file or a bundled system"));
-    if registry::all().iter().any(|scenario| scenario.info().name.contains(named)) {
-        return error.hint(format!("to run only the scenarios of that name: --only {named}"));
+fn unknown(name: &str) -> Error {
+    let error = Error::input(format!("`{name}` is not a directory, a file or a bundled system"));
+    if registry::all().iter().any(|scenario| scenario.info().name.contains(name)) {
+        return error.hint(format!("to run only the scenarios of that name: --only {name}"));
     }
     let known = systems::names().unwrap_or_default();
-    suggest::sentence(named, known.iter().map(String::as_str)).into_iter().fold(error, Error::hint)
+    suggest::sentence(name, known.iter().map(String::as_str)).into_iter().fold(error, Error::hint)
 }

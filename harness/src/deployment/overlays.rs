@@ -20,8 +20,8 @@ use std::sync::Arc;
 pub async fn load(name: &str, arguments: &RunArgs) -> Result<System, Error> {
     let found = systems::load(name, &gauntlet_scenarios::registry::sections())?;
     let mutant = arguments.mutant.as_deref().map(|id| systems::mutant(&found.directory, id)).transpose()?;
-    let of_mutant = mutant.as_ref().and_then(|mutant| mutant.overlay.as_deref());
-    let overlay = overlay(&found.contract, arguments.overlay.as_deref().or(of_mutant))?.overlay_name.to_owned();
+    let mutant_overlay = mutant.as_ref().and_then(|mutant| mutant.overlay.as_deref());
+    let overlay = overlay(&found.contract, arguments.overlay.as_deref().or(mutant_overlay))?.overlay_name.to_owned();
     let mut system = System::new(found.contract, found.directory, overlay, mutant.map(|mutant| mutant.directory));
     arguments.chart.check(&[path(&system)?])?;
     system.chart_settings = arguments.chart.settings();

@@ -63,9 +63,10 @@ fn directories(system: &System, arguments: &RunArgs) -> Vec<PathBuf> {
         return vec![system.directory.clone()];
     }
     let inputs = arguments.deployments.iter().filter(|input| *input != STANDARD_INPUT).map(Path::new);
-    let around = |input: &Path| [Some(input.to_owned()), input.parent().map(Path::to_owned)];
-    let mut seen = BTreeSet::new();
-    let is_new =
-        |directory: &PathBuf| directory.join(files::DIRECTORY).canonicalize().is_ok_and(|found| seen.insert(found));
-    inputs.filter(|input| input.exists()).flat_map(around).flatten().filter(is_new).collect()
+    let with_parent = |input: &Path| [Some(input.to_owned()), input.parent().map(Path::to_owned)];
+    let mut seen_directories = BTreeSet::new();
+    let is_new = |directory: &PathBuf| {
+        directory.join(files::DIRECTORY).canonicalize().is_ok_and(|found| seen_directories.insert(found))
+    };
+    inputs.filter(|input| input.exists()).flat_map(with_parent).flatten().filter(is_new).collect()
 }

@@ -21,7 +21,7 @@ pub async fn load(from: &str, system: &System, arguments: &RunArgs) -> Result<Sy
     if has_contract && system.contract.overlays.contains_key(from) {
         overlays::renderable(system.at_overlay(from), arguments.no_install).await
     } else if has_contract && is_found(from) {
-        by_contract(Path::new(from), None, system, arguments.no_install).await
+        load_with_contract(Path::new(from), None, system, arguments.no_install).await
     } else if is_found(from) {
         inputs::load(&[from.to_owned()], &settings(None), arguments).await
     } else if arguments.deployments.iter().filter(|path| is_remote(Path::new(path))).count() == 1 {
@@ -41,7 +41,7 @@ async fn at_revision(from: &str, system: &System, arguments: &RunArgs) -> Result
     })?;
     let old = checkout.version_of(&path)?;
     let previous = if system.contract.is_written() {
-        by_contract(&old, Some(&checkout), system, arguments.no_install).await
+        load_with_contract(&old, Some(&checkout), system, arguments.no_install).await
     } else {
         let inputs = arguments.deployments.iter().map(|input| checkout.version_or_current(Path::new(input)));
         let inputs: Vec<String> = inputs.map(|input| input.display().to_string()).collect();
@@ -56,7 +56,7 @@ async fn at_revision(from: &str, system: &System, arguments: &RunArgs) -> Result
 
 /// The system with the manifests at `path` in place of its overlay. A chart gets that overlay's values, in the version
 /// of the `checkout`.
-async fn by_contract(
+async fn load_with_contract(
     path: &Path,
     checkout: Option<&Checkout>,
     system: &System,
@@ -80,9 +80,9 @@ fn contract_before(contract: &Contract, old: &[Value], new: &[Value]) -> Contrac
     let new = workloads(new);
     let mut before = contract.clone();
     before.workloads.retain(|workload| {
-        let place = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
+        let identity = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
         let is_same_workload =
-            |found: &WorkloadRef| (found.kind.as_str(), found.namespace.as_str(), found.name.as_str()) == place;
+            |found: &WorkloadRef| (found.kind.as_str(), found.namespace.as_str(), found.name.as_str()) == identity;
         old.iter().any(is_same_workload) || !new.iter().any(is_same_workload)
     });
     before

@@ -43,9 +43,9 @@ impl Checkout {
         // Keep the name of the repository's directory, since a deployment may be named after it.
         let files = scratch.path().join("files").join(repository.file_name().unwrap_or_default());
         std::fs::create_dir_all(&files).with_context(doing)?;
-        for words in [["read-tree", commit.as_str()], ["checkout-index", "--all"]] {
+        for argv in [["read-tree", commit.as_str()], ["checkout-index", "--all"]] {
             let mut command = git(&repository);
-            command.env("GIT_INDEX_FILE", scratch.path().join("index")).arg("--work-tree").arg(&files).args(words);
+            command.env("GIT_INDEX_FILE", scratch.path().join("index")).arg("--work-tree").arg(&files).args(argv);
             output(&mut command).map_err(|why| Error::input(format!("{}: {why}", doing())))?;
         }
         // `.git` marks the repository's root, and its remotes show which Flux and Argo CD sources are local.
@@ -55,8 +55,8 @@ impl Checkout {
     }
 
     fn find(&self, path: &Path) -> Option<PathBuf> {
-        let then = self.files.join(path.canonicalize().ok()?.strip_prefix(&self.repository).ok()?);
-        then.exists().then_some(then)
+        let old_path = self.files.join(path.canonicalize().ok()?.strip_prefix(&self.repository).ok()?);
+        old_path.exists().then_some(old_path)
     }
 
     /// The revision's version of a file or directory.

@@ -40,15 +40,21 @@ fn collect(input: &Path, files: &mut Vec<SourceFile>, seen: &mut BTreeSet<PathBu
     let Some(path) = input.canonicalize().ok().filter(|path| seen.insert(path.clone())) else { return };
     if path.is_file() {
         files.push(SourceFile { path, has_patches: false });
-    } else if let Some(own) = Kustomization::read(&path) {
+    } else if let Some(kustomization) = Kustomization::read(&path) {
         files.extend(
-            own.patches
+            kustomization
+                .patches
                 .into_iter()
                 .rev()
-                .chain([own.file])
+                .chain([kustomization.file])
                 .filter_map(|file| Some(SourceFile { path: file.canonicalize().ok()?, has_patches: true })),
         );
-        own.components.iter().rev().chain(&own.resources).for_each(|part| collect(part, files, seen));
+        kustomization
+            .components
+            .iter()
+            .rev()
+            .chain(&kustomization.resources)
+            .for_each(|part| collect(part, files, seen));
     } else {
         let is_manifest = |file: &PathBuf| {
             file.extension()

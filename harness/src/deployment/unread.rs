@@ -12,10 +12,11 @@ findings! {
         => format!("not tested (expected: {reason}): {what}");
 }
 
-/// The remarks for what is `unread`. `expected_failures` are the values of `--expect-failure`.
+/// Turns the errors of applications that could not be read into remarks, if the user expects that gap.
+/// `expected_failures` are the values of `--expect-failure`.
 ///
 /// # Errors
-/// The input is invalid, or the gap is not expected. The error names all that is unread.
+/// The input is invalid, or the gap is not expected. The error lists everything that could not be read.
 pub fn remarks(unread: Vec<Error>, expected_failures: &[String]) -> Result<Vec<Finding>, Error> {
     let lines: Vec<String> = unread.iter().map(|error| error.message.clone()).collect();
     let reason =

@@ -32,27 +32,27 @@ pub async fn events_of(
     let doing = || "cannot run this program";
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut child = command.spawn().with_context(doing)?;
-    let id = child.id().and_then(|id| i32::try_from(id).ok()).map(Pid::from_raw);
+    let pid = child.id().and_then(|pid| i32::try_from(pid).ok()).map(Pid::from_raw);
     let output = child.stdout.take().ok_or_else(|| Error::harness("this program has no standard output"))?;
-    let to_end = interrupted.child_token();
+    let terminate = interrupted.child_token();
     let decided = CancellationToken::new();
-    let end = async {
-        to_end.cancelled().await;
-        if let Some(id) = id {
+    let send_sigterm = async {
+        terminate.cancelled().await;
+        if let Some(pid) = pid {
             // The process may have exited already.
-            let _ = kill(id, Signal::SIGTERM);
+            let _ = kill(pid, Signal::SIGTERM);
         }
         std::future::pending::<Infallible>().await
     };
     let on_event = |records: &[Record]| {
         if !decided.is_cancelled() && is_decided(records) {
             decided.cancel();
-            to_end.cancel();
+            terminate.cancel();
         }
     };
     let records = tokio::select! {
         records = read(output, on_event) => records,
-        never = end => match never {},
+        never = send_sigterm => match never {},
     };
     child.wait().await.with_context(doing)?;
     Ok(RunOutput { records: records?, is_ended_early: decided.is_cancelled() })
@@ -64,19 +64,19 @@ async fn read(output: impl AsyncRead + Unpin, on_event: impl Fn(&[Record])) -> R
     let mut output = BufReader::new(output);
     let mut line = String::new();
     let mut records = Vec::new();
-    let mut unreadable = None;
+    let mut first_error = None;
     while output.read_line(&mut line).await.with_context(|| "cannot read the events of a run")? > 0 {
         match Record::from_line(&line) {
             Ok(record) => {
                 records.push(record);
                 on_event(&records);
             }
-            Err(error) if line.ends_with('\n') => unreadable = unreadable.or(Some(error)),
+            Err(error) if line.ends_with('\n') => first_error = first_error.or(Some(error)),
             Err(_) => {}
         }
         line.clear();
     }
-    unreadable.map_or(Ok(records), |error| Err(Error::harness(error)))
+    first_error.map_or(Ok(records), |error| Err(Error::harness(error)))
 }
 
 #[cfg(test)]

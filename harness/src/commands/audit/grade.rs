@@ -13,10 +13,10 @@ use std::time::Duration;
 
 /// Whether the last event decides the attempt, so that its run can be terminated: the expected check fails, and
 /// either it involves no fault or every injected fault is proven to have taken effect.
-pub fn is_decided(one: &Try, records: &[Record]) -> bool {
+pub fn is_decided(attempt: &Try, records: &[Record]) -> bool {
     let last = records.last().map(|record| &record.event);
     // A run without a cluster ends quickly by itself, so it is never terminated early.
-    if one.effort == Effort::Manifests || !matches!(last, Some(Event::Checked { .. } | Event::FaultProven { .. })) {
+    if attempt.effort == Effort::Manifests || !matches!(last, Some(Event::Checked { .. } | Event::FaultProven { .. })) {
         return false;
     }
     let mut injected = 0;
@@ -26,7 +26,7 @@ pub fn is_decided(one: &Try, records: &[Record]) -> bool {
         match &record.event {
             Event::FaultInjecting { .. } => injected += 1,
             Event::FaultProven { proof, .. } if proof.is_shown() => proven += 1,
-            Event::Checked { result, .. } if result.is_failed() && one.target.expects(&result.check) => {
+            Event::Checked { result, .. } if result.is_failed() && attempt.target.expects(&result.check) => {
                 failures.push(result)
             }
             _ => {}
@@ -40,9 +40,9 @@ fn is_without_fault(result: &CheckResult) -> bool {
 }
 
 /// Grades each scenario of an attempt. `is_ended_early` means that the run was terminated once it was decided.
-pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -> Vec<Audited> {
+pub fn graded(attempt: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -> Vec<Audited> {
     let graded = |scenario: &String| {
-        let (grade, why) = match (deciding(run, scenario), &one.target) {
+        let (grade, why) = match (deciding_outcome(run, scenario), &attempt.target) {
             (None, _) => {
                 let error = run.errors.first().map(|error| format!("error: {}", error.message.replace('\n', " ")));
                 (Grade::Unclear, error.unwrap_or_else(|| "it ended without a verdict".to_owned()))
@@ -50,15 +50,15 @@ pub fn graded(one: &Try, run: &RunModel, is_ended_early: bool, took: Duration) -
             (Some(outcome), Target::Healthy) => grade_healthy(run, outcome),
             (Some(outcome), target) => grade_mutant(target, run, outcome, is_ended_early),
         };
-        let mutant = one.target.mutant_name().map(str::to_owned);
+        let mutant = attempt.target.mutant_name().map(str::to_owned);
         let run = run.header.as_ref().map(|header| header.run.to_string());
         Audited { scenario: scenario.clone(), mutant, grade, why, took, run }
     };
-    one.scenarios.iter().map(graded).collect()
+    attempt.scenarios.iter().map(graded).collect()
 }
 
 /// The outcome by which a scenario is graded: its own, or the startup failure that caused it to be skipped.
-fn deciding<'a>(run: &'a RunModel, scenario: &str) -> Option<&'a ScenarioOutcome> {
+fn deciding_outcome<'a>(run: &'a RunModel, scenario: &str) -> Option<&'a ScenarioOutcome> {
     let outcome = run.outcome(scenario)?;
     if outcome.verdict != (Verdict::Skipped { reason: SkipReason::NotStarted }) {
         return Some(outcome);
@@ -70,27 +70,29 @@ fn grade_healthy(run: &RunModel, outcome: &ScenarioOutcome) -> (Grade, String) {
     match outcome.verdict {
         Verdict::Passed(_) => (Grade::Passed, String::new()),
         Verdict::Skipped { .. } => (Grade::Skipped, outcome.reasons(run).join("; ")),
-        Verdict::Failed => (Grade::FalseAlarm, format!("by {}", names(failures(outcome)))),
-        _ => (Grade::Unclear, unclear(run, outcome)),
+        Verdict::Failed => (Grade::FalseAlarm, format!("by {}", check_names(failures(outcome)))),
+        _ => (Grade::Unclear, unclear_reason(run, outcome)),
     }
 }
 
 fn grade_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_ended_early: bool) -> (Grade, String) {
     let expected = || failures(outcome).filter(move |result| target.expects(&result.check));
     let is_undecided = |result: &CheckResult| result.outcome == Outcome::Inconclusive && target.expects(&result.check);
-    let by_expected = || (Grade::Killed, format!("by {}", names(expected())));
+    let by_expected = || (Grade::Killed, format!("by {}", check_names(expected())));
     match outcome.verdict {
         Verdict::Failed if expected().next().is_some() => by_expected(),
-        Verdict::Failed if outcome.observations.checks.iter().any(is_undecided) => {
-            (Grade::Unclear, format!("`{}` is inconclusive; failed by {}", target.expected(), names(failures(outcome))))
-        }
-        Verdict::Failed => {
-            (Grade::KilledByAnother, format!("by {}, and not for `{}`", names(failures(outcome)), target.expected()))
-        }
+        Verdict::Failed if outcome.observations.checks.iter().any(is_undecided) => (
+            Grade::Unclear,
+            format!("`{}` is inconclusive; failed by {}", target.expected(), check_names(failures(outcome))),
+        ),
+        Verdict::Failed => (
+            Grade::KilledByAnother,
+            format!("by {}, and not for `{}`", check_names(failures(outcome)), target.expected()),
+        ),
         Verdict::Passed(_) => (Grade::Survived, String::new()),
         // The verdict of a terminated run only reflects the termination, so grade by the expected check.
         _ if is_ended_early && expected().any(|result| is_proven(&outcome.observations, result)) => by_expected(),
-        _ => (Grade::Unclear, unclear(run, outcome)),
+        _ => (Grade::Unclear, unclear_reason(run, outcome)),
     }
 }
 
@@ -107,12 +109,12 @@ fn failures(outcome: &ScenarioOutcome) -> impl Iterator<Item = &CheckResult> {
     outcome.observations.checks.iter().filter(|result| result.is_failed())
 }
 
-fn names<'a>(results: impl Iterator<Item = &'a CheckResult>) -> String {
-    let names: BTreeSet<&str> = results.map(|result| result.check.id.name()).collect();
-    names.into_iter().collect::<Vec<&str>>().join(", ")
+fn check_names<'a>(results: impl Iterator<Item = &'a CheckResult>) -> String {
+    let check_names: BTreeSet<&str> = results.map(|result| result.check.id.name()).collect();
+    check_names.into_iter().collect::<Vec<&str>>().join(", ")
 }
 
-fn unclear(run: &RunModel, outcome: &ScenarioOutcome) -> String {
+fn unclear_reason(run: &RunModel, outcome: &ScenarioOutcome) -> String {
     format!("{}: {}", outcome.verdict.word(), outcome.reasons(run).join("; "))
 }
 
@@ -125,7 +127,7 @@ mod tests {
     use gauntlet_core::verdict::{FaultId, FaultRecord};
     use gauntlet_core::{Check, Control, Proof, Verdict};
 
-    fn one(target: Target) -> Try {
+    fn attempt(target: Target) -> Try {
         Try { effort: Effort::Faults, overlay: "production".to_owned(), scenarios: vec!["a.b".to_owned()], target }
     }
 
@@ -141,8 +143,8 @@ mod tests {
         RunModel::from_records(&[Record::new(0, event)])
     }
 
-    fn result_of(one: &Try, run: &RunModel, is_ended_early: bool) -> (Grade, String) {
-        let audited = graded(one, run, is_ended_early, Duration::ZERO).remove(0);
+    fn result_of(attempt: &Try, run: &RunModel, is_ended_early: bool) -> (Grade, String) {
+        let audited = graded(attempt, run, is_ended_early, Duration::ZERO).remove(0);
         (audited.grade, audited.why)
     }
 
@@ -169,12 +171,12 @@ mod tests {
             (Some(Outcome::Failed), Target::Healthy, Grade::FalseAlarm, "by takeover"),
             (None, target_with_promise(None), Grade::Unclear, "inconclusive: lost the cluster"),
         ] {
-            assert_eq!(result_of(&one(target), &run(outcome), false), (grade, why.to_owned()));
+            assert_eq!(result_of(&attempt(target), &run(outcome), false), (grade, why.to_owned()));
         }
         let message = "no overlay".to_owned();
         let hints = vec!["name one".to_owned()];
         let run = RunModel::from_records(&[Record::new(0, Event::Error { stage: Stage::Start, message, hints })]);
-        assert_eq!(result_of(&one(Target::Healthy), &run, false), (Grade::Unclear, "error: no overlay".to_owned()));
+        assert_eq!(result_of(&attempt(Target::Healthy), &run, false), (Grade::Unclear, "error: no overlay".to_owned()));
     }
 
     #[test]
@@ -185,7 +187,7 @@ mod tests {
         ];
         let run = finished(Verdict::Failed, Observations { checks, ..Observations::default() });
         let expected = (Grade::Unclear, "`p` is inconclusive; failed by rejoin".to_owned());
-        assert_eq!(result_of(&one(target_with_promise(Some("p"))), &run, false), expected);
+        assert_eq!(result_of(&attempt(target_with_promise(Some("p"))), &run, false), expected);
     }
 
     #[test]
@@ -202,8 +204,8 @@ mod tests {
             let checks = vec![Check::new("a.b", "takeover", "p").failed(AsExpected)];
             let run =
                 finished(Verdict::error("interrupted"), Observations { faults, checks, ..Observations::default() });
-            assert_eq!(result_of(&one(target_with_promise(Some("p"))), &run, true).0, grade);
-            assert_eq!(result_of(&one(target_with_promise(Some("p"))), &run, false).0, Grade::Unclear);
+            assert_eq!(result_of(&attempt(target_with_promise(Some("p"))), &run, true).0, grade);
+            assert_eq!(result_of(&attempt(target_with_promise(Some("p"))), &run, false).0, Grade::Unclear);
         }
     }
 
@@ -228,8 +230,8 @@ mod tests {
             (vec![checked(check.when(Situation::NoFault))], true),
         ] {
             let records: Vec<Record> = events.into_iter().map(|event| Record::new(0, event)).collect();
-            assert_eq!(is_decided(&one(target_with_promise(Some("p"))), &records), expected, "{records:?}");
-            assert!(!is_decided(&one(Target::Healthy), &records));
+            assert_eq!(is_decided(&attempt(target_with_promise(Some("p"))), &records), expected, "{records:?}");
+            assert!(!is_decided(&attempt(Target::Healthy), &records));
         }
     }
 
@@ -240,6 +242,9 @@ mod tests {
         let mut failed = finished(Verdict::Failed, Observations { checks, ..Observations::default() }).outcomes;
         failed[0].scenario = startup::SCENARIO.to_owned();
         run.outcomes.extend(failed);
-        assert_eq!(result_of(&one(Target::Healthy), &run, false), (Grade::FalseAlarm, "by workload-starts".to_owned()));
+        assert_eq!(
+            result_of(&attempt(Target::Healthy), &run, false),
+            (Grade::FalseAlarm, "by workload-starts".to_owned())
+        );
     }
 }

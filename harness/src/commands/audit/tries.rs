@@ -15,7 +15,7 @@ pub enum Effort {
     Faults,
 }
 
-/// One `gauntlet run`.
+/// An attempt: one `gauntlet run` of an audit.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Try {
     pub effort: Effort,
@@ -57,7 +57,7 @@ impl Target {
     }
 }
 
-/// Plans the runs, quickest first: one per mutant, and `healthy` runs without a mutant. The healthy runs cover the
+/// Plans the runs, quickest first: one per mutant, and `healthy_runs` runs without a mutant. The healthy runs cover the
 /// mutants' scenarios on their base overlays, and `scenarios` on the default overlay.
 ///
 /// A scenario without an `effort` gets no healthy run, since upgrading a deployment to itself changes nothing.
@@ -65,18 +65,18 @@ pub fn tries(
     contract: &Contract,
     mutants: &[Mutant],
     scenarios: &[&str],
-    healthy: u16,
+    healthy_runs: u16,
     effort: impl Fn(&str) -> Option<Effort>,
 ) -> Vec<Try> {
     let default = contract.for_overlay(None).map_or("", |deployment| deployment.overlay_name);
     let overlay = |mutant: &Mutant| mutant.overlay.as_deref().unwrap_or(default).to_owned();
     let mut groups: BTreeMap<(Effort, String, Option<&str>), Vec<String>> = BTreeMap::new();
-    let of_mutants = mutants.iter().map(|mutant| (mutant.scenario.as_str(), overlay(mutant)));
-    for (scenario, overlay) in of_mutants.chain(scenarios.iter().map(|name| (*name, default.to_owned()))) {
+    let mutant_scenarios = mutants.iter().map(|mutant| (mutant.scenario.as_str(), overlay(mutant)));
+    for (scenario, overlay) in mutant_scenarios.chain(scenarios.iter().map(|name| (*name, default.to_owned()))) {
         let Some(effort) = effort(scenario) else { continue };
         // Scenarios with faults are slow, so each gets its own cluster.
-        let alone = (effort == Effort::Faults).then_some(scenario);
-        let group = groups.entry((effort, overlay, alone)).or_default();
+        let isolated_scenario = (effort == Effort::Faults).then_some(scenario);
+        let group = groups.entry((effort, overlay, isolated_scenario)).or_default();
         if !group.iter().any(|name| name == scenario) {
             group.push(scenario.to_owned());
         }
@@ -84,9 +84,9 @@ pub fn tries(
     let mut tries = Vec::new();
     for ((effort, overlay, _), scenarios) in groups {
         // Manifest checks are deterministic.
-        let runs = if effort == Effort::Manifests { healthy.min(1) } else { healthy };
-        let one = Try { effort, overlay, scenarios, target: Target::Healthy };
-        tries.extend((0..runs).map(|_| one.clone()));
+        let runs = if effort == Effort::Manifests { healthy_runs.min(1) } else { healthy_runs };
+        let attempt = Try { effort, overlay, scenarios, target: Target::Healthy };
+        tries.extend((0..runs).map(|_| attempt.clone()));
     }
     tries.extend(mutants.iter().map(|mutant| {
         let promises = mutant.promise.iter().flat_map(|id| [id.clone(), contract.promise_of(id).to_owned()]).collect();
@@ -97,7 +97,7 @@ pub fn tries(
             target: Target::Mutant { mutant: mutant.clone(), promises },
         }
     }));
-    tries.sort_by_key(|one| one.effort);
+    tries.sort_by_key(|attempt| attempt.effort);
     tries
 }
 

@@ -36,10 +36,11 @@ pub fn merged(mut found: Vec<Located>) -> Vec<Located> {
 pub fn tolerate_in_bases(entries: &[Entry], report: &mut Report) {
     let selected = || entries.iter().filter(|entry| entry.is_selected).map(|entry| &entry.application);
     for base in selected().filter(|base| selected().any(|application| base.overlays.contains(&application.name))) {
-        let is_of_overlay = |located: &&Located| located.applications.iter().any(|name| base.overlays.contains(name));
-        let of_overlays: Vec<Located> = report.found.iter().filter(is_of_overlay).cloned().collect();
+        let is_in_overlay = |located: &&Located| located.applications.iter().any(|name| base.overlays.contains(name));
+        let overlay_findings: Vec<Located> = report.found.iter().filter(is_in_overlay).cloned().collect();
         let is_tolerated = |located: &mut Located| {
-            located.applications.contains(&base.name) && !of_overlays.iter().any(|other| is_same_cause(located, other))
+            located.applications.contains(&base.name)
+                && !overlay_findings.iter().any(|other| is_same_cause(located, other))
         };
         for mut tolerated in report.found.extract_if(.., is_tolerated) {
             tolerated.problem.kind = UnlessOverlay { finding: tolerated.problem.kind }.into();
@@ -54,12 +55,13 @@ fn is_same_cause(one: &Located, other: &Located) -> bool {
     if (&one.file, one.line, one.breaks) != (&other.file, other.line, other.breaks) {
         return false;
     }
-    let [own, others] = [one, other].map(|located| kind_and_name(&located.object));
+    let [one_object, other_object] = [one, other].map(|located| kind_and_name(&located.object));
     // Line 1 does not identify an object: it is also the fallback when the line is unknown.
-    let is_same_object = own == others || (own.0 == others.0 && one.line > 1);
-    let general = |located: &Located| {
+    let is_same_object = one_object == other_object || (one_object.0 == other_object.0 && one.line > 1);
+    let message_without_names = |located: &Located| {
         let names = located.object.split([' ', '/']).skip(1);
         names.fold(located.problem.kind.message.clone(), |message, name| message.replace(name, ""))
     };
-    is_same_object && (one.problem.kind == other.problem.kind || general(one) == general(other))
+    is_same_object
+        && (one.problem.kind == other.problem.kind || message_without_names(one) == message_without_names(other))
 }

@@ -8,6 +8,7 @@ use gauntlet_lint::twins;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+/// The applications that are deployed together, and their objects.
 pub struct Cluster<'a> {
     pub members: Vec<&'a Entry>,
     /// Applications of other clusters that may also be deployed to this one, such as shared infrastructure.
@@ -25,7 +26,7 @@ struct Part<'a> {
     input: &'a Path,
     entries: Vec<&'a Entry>,
     /// The kinds, names and files of the part's objects. Two parts that share any of these are alternatives.
-    marks: BTreeSet<[&'a str; 2]>,
+    identifiers: BTreeSet<[&'a str; 2]>,
 }
 
 /// The clusters that have a selected application.
@@ -53,8 +54,8 @@ pub fn all(entries: &[Entry]) -> Vec<Cluster<'_>> {
 /// may have meant to apply both, as with `gauntlet lint dir/*.yaml`.
 pub fn note_on_files(entries: &[Entry]) -> Option<String> {
     let files = entries.iter().filter(|entry| entry.input.path.is_file() && entry.application.declaration.is_none());
-    let of_files = files.map(|entry| entry.manifests().to_vec());
-    let definitions: Vec<Manifest> = of_files.flat_map(|manifests| twins::split(manifests).0).collect();
+    let manifests_by_file = files.map(|entry| entry.manifests().to_vec());
+    let definitions: Vec<Manifest> = manifests_by_file.flat_map(|manifests| twins::split(manifests).0).collect();
     let object = twins::findings(&definitions).first()?.manifest.origin();
     Some(format!(
         "note: {object} differs from that of an earlier file, so they were checked as alternatives; \
@@ -64,33 +65,33 @@ pub fn note_on_files(entries: &[Entry]) -> Option<String> {
 
 fn parts(entries: &[Entry]) -> Vec<Part<'_>> {
     let mut parts = Vec::new();
-    let mut places = BTreeMap::new();
+    let mut part_indexes = BTreeMap::new();
     for entry in entries {
         let input = entry.input.path.as_path();
-        let at = *places.entry((input, &entry.application.cluster)).or_insert_with(|| {
-            parts.push(Part { input, entries: vec![], marks: BTreeSet::new() });
+        let at = *part_indexes.entry((input, &entry.application.cluster)).or_insert_with(|| {
+            parts.push(Part { input, entries: vec![], identifiers: BTreeSet::new() });
             parts.len() - 1
         });
-        let own = entry.manifests().iter().filter(|manifest| manifest.kind() != "Namespace");
+        let manifests = entry.manifests().iter().filter(|manifest| manifest.kind() != "Namespace");
         parts[at]
-            .marks
-            .extend(own.flat_map(|manifest| [[manifest.kind(), manifest.name()], ["", manifest.file.as_str()]]));
+            .identifiers
+            .extend(manifests.flat_map(|manifest| [[manifest.kind(), manifest.name()], ["", manifest.file.as_str()]]));
         parts[at].entries.push(entry);
     }
     parts
 }
 
-/// The indices of the part `own` and of the parts of other paths that can be deployed with it. Among alternatives, the
-/// first one is chosen.
-fn siblings(parts: &[Part<'_>], own: usize) -> BTreeSet<usize> {
-    let mut together = BTreeSet::from([own]);
+/// The indices of the part `part_index` and of the parts of other paths that can be deployed with it. Among
+/// alternatives, the first one is chosen.
+fn siblings(parts: &[Part<'_>], part_index: usize) -> BTreeSet<usize> {
+    let mut together = BTreeSet::from([part_index]);
     for (at, part) in parts.iter().enumerate() {
         // Leave out an overlay that could not be read, since it might be an alternative.
-        let is_known = !part.marks.is_empty() || !part.input.exists();
+        let is_known = !part.identifiers.is_empty() || !part.input.exists();
         if is_known
-            && together
-                .iter()
-                .all(|other| parts[*other].input != part.input && parts[*other].marks.is_disjoint(&part.marks))
+            && together.iter().all(|other| {
+                parts[*other].input != part.input && parts[*other].identifiers.is_disjoint(&part.identifiers)
+            })
         {
             together.insert(at);
         }

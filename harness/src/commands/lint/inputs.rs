@@ -24,8 +24,8 @@ pub struct Entry {
     pub input: Rc<Input>,
     /// Whether the application's findings are reported. Unselected applications only supply objects to the others.
     pub is_selected: bool,
-    /// Set if a kustomization was not read because it uses a file outside of its directory: the directory and that
-    /// file.
+    /// Set if a kustomization was not read because it uses a file outside of its directory. Holds the directory first,
+    /// and then the file.
     pub outside: Option<[PathBuf; 2]>,
 }
 
@@ -36,36 +36,40 @@ impl Entry {
     }
 }
 
-/// A path from the command line, with its options. A directory with a contract stands for the contract's overlay, with
-/// the contract's settings.
+/// A path from the command line, with its options. If the directory has a contract, `path` is the contract's overlay,
+/// and the options include the overlay's settings.
 pub struct Input {
     pub path: PathBuf,
     pub settings: Settings,
     pub namespace: Option<String>,
     restrictor: LoadRestrictor,
+    /// The system that the directory's contract describes, if the directory has a contract.
     system: Option<System>,
 }
 
-/// The applications of all paths, with unique names.
+/// Reads the applications of all paths, and gives them unique names. `lines` receives the text of standard input, so
+/// that findings in that text can get line numbers.
 ///
 /// # Errors
 /// A path does not exist, an option has no effect, or the only path cannot be read.
 pub async fn read(arguments: &LintArgs, lines: &mut Lines) -> Result<Vec<Entry>, Error> {
-    let mut seen = BTreeSet::new();
-    let paths = arguments.manifests.iter().map(Path::new).filter(|path| seen.insert(*path));
+    let mut seen_paths = BTreeSet::new();
+    let paths = arguments.manifests.iter().map(Path::new).filter(|path| seen_paths.insert(*path));
     let inputs = paths.map(|path| Input::new(path, arguments).map(Rc::new)).collect::<Result<Vec<_>, Error>>()?;
     let mut entries = Vec::new();
     for input in &inputs {
         let entry = |application| Entry { application, input: input.clone(), is_selected: true, outside: None };
         match input.applications(arguments.no_install, lines).await {
             Ok(applications) => entries.extend(applications.into_iter().map(entry)),
-            Err(why) => entries.push(unread(input, why, inputs.len() == 1)?),
+            Err(why) => entries.push(entry_for_unrendered(input, why, inputs.len() == 1)?),
         }
     }
+    // Reject the options for Helm and kustomize if no input uses them.
     arguments.chart.check(&inputs.iter().map(|input| &input.path).collect::<Vec<_>>())?;
     arguments.render.check(entries.iter().filter_map(|entry| entry.application.path.as_ref()))?;
+    // If two applications have the same name, prefix all names with their paths.
     if entries.iter().map(|entry| &entry.application.name).collect::<BTreeSet<_>>().len() < entries.len() {
-        entries.iter_mut().for_each(qualify);
+        entries.iter_mut().for_each(prefix_names_with_path);
     }
     select(&mut entries, &arguments.apps)?;
     Ok(entries)
@@ -73,23 +77,30 @@ pub async fn read(arguments: &LintArgs, lines: &mut Lines) -> Result<Vec<Entry>,
 
 /// Turns an input that did not render into an entry, so that the other inputs are still checked. Some errors end the
 /// command instead, such as a path that does not exist.
-fn unread(input: &Rc<Input>, why: NotRendered, is_alone: bool) -> Result<Entry, Error> {
-    let mut outside = None;
+fn entry_for_unrendered(input: &Rc<Input>, why: NotRendered, is_only_input: bool) -> Result<Entry, Error> {
+    let mut outside_file = None;
     let why = match why.clone() {
         NotRendered::Unavailable(error) => NotRead::Unavailable(error),
         NotRendered::OutsideFile { root, file } => {
-            outside = Some([root, file]);
+            outside_file = Some([root, file]);
             NotRead::Invalid(why.into())
         }
-        _ if is_alone || !input.path.exists() || input.system.is_some() => return Err(why.into()),
+        // Fail the command if there is no other input to check, the path is missing, or it has a contract.
+        _ if is_only_input || !input.path.exists() || input.system.is_some() => return Err(why.into()),
         NotRendered::OtherTool(error) => NotRead::OtherTool(error),
         _ => NotRead::Invalid(why.into()),
     };
-    Ok(Entry { application: input.application(Err(why)), input: input.clone(), is_selected: true, outside })
+    Ok(Entry {
+        application: input.application(Err(why)),
+        input: input.clone(),
+        is_selected: true,
+        outside: outside_file,
+    })
 }
 
-/// Prefixes the names of an entry's applications with the path of its input.
-fn qualify(Entry { application, input, .. }: &mut Entry) {
+/// Prefixes the application's name with the path of its input. Does the same to the names by which the application
+/// refers to other applications.
+fn prefix_names_with_path(Entry { application, input, .. }: &mut Entry) {
     let names = [&mut application.name].into_iter().chain(&mut application.parent).chain(&mut application.overlays);
     for name in names.chain(&mut application.suppliers).filter(|name| !Path::new(name).starts_with(&input.path)) {
         *name = input.path.join(&name).display().to_string();
@@ -98,17 +109,20 @@ fn qualify(Entry { application, input, .. }: &mut Entry) {
 
 /// Selects the applications whose names equal or end with one of `names`, and the applications that these declare.
 fn select(entries: &mut [Entry], names: &[String]) -> Result<(), Error> {
-    let known = || entries.iter().map(|entry| entry.application.name.as_str());
+    let application_names = || entries.iter().map(|entry| entry.application.name.as_str());
     let mut selected = BTreeSet::new();
     for name in names {
-        let is_exact = known().any(|known_name| known_name == name);
-        let is_meant =
-            |known_name: &&str| if is_exact { known_name == name } else { Path::new(known_name).ends_with(name) };
-        if !known().any(|known_name| is_meant(&known_name)) {
+        // An exact match wins. Otherwise `live` selects every name that ends with it, such as `overlays/live`.
+        let has_exact_match = application_names().any(|application_name| application_name == name);
+        let is_match = |application_name: &&str| {
+            if has_exact_match { application_name == name } else { Path::new(application_name).ends_with(name) }
+        };
+        if !application_names().any(|application_name| is_match(&application_name)) {
             return Err(choice::unknown(entries.iter().map(|entry| &entry.application), name));
         }
-        selected.extend(known().filter(is_meant).map(str::to_owned));
+        selected.extend(application_names().filter(is_match).map(str::to_owned));
     }
+    // Parents come before their children, so one pass also selects the grandchildren.
     for Entry { application, is_selected, .. } in entries {
         if application.parent.as_ref().is_some_and(|parent| selected.contains(parent)) {
             selected.insert(application.name.clone());
@@ -125,14 +139,16 @@ impl Input {
             settings: arguments.chart.settings(),
             namespace: arguments.namespace.clone(),
             restrictor: arguments.render.restrictor(),
-            system: contract_in(path, arguments.overlay.as_deref())?,
+            system: system_in(path, arguments.overlay.as_deref())?,
         };
         let Some(system) = &input.system else { return Ok(input) };
         let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
         input.path = system.directory.join(&overlay.path.value);
         gauntlet_cluster::overlay::check_keys(&input.path, overlay)?;
+        // The overlay's values files come first, so that those of the command line override them.
         input.settings.values.splice(..0, overlay.values.iter().map(|file| system.directory.join(file)));
         input.namespace = input.namespace.or_else(|| Some(overlay.namespace.as_ref()?.as_str().to_owned()));
+        // Use the more permissive of the two load restrictors.
         input.restrictor = input.restrictor.max(overlay.load_restrictor);
         if arguments.overlay.is_none() {
             notice(format!("reading {}, the default overlay of the contract", input.path.display()));
@@ -140,6 +156,8 @@ impl Input {
         Ok(input)
     }
 
+    /// The applications at this path: those of a repository, or the manifests together with the applications that their
+    /// Flux and Argo CD objects declare, or else the manifests as a single application.
     async fn applications(&self, no_install: bool, lines: &mut Lines) -> Result<Vec<Application>, NotRendered> {
         let here = &lines.here.clone();
         let namespace = self.namespace.as_deref();
@@ -152,22 +170,25 @@ impl Input {
             is_exhaustive: true,
         };
         if self.system.is_none()
-            && let Some(found) = repository::discover(&self.path, &options).await?
+            && let Some(discovered) = repository::discover(&self.path, &options).await?
         {
-            return Ok(found.applications);
+            return Ok(discovered.applications);
         }
         let mut read = self.read(no_install, lines).await?;
         if let Some(system) = &self.system {
             // Leave out objects without a name, which are reported as errors.
-            let named = read.manifests.iter().filter(|manifest| !manifest.name().is_empty());
-            let system = system.with_objects(named.map(|manifest| manifest.object.clone()).collect(), read.by.clone());
+            let named_manifests = read.manifests.iter().filter(|manifest| !manifest.name().is_empty());
+            let system =
+                system.with_objects(named_manifests.map(|manifest| manifest.object.clone()).collect(), read.by.clone());
+            // Build the model only to validate the contract and the user's tests against the manifests.
             let modelled = system.modelled(false, &gauntlet_scenarios::registry::sections()).await?;
             check_names(&modelled).await?;
             own_tests::check_beside_contract(&modelled).await?;
         }
-        if let Some(found) = repository::follow(&self.path, &read, &options).await? {
-            return Ok(found.applications);
+        if let Some(discovered) = repository::follow(&self.path, &read, &options).await? {
+            return Ok(discovered.applications);
         }
+        // Keep the earlier definitions of repeated objects too, so that lint can report them as duplicates.
         read.replaced.extend(read.manifests);
         Ok(vec![self.application(Ok(Content { manifests: read.replaced, by: read.by }))])
     }
@@ -196,15 +217,16 @@ impl Input {
     }
 }
 
-/// The system whose contract is in the directory, if there is one.
-fn contract_in(directory: &Path, name: Option<&str>) -> Result<Option<System>, Error> {
+/// The system whose contract is in the directory, at the overlay `overlay_name` or else at the default overlay. `None`
+/// if the directory has no contract.
+fn system_in(directory: &Path, overlay_name: Option<&str>) -> Result<Option<System>, Error> {
     if !manifests::is_contract(&directory.join(gauntlet_systems::CONTRACT)) {
         let message = format!("--overlay is for systems with a contract, and {} has none", directory.display());
-        return if name.is_some() { Err(Error::input(message)) } else { Ok(None) };
+        return if overlay_name.is_some() { Err(Error::input(message)) } else { Ok(None) };
     }
     // The trailing slash keeps the path from being taken for the name of a bundled system.
     let found =
         gauntlet_systems::load(&directory.join("").to_string_lossy(), &gauntlet_scenarios::registry::sections())?;
-    let name = overlay(&found.contract, name)?.overlay_name.to_owned();
-    Ok(Some(System::new(found.contract, found.directory, name, None)))
+    let overlay_name = overlay(&found.contract, overlay_name)?.overlay_name.to_owned();
+    Ok(Some(System::new(found.contract, found.directory, overlay_name, None)))
 }

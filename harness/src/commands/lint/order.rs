@@ -18,13 +18,15 @@ findings! {
 
 /// The ordering errors of one application. `cluster` contains that entry and its siblings.
 pub fn findings<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<LintFinding<'a>> {
-    let own = entry.manifests();
+    let manifests = entry.manifests();
     let application = &entry.application;
     let mut found = Vec::new();
     let mut add = |Deadlock { workload, object, .. }: Deadlock<'a>, finding: gauntlet_core::Finding| {
         let has_deadlock = |entry: &&&Entry| {
-            deadlock::between(own, entry.manifests()).iter().any(|deadlock| deadlock.object == object)
+            deadlock::between(manifests, entry.manifests()).iter().any(|deadlock| deadlock.object == object)
         };
+        // Report the deadlock only if exactly one application supplies the object: another supplier might deploy it in
+        // time.
         if cluster.iter().filter(has_deadlock).count() == 1 {
             found.push(LintFinding {
                 breaks: STARTS,
@@ -34,18 +36,19 @@ pub fn findings<'a>(entry: &'a Entry, cluster: &[&'a Entry]) -> Vec<LintFinding<
         }
     };
     if selection::rules(application) == Rules::ArgoCd {
-        for deadlock in deadlock::in_waves(own) {
+        for deadlock in deadlock::in_waves(manifests) {
             let finding = InLaterWave { object: deadlock.object.clone() };
             add(deadlock, finding.into());
         }
     }
+    // Whether Flux waits for this application's pods before it deploys the applications that depend on it.
     let is_awaited =
         application.declaration.as_ref().map(|declaration| &declaration.object["spec"]).is_some_and(|spec| {
             spec["wait"] == true || (application.tool == Tool::HelmRelease && spec["install"]["disableWait"] != true)
         });
     let siblings = cluster.iter().filter(|sibling| is_awaited && sibling.application.tool == application.tool);
     for later in siblings.filter(|sibling| sibling.application.depends_on.contains(&application.name)) {
-        for deadlock in deadlock::between(own, later.manifests()) {
+        for deadlock in deadlock::between(manifests, later.manifests()) {
             let finding = InDependent { object: deadlock.object.clone(), application: later.application.name.clone() };
             add(deadlock, finding.into());
         }

@@ -13,10 +13,11 @@ use gauntlet_provider_embedded::ControlPlane;
 use gauntlet_report::lint::Located;
 use std::path::{Path, PathBuf};
 
-/// The findings of one kustomization, as indexes into the list of all findings.
+/// A kustomization, with the findings that it or one of its bases has introduced.
 struct Layer {
     directory: PathBuf,
-    open: Vec<usize>,
+    /// Indexes into the list of all findings.
+    unlocated: Vec<usize>,
     /// Whether this kustomization, or one that builds on it, renames its objects.
     renames: bool,
 }
@@ -24,31 +25,34 @@ struct Layer {
 /// Relocates each finding that patches introduce (of the overlay, a base or a component) to those patches. File paths
 /// are relative to `here`. A finding keeps its location if the kustomization cannot be rendered without its patches.
 pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: &mut [Located]) {
-    let mut layers = vec![Layer { directory: overlay.to_owned(), open: (0..found.len()).collect(), renames: false }];
+    let mut layers =
+        vec![Layer { directory: overlay.to_owned(), unlocated: (0..found.len()).collect(), renames: false }];
     while let Some(layer) = layers.pop() {
-        let Some(own) = Kustomization::read(&layer.directory) else { continue };
-        let renames = layer.renames || own.renames;
-        let mut open = layer.open;
-        let Ok(mut inherited) = take(&mut open, found, renames, own.without_patches(0, settings).await) else {
+        let Some(kustomization) = Kustomization::read(&layer.directory) else { continue };
+        let renames = layer.renames || kustomization.renames;
+        let mut unlocated = layer.unlocated;
+        // Findings that also occur without this layer's patches and components come from its resources.
+        let Ok(mut inherited) = take(&mut unlocated, found, renames, kustomization.without_patches(0, settings).await)
+        else {
             continue;
         };
-        for (place, component) in own.components.iter().enumerate() {
-            let with = own.without_patches(place + 1, settings).await;
-            let Ok(made) = take(&mut open, found, renames, with) else { break };
+        for (position, component) in kustomization.components.iter().enumerate() {
+            let with_component = kustomization.without_patches(position + 1, settings).await;
+            let Ok(introduced) = take(&mut unlocated, found, renames, with_component) else { break };
             let Some(component) = Kustomization::read(component) else { continue };
-            made.into_iter().for_each(|at| component.claim(&mut found[at], renames, here));
+            introduced.into_iter().for_each(|at| component.claim(&mut found[at], renames, here));
         }
-        open.into_iter().for_each(|at| own.claim(&mut found[at], renames, here));
-        for directory in own.resources.iter().filter(|path| is_kustomization(path)) {
+        unlocated.into_iter().for_each(|at| kustomization.claim(&mut found[at], renames, here));
+        for directory in kustomization.resources.iter().filter(|path| is_kustomization(path)) {
             if inherited.is_empty() {
                 break;
             }
             // The directory has already passed the load restrictor as part of the overlay, so the restrictor can be
             // off.
             let read = manifests::read(directory, here, &Default::default(), settings.0, LoadRestrictor::Off).await;
-            let has = async { findings(&read?.manifests, settings.1).await }.await;
-            let Ok(open) = take(&mut inherited, found, renames, has) else { continue };
-            layers.push(Layer { directory: directory.clone(), open, renames });
+            let base_findings = async { findings(&read?.manifests, settings.1).await }.await;
+            let Ok(unlocated) = take(&mut inherited, found, renames, base_findings) else { continue };
+            layers.push(Layer { directory: directory.clone(), unlocated, renames });
         }
     }
 }
@@ -62,29 +66,33 @@ async fn findings(manifests: &[Manifest], server: Option<ControlPlane>) -> Resul
     Ok(found.findings.iter().chain(&found.unchecked).map(|finding| lines.locate(finding, "")).collect())
 }
 
-/// Removes from `open` the findings that also occur in `there`, and returns them.
+/// Removes from `unlocated` the findings that also occur in `rendered_findings`, and returns them.
 fn take(
-    open: &mut Vec<usize>,
+    unlocated: &mut Vec<usize>,
     found: &[Located],
     renames: bool,
-    there: Result<Vec<Located>, Error>,
+    rendered_findings: Result<Vec<Located>, Error>,
 ) -> Result<Vec<usize>, Error> {
-    let there = there?;
-    let is_there = |at: &usize| there.iter().any(|other| is_same(other, &found[*at], renames));
-    let (taken, left) = open.iter().copied().partition(is_there);
-    *open = left;
+    let rendered_findings = rendered_findings?;
+    let occurs = |at: &usize| rendered_findings.iter().any(|other| is_same(other, &found[*at], renames));
+    let (taken, left) = unlocated.iter().copied().partition(occurs);
+    *unlocated = left;
     Ok(taken)
 }
 
 fn is_same(old: &Located, new: &Located, renames: bool) -> bool {
     let (old_kind, old_name) = kind_and_name(&old.object);
     let (new_kind, new_name) = kind_and_name(&new.object);
-    let is_named = if renames { new_name.contains(old_name) } else { new_name == old_name };
+    let has_same_name = if renames { new_name.contains(old_name) } else { new_name == old_name };
     let old_problem = &old.problem;
     let new_problem = &new.problem;
     // The object that the findings refer to may have been renamed too.
-    let is_about = renames || old_problem.about == new_problem.about;
-    old_kind == new_kind && is_named && old.breaks == new.breaks && old_problem.is_alike(new_problem) && is_about
+    let has_same_subject = renames || old_problem.about == new_problem.about;
+    old_kind == new_kind
+        && has_same_name
+        && old.breaks == new.breaks
+        && old_problem.is_alike(new_problem)
+        && has_same_subject
 }
 
 impl Kustomization {
@@ -110,12 +118,14 @@ impl Kustomization {
         let inline = || inline_patch(&text, kind, |word| is_name(word, name, renames));
         let found = self.patches.iter().find_map(in_file).or_else(|| Some((self.file.clone(), inline()?)));
         let found = found.or_else(|| self.resources.iter().find_map(in_file));
-        let named = || text.lines().position(|line| words(line).any(|word| is_name(word, name, renames)));
-        let (file, line) = found.unwrap_or_else(|| (self.file.clone(), named().map_or(1, |line| line + 1)));
+        let line_with_name = || text.lines().position(|line| words(line).any(|word| is_name(word, name, renames)));
+        let (file, line) = found.unwrap_or_else(|| (self.file.clone(), line_with_name().map_or(1, |line| line + 1)));
         (finding.file, finding.line) = (relative(&file, here), line);
     }
 }
 
+/// Whether a word of a kustomization refers to the object `name`. If objects are renamed, the word may lack the prefix
+/// or suffix that `name` has.
 fn is_name(word: &str, name: &str, renames: bool) -> bool {
     /// A shorter word would match too many names by chance.
     const SHORTEST: usize = 3;
@@ -131,15 +141,16 @@ fn inline_patch(text: &str, kind: &str, is_name: impl Fn(&str) -> bool) -> Optio
     let end = lines.iter().skip(1).position(|(_, line)| is_key(line)).map_or(lines.len(), |end| end + 1);
     let entries = lines.get(1..end)?;
     let indent = entries.first()?.1.find('-')?;
-    let begins = |line: &str| line.find('-') == Some(indent) && line[..indent].trim().is_empty();
-    let patches = entries.chunk_by(|_, (_, next)| !begins(next));
-    let says = |patch: &[(usize, &str)], is_wanted: &dyn Fn(&str) -> bool| {
+    let begins_patch = |line: &str| line.find('-') == Some(indent) && line[..indent].trim().is_empty();
+    let patches = entries.chunk_by(|_, (_, next)| !begins_patch(next));
+    let has_word = |patch: &[(usize, &str)], is_wanted: &dyn Fn(&str) -> bool| {
         patch.iter().any(|(_, line)| words(line).any(is_wanted))
     };
-    let of_kind: Vec<_> = patches.filter(|patch| says(patch, &|word| word == kind)).collect();
-    let named = of_kind.iter().find(|patch| says(patch, &is_name));
-    let of_all = || of_kind.iter().find(|patch| !says(patch, &|word| word == "name" || word == "metadata"));
-    Some(named.or_else(of_all)?.first()?.0 + 1)
+    let patches_for_kind: Vec<_> = patches.filter(|patch| has_word(patch, &|word| word == kind)).collect();
+    let for_object = patches_for_kind.iter().find(|patch| has_word(patch, &is_name));
+    let for_all_of_kind =
+        || patches_for_kind.iter().find(|patch| !has_word(patch, &|word| word == "name" || word == "metadata"));
+    Some(for_object.or_else(for_all_of_kind)?.first()?.0 + 1)
 }
 
 fn words(line: &str) -> impl Iterator<Item = &str> {

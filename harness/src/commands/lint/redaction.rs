@@ -14,9 +14,9 @@ pub fn apply(entries: &[Entry], report: &mut Report) {
         manifests().flat_map(|manifest| [manifest.name(), manifest.namespace()]).map(str::to_owned),
     );
     redactor.learn(manifests().filter(|manifest| manifest.kind() == "Secret").map(|manifest| &manifest.object));
-    let of_findings =
+    let finding_messages =
         report.found.iter_mut().chain(&mut report.unchecked).map(|located| &mut located.problem.kind.message);
-    for message in of_findings.chain(report.gaps.iter_mut().map(|gap| &mut gap.error.message)) {
+    for message in finding_messages.chain(report.gaps.iter_mut().map(|gap| &mut gap.error.message)) {
         *message = redactor.lines(message).trim_end().to_owned();
     }
 }

@@ -25,10 +25,10 @@ findings! {
 /// patches that caused them.
 pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: &mut Lines, report: &mut Report) {
     let all = || cluster.members.iter().chain(&cluster.suppliers);
-    let unread: Vec<Unread> = all().flat_map(|entry| unread::supplies(entry)).collect();
+    let unread_objects: Vec<Unread> = all().flat_map(|entry| unread::supplies(entry)).collect();
     let Findings { findings, unchecked } = match all().count() {
         1 => gauntlet_lint::check(&cluster.manifests, &cluster.refused, needs),
-        _ => gauntlet_lint::check_siblings(&cluster.manifests, &cluster.refused, needs, &unread),
+        _ => gauntlet_lint::check_siblings(&cluster.manifests, &cluster.refused, needs, &unread_objects),
     };
     let definitions = definitions(cluster);
     let twins = twins::findings(&definitions);
@@ -36,25 +36,31 @@ pub async fn record(cluster: &Cluster<'_>, server: Option<ControlPlane>, lines: 
         let name = &entry.application.name;
         let secrets = unrendered_secrets(entry, &cluster.manifests);
         let order = order::findings(entry, &Vec::from_iter(all().copied()));
-        let mut found = Vec::new();
-        let is_unknown = |finding: &LintFinding<'_>| may_follow_from_unknown(entry, finding);
-        let own = [&findings, &secrets, &order, &twins].into_iter().flatten().filter(|finding| has(entry, finding));
-        let (unknown, known): (Vec<_>, Vec<_>) = own.cloned().partition(is_unknown);
-        for finding in gauntlet_lint::one_per_cause(known).iter().chain(&unknown) {
+        let mut to_trace = Vec::new();
+        let is_uncertain = |finding: &LintFinding<'_>| may_follow_from_unknown(entry, finding);
+        let entry_findings = [&findings, &secrets, &order, &twins]
+            .into_iter()
+            .flatten()
+            .filter(|finding| contains_object(entry, finding));
+        let (uncertain, certain): (Vec<_>, Vec<_>) = entry_findings.cloned().partition(is_uncertain);
+        for finding in gauntlet_lint::one_per_cause(certain).iter().chain(&uncertain) {
             let mut located = lines.locate(finding, name);
-            if is_unknown(finding) {
+            if is_uncertain(finding) {
                 located.problem.kind = UnlessSetting { finding: located.problem.kind }.into();
                 report.unchecked.push(located);
             } else if finding.breaks == ACCEPTED && server.is_none() {
                 report.found.push(located);
             } else {
-                found.push(located);
+                to_trace.push(located);
             }
         }
-        report.found.extend(traced(entry, server, lines, found).await);
-        report
-            .unchecked
-            .extend(unchecked.iter().filter(|finding| has(entry, finding)).map(|finding| lines.locate(finding, name)));
+        report.found.extend(located_at_patches(entry, server, lines, to_trace).await);
+        report.unchecked.extend(
+            unchecked
+                .iter()
+                .filter(|finding| contains_object(entry, finding))
+                .map(|finding| lines.locate(finding, name)),
+        );
     }
 }
 
@@ -65,10 +71,11 @@ fn may_follow_from_unknown(entry: &Entry, LintFinding { manifest, problem, .. }:
     unknowns.any(|unknown| problem.is_warning || unknown.may_cause(&problem.kind.to_string()))
 }
 
-fn has(entry: &Entry, finding: &LintFinding<'_>) -> bool {
+fn contains_object(entry: &Entry, finding: &LintFinding<'_>) -> bool {
     let id = twins::identity(finding.manifest);
-    let is_same_object =
-        |own: &Manifest| if id.is_some() { twins::identity(own) == id } else { own.object == finding.manifest.object };
+    let is_same_object = |candidate: &Manifest| {
+        if id.is_some() { twins::identity(candidate) == id } else { candidate.object == finding.manifest.object }
+    };
     entry.manifests().iter().any(is_same_object)
 }
 
@@ -79,11 +86,12 @@ fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
         [&manifest.file, manifest.kind(), manifest.name()]
     }
     let declared = cluster.members.iter().filter(|entry| entry.application.declaration.is_some());
-    let taken: BTreeSet<[&str; 3]> = declared.flat_map(|entry| entry.manifests()).map(origin).collect();
+    let managed_by_controller: BTreeSet<[&str; 3]> = declared.flat_map(|entry| entry.manifests()).map(origin).collect();
     let mut all = Vec::new();
     for entry in &cluster.members {
-        let is_applied =
-            |manifest: &&Manifest| entry.application.declaration.is_some() || !taken.contains(&origin(manifest));
+        let is_applied = |manifest: &&Manifest| {
+            entry.application.declaration.is_some() || !managed_by_controller.contains(&origin(manifest))
+        };
         let is_known =
             |manifest: &&Manifest| !entry.application.unknowns.iter().any(|unknown| unknown.affects(manifest));
         all.extend(entry.manifests().iter().filter(is_applied).filter(is_known).cloned());
@@ -92,7 +100,12 @@ fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
 }
 
 /// The findings of an overlay, with those that patches introduce located at the patches.
-async fn traced(entry: &Entry, server: Option<ControlPlane>, lines: &Lines, mut found: Vec<Located>) -> Vec<Located> {
+async fn located_at_patches(
+    entry: &Entry,
+    server: Option<ControlPlane>,
+    lines: &Lines,
+    mut found: Vec<Located>,
+) -> Vec<Located> {
     let directory = entry.application.path.as_ref().filter(|path| render::is_kustomization(path));
     if let Some(directory) = directory.filter(|_| entry.application.declaration.is_none() && !found.is_empty()) {
         patches::locate(directory, &lines.here, (entry.input.namespace.as_deref(), server), &mut found).await;
@@ -100,6 +113,7 @@ async fn traced(entry: &Entry, server: Option<ControlPlane>, lines: &Lines, mut 
     found
 }
 
+/// Applies the lint rule for a chart's unrendered Secrets. Finds nothing unless the chart's values are known.
 fn unrendered_secrets<'a>(entry: &Entry, manifests: &'a [Manifest]) -> Vec<LintFinding<'a>> {
     let chart = entry.application.content.as_ref().ok().and_then(|content| content.by.chart());
     let known = chart.and_then(|chart| Some((chart, values_of_chart(entry)?)));

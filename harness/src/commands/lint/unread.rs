@@ -24,7 +24,7 @@ findings! {
 /// marked as expected.
 pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
     let application = &entry.application;
-    let (file, line, object) = place(entry, lines);
+    let (file, line, object) = location(entry, lines);
     let gap = |kind, error| Gap { kind, application: application.name.clone(), file: file.clone(), line, error };
     for unknown in &application.unknowns {
         report.gaps.push(gap(GapKind::Setting { affects_all: unknown.affects_all() }, Error::input(&unknown.setting)));
@@ -33,7 +33,7 @@ pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
         Ok(_) => {}
         Err(NotRead::Invalid(error)) => {
             let message = error.message.replace(&format!("{}/", lines.here.display()), "");
-            let (file, line) = named_line(&message).unwrap_or((file, line));
+            let (file, line) = location_in_message(&message).unwrap_or((file, line));
             let problem = match &entry.outside {
                 Some([root, file]) => Problem::new("", OutsideFile { file: relative(file, root) }),
                 None => Problem::new("", NotDeployable { message }),
@@ -56,13 +56,13 @@ pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
 }
 
 /// The `FILE:LINE:` with which the error of a parser begins.
-fn named_line(message: &str) -> Option<(String, usize)> {
+fn location_in_message(message: &str) -> Option<(String, usize)> {
     let (file, rest) = message.split_once(':').filter(|(file, _)| Path::new(file).is_file())?;
     Some((file.to_owned(), rest.split_once(':')?.0.parse().ok()?))
 }
 
 /// The file, line and object at which a problem of the whole application is reported.
-fn place(Entry { application, outside, .. }: &Entry, lines: &mut Lines) -> (String, usize, String) {
+fn location(Entry { application, outside, .. }: &Entry, lines: &mut Lines) -> (String, usize, String) {
     if let Some(declaration) = &application.declaration {
         return (declaration.file.clone(), lines.line_number(declaration), name_of(&declaration.object));
     }
@@ -88,7 +88,7 @@ pub fn supplies(entry: &Entry) -> Vec<Unread> {
     if application.content.is_err() || application.unknowns.iter().any(|unknown| unknown.affects_all()) {
         let declaration = application.declaration.as_ref().map(|declaration| declaration.object.clone());
         let documents: Vec<Value> =
-            declaration.into_iter().chain(application.path.iter().flat_map(|path| written(path))).collect();
+            declaration.into_iter().chain(application.path.iter().flat_map(|path| documents_in(path))).collect();
         all.push(Unread::from_documents(&application.name, namespace, &documents));
     }
     let affected = entry
@@ -100,7 +100,7 @@ pub fn supplies(entry: &Entry) -> Vec<Unread> {
 }
 
 /// The documents of a kustomization or a directory, as far as they can be read.
-fn written(directory: &Path) -> Vec<Value> {
+fn documents_in(directory: &Path) -> Vec<Value> {
     let mut files = references::local_paths(directory);
     if files.is_empty() {
         files.extend(gauntlet_confinement::entries(directory).unwrap_or_default());

@@ -11,7 +11,7 @@ use gauntlet_report::lint::{Gap, GapKind};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-/// The manifests that an API server refuses. Empty if `server` is `None`.
+/// The manifests that an API server refuses, each as its index with the server's message. Empty if `server` is `None`.
 pub async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusals {
     let Some(server) = server else { return Ok(vec![]) };
     let objects: Vec<Value> = manifests.iter().map(|manifest| manifest.object.clone()).collect();
@@ -28,15 +28,16 @@ pub async fn ask_for_all(server: ControlPlane, clusters: &mut [Cluster<'_>]) -> 
     let mut clusters: Vec<&mut Cluster<'_>> = clusters.iter_mut().filter(is_wanted).collect();
     let states: Vec<State<'_>> = clusters.iter().map(|cluster| State::new(&cluster.manifests)).collect();
     for batch in batches(&states) {
-        let mut seen = HashSet::new();
+        let mut seen_objects = HashSet::new();
         let all = batch.iter().flat_map(|at| &clusters[*at].manifests);
-        let distinct: Vec<Manifest> = all.filter(|manifest| seen.insert(&manifest.object)).cloned().collect();
+        let distinct: Vec<Manifest> = all.filter(|manifest| seen_objects.insert(&manifest.object)).cloned().collect();
         let refused = ask(Some(server), &distinct).await?.into_iter();
         let refused: HashMap<&Value, String> = refused.map(|(at, message)| (&distinct[at].object, message)).collect();
         for at in batch {
-            let own = clusters[at].manifests.iter().enumerate();
-            clusters[at].refused =
-                own.filter_map(|(at, manifest)| Some((at, refused.get(&manifest.object)?.clone()))).collect();
+            let cluster_manifests = clusters[at].manifests.iter().enumerate();
+            clusters[at].refused = cluster_manifests
+                .filter_map(|(at, manifest)| Some((at, refused.get(&manifest.object)?.clone())))
+                .collect();
         }
     }
     Ok(())
@@ -51,7 +52,9 @@ pub fn gap(input: &str, error: Error) -> Gap {
 /// The server state that a cluster's objects create, and the state on which their validation depends.
 #[derive(Default)]
 struct State<'a> {
+    /// The objects by the keys that they define, such as `Namespace shop` or `node port 30080`.
     defined: BTreeMap<String, Vec<&'a Value>>,
+    /// The keys on which the validation of the objects depends.
     used: BTreeSet<String>,
 }
 
@@ -68,6 +71,8 @@ impl<'a> State<'a> {
         state
     }
 
+    /// Whether `other` defines a key that this cluster uses, and this cluster defines that key differently or not at
+    /// all.
     fn is_changed_by(&self, other: &Self) -> bool {
         self.used.iter().any(|key| other.defined.get(key).is_some_and(|theirs| self.defined.get(key) != Some(theirs)))
     }

@@ -31,31 +31,31 @@ impl CommandLineProvider for Embedded {
         for version in run.scenarios.iter().map(|planned| planned.kubernetes).collect::<BTreeSet<_>>() {
             self.control_plane.programs(version).await?;
         }
-        let mut wanted = RequiredImages::default();
+        let mut required_images = RequiredImages::default();
         let mut objects = Vec::new();
         for system in std::iter::once(run.system).chain(run.system.previous.as_deref()) {
             let adapted = self.adapt(system.all_objects().await?, &system.contract.images);
-            wanted.add(&adapted, &system.contract.images);
+            required_images.add(&adapted, &system.contract.images);
             objects.extend(adapted);
         }
         if arguments.stubs {
-            wanted.allow_own_commands(&objects);
+            required_images.allow_own_commands(&objects);
         }
-        let lacking = host::unobtainable(contract, &objects, &tools).join(", ");
-        if !settings.asks_engines && !lacking.is_empty() {
+        let missing_programs = host::unobtainable(contract, &objects, &tools).join(", ");
+        if !settings.asks_engines && !missing_programs.is_empty() {
             notice(format!(
-                "using the official images: this machine lacks {lacking}, and installing needs apt and root"
+                "using the official images: this machine lacks {missing_programs}, and installing needs apt and root"
             ));
             settings = arguments.images.settings(false)?;
         }
         let can_pull = settings.policy != Policy::Never;
-        self.pull(wanted, settings).await?;
+        self.pull(required_images, settings).await?;
         let resolved_images = self.resolved_images().await;
-        let real = never_packaged(&resolved_images);
-        let ensured = match host::ensure(contract, &objects, &tools, &real, arguments.no_install).await {
+        let unpackaged_images = never_packaged(&resolved_images);
+        let ensured = match host::ensure(contract, &objects, &tools, &unpackaged_images, arguments.no_install).await {
             // The tools that scenarios use can also run from images, so retry without requiring their packages.
             Err(error) if can_pull && !tools.is_empty() && error.exit_code() == ExitCode::BadInput => {
-                host::ensure(contract, &objects, &[], &real, arguments.no_install).await
+                host::ensure(contract, &objects, &[], &unpackaged_images, arguments.no_install).await
             }
             ensured => ensured,
         };
@@ -70,22 +70,22 @@ impl CommandLineProvider for Embedded {
             vec![]
         });
         let mut cleaned = clean_embedded(self).await;
-        let mut of_kind = kind::clean_recorded(&kind).await;
+        let mut cleaned_by_kind = kind::clean_recorded(&kind).await;
         // Both providers read the same run records.
-        of_kind.errors.retain(|error| !cleaned.errors.contains(error));
-        cleaned.done.extend(of_kind.done);
-        cleaned.errors.extend(of_kind.errors);
+        cleaned_by_kind.errors.retain(|error| !cleaned.errors.contains(error));
+        cleaned.done.extend(cleaned_by_kind.done);
+        cleaned.errors.extend(cleaned_by_kind.errors);
         // A run that neither provider knows used another cluster.
-        cleaned.elsewhere.retain(|run| of_kind.elsewhere.contains(run));
+        cleaned.elsewhere.retain(|run| cleaned_by_kind.elsewhere.contains(run));
         Ok(Cleaned { remarks, ..cleaned })
     }
 }
 
 /// The images that are never replaced by a packaged program, and so need no package on this machine.
 fn never_packaged(resolved_images: &ResolvedImages) -> Vec<String> {
-    let kept = resolved_images
-        .iter()
-        .filter(|(_, supply)| !matches!(supply, ResolvedImage::Packaged { .. } | ResolvedImage::Unavailable { .. }));
+    let kept = resolved_images.iter().filter(|(_, resolved)| {
+        !matches!(resolved, ResolvedImage::Packaged { .. } | ResolvedImage::Unavailable { .. })
+    });
     kept.map(|(name, _)| name.clone()).collect()
 }
 

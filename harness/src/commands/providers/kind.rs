@@ -52,15 +52,15 @@ pub async fn clean_recorded(provider: &Kind) -> Cleaned {
 /// # Errors
 /// The configuration or the Kubernetes version does not exist.
 pub fn from_arguments(details: &Details<'_>) -> Result<Kind, Error> {
-    let none = KindArgs::default();
-    let arguments = details.kind.unwrap_or(&none);
+    let defaults = KindArgs::default();
+    let arguments = details.kind.unwrap_or(&defaults);
     let agent = match details.agent_image {
         Some(image) => Agent::Given(image.to_owned()),
         // A unique tag, so that concurrent runs do not remove each other's image; not `latest`, which nodes would pull.
         None => Agent::Built(format!("{}:{}", without_tag(AGENT_IMAGE), uuid::Uuid::new_v4().simple())),
     };
     let image = match (&arguments.node_image, arguments.kubernetes.first()) {
-        (Some(own), _) => NodeImage::Own(own),
+        (Some(custom_image), _) => NodeImage::Own(custom_image),
         (None, Some(version)) => NodeImage::Of(version),
         (None, None) => NodeImage::Default,
     };

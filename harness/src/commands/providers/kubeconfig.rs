@@ -106,7 +106,7 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
         deployment.is_none_or(|deployment| engine_plan::applies(planned.scenario, deployment).is_ok())
     };
     let planned: Vec<Planned> = engine_plan::without_repeats(scenarios).into_iter().filter(applies).collect();
-    let tries = |name: &str| planned.iter().any(|planned| planned.scenario.info().name == name);
+    let is_planned = |name: &str| planned.iter().any(|planned| planned.scenario.info().name == name);
     let peers = system.contract.network.iter().flat_map(|network| &network.peers);
     let mut namespaces = ownership::namespaces(objects);
     namespaces.extend(prerequisites.namespaces.iter().map(|name| name.value.clone()));
@@ -124,8 +124,8 @@ fn plan<'a>(cluster: &'a Kubeconfig, run: PreparedRun<'_>, objects: &'a [Value])
             .iter()
             .map(|file| format!("the CustomResourceDefinitions of {}", file.path.value))
             .collect(),
-        beside: peers.filter(|_| tries("network.matrix")).map(|peer| peer.namespace.clone()).collect(),
-        copies_keys: tries("ingress.routes") && objects.iter().any(has_tls),
+        beside: peers.filter(|_| is_planned("network.matrix")).map(|peer| peer.namespace.clone()).collect(),
+        copies_keys: is_planned("ingress.routes") && objects.iter().any(has_tls),
         scenarios: planned
             .iter()
             .map(|planned| (planned.scenario.info().name.to_owned(), planned.scenario.info().summary))

@@ -113,10 +113,10 @@ pub fn choose(arguments: &ClusterArgs, details: &Details<'_>) -> Result<Arc<dyn 
 
 /// Refuses options that would have no effect with the chosen provider.
 fn check_options(arguments: &ClusterArgs, details: &Details<'_>) -> Result<(), Error> {
-    let none = KindArgs::default();
-    let kind = details.kind.unwrap_or(&none);
-    let no_images = ImageArgs::default();
-    let images = details.images.unwrap_or(&no_images);
+    let default_kind = KindArgs::default();
+    let kind = details.kind.unwrap_or(&default_kind);
+    let default_images = ImageArgs::default();
+    let images = details.images.unwrap_or(&default_images);
     let options: [(&str, bool, &[&str]); 21] = [
         ("--context", arguments.context.is_some(), &["kubeconfig"]),
         ("--kubeconfig", arguments.kubeconfig.is_some(), &["kubeconfig"]),

@@ -14,8 +14,8 @@ pub async fn adopt(kind: &Kind, yes: bool) -> Result<Vec<String>, Error> {
     let mut remarks = Vec::new();
     for id in kind.lost().await? {
         let known = Known {
-            lives: belongs_to_any(&id, &RunRecord::alive(&kind.state_dir)?),
-            died: belongs_to_any(&id, &dead(kind)?),
+            is_run_alive: belongs_to_any(&id, &RunRecord::alive(&kind.state_dir)?),
+            is_run_dead: belongs_to_any(&id, &dead_runs(kind)?),
             is_kept: retained::why(&kind.state_dir, &id).is_some(),
         };
         match action(known, yes) {
@@ -30,7 +30,7 @@ pub async fn adopt(kind: &Kind, yes: bool) -> Result<Vec<String>, Error> {
     Ok(remarks)
 }
 
-fn dead(kind: &Kind) -> Result<Vec<String>, Error> {
+fn dead_runs(kind: &Kind) -> Result<Vec<String>, Error> {
     Ok(RunRecord::dead(&kind.state_dir)?.iter().flatten().map(|record| record.run().to_owned()).collect())
 }
 
@@ -42,9 +42,9 @@ fn belongs_to_any(id: &str, runs: &[String]) -> bool {
 #[derive(Debug, Clone, Copy)]
 struct Known {
     /// The cluster's run is still alive.
-    lives: bool,
+    is_run_alive: bool,
     /// The cluster's run has died.
-    died: bool,
+    is_run_dead: bool,
     is_kept: bool,
 }
 
@@ -57,8 +57,8 @@ enum OrphanAction {
 
 fn action(known: Known, yes: bool) -> OrphanAction {
     match known {
-        Known { lives: true, .. } | Known { is_kept: true, .. } => OrphanAction::Ignore,
-        Known { died: true, .. } => OrphanAction::Adopt,
+        Known { is_run_alive: true, .. } | Known { is_kept: true, .. } => OrphanAction::Ignore,
+        Known { is_run_dead: true, .. } => OrphanAction::Adopt,
         _ if yes => OrphanAction::Adopt,
         _ => OrphanAction::Warn,
     }
@@ -70,14 +70,14 @@ mod tests {
 
     #[test]
     fn orphaned_clusters_of_unknown_runs_need_yes() {
-        for (lives, died, is_kept, without, with) in [
+        for (is_run_alive, is_run_dead, is_kept, without, with) in [
             (false, false, false, OrphanAction::Warn, OrphanAction::Adopt),
             (false, true, false, OrphanAction::Adopt, OrphanAction::Adopt),
             (true, false, false, OrphanAction::Ignore, OrphanAction::Ignore),
             (false, true, true, OrphanAction::Ignore, OrphanAction::Ignore),
             (false, false, true, OrphanAction::Ignore, OrphanAction::Ignore),
         ] {
-            let known = Known { lives, died, is_kept };
+            let known = Known { is_run_alive, is_run_dead, is_kept };
             assert_eq!((action(known, false), action(known, true)), (without, with), "{known:?}");
         }
     }

@@ -46,6 +46,7 @@ pub enum Form {
     Other(tools::Tool),
 }
 
+/// A directory or file that looks deployable.
 #[derive(Clone)]
 pub struct Candidate {
     pub path: PathBuf,
@@ -57,8 +58,13 @@ pub struct Candidate {
 impl Candidate {
     /// Whether the candidate seems to contain Flux or Argo CD objects that deploy other directories.
     pub fn declares(&self) -> bool {
-        let is_own = |text: String| states(&text, "apiVersion", "kustomize.toolkit.fluxcd.io/") || is_of_argo(&text);
-        self.reads.iter().filter(|file| is_yaml(file)).any(|file| gauntlet_confinement::text_of(file).is_ok_and(is_own))
+        let has_declaration = |text: String| {
+            has_key_with_prefix(&text, "apiVersion", "kustomize.toolkit.fluxcd.io/") || has_argo_application(&text)
+        };
+        self.reads
+            .iter()
+            .filter(|file| is_yaml(file))
+            .any(|file| gauntlet_confinement::text_of(file).is_ok_and(has_declaration))
     }
 }
 
@@ -82,12 +88,12 @@ impl Candidates {
         let mut has_other_files = false;
         for file in files.iter().filter(|file| is_yaml(file) && !is_hidden(file) && !is_contract(file)) {
             match form_of_file(file, top, &all) {
-                Some(Form::Files) => drop(loose.entry(unit_of(file, &files)).or_default().insert(file.clone())),
+                Some(Form::Files) => drop(loose.entry(deployed_path(file, &files)).or_default().insert(file.clone())),
                 Some(form) => all.push(Candidate { path: file.clone(), form, reads: [file.clone()].into() }),
                 None => has_other_files = true,
             }
         }
-        all.retain(|candidate| !is_only_part(candidate));
+        all.retain(|candidate| !is_component_or_library(candidate));
         all.extend(loose.into_iter().map(|(path, reads)| Candidate { path: path.into(), form: Form::Files, reads }));
         all.sort_by(|a, b| a.path.cmp(&b.path));
         Ok(Self { all, has_other_files })
@@ -98,17 +104,17 @@ impl Candidates {
     pub fn are_repository(&self, top: &Path, is_exhaustive: bool) -> bool {
         let declares = self.all.iter().any(Candidate::declares);
         let has_git = top.join(".git").exists();
-        let (own, below): (Vec<&Candidate>, Vec<&Candidate>) =
+        let (at_top, below): (Vec<&Candidate>, Vec<&Candidate>) =
             self.all.iter().partition(|candidate| candidate.path == top);
         let is_readable = |candidate: &&Candidate| !matches!(candidate.form, Form::Template | Form::Other(_));
-        match (own.first().map(|candidate| &candidate.form), &below[..]) {
+        match (at_top.first().map(|candidate| &candidate.form), &below[..]) {
             (Some(Form::Other(tools::Tool::Jsonnet)), _) => {
                 // Plain manifests below a Jsonnet project are probably its output, so they do not count.
                 declares || below.iter().any(|candidate| matches!(candidate.form, Form::Kustomization | Form::Chart))
             }
             (Some(Form::Other(_)), _) => declares,
             (Some(Form::Kustomization), _) => {
-                let reads = &own[0].reads;
+                let reads = &at_top[0].reads;
                 reads.iter().all(|path| path.starts_with(top))
                     && below.iter().any(|candidate| !reads.contains(&candidate.path))
             }
@@ -126,12 +132,15 @@ impl Candidates {
 pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, Error> {
     let files = files_below(top, is_searched)?;
     let directories: BTreeSet<&Path> = files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
-    let own = directories.into_iter().filter(|directory| directory.starts_with(top));
-    let entries = own.filter_map(|directory| gauntlet_confinement::entries(directory).ok()).flatten();
+    let directory_or_chart = directories.into_iter().filter(|directory| directory.starts_with(top));
+    let entries = directory_or_chart.filter_map(|directory| gauntlet_confinement::entries(directory).ok()).flatten();
     let leads_out = |path: &Path| path.is_dir() && path.canonicalize().is_ok_and(|target| !target.starts_with(top));
     let rendered =
         || candidates.all.iter().filter(|candidate| matches!(candidate.form, Form::Chart | Form::Kustomization));
-    let is_archive = |path: &Path| has_extension(path, &["tgz"]) && !rendered().any(|own| path.starts_with(&own.path));
+    let is_archive = |path: &Path| {
+        has_extension(path, &["tgz"])
+            && !rendered().any(|directory_or_chart| path.starts_with(&directory_or_chart.path))
+    };
     let found: BTreeSet<PathBuf> =
         entries.filter(|entry| is_archive(entry) || (is_searched(entry) && leads_out(entry))).collect();
     Ok(found.into_iter().collect())
@@ -140,25 +149,26 @@ pub fn passed_over(top: &Path, candidates: &Candidates) -> Result<Vec<PathBuf>, 
 /// Whether a directory has a kustomization for kustomize. A file of the same name may hold Flux's `Kustomization`
 /// object instead.
 pub fn is_for_kustomize(directory: &Path) -> bool {
-    let is_of_flux = |file: &Path| Manifest::rendered(&documents_in(file)).iter().any(is_of_controller);
-    render::kustomization_of(directory).is_some_and(|file| !is_of_flux(&file))
+    let has_flux_object = |file: &Path| Manifest::rendered(&documents_in(file)).iter().any(is_of_controller);
+    render::kustomization_of(directory).is_some_and(|file| !has_flux_object(&file))
 }
 
 /// The path as which a manifest file is deployed: normally its directory, but the file itself if it is one of several
 /// that are named after environments.
-fn unit_of<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
+fn deployed_path<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
     let is_variant =
         |path: &Path| is_yaml(path) && USUAL_NAMES.iter().any(|name| path.file_stem() == Some(name.as_ref()));
-    let is_alone = is_variant(file)
+    let is_deployed_alone = is_variant(file)
         && all.iter().any(|other| other != file && other.parent() == file.parent() && is_variant(other));
-    file.parent().filter(|_| !is_alone).unwrap_or(file)
+    file.parent().filter(|_| !is_deployed_alone).unwrap_or(file)
 }
 
 /// The Flux and Argo CD objects below a directory, without rendering. Unreadable files are skipped here, and reported
 /// where they are used.
 pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
     let is_relevant = |text: &String| {
-        (text.contains(".fluxcd.io/") || is_of_argo(text)) && !states(text, "kind", "CustomResourceDefinition")
+        (text.contains(".fluxcd.io/") || has_argo_application(text))
+            && !has_key_with_prefix(text, "kind", "CustomResourceDefinition")
     };
     let files = files_below(top, is_searched)?.into_iter().filter(|file| is_yaml(file) && !file.is_symlink());
     let texts = files.filter_map(|file| gauntlet_confinement::text_of(&file).ok()).filter(is_relevant);
@@ -168,32 +178,33 @@ pub fn of_controllers(top: &Path) -> Result<Vec<Manifest>, Error> {
 
 /// Whether a text is meant to have Kubernetes objects, even if it is malformed.
 pub fn looks_like_manifests(text: &str) -> bool {
-    ["apiVersion", "kind", "metadata"].iter().all(|key| states(text, key, ""))
+    ["apiVersion", "kind", "metadata"].iter().all(|key| has_key_with_prefix(text, key, ""))
         || yaml::parse_all("", text).is_ok_and(|documents| documents.iter().any(is_object))
 }
 
 /// Whether a document is meant for a cluster. For a fully encrypted document, this cannot be known.
 fn is_object(document: &Value) -> bool {
     let [version, kind] = ["apiVersion", "kind"].map(|key| document[key].as_str().unwrap_or_default());
-    let is_other = sops::is_encrypted(kind) || NOT_FOR_CLUSTERS.iter().any(|start| version.starts_with(start));
+    let is_not_for_cluster =
+        sops::is_encrypted(kind) || NOT_FOR_CLUSTERS.iter().any(|start| version.starts_with(start));
     // The configuration files of Kubernetes components also have a `kind`, but none of these keys.
-    let is_of_object =
+    let is_object_key =
         |key: &String| ["spec", "data"].contains(&key.as_str()) || suggest::misspelt(key, &["metadata"]).is_some();
     let lacks_metadata = ![version, kind].contains(&"")
         && version.split_once('/').map_or(version == "v1", |(group, _)| is_of_kubernetes(group))
-        && document.as_object().is_some_and(|fields| fields.keys().any(is_of_object));
-    [version, kind] != ["", ""] && (document.get("metadata").is_some() || lacks_metadata) && !is_other
+        && document.as_object().is_some_and(|fields| fields.keys().any(is_object_key));
+    [version, kind] != ["", ""] && (document.get("metadata").is_some() || lacks_metadata) && !is_not_for_cluster
 }
 
 /// The directories that a chart depends on by `file://`, at any depth and with links resolved.
 pub fn local_subcharts(chart: &Path) -> BTreeSet<PathBuf> {
     let mut found = BTreeSet::new();
-    let mut open = vec![chart.to_owned()];
-    while let Some(chart) = open.pop() {
+    let mut unvisited = vec![chart.to_owned()];
+    while let Some(chart) = unvisited.pop() {
         let documents = [CHART, "requirements.yaml"].map(|name| documents_in(&chart.join(name))).concat();
         let dependencies = documents.iter().flat_map(|document| list(document, "dependencies"));
         let paths = dependencies.filter_map(|dependency| dependency["repository"].as_str()?.strip_prefix("file://"));
-        open.extend(
+        unvisited.extend(
             paths
                 .filter_map(|path| chart.join(path).canonicalize().ok())
                 .filter(|directory| found.insert(directory.clone())),
@@ -241,7 +252,9 @@ fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
     let Ok(text) = gauntlet_confinement::text_of(file) else {
         return (!has_extension(file, &["json"])).then_some(Form::Files);
     };
-    if !["metadata", "apiVersion"].iter().any(|key| states(&text, key, "")) || (is_omitted && !is_of_argo(&text)) {
+    if !["metadata", "apiVersion"].iter().any(|key| has_key_with_prefix(&text, key, ""))
+        || (is_omitted && !has_argo_application(&text))
+    {
         return None;
     }
     match yaml::parse_all("", &text) {
@@ -253,22 +266,24 @@ fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
 }
 
 /// Whether the candidate is a kustomize component or a library chart, which cannot be deployed alone.
-fn is_only_part(candidate: &Candidate) -> bool {
+fn is_component_or_library(candidate: &Candidate) -> bool {
     let has = |file: &Path, key: &str, value: &str| documents_in(file).iter().any(|document| document[key] == value);
     has(&candidate.path.join(CHART), "type", "library")
         || render::kustomization_of(&candidate.path).is_some_and(|file| has(&file, "kind", "Component"))
 }
 
-fn is_of_argo(text: &str) -> bool {
-    states(text, "apiVersion", "argoproj.io/") && states(text, "kind", "Application")
+fn has_argo_application(text: &str) -> bool {
+    has_key_with_prefix(text, "apiVersion", "argoproj.io/") && has_key_with_prefix(text, "kind", "Application")
 }
 
 /// Whether YAML, JSON or a template contains `key` with a value that begins with `start`.
-fn states(text: &str, key: &str, start: &str) -> bool {
+fn has_key_with_prefix(text: &str, key: &str, start: &str) -> bool {
     let mut values = text.split(key).skip(1).filter_map(|rest| rest.trim_start_matches(['"', ' ']).strip_prefix(':'));
     values.any(|value| value.trim_start_matches([' ', '"', '\'']).starts_with(start))
 }
 
+/// Whether the search enters a directory. It skips most hidden directories, other projects, mutants and generated
+/// files.
 fn is_searched(directory: &Path) -> bool {
     let is_among = |names: &[&str]| names.iter().any(|name| directory.ends_with(name));
     let has_mutants =

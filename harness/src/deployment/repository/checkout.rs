@@ -11,8 +11,9 @@ use std::path::{Path, PathBuf};
 /// How many directories above the input are searched for the repository's root if there is no `.git`.
 const LEVELS: usize = 4;
 
+/// A repository's working tree.
 pub struct Directory {
-    /// Absolute, with links resolved.
+    /// The repository's root directory: absolute, with links resolved.
     pub top: PathBuf,
 }
 
@@ -41,8 +42,9 @@ impl Directory {
         // that name.
         let text = |file: &Path| std::fs::read_to_string(file).unwrap_or_default();
         // In a linked work tree and in a submodule, `.git` is a file that names the directory.
-        let own = self.top.join(text(&self.top.join(".git")).trim().strip_prefix("gitdir: ").unwrap_or(".git"));
-        let configuration = text(&own.join(text(&own.join("commondir")).trim()).join("config"));
+        let git_directory =
+            self.top.join(text(&self.top.join(".git")).trim().strip_prefix("gitdir: ").unwrap_or(".git"));
+        let configuration = text(&git_directory.join(text(&git_directory.join("commondir")).trim()).join("config"));
         let remotes = configuration.split('[').filter(|section| section.starts_with("remote "));
         let settings = remotes.flat_map(str::lines).filter_map(|line| line.split_once('='));
         Identity::from_remotes(settings.filter(|(key, _)| key.trim() == "url").map(|(_, url)| url.trim()))
@@ -82,13 +84,13 @@ impl Checkout for Directory {
 /// not followed.
 pub fn files_below(directory: &Path, is_entered: fn(&Path) -> bool) -> Result<Vec<PathBuf>, Error> {
     let mut files = Vec::new();
-    let mut open = vec![directory.to_owned()];
-    while let Some(directory) = open.pop() {
+    let mut unvisited = vec![directory.to_owned()];
+    while let Some(directory) = unvisited.pop() {
         for path in gauntlet_confinement::entries(&directory)? {
             if path.is_file() {
                 files.push(path);
             } else if path.is_dir() && !path.is_symlink() && is_entered(&path) {
-                open.push(path);
+                unvisited.push(path);
             }
         }
     }
@@ -103,7 +105,9 @@ fn possible_tops<'a>(start: &'a Path, here: &Path) -> Vec<&'a Path> {
         return start.ancestors().take(level + 1).collect();
     }
     let general = [std::env::home_dir(), Some(std::env::temp_dir())];
-    let is_general = |path: &Path| path.parent().is_none() || general.iter().flatten().any(|own| own.starts_with(path));
+    let is_general = |path: &Path| {
+        path.parent().is_none() || general.iter().flatten().any(|general_directory| general_directory.starts_with(path))
+    };
     let levels = start.ancestors().position(|ancestor| ancestor == here).unwrap_or(LEVELS);
     start.ancestors().take(levels + 1).take_while(|ancestor| *ancestor == start || !is_general(ancestor)).collect()
 }

@@ -84,7 +84,7 @@ impl<'a> Follower<'a> {
             while let Some(Pending { declaration, parent, .. }) = controller.next() {
                 for generated in declaration::expanded(&declaration, &self.context(&controller.objects)) {
                     let node = match generated {
-                        Ok(own) => self.read(&own, &declaration, &nodes, parent, &controller.objects).await,
+                        Ok(expanded) => self.read(&expanded, &declaration, &nodes, parent, &controller.objects).await,
                         Err(why) => declared(&declaration, &nodes, parent, Err(why)),
                     };
                     nodes.push(node);
@@ -107,30 +107,33 @@ impl<'a> Follower<'a> {
         let manifests = nodes[parent].manifests();
         controller.objects.add(manifests);
         self.identity.learn(&declaration::mentions(manifests, &controller.objects), checkout);
-        for own in manifests.iter().filter(|manifest| Tool::of(manifest).is_some()) {
-            if controller.followed.iter().any(|earlier| is_repeated(earlier, own)) {
+        for declaring in manifests.iter().filter(|manifest| Tool::of(manifest).is_some()) {
+            if controller.followed.iter().any(|earlier| is_repeated(earlier, declaring)) {
                 continue;
             }
-            controller.pending.retain(|earlier| earlier.parent == parent || !is_repeated(&earlier.declaration, own));
-            let file = plain(&options.here.join(&own.file));
-            let mentions = declaration::mentions(std::slice::from_ref(own), &controller.objects);
+            controller
+                .pending
+                .retain(|earlier| earlier.parent == parent || !is_repeated(&earlier.declaration, declaring));
+            let file = plain(&options.here.join(&declaring.file));
+            let mentions = declaration::mentions(std::slice::from_ref(declaring), &controller.objects);
             let manages_itself = mentions.iter().any(|mention| file.starts_with(checkout.top.join(&mention.path)));
-            controller.pending.push(Pending { declaration: own.clone(), parent, manages_itself });
+            controller.pending.push(Pending { declaration: declaring.clone(), parent, manages_itself });
         }
     }
 
-    /// Reads the application that `own` declares. `written` is `own` itself, or the ApplicationSet that generated it.
+    /// Reads the application that `declaring` declares. `written` is `declaring` itself, or the ApplicationSet that
+    /// generated it.
     async fn read(
         &mut self,
-        own: &Manifest,
+        declaring: &Manifest,
         written: &Manifest,
         nodes: &[Node],
         parent: usize,
         objects: &Objects,
     ) -> Node {
         let rendering = self.rendering;
-        self.identity.learn(&declaration::mentions(std::slice::from_ref(own), objects), rendering.checkout);
-        let (mut resolution, sources) = declaration::resolve(own, &self.context(objects));
+        self.identity.learn(&declaration::mentions(std::slice::from_ref(declaring), objects), rendering.checkout);
+        let (mut resolution, sources) = declaration::resolve(declaring, &self.context(objects));
         let inherited = nodes[parent].application.unknowns.iter().filter(|unknown| unknown.affects(written));
         resolution.unknowns.extend(inherited.map(Unknown::inherited));
         let path =
@@ -150,10 +153,11 @@ impl<'a> Follower<'a> {
             }
             Ok(sources) => {
                 let parts = self.parts(sources, &mut unread_sources).await;
-                parts.and_then(|parts| self.content(own, parts, &mut resolution))
+                parts.and_then(|parts| self.content(declaring, parts, &mut resolution))
             }
         };
-        let mut node = declared(own, nodes, parent, content.map_err(|why| resolution.unless_unknown_setting(why)));
+        let mut node =
+            declared(declaring, nodes, parent, content.map_err(|why| resolution.unless_unknown_setting(why)));
         node.reads = sources.iter().flatten().flat_map(|source| rendering.reads(source)).collect();
         node.created = resolution.created_namespace().cloned();
         node.unread_sources = unread_sources;
@@ -176,7 +180,13 @@ impl<'a> Follower<'a> {
         Ok(parts)
     }
 
-    fn content(&self, own: &Manifest, parts: Vec<Content>, resolution: &mut Resolution) -> Result<Content, NotRead> {
+    /// Combines the rendered sources of one application. If several sources define an object, the last definition wins.
+    fn content(
+        &self,
+        declaring: &Manifest,
+        parts: Vec<Content>,
+        resolution: &mut Resolution,
+    ) -> Result<Content, NotRead> {
         let mut all: Vec<Manifest> = Vec::new();
         let mut renderer = None;
         for Content { manifests, by } in parts {
@@ -188,8 +198,8 @@ impl<'a> Follower<'a> {
         }
         all.iter_mut()
             .filter(|manifest| manifest.file.is_empty())
-            .for_each(|manifest| manifest.file.clone_from(&own.file));
-        if Tool::of(own) == Some(Tool::ArgoCd) {
+            .for_each(|manifest| manifest.file.clone_from(&declaring.file));
+        if Tool::of(declaring) == Some(Tool::ArgoCd) {
             all.iter_mut().for_each(|manifest| manifest.object = sync::named(manifest.object.take()));
         }
         let manifests = with_default_namespace(resolution.finish(all)?, self.rendering.options.namespace);
@@ -209,22 +219,24 @@ impl<'a> Follower<'a> {
 /// Adds a child to the last application for each of its sources that was not read.
 fn add_unread_sources(nodes: &mut Vec<Node>) {
     let parent = nodes.len() - 1;
-    let Some(own) = nodes[parent].application.declaration.clone() else { return };
+    let Some(declaring) = nodes[parent].application.declaration.clone() else { return };
     for why in std::mem::take(&mut nodes[parent].unread_sources) {
-        let mut node = declared(&own, nodes, parent, Err(why));
+        let mut node = declared(&declaring, nodes, parent, Err(why));
         node.application.name.push_str("/source");
         node.application.namespace.clone_from(&nodes[parent].application.namespace);
         nodes.push(node);
     }
 }
 
-fn declared(own: &Manifest, nodes: &[Node], parent: usize, content: Result<Content, NotRead>) -> Node {
-    let mut node = Node::from_overlay(own.name().to_owned(), None, content);
-    let above = nodes[parent].place.clone();
-    node.place = Place { destination: declaration::destination(own).or(above.destination), ..above };
+/// Creates the node for the application that `declaring` declares, as a child of the node at `parent`.
+fn declared(declaring: &Manifest, nodes: &[Node], parent: usize, content: Result<Content, NotRead>) -> Node {
+    let mut node = Node::from_overlay(declaring.name().to_owned(), None, content);
+    let parent_place = nodes[parent].place.clone();
+    node.place =
+        Place { destination: declaration::destination(declaring).or(parent_place.destination), ..parent_place };
     node.parent = Some(parent);
-    node.application.tool = Tool::of(own).unwrap_or(Tool::Overlay);
-    node.application.declaration = Some(own.clone());
+    node.application.tool = Tool::of(declaring).unwrap_or(Tool::Overlay);
+    node.application.declaration = Some(declaring.clone());
     node
 }
 

@@ -2,8 +2,8 @@
 //! The crate `gauntlet_gitops` says what their objects mean.
 //!
 //! - `checkout`: the top of the repository, and its files; `candidates`: what in it looks deployable
-//! - `roots`: the candidates that no application deploys; `following`: from those to all applications
-//! - `rendering`: kustomize and Helm; `names`, `relations`: what is known once all are read
+//! - `roots`: the candidates that no application deploys; `following`: follows their declarations
+//! - `rendering`: runs kustomize and Helm; `names`, `relations`: name and relate the applications once all are read
 
 mod candidates;
 mod checkout;
@@ -49,6 +49,7 @@ pub struct Repository {
     pub applications: Vec<Application>,
 }
 
+/// Manifests that are deployed as a whole: what a Flux or Argo CD object declares, or an overlay.
 #[derive(Clone)]
 pub struct Application {
     /// Unique in the repository.
@@ -72,6 +73,7 @@ pub struct Application {
     /// The applications that have this one as a base.
     pub overlays: Vec<String>,
     pub content: Result<Content, NotRead>,
+    /// The settings of the declaration that Gauntlet does not understand.
     pub unknowns: Vec<Unknown>,
     /// Notes on assumptions made while reading the application. They affect no result.
     pub remarks: Vec<String>,
@@ -98,6 +100,7 @@ impl Application {
     }
 }
 
+/// The rendered manifests of an application.
 #[derive(Clone)]
 pub struct Content {
     /// All manifests, including declarations, hooks and repeated definitions of one object.
@@ -158,10 +161,15 @@ impl Node {
 }
 
 impl Place {
+    /// Whether applications in this place may be deployed to the same cluster as those in `other`, and so may supply
+    /// objects to them.
     fn may_supply(&self, other: &Self) -> bool {
         let is_shared = self.environment.is_empty() || other.environment.is_empty();
-        let is_beside = is_shared || self.environment == other.environment;
-        is_beside && self.destination == other.destination && self.role <= other.role && other.role != Role::Base
+        let may_share_environment = is_shared || self.environment == other.environment;
+        may_share_environment
+            && self.destination == other.destination
+            && self.role <= other.role
+            && other.role != Role::Base
     }
 }
 

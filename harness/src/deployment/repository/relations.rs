@@ -23,15 +23,15 @@ pub fn repository(mut nodes: Vec<Node>, is_whole: bool) -> Repository {
             .collect()
     };
     let application = |index: usize| {
-        let Node { application: own, parent, place, .. } = &nodes[index];
-        let base = own.path.as_ref().filter(|_| place.role == Role::Base);
+        let Node { application: current, parent, place, .. } = &nodes[index];
+        let base = current.path.as_ref().filter(|_| place.role == Role::Base);
         Application {
             parent: parent.filter(|parent| kept.contains(parent)).map(|parent| nodes[parent].application.name.clone()),
-            suppliers: names(&|node| node.application.cluster != own.cluster && node.place.may_supply(place)),
+            suppliers: names(&|node| node.application.cluster != current.cluster && node.place.may_supply(place)),
             overlays: names(&|node| {
                 node.place.role != Role::Base && base.is_some_and(|base| node.reads.contains(base))
             }),
-            ..own.clone()
+            ..current.clone()
         }
     };
     Repository { applications: sorted.into_iter().map(application).collect() }
@@ -46,13 +46,12 @@ fn keep_own_objects(nodes: &mut [Node], index: usize) -> bool {
     }
     let declared =
         || nodes.iter().filter(|node| node.parent.is_some() && node.place == root.place).flat_map(Node::manifests);
-    let own = root
-        .manifests()
-        .iter()
-        .filter(|own| !declared().any(|manifest| manifest.file == own.file && is_repeated(own, manifest)));
-    let own: Vec<Manifest> = own.cloned().collect();
+    let remaining = root.manifests().iter().filter(|remaining| {
+        !declared().any(|manifest| manifest.file == remaining.file && is_repeated(remaining, manifest))
+    });
+    let remaining: Vec<Manifest> = remaining.cloned().collect();
     let Ok(content) = &mut nodes[index].application.content else { return true };
-    content.manifests = own;
+    content.manifests = remaining;
     !content.manifests.is_empty()
 }
 
@@ -74,14 +73,19 @@ fn add_dependencies(nodes: &mut [Node], is_whole: bool) -> Order {
     for (index, parent) in nodes.iter().enumerate().filter_map(|(index, node)| Some((index, node.parent?))) {
         order.add(index, parent);
     }
-    let stated: Vec<_> = (0..nodes.len()).map(|index| awaited(nodes, index, &mut order, is_whole)).collect();
-    for (index, mut needed) in stated.into_iter().enumerate() {
+    let declared_dependencies: Vec<_> =
+        (0..nodes.len()).map(|index| awaited(nodes, index, &mut order, is_whole)).collect();
+    for (index, mut needed) in declared_dependencies.into_iter().enumerate() {
         needed.extend((0..nodes.len()).filter(|other| is_in_earlier_wave(&nodes[*other], &nodes[index])));
         // An application that depends on its own parent does not thereby depend on the parent's other children.
-        let with_parts: Vec<usize> =
-            needed.iter().copied().filter(|at| lineage(nodes, index).all(|own| own != *at)).collect();
-        let is_needed =
-            |at: &usize| needed.contains(at) || lineage(nodes, *at).any(|ancestor| with_parts.contains(&ancestor));
+        let needed_with_children: Vec<usize> = needed
+            .iter()
+            .copied()
+            .filter(|at| lineage(nodes, index).all(|lineage_index| lineage_index != *at))
+            .collect();
+        let is_needed = |at: &usize| {
+            needed.contains(at) || lineage(nodes, *at).any(|ancestor| needed_with_children.contains(&ancestor))
+        };
         let all = (0..nodes.len()).filter(is_needed).filter(|other| order.add(index, *other));
         nodes[index].application.depends_on = all.map(|other| nodes[other].application.name.clone()).collect();
     }
@@ -123,17 +127,19 @@ fn find(nodes: &[Node], index: usize, reference: &Reference) -> Option<usize> {
     named.min_by_key(|other| home(*other) != home(index))
 }
 
+/// Whether every application that could contain a declaration for this node's cluster was read in full. Only then is a
+/// missing dependency certain not to exist.
 fn are_all_declarations_known(nodes: &[Node], index: usize) -> bool {
     let place = &nodes[index].place;
     let is_known = |application: &Application| {
         application.content.is_ok() && !application.unknowns.iter().any(Unknown::affects_all)
     };
-    let mut beside =
+    let mut same_cluster =
         nodes.iter().filter(|node| node.place.may_supply(place) && node.application.tool != Tool::HelmRelease);
-    place.role == Role::Deployed && beside.all(|node| is_known(&node.application))
+    place.role == Role::Deployed && same_cluster.all(|node| is_known(&node.application))
 }
 
-fn is_in_earlier_wave(other: &Node, own: &Node) -> bool {
+fn is_in_earlier_wave(other: &Node, current: &Node) -> bool {
     let wave = |node: &Node| node.application.declaration.as_ref().map(declaration::wave);
-    other.parent == own.parent && other.place == own.place && wave(other) < wave(own)
+    other.parent == current.parent && other.place == current.place && wave(other) < wave(current)
 }

@@ -46,10 +46,10 @@ impl Rendering<'_> {
                 let kube_version = self.options.settings.kube_version.clone();
                 let settings =
                     Settings { api_versions: self.api_versions().to_vec(), kube_version, ..Settings::default() };
-                let asks = |error: &Error| ASKS_FOR_VALUES.iter().any(|part| error.message.contains(part));
+                let requires_values = |error: &Error| ASKS_FOR_VALUES.iter().any(|part| error.message.contains(part));
                 match manifests::read(path, here, &settings, namespace, restrictor).await.map_err(not_read) {
                     Ok(read) => Ok(Content { manifests: [read.replaced, read.manifests].concat(), by: read.by }),
-                    Err(NotRead::Invalid(error)) if *form == Form::Chart && asks(&error) => {
+                    Err(NotRead::Invalid(error)) if *form == Form::Chart && requires_values(&error) => {
                         Err(NotRead::Unavailable(error.hint("name the chart itself, with --values")))
                     }
                     Err(why) => Err(why),
@@ -61,7 +61,7 @@ impl Rendering<'_> {
     /// The existing files and directories that a source is rendered from, with links resolved.
     pub fn reads(self, source: &Source) -> Vec<PathBuf> {
         let top = &self.checkout.top;
-        let further = match source {
+        let referenced = match source {
             Source::Kustomization { directory, content, .. } => {
                 References::from_content(&top.join(directory), content).local_paths()
             }
@@ -71,7 +71,7 @@ impl Rendering<'_> {
             Source::Plugin { directory, .. } => References::from_directory(&top.join(directory)).local_paths(),
             Source::Chart(..) => vec![],
         };
-        let all = further.iter().map(PathBuf::as_path).chain(source.path());
+        let all = referenced.iter().map(PathBuf::as_path).chain(source.path());
         all.filter_map(|path| top.join(path).canonicalize().ok()).collect()
     }
 
@@ -100,8 +100,8 @@ impl Rendering<'_> {
     /// Reads the manifests among these files. Argo CD may also pass a directory to a plugin that the Application does
     /// not name.
     fn directory(self, directory: &Path, files: &[PathBuf]) -> Result<Content, NotRead> {
-        let is_other = |file: &PathBuf| self.checkout.text(file).is_ok_and(|text| !looks_like_manifests(&text));
-        let files: Vec<&PathBuf> = files.iter().filter(|file| !is_other(file)).collect();
+        let is_not_manifest = |file: &PathBuf| self.checkout.text(file).is_ok_and(|text| !looks_like_manifests(&text));
+        let files: Vec<&PathBuf> = files.iter().filter(|file| !is_not_manifest(file)).collect();
         match Tool::of(&self.checkout.top.join(directory)) {
             Some(tool) if tool == Tool::Helmfile || files.is_empty() => Err(self.refusal(&tool, directory)),
             _ if files.is_empty() => {
@@ -141,12 +141,12 @@ impl Rendering<'_> {
     }
 
     /// Renders a chart. The manifests of a remote chart have no source file.
-    async fn chart(self, location: &Location, own: &Chart) -> Result<Content, NotRead> {
+    async fn chart(self, location: &Location, declared: &Chart) -> Result<Content, NotRead> {
         host::ensure_helm(self.options.no_install).await.map_err(NotRead::Unavailable)?;
-        if !own.post_renderers.is_empty() {
+        if !declared.post_renderers.is_empty() {
             host::ensure_renderer(self.options.no_install).await.map_err(NotRead::Unavailable)?;
         }
-        let mut settings = self.settings(own.clone());
+        let mut settings = self.settings(declared.clone());
         let path = match location {
             Location::Local(path) => self.checkout.resolved(path)?,
             Location::Remote { repository, name, version } => {
@@ -155,7 +155,7 @@ impl Rendering<'_> {
                 name.into()
             }
         };
-        let chart = chart::render(&path, &settings, own.namespace.as_deref()).await.map_err(not_read)?;
+        let chart = chart::render(&path, &settings, declared.namespace.as_deref()).await.map_err(not_read)?;
         let manifest = |object: &Value, template: &Path| {
             let file = if settings.repository.is_some() { String::new() } else { self.shown(&path.join(template)) };
             Manifest { object: object.clone(), file }
@@ -164,7 +164,7 @@ impl Rendering<'_> {
         for document in &chart.documents {
             manifests.extend(document.objects.iter().map(|object| manifest(object, &document.template)));
         }
-        if own.is_release {
+        if declared.is_release {
             return Ok(Content { manifests, by: chart.by });
         }
         let later = chart.package.later_hooks.iter().filter(|hook| !hooks::is_test(hook));

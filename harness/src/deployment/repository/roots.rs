@@ -28,8 +28,8 @@ pub struct Applications {
 
 /// All applications below a directory.
 pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) -> Result<Applications, Error> {
-    let is_base = |own: &Candidate| {
-        own.form != Form::Files && found.all.iter().any(|candidate| candidate.reads.contains(&own.path))
+    let is_base = |subject: &Candidate| {
+        subject.form != Form::Files && found.all.iter().any(|candidate| candidate.reads.contains(&subject.path))
     };
     let (mut declaring, others): (Vec<_>, Vec<_>) =
         found.all.iter().partition(|candidate| !is_base(candidate) && candidate.declares());
@@ -52,8 +52,9 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
     };
     // Start with the candidates that no declaration seems to deploy, so that most others need not be rendered.
     let mentions = declaration::mentions(&written, &Objects::default());
-    let deployers =
-        |own: &Path| mentions.iter().filter(|mention| own.starts_with(checkout.top.join(&mention.path))).count();
+    let deployers = |subject: &Path| {
+        mentions.iter().filter(|mention| subject.starts_with(checkout.top.join(&mention.path))).count()
+    };
     declaring.sort_by_cached_key(|candidate| deployers(&candidate.path));
     let mut roots = search.entrances(&declaring).await;
     let deployed = search.follow(roots.clone()).await;
@@ -89,22 +90,23 @@ impl Search<'_> {
         let declared: Vec<&Node> = deployed.iter().filter(|node| node.parent.is_some()).collect();
         let directories: Vec<&PathBuf> = declared.iter().filter_map(|node| node.application.path.as_ref()).collect();
         // An application has left these files out on purpose.
-        let is_excluded = |own: &Candidate| {
-            matches!(own.form, Form::Files | Form::Template)
-                && directories.iter().any(|directory| *directory != self.top && own.path.starts_with(directory))
+        let is_excluded = |subject: &Candidate| {
+            matches!(subject.form, Form::Files | Form::Template)
+                && directories.iter().any(|directory| *directory != self.top && subject.path.starts_with(directory))
         };
         let rest = candidates.iter().filter_map(|candidate| not_read_by(candidate, deployed));
         let rest: Vec<Candidate> = rest.filter(|candidate| !is_excluded(candidate)).collect();
         let mut nodes = Vec::new();
-        for own in &rest {
-            let mut node = self.root(own).await;
-            let is_overlay =
-                |candidate: &Candidate| candidate.reads.contains(&own.path) && !own.reads.contains(&candidate.path);
-            if own.form != Form::Files && rest.iter().any(is_overlay) {
+        for subject in &rest {
+            let mut node = self.root(subject).await;
+            let is_overlay = |candidate: &Candidate| {
+                candidate.reads.contains(&subject.path) && !subject.reads.contains(&candidate.path)
+            };
+            if subject.form != Form::Files && rest.iter().any(is_overlay) {
                 node.place.role = Role::Base;
-            } else if !declared.is_empty() && !is_below(&own.path, self.top, &APPLIED_FIRST) {
+            } else if !declared.is_empty() && !is_below(&subject.path, self.top, &APPLIED_FIRST) {
                 mark_undeclared(&mut node, &declared);
-            } else if declared.is_empty() && is_below(&own.path, self.input, &EXAMPLES) {
+            } else if declared.is_empty() && is_below(&subject.path, self.input, &EXAMPLES) {
                 node.place.role = Role::Undeclared;
             }
             // A base may fail to render alone. What counts is whether its overlays render.
@@ -126,13 +128,13 @@ impl Search<'_> {
     /// Puts the roots into their environments, and follows them.
     async fn follow(&mut self, mut roots: Vec<Node>) -> Vec<Node> {
         for role in [Role::Deployed, Role::Undeclared, Role::Base] {
-            let own: Vec<&mut Node> = roots.iter_mut().filter(|root| root.place.role == role).collect();
+            let roots_in_role: Vec<&mut Node> = roots.iter_mut().filter(|root| root.place.role == role).collect();
             let path = |node: &Node| relative(node.application.path.as_deref().unwrap_or(self.top), self.top);
-            let paths: Vec<String> = own.iter().map(|node| path(node)).collect();
+            let paths: Vec<String> = roots_in_role.iter().map(|node| path(node)).collect();
             let overlays: Vec<_> =
-                paths.iter().zip(&own).map(|(path, node)| (path.as_str(), node.manifests())).collect();
+                paths.iter().zip(&roots_in_role).map(|(path, node)| (path.as_str(), node.manifests())).collect();
             let names = if role == Role::Base { paths.clone() } else { environments::assign(&overlays) };
-            own.into_iter().zip(names).for_each(|(node, name)| node.place.environment = name);
+            roots_in_role.into_iter().zip(names).for_each(|(node, name)| node.place.environment = name);
         }
         self.follower.follow(roots).await
     }

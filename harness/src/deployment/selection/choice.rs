@@ -12,12 +12,12 @@ use gauntlet_core::{Error, suggest};
 /// Several applications have names that end with `name`.
 pub fn named(all: &[Application], name: &str) -> Result<Option<usize>, Error> {
     let ending = format!("/{name}");
-    let alike: Vec<&str> =
+    let suffix_matches: Vec<&str> =
         all.iter().map(|application| application.name.as_str()).filter(|name| name.ends_with(&ending)).collect();
-    match (position(all, name), &alike[..]) {
+    match (position(all, name), &suffix_matches[..]) {
         (None, [only]) => Ok(position(all, only)),
         (None, [_, ..]) => Err(Error::input(format!("--app: several applications are called `{name}`"))
-            .hint(format!("name one of {}", alike.join(", ")))),
+            .hint(format!("name one of {}", suffix_matches.join(", ")))),
         (found, _) => Ok(found),
     }
 }
@@ -57,8 +57,8 @@ pub fn obvious(all: &[Application], path: &str) -> Result<usize, Error> {
 }
 
 fn workloads(application: &Application) -> usize {
-    let own = manifests_of(application).iter().filter(|manifest| !super::controllers::is_part_of_flux(manifest));
-    own.filter(|manifest| spec_path(&manifest.object).is_some()).count()
+    let manifests = manifests_of(application).iter().filter(|manifest| !super::controllers::is_part_of_flux(manifest));
+    manifests.filter(|manifest| spec_path(&manifest.object).is_some()).count()
 }
 
 fn description(all: &[Application], at: usize) -> String {

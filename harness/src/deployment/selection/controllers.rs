@@ -27,9 +27,12 @@ pub fn is_part_of_flux(manifest: &Manifest) -> bool {
 fn stays_here(declaration: &Manifest) -> bool {
     let spec = &declaration.object["spec"];
     let destination = &spec.pointer("/template/spec").unwrap_or(spec)["destination"];
-    let is_own =
-        |key: &str, own: &str| destination[key].as_str().is_none_or(|stated| stated.is_empty() || stated == own);
-    spec["kubeConfig"].is_null() && is_own("server", "https://kubernetes.default.svc") && is_own("name", "in-cluster")
+    let is_local = |key: &str, local_value: &str| {
+        destination[key].as_str().is_none_or(|stated| stated.is_empty() || stated == local_value)
+    };
+    spec["kubeConfig"].is_null()
+        && is_local("server", "https://kubernetes.default.svc")
+        && is_local("name", "in-cluster")
 }
 
 impl Selection {
@@ -39,15 +42,19 @@ impl Selection {
         let all = Vec::from_iter(self.units.iter().flat_map(|unit| &unit.manifests).cloned());
         let unserved = absent::resources(&Manifests::new(&all));
         let has_controller = |custom: &Manifest| !unserved.iter().any(|other| is_same(other, custom));
-        let is_left = |unread: &mut Unread| {
-            let mut own = unread.declaration.iter();
-            own.any(|own| has_controller(own) && stays_here(own) && all.iter().any(|other| is_same(other, own)))
+        let is_left_to_controller = |unread: &mut Unread| {
+            let mut declared = unread.declaration.iter();
+            declared.any(|declared| {
+                has_controller(declared) && stays_here(declared) && all.iter().any(|other| is_same(other, declared))
+            })
         };
-        let left = Vec::from_iter(self.unread.extract_if(.., is_left).filter_map(|unread| unread.declaration));
-        let drops_flux = left.is_empty() && all.iter().any(is_declaration) && all.iter().any(is_part_of_flux);
+        let left_to_controller =
+            Vec::from_iter(self.unread.extract_if(.., is_left_to_controller).filter_map(|unread| unread.declaration));
+        let drops_flux =
+            left_to_controller.is_empty() && all.iter().any(is_declaration) && all.iter().any(is_part_of_flux);
         let stays = |manifest: &Manifest| match gauntlet_gitops::is_of_controller(manifest) {
-            true if is_declaration(manifest) => left.iter().any(|own| is_same(own, manifest)),
-            true => !left.is_empty() && has_controller(manifest),
+            true if is_declaration(manifest) => left_to_controller.iter().any(|declared| is_same(declared, manifest)),
+            true => !left_to_controller.is_empty() && has_controller(manifest),
             false => !(drops_flux && is_part_of_flux(manifest)),
         };
         for unit in &mut self.units {
@@ -56,8 +63,8 @@ impl Selection {
             unit.by.take_if(|_| unit.manifests.iter().all(|manifest| manifest.kind() == "Namespace"));
         }
         self.remarks.extend(drops_flux.then(|| FluxLeftOut.into()));
-        if !left.is_empty() {
-            let objects = left.iter().map(|manifest| name_of(&manifest.object)).collect();
+        if !left_to_controller.is_empty() {
+            let objects = left_to_controller.iter().map(|manifest| name_of(&manifest.object)).collect();
             self.remarks.push(SyncedByController { objects }.into());
         }
     }

@@ -112,8 +112,8 @@ impl Selection {
         self.units.push(Unit { manifests, by, rules, declaration: application.declaration.clone(), after });
         let name = reason.map_or(application.name.clone(), |reason| format!("{} ({reason})", application.name));
         if let Err(why) = &application.content {
-            let new = if matches!(why, NotRead::Unavailable(_)) { Error::harness } else { Error::input };
-            let error = new(format!("{name} was not read: {}", why.error().message));
+            let make_error = if matches!(why, NotRead::Unavailable(_)) { Error::harness } else { Error::input };
+            let error = make_error(format!("{name} was not read: {}", why.error().message));
             let error = Error { hints: why.error().hints.clone(), ..error };
             self.unread.push(Unread { declaration: application.declaration.clone(), error });
         }
@@ -149,11 +149,12 @@ fn notes(all: &[Application], reasons: &Reasons) -> Vec<Finding> {
 /// The selected applications by index. One that is deployed only as a dependency has the reason as its value.
 type Reasons = BTreeMap<usize, Option<String>>;
 
+/// The `named` applications, those that they declare, and all of their direct and indirect dependencies.
 fn closure(all: &[Application], named: &[usize], suppliers: &[Vec<Supplier>]) -> Reasons {
-    let meant = (0..all.len()).filter(|at| lineage(all, *at).any(|ancestor| named.contains(&ancestor)));
-    let mut reasons: Reasons = meant.map(|at| (at, None)).collect();
-    let mut open = Vec::from_iter(reasons.keys().copied());
-    while let Some(at) = open.pop() {
+    let selected = (0..all.len()).filter(|at| lineage(all, *at).any(|ancestor| named.contains(&ancestor)));
+    let mut reasons: Reasons = selected.map(|at| (at, None)).collect();
+    let mut unvisited = Vec::from_iter(reasons.keys().copied());
+    while let Some(at) = unvisited.pop() {
         let name = &all[at].name;
         let declared =
             dependencies(all, at).into_iter().map(|dependency| (dependency, format!("{name} depends on it")));
@@ -162,7 +163,7 @@ fn closure(all: &[Application], named: &[usize], suppliers: &[Vec<Supplier>]) ->
             declared.chain(required.map(|supplier| (supplier.at, format!("{name} needs {}", supplier.of))))
         {
             reasons.entry(needed).or_insert_with(|| {
-                open.push(needed);
+                unvisited.push(needed);
                 Some(reason)
             });
         }
@@ -205,9 +206,9 @@ fn conflict(one: &Application, other: &Application) -> Option<String> {
 /// A Service that would select pods from both sets of manifests.
 pub fn shared_service<'a>(one: &'a [Manifest], other: &'a [Manifest]) -> Option<&'a Manifest> {
     let selects = |service: &Manifest, among: &[Manifest]| {
-        let mut beside =
+        let mut in_namespace =
             among.iter().filter_map(Workload::started_by).filter(|workload| workload.namespace == service.namespace());
-        beside.any(|workload| service_selects(&service.object["spec"]["selector"], &workload.labels()))
+        in_namespace.any(|workload| service_selects(&service.object["spec"]["selector"], &workload.labels()))
     };
     one.iter()
         .chain(other)
@@ -223,10 +224,10 @@ fn shared_object<'a>(one: &'a Application, other: &Application) -> Option<&'a Ma
             || (are_releases && sync::is_hook(&manifest.object))
             || gauntlet_gitops::is_of_controller(manifest)
     };
-    manifests_of(one).iter().filter(|manifest| !may_be_shared(manifest)).find(|own| {
+    manifests_of(one).iter().filter(|manifest| !may_be_shared(manifest)).find(|candidate| {
         manifests_of(other)
             .iter()
-            .any(|manifest| is_same(own, manifest) && (are_releases || manifest.object != own.object))
+            .any(|manifest| is_same(candidate, manifest) && (are_releases || manifest.object != candidate.object))
     })
 }
 

@@ -22,6 +22,7 @@ const BUILT_IN: [(&str, &str); 4] = [
     ("Service", "kube-dns"),
 ];
 
+/// An application that contains an object which another application refers to.
 #[derive(Clone)]
 pub struct Supplier {
     /// The index of the application.
@@ -68,20 +69,21 @@ pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
         let members: Vec<usize> = (0..all.len()).filter(|at| all[*at].cluster == *cluster).collect();
         let shared = all[members[0]].suppliers.iter().filter_map(|name| position(all, name));
         let siblings: Vec<usize> = members.iter().copied().chain(shared).collect();
-        let whole: Vec<Manifest> = siblings.iter().flat_map(|at| manifests_of(&all[*at])).cloned().collect();
-        let whole = Manifests::new(&whole);
-        let calls = declared::graph(&whole);
-        for own in members {
-            let references = references(&Manifests::new(manifests_of(&all[own])), &whole, &calls);
+        let cluster_manifests: Vec<Manifest> =
+            siblings.iter().flat_map(|at| manifests_of(&all[*at])).cloned().collect();
+        let cluster_manifests = Manifests::new(&cluster_manifests);
+        let calls = declared::graph(&cluster_manifests);
+        for member in members {
+            let references = references(&Manifests::new(manifests_of(&all[member])), &cluster_manifests, &calls);
             for Dependency { wanted, is_required } in
-                references.into_iter().filter(|dependency| !offers[own].contains(&dependency.wanted))
+                references.into_iter().filter(|dependency| !offers[member].contains(&dependency.wanted))
             {
                 let certain = siblings.iter().copied().find(|at| offers[*at].contains(&wanted));
-                let found = certain.or_else(|| likely(all, &siblings, &wanted)).filter(|at| *at != own);
+                let found = certain.or_else(|| likely(all, &siblings, &wanted)).filter(|at| *at != member);
                 let doubt = if certain.is_some() { "" } else { ", which it may supply" };
                 let of = format!("{} {}{doubt}", wanted.kind, wanted.name);
                 let defines_kind = wanted.kind == DEFINITION;
-                suppliers[own].extend(found.map(|at| Supplier { at, of, is_required, defines_kind }));
+                suppliers[member].extend(found.map(|at| Supplier { at, of, is_required, defines_kind }));
             }
         }
     }
@@ -115,15 +117,18 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-fn offers(own: &Manifests<'_>) -> BTreeSet<Reference> {
-    let mut offers: BTreeSet<Reference> = own.all.iter().copied().map(Reference::from_manifest).collect();
+/// The references that these manifests satisfy: their objects, the Secrets that they generate, the kinds that they
+/// define, and the API groups that their workloads may update, as an operator does.
+fn offers(manifests: &Manifests<'_>) -> BTreeSet<Reference> {
+    let mut offers: BTreeSet<Reference> = manifests.all.iter().copied().map(Reference::from_manifest).collect();
     offers.extend(
-        secret_source::sources(own).iter().map(|source| Reference::new("Secret", source.namespace, source.name)),
+        secret_source::sources(manifests).iter().map(|source| Reference::new("Secret", source.namespace, source.name)),
     );
-    for spec in own.by_kind("CustomResourceDefinition").map(|definition| &definition.object["spec"]) {
+    for spec in manifests.by_kind("CustomResourceDefinition").map(|definition| &definition.object["spec"]) {
         offers.insert(definition(text(&spec["names"]["kind"]), text(&spec["group"])));
     }
-    let roles = own.by_kind("ClusterRole").chain(own.by_kind("Role")).filter(|_| !own.workloads.is_empty());
+    let roles =
+        manifests.by_kind("ClusterRole").chain(manifests.by_kind("Role")).filter(|_| !manifests.workloads.is_empty());
     let writes = |rule: &&Value| list(rule, "verbs").any(|verb| ["update", "patch", "*"].contains(&text(verb)));
     let groups =
         roles.flat_map(|role| list(&role.object, "rules")).filter(writes).flat_map(|rule| list(rule, "apiGroups"));
@@ -144,22 +149,22 @@ struct Dependency {
 }
 
 /// What an application refers to.
-fn references(own: &Manifests<'_>, whole: &Manifests<'_>, calls: &Graph) -> BTreeSet<Dependency> {
+fn references(manifests: &Manifests<'_>, cluster_manifests: &Manifests<'_>, calls: &Graph) -> BTreeSet<Dependency> {
     let required = |wanted: Reference| Dependency { wanted, is_required: true };
     let optional = |wanted: Reference| Dependency { wanted, is_required: false };
     let mut found = BTreeSet::new();
-    for workload in declared::workloads(own) {
-        found.extend(of_pods(&workload, whole, calls).into_iter().map(required));
+    for workload in declared::workloads(manifests) {
+        found.extend(of_pods(&workload, cluster_manifests, calls).into_iter().map(required));
         found.insert(optional(Reference::new("PriorityClass", "", text(&workload.spec()["priorityClassName"]))));
     }
-    for manifest in own.all.iter().filter(|manifest| !gauntlet_gitops::is_of_controller(manifest)) {
+    for manifest in manifests.all.iter().filter(|manifest| !gauntlet_gitops::is_of_controller(manifest)) {
         let Manifest { object, .. } = manifest;
-        let beside = |kind: &str, name: &Value| Reference::new(kind, manifest.namespace(), text(name));
-        found.insert(required(beside(text(&object["roleRef"]["kind"]), &object["roleRef"]["name"])));
+        let in_same_namespace = |kind: &str, name: &Value| Reference::new(kind, manifest.namespace(), text(name));
+        found.insert(required(in_same_namespace(text(&object["roleRef"]["kind"]), &object["roleRef"]["name"])));
         let paths = list(&object["spec"], "rules").flat_map(|rule| list(&rule["http"], "paths"));
-        found.extend(paths.map(|path| required(beside("Service", &path["backend"]["service"]["name"]))));
+        found.extend(paths.map(|path| required(in_same_namespace("Service", &path["backend"]["service"]["name"]))));
         let pvcs = list(&object["spec"], "volumeClaimTemplates").chain([object]);
-        found.extend(pvcs.map(|pvc| optional(beside("StorageClass", &pvc["spec"]["storageClassName"]))));
+        found.extend(pvcs.map(|pvc| optional(in_same_namespace("StorageClass", &pvc["spec"]["storageClassName"]))));
         if !is_of_kubernetes(manifest.group()) {
             let wanted =
                 [definition(manifest.kind(), manifest.group()), Reference::new(OPERATOR, "", manifest.group())];
@@ -174,7 +179,7 @@ fn references(own: &Manifests<'_>, whole: &Manifests<'_>, calls: &Graph) -> BTre
 
 /// The references of a workload's pods: the objects that they mount, their ServiceAccount with its bindings, and the
 /// Services that they call.
-fn of_pods(workload: &Workload<'_>, whole: &Manifests<'_>, calls: &Graph) -> Vec<Reference> {
+fn of_pods(workload: &Workload<'_>, cluster_manifests: &Manifests<'_>, calls: &Graph) -> Vec<Reference> {
     let namespace = workload.namespace;
     let account = service_account(workload.spec());
     let mut found = vec![Reference::new("ServiceAccount", namespace, account)];
@@ -182,7 +187,10 @@ fn of_pods(workload: &Workload<'_>, whole: &Manifests<'_>, calls: &Graph) -> Vec
     let names_account =
         |binding: &&Manifest| list(&binding.object, "subjects").any(|subject| subject["name"] == account);
     found.extend(
-        rights::bindings(whole, namespace, account).into_iter().filter(names_account).map(Reference::from_manifest),
+        rights::bindings(cluster_manifests, namespace, account)
+            .into_iter()
+            .filter(names_account)
+            .map(Reference::from_manifest),
     );
     let caller = Peer::from_manifest(workload.manifest);
     for peer in calls.edges().iter().filter(|edge| edge.from == caller).map(|edge| &edge.to) {

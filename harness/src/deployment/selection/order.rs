@@ -14,7 +14,7 @@ type Edges = BTreeSet<(usize, usize)>;
 /// waits for.
 pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>]) -> Vec<(usize, Vec<usize>)> {
     let declared = chosen.iter().flat_map(|at| dependencies(all, *at).into_iter().map(|dependency| (*at, dependency)));
-    let of_waves = chosen.iter().filter_map(|at| by_waves(all, *at));
+    let wave_edges = chosen.iter().filter_map(|at| by_waves(all, *at));
     let supplied = |defines_kind: bool| -> Edges {
         let pairs = chosen.iter().flat_map(|at| suppliers[*at].iter().map(|supplier| (*at, supplier)));
         pairs
@@ -23,11 +23,12 @@ pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>
             .collect()
     };
     let mut edges = Edges::new();
-    for mut weaker in [declared.collect(), supplied(true), of_waves.collect(), supplied(false)] {
-        weaker.retain(|(from, to)| chosen.contains(from) && chosen.contains(to));
-        let both = &edges | &weaker;
+    // Add the edges in order of priority, so that an edge of lower priority never overrides an earlier one.
+    for mut new_edges in [declared.collect(), supplied(true), wave_edges.collect(), supplied(false)] {
+        new_edges.retain(|(from, to)| chosen.contains(from) && chosen.contains(to));
+        let both = &edges | &new_edges;
         // Skip edges that would form a cycle: applications that need each other start together.
-        edges.extend(weaker.into_iter().filter(|(from, to)| !reached(&both, *to).contains(from)));
+        edges.extend(new_edges.into_iter().filter(|(from, to)| !reached(&both, *to).contains(from)));
     }
     let mut order = chosen.to_vec();
     order.sort_by_cached_key(|at| reached(&edges, *at).len());
@@ -39,12 +40,12 @@ pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>
 /// or all in later ones.
 fn by_waves(all: &[Application], child: usize) -> Option<(usize, usize)> {
     let parent = lineage(all, child).nth(1).filter(|_| all[child].tool == Tool::ArgoCd)?;
-    let own = sync::steps(&all[child].declaration.as_ref()?.object).pop_first()?;
+    let child_step = sync::steps(&all[child].declaration.as_ref()?.object).pop_first()?;
     let others = manifests_of(&all[parent]).iter();
     let others =
         others.filter(|manifest| manifest.kind() != "Namespace" && !gauntlet_gitops::is_of_controller(manifest));
     let steps = BTreeSet::from_iter(others.flat_map(|manifest| sync::steps(&manifest.object)));
-    match (*steps.first()? < own, *steps.last()? > own) {
+    match (*steps.first()? < child_step, *steps.last()? > child_step) {
         (true, false) => Some((child, parent)),
         (false, true) => Some((parent, child)),
         _ => None,
@@ -54,9 +55,9 @@ fn by_waves(all: &[Application], child: usize) -> Option<(usize, usize)> {
 /// An application and all applications that it waits for, directly or indirectly.
 fn reached(edges: &Edges, from: usize) -> BTreeSet<usize> {
     let mut reached = BTreeSet::from([from]);
-    let mut open = vec![from];
-    while let Some(at) = open.pop() {
-        open.extend(edges.range((at, 0)..=(at, usize::MAX)).map(|(_, to)| *to).filter(|to| reached.insert(*to)));
+    let mut unvisited = vec![from];
+    while let Some(at) = unvisited.pop() {
+        unvisited.extend(edges.range((at, 0)..=(at, usize::MAX)).map(|(_, to)| *to).filter(|to| reached.insert(*to)));
     }
     reached
 }

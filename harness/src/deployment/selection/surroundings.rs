@@ -8,7 +8,7 @@ use gauntlet_core::manifests::selector::service_selects;
 use gauntlet_core::manifests::workload::Workload;
 
 pub fn objects(all: &[Application], chosen: &[usize]) -> Vec<Manifest> {
-    let own = || chosen.iter().flat_map(|at| manifests_of(&all[*at]));
+    let chosen_manifest = || chosen.iter().flat_map(|at| manifests_of(&all[*at]));
     let mut found = Vec::new();
     for (_, other) in
         all.iter().enumerate().filter(|(at, application)| !chosen.contains(at) && application.overlays.is_empty())
@@ -23,8 +23,10 @@ pub fn objects(all: &[Application], chosen: &[usize]) -> Vec<Manifest> {
         );
         let affecting =
             manifests_of(other).iter().filter(|manifest| workloads.iter().any(|pods| affects(manifest, pods)));
-        let is_new =
-            |manifest: &&Manifest| manifest.kind() == "Namespace" || !own().any(|own| super::is_same(own, manifest));
+        let is_new = |manifest: &&Manifest| {
+            manifest.kind() == "Namespace"
+                || !chosen_manifest().any(|chosen_manifest| super::is_same(chosen_manifest, manifest))
+        };
         found.extend(affecting.filter(is_new).cloned());
     }
     found
