@@ -161,6 +161,42 @@ pub enum Command {
     Version(OutputArgs),
 }
 
+impl Command {
+    /// The value of `--output`. Commands that only change something have no such option.
+    pub fn format(&self) -> Format {
+        let options = match self {
+            Self::Run(arguments) => &arguments.output,
+            Self::Search(arguments) => &arguments.run.output,
+            Self::Lint(arguments) => &arguments.output,
+            Self::List(arguments) => &arguments.output,
+            Self::Explain(arguments) => &arguments.output,
+            Self::Audit(arguments) => &arguments.output,
+            Self::Doctor(arguments) => &arguments.output,
+            Self::Report(arguments) => &arguments.output,
+            Self::Merge(arguments) => &arguments.output,
+            Self::History(arguments) => &arguments.output,
+            Self::Diff(arguments) => &arguments.output,
+            Self::Check(arguments) => &arguments.output,
+            Self::Cluster(ClusterCommand::List(options)) | Self::Version(options) => options,
+            Self::Init(_) | Self::Cluster(_) | Self::AgentImage(_) | Self::Clean(_) => return Format::Text,
+        };
+        options.output
+    }
+
+    /// The option `--junit`, if the command has it.
+    pub fn junit(&self) -> Option<&JunitArgs> {
+        match self {
+            Self::Run(arguments) => Some(&arguments.junit),
+            Self::Search(arguments) => Some(&arguments.run.junit),
+            Self::Lint(arguments) => Some(&arguments.junit),
+            Self::Audit(arguments) => Some(&arguments.junit),
+            Self::Report(arguments) => Some(&arguments.junit),
+            Self::Merge(arguments) => Some(&arguments.junit),
+            _ => None,
+        }
+    }
+}
+
 /// The options of every command that renders.
 #[derive(Debug, Args)]
 pub struct RenderArgs {
