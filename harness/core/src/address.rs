@@ -56,6 +56,8 @@ impl<'a> Address<'a> {
         self.port.or_else(|| self.implied_port()?)
     }
 
+    /// The scheme's default port. The outer `None` means an absent or unknown scheme, the inner one a known scheme
+    /// without a default port.
     fn implied_port(&self) -> Option<Option<u16>> {
         let scheme = self.scheme?;
         SCHEMES.iter().find(|(names, _)| names.contains(&scheme)).map(|(_, port)| *port)

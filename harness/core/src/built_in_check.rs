@@ -5,6 +5,7 @@
 pub struct BuiltInCheck {
     /// Used in place of a promise id. Must not change once runs have been recorded with it.
     pub id: &'static str,
+    /// The expected behaviour, as the sentence that reports show.
     pub says: &'static str,
     /// The rationale: what goes wrong otherwise.
     pub reason: &'static str,

@@ -385,7 +385,7 @@ impl Check {
 
     /// What is expected, as a sentence.
     pub fn title(&self) -> String {
-        self.filled(&self.title)
+        self.fill_placeholders(&self.title)
     }
 
     /// The name by which messages refer to the check's subject.
@@ -397,19 +397,20 @@ impl Check {
         }
     }
 
-    /// The sentence with the placeholders of [`CheckKind`] that concern the check replaced.
-    fn filled(&self, sentence: &str) -> String {
+    /// Replaces `{subject}`, `{clients}`, `{during}` and `{after}` in `sentence`. See [`CheckKind`].
+    fn fill_placeholders(&self, sentence: &str) -> String {
         let clients = match &self.subject {
             Some(Subject::Publishers) => "publishers are".to_owned(),
             Some(Subject::Consumer) => "the consumer is".to_owned(),
             Some(Subject::Client(name)) => format!("clients of {name} are"),
             _ => "clients are".to_owned(),
         };
-        let when = |words: fn(&Situation) -> String| {
-            self.situation.as_ref().map_or(String::new(), |situation| format!(" {}", words(situation)))
+        let situation_phrase = |phrase: fn(&Situation) -> String| {
+            self.situation.as_ref().map_or(String::new(), |situation| format!(" {}", phrase(situation)))
         };
-        let sentence =
-            sentence.replace("{during}", &when(Situation::during)).replace("{after}", &when(Situation::after));
+        let sentence = sentence
+            .replace("{during}", &situation_phrase(Situation::during))
+            .replace("{after}", &situation_phrase(Situation::after));
         sentence.replace("{clients}", &clients).replace("{subject}", self.subject_name())
     }
 }
@@ -486,7 +487,7 @@ impl CheckResult {
     /// exists.
     pub fn failure(&self) -> Option<String> {
         let sentence = self.finding.summary.as_deref().or(self.check.failure.as_deref())?;
-        let sentence = self.check.filled(&sentence.replace("{title}", &self.check.title));
+        let sentence = self.check.fill_placeholders(&sentence.replace("{title}", &self.check.title));
         Some(sentence.replace("{finding}", &self.finding.message.replace('\n', "; ")))
     }
 
@@ -620,6 +621,7 @@ pub fn metrics(checks: &[CheckResult], others: &[Metric]) -> Vec<Metric> {
     });
     let mut worst: Vec<Metric> = Vec::new();
     for (metric, subject) in of_checks.chain(others.iter().map(|metric| (metric, metric.subject.as_ref()))) {
+        // Drop the names of pods and nodes, so that their measurements are merged.
         let subject = subject.filter(|subject| subject.role() == **subject).cloned();
         match worst.iter_mut().find(|known| known.id == metric.id && known.subject == subject) {
             Some(known) if known.value >= metric.value => {}
@@ -636,10 +638,10 @@ pub type Pair<'a> = (Option<&'a CheckResult>, Option<&'a CheckResult>);
 /// Pairs the results of two runs by check, in the order of `new`, followed by those only in `old`. Equal subjects pair
 /// first; the remaining interchangeable subjects pair in order.
 pub fn pairs<'a>(old: &'a [CheckResult], new: &'a [CheckResult]) -> Vec<Pair<'a>> {
-    let mut left: Vec<&CheckResult> = old.iter().collect();
+    let mut unpaired_old: Vec<&CheckResult> = old.iter().collect();
     let mut take = |is_wanted: &dyn Fn(&Check) -> bool| {
-        let place = left.iter().position(|result| is_wanted(&result.check))?;
-        Some(left.remove(place))
+        let index = unpaired_old.iter().position(|result| is_wanted(&result.check))?;
+        Some(unpaired_old.remove(index))
     };
     let exact: Vec<Option<&CheckResult>> = new.iter().map(|result| take(&|check| *check == result.check)).collect();
     let paired = new.iter().zip(exact).map(|(result, exact)| {
@@ -647,7 +649,7 @@ pub fn pairs<'a>(old: &'a [CheckResult], new: &'a [CheckResult]) -> Vec<Pair<'a>
         (other, Some(result))
     });
     let mut pairs: Vec<Pair<'a>> = paired.collect();
-    pairs.extend(left.into_iter().map(|result| (Some(result), None)));
+    pairs.extend(unpaired_old.into_iter().map(|result| (Some(result), None)));
     pairs
 }
 

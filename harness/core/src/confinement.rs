@@ -67,12 +67,12 @@ pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Com
     for (name, found) in containers {
         compare_processes(&mut comparison, promised, name, &found.processes);
         if promised.read_only_root {
-            let instead = (!found.has_read_only_root).then(|| "writable".into());
-            comparison.expect(format!("root file system of {name}"), "read-only".into(), instead);
+            let mismatch = (!found.has_read_only_root).then(|| "writable".into());
+            comparison.expect(format!("root file system of {name}"), "read-only".into(), mismatch);
         }
         if !promised.api_token {
-            let instead = found.token.as_ref().map(|place| format!("mounted at {place}"));
-            comparison.expect(format!("API token of {name}"), "not mounted".into(), instead);
+            let mismatch = found.token.as_ref().map(|path| format!("mounted at {path}"));
+            comparison.expect(format!("API token of {name}"), "not mounted".into(), mismatch);
         }
         if let Some(attempts) = &found.attempts {
             compare_attempts(&mut comparison, promised, name, attempts);
@@ -83,24 +83,24 @@ pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Com
 
 /// Checks that every attempted operation that the promise forbids was refused.
 fn compare_attempts(comparison: &mut Compared, promised: &Security, container: &str, attempts: &Attempts) {
-    let mut refused = |what: &str, instead: Option<String>| {
-        comparison.expect(format!("attempt of {container} to {what}"), "not allowed".into(), instead);
+    let mut expect_refused = |what: &str, mismatch: Option<String>| {
+        comparison.expect(format!("attempt of {container} to {what}"), "not allowed".into(), mismatch);
     };
     let is_non_root = promised.run_as_user.map_or(promised.run_as_non_root, |user| user != 0);
     if is_non_root {
-        refused("become root", attempts.became_root.then(|| "allowed".into()));
+        expect_refused("become root", attempts.became_root.then(|| "allowed".into()));
     }
     // Users other than root start without capabilities, so gaining any capability is a privilege escalation.
     let forbidden = if is_non_root && !promised.allow_privilege_escalation { u64::MAX } else { dropped_bits(promised) };
     if forbidden != 0 {
-        refused("gain a capability", names_of(attempts.capabilities & forbidden));
+        expect_refused("gain a capability", names_of(attempts.capabilities & forbidden));
     }
     let Ok(files) = &attempts.files else { return };
     if promised.read_only_root {
-        refused("write to its root file system", files.wrote.then(|| "allowed".into()));
+        expect_refused("write to its root file system", files.wrote.then(|| "allowed".into()));
     }
     if !promised.api_token {
-        refused("open an API token", files.opened_token.then(|| "allowed".into()));
+        expect_refused("open an API token", files.opened_token.then(|| "allowed".into()));
     }
 }
 
@@ -109,21 +109,24 @@ fn dropped_bits(promised: &Security) -> u64 {
 }
 
 fn compare_processes(comparison: &mut Compared, promised: &Security, container: &str, processes: &[Process]) {
-    let mut each = |property: &str, expected: String, instead: &dyn Fn(&Process) -> Option<String>| {
-        let first = processes
-            .iter()
-            .find_map(|process| Some(format!("{} (process {}, {})", instead(process)?, process.id, process.name)));
-        comparison.expect(format!("{property} of {container}"), expected, first);
-    };
+    let mut expect_of_each_process =
+        |property: &str, expected: String, mismatch: &dyn Fn(&Process) -> Option<String>| {
+            let first = processes
+                .iter()
+                .find_map(|process| Some(format!("{} (process {}, {})", mismatch(process)?, process.id, process.name)));
+            comparison.expect(format!("{property} of {container}"), expected, first);
+        };
     match promised.run_as_user {
-        Some(user) => each("user", user.to_string(), &|process| other_than(user, &process.users)),
+        Some(user) => expect_of_each_process("user", user.to_string(), &|process| other_than(user, &process.users)),
         None if promised.run_as_non_root => {
-            each("user", "not root".into(), &|process| process.users.contains(&0).then(|| "root".into()));
+            expect_of_each_process("user", "not root".into(), &|process| {
+                process.users.contains(&0).then(|| "root".into())
+            });
         }
         None => {}
     }
     if let Some(group) = promised.run_as_group {
-        each("group", group.to_string(), &|process| other_than(group, &process.groups));
+        expect_of_each_process("group", group.to_string(), &|process| other_than(group, &process.groups));
     }
     if !promised.drop_capabilities.is_empty() {
         let dropped = dropped_bits(promised);
@@ -131,10 +134,10 @@ fn compare_processes(comparison: &mut Compared, promised: &Security, container: 
             u64::MAX => "none".into(),
             _ => format!("without {}", promised.drop_capabilities.join(", ")),
         };
-        each("capabilities", expected, &|process| names_of(process.capabilities & dropped));
+        expect_of_each_process("capabilities", expected, &|process| names_of(process.capabilities & dropped));
     }
     if !promised.allow_privilege_escalation {
-        each("privilege escalation", "not allowed".into(), &|process| {
+        expect_of_each_process("privilege escalation", "not allowed".into(), &|process| {
             // Kubernetes documents `allowPrivilegeEscalation` as always true for a container with `CAP_SYS_ADMIN`.
             let admin = names_of(process.capabilities & bits_of("SYS_ADMIN"));
             (!process.no_new_privileges).then(|| "allowed".into()).or(admin)
@@ -144,14 +147,16 @@ fn compare_processes(comparison: &mut Compared, promised: &Security, container: 
         // Only PID 1 is checked: its descendants inherit the filter and cannot remove it. Any other process without a
         // filter is an adopted orphan of a command that the node started from outside the container.
         let lacks_filter = |process: &Process| process.id == 1 && !process.filters_system_calls;
-        each("seccomp filter", profile.into(), &|process| lacks_filter(process).then(|| "none".into()));
+        expect_of_each_process("seccomp filter", profile.into(), &|process| {
+            lacks_filter(process).then(|| "none".into())
+        });
     }
 }
 
 impl Compared {
-    /// Records a compared property. `instead` is the value found if it differs from `expected`.
-    fn expect(&mut self, property: String, expected: String, instead: Option<String>) {
-        if let Some(found) = instead {
+    /// Records a compared property. `mismatch` is the value found if it differs from `expected`.
+    fn expect(&mut self, property: String, expected: String, mismatch: Option<String>) {
+        if let Some(found) = mismatch {
             self.differences.push(PropertyDifference { property: property.clone(), expected, found });
         }
         self.properties.push(property);
@@ -210,14 +215,14 @@ const CAPABILITIES: [&str; 41] = [
 /// The bit of a capability, every bit for `ALL`, or 0 for an unknown name.
 fn bits_of(name: &str) -> u64 {
     let name = name.trim_start_matches("CAP_");
-    let place = CAPABILITIES.iter().position(|known| *known == name);
-    if name == "ALL" { u64::MAX } else { place.map_or(0, |place| 1 << place) }
+    let bit = CAPABILITIES.iter().position(|known| *known == name);
+    if name == "ALL" { u64::MAX } else { bit.map_or(0, |bit| 1 << bit) }
 }
 
 /// The capabilities of these bits; `None` where there are none.
 fn names_of(bits: u64) -> Option<String> {
-    let held = (0..u64::BITS as usize).filter(|place| bits & (1_u64 << *place) != 0);
-    let names = held.map(|place| CAPABILITIES.get(place).map_or_else(|| place.to_string(), |name| (*name).to_owned()));
+    let held = (0..u64::BITS as usize).filter(|bit| bits & (1_u64 << *bit) != 0);
+    let names = held.map(|bit| CAPABILITIES.get(bit).map_or_else(|| bit.to_string(), |name| (*name).to_owned()));
     let names: Vec<String> = names.collect();
     (!names.is_empty()).then(|| names.join(", "))
 }
@@ -276,12 +281,12 @@ mod tests {
             (|process| process.capabilities = (1 << 50) | 1, "capabilities of db", "none", "CHOWN, 50"),
             (|process| process.no_new_privileges = false, "privilege escalation of db", "not allowed", "allowed"),
         ];
-        for (change, property, expected, instead) in cases {
+        for (change, property, expected, mismatch) in cases {
             let mut found = confined();
             change(&mut found.processes[1]);
             assert_eq!(
                 differences(&promised(STRICT), found.clone()),
-                [process_difference(7, property, expected, instead)]
+                [process_difference(7, property, expected, mismatch)]
             );
             assert_eq!(differences(&lax(""), found), [], "unpromised properties are not checked");
         }
@@ -329,13 +334,13 @@ mod tests {
 
     #[test]
     fn an_attempt_that_succeeds_breaks_the_promise_whatever_the_kernel_reports() {
-        for (found, what, instead) in [
+        for (found, what, mismatch) in [
             (attempted(true, 0, false, false), "become root", "allowed"),
             (attempted(false, 1 << 13, false, false), "gain a capability", "NET_RAW"),
             (attempted(false, 0, true, false), "write to its root file system", "allowed"),
             (attempted(false, 0, false, true), "open an API token", "allowed"),
         ] {
-            let expected = PropertyDifference::new(format!("attempt of db to {what}"), "not allowed", instead);
+            let expected = PropertyDifference::new(format!("attempt of db to {what}"), "not allowed", mismatch);
             assert_eq!(differences(&promised(STRICT), found.clone()), [expected]);
             assert_eq!(differences(&lax(""), found), [], "unpromised properties are not checked");
         }

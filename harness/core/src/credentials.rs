@@ -72,7 +72,7 @@ pub struct Candidates {
 pub struct Granted {
     /// The credentials for reads and writes.
     pub client: Credentials,
-    /// The credentials for querying the server's status.
+    /// The credentials of the *observer*: the connection that only queries the server's status.
     pub observer: Credentials,
     /// Why the server refuses writes even with the `client` credentials.
     pub refusal: Option<String>,

@@ -74,7 +74,7 @@ impl FromStr for Expected {
         for part in text.split(',') {
             let (what, digest) = part.split_once('=').unwrap_or((part, ""));
             let digest = digest.trim_start_matches("sha256:").to_ascii_lowercase();
-            let place = match what.trim() {
+            let field = match what.trim() {
                 "system" => &mut expected.system,
                 "overlay" => &mut expected.overlay,
                 "images" => &mut expected.images,
@@ -83,7 +83,7 @@ impl FromStr for Expected {
             if !(MIN_DIGITS..=64).contains(&digest.len()) || !digest.bytes().all(|byte| byte.is_ascii_hexdigit()) {
                 return Err(format!("`{digest}` is not a digest: expected {MIN_DIGITS} to 64 hexadecimal digits"));
             }
-            *place = Some(digest);
+            *field = Some(digest);
         }
         Ok(expected)
     }

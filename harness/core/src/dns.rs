@@ -1,15 +1,15 @@
 //! Kubernetes name validation (RFC 1123): labels for namespaces and hosts, subdomains for objects.
 
 /// Maximum length of a label.
-const LABEL: usize = 63;
+const MAX_LABEL_LENGTH: usize = 63;
 /// Maximum length of a subdomain.
-const SUBDOMAIN: usize = 253;
+const MAX_SUBDOMAIN_LENGTH: usize = 253;
 
 /// Whether `name` is a DNS label: lower-case letters, digits and inner dashes.
 pub fn is_label(name: &str) -> bool {
     let is_part = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
     !name.is_empty()
-        && name.len() <= LABEL
+        && name.len() <= MAX_LABEL_LENGTH
         && name.chars().all(is_part)
         && !name.starts_with('-')
         && !name.ends_with('-')
@@ -17,7 +17,7 @@ pub fn is_label(name: &str) -> bool {
 
 /// Whether `name` is a DNS subdomain (dot-separated labels), as most object names must be.
 pub fn is_subdomain(name: &str) -> bool {
-    name.len() <= SUBDOMAIN && name.split('.').all(is_label)
+    name.len() <= MAX_SUBDOMAIN_LENGTH && name.split('.').all(is_label)
 }
 
 /// Whether a host of an Ingress matches a name. Its `*` stands for one label.
@@ -32,11 +32,12 @@ pub fn matches_host(host: &str, name: &str) -> bool {
 pub fn label_of(text: &str) -> Option<String> {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     let label = words.collect::<Vec<&str>>().join("-").to_ascii_lowercase();
-    let label = label.get(..LABEL).unwrap_or(&label).trim_end_matches('-');
+    let label = label.get(..MAX_LABEL_LENGTH).unwrap_or(&label).trim_end_matches('-');
     (!label.is_empty()).then(|| label.to_owned())
 }
 
-/// The name and the namespace, if it has one, of the Service that a host stands for, alone or with a pod in front.
+/// The name of the Service in a host name, and its namespace if the host states one. The host may also be that of a pod
+/// behind the Service, as in `pod.service.namespace`.
 pub fn service_of(host: &str) -> Option<(&str, Option<&str>)> {
     let inside = host.strip_suffix(".svc.cluster.local").or_else(|| host.strip_suffix(".svc")).unwrap_or(host);
     match inside.split('.').collect::<Vec<_>>()[..] {

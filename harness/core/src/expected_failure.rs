@@ -55,7 +55,7 @@ impl ExpectedFailure {
 
 /// Marks the result as an expected failure if one of these entries matches it.
 pub fn counted(expected_failures: &[ExpectedFailure], result: CheckResult) -> CheckResult {
-    if expected_failures.iter().any(|one| one.matches(&result)) { result.expected_to_fail() } else { result }
+    if expected_failures.iter().any(|expected| expected.matches(&result)) { result.expected_to_fail() } else { result }
 }
 
 impl OverlayContract<'_> {

@@ -28,10 +28,15 @@ pub fn differences(earlier: &str, now: &Placement, workers: &[String]) -> Option
     let node = |digit: char| {
         DIGITS.find(digit).and_then(|at| workers.get(at)).map_or("another node", String::as_str).to_owned()
     };
-    let pairs = now.iter().zip(earlier.split('.').zip(encoded.split('.'))).filter(|(_, (then, now))| then != now);
+    let pairs = now
+        .iter()
+        .zip(earlier.split('.').zip(encoded.split('.')))
+        .filter(|(_, (earlier_digits, now))| earlier_digits != now);
     Some(
         pairs
-            .map(|((name, nodes), (then, _))| (name.clone(), [then.chars().map(node).collect(), nodes.clone()]))
+            .map(|((name, nodes), (earlier_digits, _))| {
+                (name.clone(), [earlier_digits.chars().map(node).collect(), nodes.clone()])
+            })
             .collect(),
     )
 }

@@ -26,7 +26,8 @@ impl Compared {
 /// The value of an object that does not exist, or of a field that is not set.
 pub const ABSENT: &str = "nothing";
 
-/// A property that is not as promised. Its values are as a manifest, a contract or a store has them, or a phrase.
+/// A property that is not as promised. Each value is either quoted from a manifest, a contract or a store, or a
+/// descriptive phrase.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PropertyDifference {
     /// A label, such as `memory limit`.

@@ -8,7 +8,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 /// The maximum number of shards in one run.
-const MOST: usize = 1000;
+const MAX_SHARDS: usize = 1000;
 
 /// One of several shards, written `2/4`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,13 +27,13 @@ impl Shard {
             items.iter().map(expected).map(Reverse).zip(0..).collect();
         longest_first.sort();
         let mut loads = vec![Duration::ZERO; self.of];
-        let mut own = BTreeSet::new();
+        let mut own_items = BTreeSet::new();
         for (Reverse(time), item) in longest_first {
-            let least = (0..self.of).min_by_key(|shard| loads[*shard]).unwrap_or(0);
-            loads[least] += time;
-            own.extend((least + 1 == self.number).then_some(item));
+            let least_loaded = (0..self.of).min_by_key(|shard| loads[*shard]).unwrap_or(0);
+            loads[least_loaded] += time;
+            own_items.extend((least_loaded + 1 == self.number).then_some(item));
         }
-        items.into_iter().zip(0..).filter(|(_, at)| own.contains(at)).map(|(item, _)| item).collect()
+        items.into_iter().zip(0..).filter(|(_, at)| own_items.contains(at)).map(|(item, _)| item).collect()
     }
 }
 
@@ -45,8 +45,8 @@ impl FromStr for Shard {
             let (number, of) = text.split_once('/')?;
             Some(Self { number: number.parse().ok()?, of: of.parse().ok()? })
         };
-        let shard = parse().filter(|shard| (1..=shard.of).contains(&shard.number) && shard.of <= MOST);
-        shard.ok_or_else(|| format!("expected I/N, such as 2/4, with I from 1 to N and N at most {MOST}"))
+        let shard = parse().filter(|shard| (1..=shard.of).contains(&shard.number) && shard.of <= MAX_SHARDS);
+        shard.ok_or_else(|| format!("expected I/N, such as 2/4, with I from 1 to N and N at most {MAX_SHARDS}"))
     }
 }
 

@@ -22,7 +22,8 @@ findings! {
         /// Values that Gauntlet generated for the pod and that may be the cause, as `secret/key` or a whole `secret`.
         generated: Vec<String>,
     } = "not-started"
-        => [detail(pod, container, cause, log), generated_hint(generated), late(*may_be_too_early, delays)].concat();
+        => [detail(pod, container, cause, log), generated_hint(generated), delay_hints(*may_be_too_early, delays)]
+            .concat();
 }
 
 impl NotStarted {
@@ -155,7 +156,7 @@ const TOO_EARLY: &str = "\nhint: NetworkPolicies admit a new pod up to 1.2 s aft
                          run it with --ideal to see whether that was the cause";
 
 /// The hints for a pod that may have failed because of the cluster's delays.
-fn late(may_be_too_early: bool, delays: &[Delay]) -> String {
+fn delay_hints(may_be_too_early: bool, delays: &[Delay]) -> String {
     let is_recorded = delays.iter().any(|delay| delay.kind == DelayKind::PolicyAdmission);
     let general = if may_be_too_early && !is_recorded { TOO_EARLY } else { "" };
     if delays.is_empty() { general.to_owned() } else { format!("{general}\nhint: {}", delayed(delays)) }
@@ -211,10 +212,10 @@ fn summary_of_job(job: &str, cause: &StartupCause, log: &[String]) -> String {
 
 /// The cause with its pod, its container and all recorded log lines.
 fn detail(pod: &Option<String>, container: &Option<String>, cause: &StartupCause, log: &[String]) -> String {
-    let place: Vec<&str> = [pod, container].into_iter().flatten().map(String::as_str).collect();
-    let place = if place.is_empty() { String::new() } else { format!("{}: ", place.join("/")) };
+    let location: Vec<&str> = [pod, container].into_iter().flatten().map(String::as_str).collect();
+    let location = if location.is_empty() { String::new() } else { format!("{}: ", location.join("/")) };
     let log: String = log.iter().map(|line| format!("\n{line}")).collect();
-    format!("{place}{}{log}", self::cause(cause))
+    format!("{location}{}{log}", self::cause(cause))
 }
 
 fn with_log(text: String, log: &[String]) -> String {
@@ -261,12 +262,13 @@ mod tests {
     #[test]
     fn delays_are_reported_with_the_option_that_disables_them() {
         let delay = |kind, of: &str| Delay { kind, of: of.to_owned(), us: 12_000_000 };
-        let hint = late(false, &[delay(DelayKind::DnsCache, "db.shop.svc"), delay(DelayKind::ImagePull, "web:1")]);
+        let hint =
+            delay_hints(false, &[delay(DelayKind::DnsCache, "db.shop.svc"), delay(DelayKind::ImagePull, "web:1")]);
         for part in ["\nhint: DNS gave it a stale answer for db.shop.svc", "for the image web:1", "--ideal"] {
             assert!(hint.contains(part), "{hint}");
         }
-        assert_eq!(late(false, &[]), "");
-        let hint = late(true, &[delay(DelayKind::PolicyAdmission, "web-1"), delay(DelayKind::PodStart, "db-0")]);
+        assert_eq!(delay_hints(false, &[]), "");
+        let hint = delay_hints(true, &[delay(DelayKind::PolicyAdmission, "web-1"), delay(DelayKind::PodStart, "db-0")]);
         assert!(hint.starts_with("\nhint: NetworkPolicies admitted the pod web-1 12 s after its start and "), "{hint}");
         assert!(hint.contains("the pod db-0 started after it, on a slower node that took 12 s"), "{hint}");
     }

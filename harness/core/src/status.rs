@@ -238,7 +238,7 @@ impl Group {
         candidates.into_iter().find(|pod| !lost.contains(pod))
     }
 
-    /// Says why a consensus group lacks its leader or a member.
+    /// What is wrong with a consensus group: a problem of the group or of a member, no leader, or too few members.
     pub fn shortfall(&self) -> Option<String> {
         let Self { name, members, size, .. } = self;
         if let Some(why) = self.problem.clone().or(members.iter().find_map(Member::problem)) {

@@ -110,14 +110,14 @@ impl FaultRecord {
         }
     }
 
-    fn gaps(&self) -> impl Iterator<Item = Reason> + '_ {
+    fn missing_proofs(&self) -> impl Iterator<Item = Reason> + '_ {
         let claims = [
             (Claim::Effect, self.effect.is_shown()),
             (Claim::Healed, self.healed.is_shown()),
             (Claim::Control, self.control.is_clean()),
         ];
-        let gaps = claims.into_iter().filter(|(_, is_shown)| !is_shown);
-        gaps.map(|(claim, _)| Reason::Unproven { fault: self.id.clone(), claim })
+        let missing_proofs = claims.into_iter().filter(|(_, is_shown)| !is_shown);
+        missing_proofs.map(|(claim, _)| Reason::Unproven { fault: self.id.clone(), claim })
     }
 }
 
@@ -347,7 +347,7 @@ impl Observations {
     /// The errors, or else the proofs that faults lack. After an error, missing proofs are only its consequence.
     pub fn unproven(&self) -> Vec<Reason> {
         if self.errors.is_empty() {
-            return self.faults.iter().flat_map(FaultRecord::gaps).collect();
+            return self.faults.iter().flat_map(FaultRecord::missing_proofs).collect();
         }
         self.errors.iter().map(|message| Reason::Error { message: message.clone() }).collect()
     }

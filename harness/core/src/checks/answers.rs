@@ -31,9 +31,9 @@ findings! {
 /// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
 pub const PAUSE_OF_REQUESTS_MS: u64 = 100;
 
-/// Number of final requests that decide whether a Service responds: programs without a readiness probe may still be
-/// starting during the first.
-const LAST: usize = 50;
+/// Only this many of the last requests decide whether a Service responds, since a program without a readiness probe may
+/// still be starting during the earlier ones.
+const JUDGED_REQUESTS: usize = 50;
 
 /// The last requests to one endpoint.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,7 +57,7 @@ impl Answers {
         let group = OperationGroup::Service(self.endpoint.clone());
         let attempts = history.into_iter().flat_map(|history| history.attempts.iter().rev());
         let ended = attempts.filter(|attempt| attempt.completed.is_some() && attempt.group.as_ref() == Some(&group));
-        ended.take(LAST).collect()
+        ended.take(JUDGED_REQUESTS).collect()
     }
 
     /// Whether enough of the last requests succeeded that the failed ones can be treated as noise.
@@ -106,7 +106,7 @@ const MIN_REQUESTS: usize = 10;
 
 /// Maximum ratio of a client's actual request interval to the configured one. Beyond it, results only reflect machine
 /// load.
-const SLOWER_AT_MOST: u64 = 2;
+const MAX_SLOWDOWN: u64 = 2;
 
 /// A busy machine can explain responses later than this, and timeouts, but not refused connections.
 pub const LATE_US: u64 = 1_000_000;
@@ -130,9 +130,9 @@ fn slowness(
 ) -> Option<Finding> {
     // Two workers share the requests. If responses stop, requests pile up in flight, so the client cannot exceed the
     // default rate.
-    let usual_us = PAUSE_OF_REQUESTS_MS * 1000 / 2;
-    let asked_us = requests_per_second.and_then(|rate| 1_000_000_u64.checked_div(rate.into()));
-    let intended_us = asked_us.unwrap_or(usual_us).max(usual_us);
+    let default_us = PAUSE_OF_REQUESTS_MS * 1000 / 2;
+    let configured_us = requests_per_second.and_then(|rate| 1_000_000_u64.checked_div(rate.into()));
+    let intended_us = configured_us.unwrap_or(default_us).max(default_us);
     let last_us = *begun_us.iter().max()?;
     let interval_us = |from_us: u64, to_us: u64| {
         let requests = begun_us.iter().filter(|at_us| (from_us..to_us).contains(at_us)).count();
@@ -141,7 +141,7 @@ fn slowness(
     let overall_us = interval_us(*begun_us.iter().min()?, last_us);
     let in_flight_us = failed_us.map(|at_us| interval_us(at_us, last_us.min(at_us + micros(CLIENTS_WAIT.0)))).min()?;
     let every_us = overall_us.max(in_flight_us);
-    let is_slow = begun_us.len() >= MIN_REQUESTS && every_us > intended_us * SLOWER_AT_MOST;
+    let is_slow = begun_us.len() >= MIN_REQUESTS && every_us > intended_us * MAX_SLOWDOWN;
     is_slow.then(|| BusyMachine { every_us, intended_us }.into())
 }
 

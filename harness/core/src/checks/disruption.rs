@@ -85,13 +85,13 @@ impl Evictions {
     /// Checks that allowed evictions were granted, one more was refused, and the pods became ready again. No refusal is
     /// expected if the PDB allows evicting all pods, and no grant if it allows none.
     pub fn check(&self) -> Vec<CheckResult> {
-        let granted: Vec<&Eviction> = self.requested.iter().filter(|one| one.refused.is_none()).collect();
-        let refusal = self.requested.iter().find_map(|one| one.refused.clone());
+        let granted: Vec<&Eviction> = self.requested.iter().filter(|eviction| eviction.refused.is_none()).collect();
+        let refusal = self.requested.iter().find_map(|eviction| eviction.refused.clone());
         let limit = self.limit as usize;
-        let number = granted.len();
-        let one_too_many = granted.get(limit).map(|one| one.at_us / 1000);
+        let granted_count = granted.len();
+        let excess_eviction_ms = granted.get(limit).map(|eviction| eviction.at_us / 1000);
         let within_us = granted.last().zip(granted.first()).map_or(0, |(last, first)| last.at_us - first.at_us);
-        let granted = u32::try_from(number).unwrap_or(u32::MAX);
+        let granted = u32::try_from(granted_count).unwrap_or(u32::MAX);
         let allowed = self.limit;
         let replicas = self.replicas;
         let finding = || Granted { granted, allowed, replicas, within_us, other_pods: self.other_pods.clone() };
@@ -104,21 +104,25 @@ impl Evictions {
 
         let check = self.check.named(EVICTION_GRANTED);
         // A PDB that allows no evictions correctly grants none.
-        let grants = (limit > 0 || one_too_many.is_some()).then(|| match (self.requested.first(), one_too_many) {
-            (None, _) => check.inconclusive(too_few()),
-            (_, Some(at_ms)) => check.failed(finding()).at(at_ms).labelled(ONE_TOO_MANY),
-            (Some(first), None) if number == 0 => {
-                check.failed(finding()).at(first.at_us / 1000).labelled("the first eviction was refused")
-            }
-            _ => check.passed(finding()),
-        });
+        let grant_result =
+            (limit > 0 || excess_eviction_ms.is_some()).then(|| match (self.requested.first(), excess_eviction_ms) {
+                (None, _) => check.inconclusive(too_few()),
+                (_, Some(at_ms)) => check.failed(finding()).at(at_ms).labelled(ONE_TOO_MANY),
+                (Some(first), None) if granted_count == 0 => {
+                    check.failed(finding()).at(first.at_us / 1000).labelled("the first eviction was refused")
+                }
+                _ => check.passed(finding()),
+            });
         let check = self.check.named(EVICTION_REFUSED);
-        let refuses = (self.limit < self.replicas).then(|| match (&refusal, one_too_many) {
+        let refusal_result = (self.limit < self.replicas).then(|| match (&refusal, excess_eviction_ms) {
             (Some(refusal), _) => check.passed(Finding::quote(refusal)),
             (None, Some(at_ms)) => check.failed(finding()).at(at_ms).labelled(ONE_TOO_MANY),
             (None, None) => check.inconclusive(too_few()),
         });
-        [grants, refuses, Some(check_return(&self.check, self.not_back.as_ref()))].into_iter().flatten().collect()
+        [grant_result, refusal_result, Some(check_return(&self.check, self.not_back.as_ref()))]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 }
 
@@ -194,18 +198,19 @@ impl Quorum {
     }
 
     fn finding(&self, moment: &Members) -> Finding {
-        let began = self.disruptions.iter().rfind(|began| began.at_us <= moment.at_us);
-        let into = match began.map(|began| (&began.what, seconds(moment.at_us - began.at_us))) {
-            Some((Situation::NodeDrained(node), time)) => format!("{time} into the drain of {node} "),
-            Some((Situation::PodsEvicted(pods), time)) => format!("{time} into the evictions of {pods} "),
-            _ => String::new(),
-        };
+        let disruption = self.disruptions.iter().rfind(|disruption| disruption.at_us <= moment.at_us);
+        let time_phrase =
+            match disruption.map(|disruption| (&disruption.what, seconds(moment.at_us - disruption.at_us))) {
+                Some((Situation::NodeDrained(node), time)) => format!("{time} into the drain of {node} "),
+                Some((Situation::PodsEvicted(pods), time)) => format!("{time} into the evictions of {pods} "),
+                _ => String::new(),
+            };
         let ready = moment.ready;
         let of = self.members;
         let quorum = self.quorum;
         let were = was(ready.into());
         let are = is(quorum.into());
-        let summary = format!("{into}only {ready} of {of} {{subject}} {were} ready; {quorum} {are} a quorum");
+        let summary = format!("{time_phrase}only {ready} of {of} {{subject}} {were} ready; {quorum} {are} a quorum");
         Finding::from(FewestReady { ready, of, quorum, leaving: moment.leaving.clone() }).summarized(summary)
     }
 }

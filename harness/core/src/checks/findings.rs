@@ -149,6 +149,7 @@ fn losses(lost: u64, acknowledged: u64, allowed: Allowed, examples: &Anomalies) 
         Allowed::Count(_) | Allowed::AroundFault => format!("{share}, {allowed} allowed"),
         Allowed::Percent(allowed) => {
             let percent = if acknowledged > 0 { lost as f64 / acknowledged as f64 * 100.0 } else { 0.0 };
+            // Far above the limit, one decimal is enough.
             let percent = if percent > 2.0 * allowed + 1.0 { (percent * 10.0).floor() / 10.0 } else { percent };
             format!("{share} ({} %), {} % allowed", number(percent), number(allowed))
         }

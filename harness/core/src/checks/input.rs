@@ -13,9 +13,9 @@ use std::fmt;
 /// The allowed loss of writes.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Allowance {
-    /// Percentage of acknowledged writes.
+    /// The percentage of acknowledged writes that may be lost, of those that no replica was asked to confirm.
     pub plain_percent: f64,
-    /// Number of writes that a replica also acknowledged.
+    /// The number of writes that may be lost although a replica also acknowledged them.
     pub replicated: u64,
 }
 

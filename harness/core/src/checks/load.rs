@@ -53,13 +53,13 @@ check_kinds! {
 }
 
 /// The minimum number of operations for a conclusive result.
-const NEEDED: u64 = 20;
+const MIN_OPERATIONS: u64 = 20;
 
 /// The minimum number of unacknowledged publishes for a conclusive result.
 pub const REFUSALS_NEEDED: u64 = 5;
 
 /// Operations shown on each side of the moment at which a promise failed.
-const EACH_SIDE: usize = 8;
+const OPERATIONS_EACH_SIDE: usize = 8;
 
 pub(super) fn no_history(client: &str) -> Finding {
     Finding::from(Shortfall::NoHistory { client: client.to_owned() })
@@ -67,8 +67,8 @@ pub(super) fn no_history(client: &str) -> Finding {
 
 /// A moment with the surrounding operations, optionally limited to one group.
 fn moment(history: &History, client: &str, at_us: u64, group: Option<&OperationGroup>) -> Moment {
-    let concerned = |attempt: &Attempt| group.is_none() || attempt.group.as_ref() == group;
-    let operations = around(history, (at_us, &[]), EACH_SIDE, concerned);
+    let is_selected = |attempt: &Attempt| group.is_none() || attempt.group.as_ref() == group;
+    let operations = around(history, (at_us, &[]), OPERATIONS_EACH_SIDE, is_selected);
     Moment {
         at_ms: at_us / 1000,
         client: Some(client.to_owned()),
@@ -94,13 +94,13 @@ fn moment_of_loss(history: &History, client: &str, anomalies: &[Anomaly]) -> Opt
         label: Some("the last write that was acknowledged and lost".to_owned()),
         client: Some(client.to_owned()),
         group: None,
-        operations: around(history, (last_us, &lost_us), EACH_SIDE, |_| true),
+        operations: around(history, (last_us, &lost_us), OPERATIONS_EACH_SIDE, |_| true),
         loss: Loss::from_history(history, &lost_us),
     })
 }
 
 /// Adds to a failed result the time of its lost writes, or else the time of its earliest anomaly.
-fn at_first(result: CheckResult, history: &History, client: &str, anomalies: &[Anomaly]) -> CheckResult {
+fn with_anomaly_moment(result: CheckResult, history: &History, client: &str, anomalies: &[Anomaly]) -> CheckResult {
     if let Some(moment) = result.is_failed().then(|| moment_of_loss(history, client, anomalies)).flatten() {
         return result.at_moment(moment);
     }
@@ -125,14 +125,14 @@ impl Writes {
             let kinds = [REPLICATED_WRITES, ACKNOWLEDGED_WRITES, NO_UNKNOWN_VALUES];
             return kinds.map(|kind| self.check.named(kind).inconclusive(no_history(client)));
         };
-        let waited = if self.has_replicas { NEEDED } else { 0 };
-        let mut report = writes::check(history, writes::Needs { plain: NEEDED, waited });
+        let waited = if self.has_replicas { MIN_OPERATIONS } else { 0 };
+        let mut report = writes::check(history, writes::Needs { plain: MIN_OPERATIONS, waited });
         let lost_before = report.lost_waited.len() + report.lost_plain.len();
         report.tolerate(&self.tolerated);
         let all_lost = [report.lost_waited.as_slice(), &report.lost_plain].concat();
         let [replicated, mut acknowledged] = [self.replicated(&report), self.plain(&report)].map(|result| {
             if result.is_failed() || report.insufficient.is_empty() {
-                return at_first(result, history, client, &all_lost);
+                return with_anomaly_moment(result, history, client, &all_lost);
             }
             let finding = Insufficient { reasons: report.insufficient.clone() }.into();
             CheckResult { outcome: Outcome::Inconclusive, finding, ..result }
@@ -161,12 +161,13 @@ impl Writes {
         self.check.named(REPLICATED_WRITES).with_outcome(outcome, losses).with(metric)
     }
 
+    /// Checks the writes that no replica was asked to confirm.
     fn plain(&self, report: &writes::Report) -> CheckResult {
         let percent = report.plain.share_lost().unwrap_or(0.0) * 100.0;
         let is_tolerated = self.is_tolerated(&report.lost_plain);
         let limit = if is_tolerated { self.allowance.plain_percent } else { 0.0 };
-        let is_by_share = self.allowance_windows.is_empty() || (is_tolerated && limit < 100.0);
-        let allowed = if is_by_share { Allowed::Percent(limit) } else { Allowed::AroundFault };
+        let is_percentage_limit = self.allowance_windows.is_empty() || (is_tolerated && limit < 100.0);
+        let allowed = if is_percentage_limit { Allowed::Percent(limit) } else { Allowed::AroundFault };
         let shown =
             report.lost_plain.iter().filter(|anomaly| is_tolerated || !anomaly.is_loss_of(&self.allowance_windows));
         let examples = Anomalies::new(&shown.cloned().collect::<Vec<_>>());
@@ -201,7 +202,7 @@ fn concluded(
             let anomalies = Anomalies::new(&found);
             let summary = sentences::anomalies_among(acknowledged, operations, &anomalies);
             let result = check.failed(Finding::from(HistoryChecked { acknowledged, anomalies }).summarized(summary));
-            at_first(result, history, client, &found)
+            with_anomaly_moment(result, history, client, &found)
         }
         Conclusion::Insufficient(reasons) => check.inconclusive(Insufficient { reasons }),
     }
@@ -210,7 +211,7 @@ fn concluded(
 impl Messages {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
-        let mut report = nats::check(history, &self.stream, NEEDED);
+        let mut report = nats::check(history, &self.stream, MIN_OPERATIONS);
         report.tolerate(&self.tolerated);
         concluded(
             &self.check,
@@ -224,7 +225,7 @@ impl Messages {
 impl Consumer {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
-        let report = nats_consumer::check(history, &self.stream, &self.consumer, NEEDED, &self.tolerated);
+        let report = nats_consumer::check(history, &self.stream, &self.consumer, MIN_OPERATIONS, &self.tolerated);
         let forgotten = Metric::new(names::ACKNOWLEDGEMENTS_FORGOTTEN, report.forgotten as f64, Unit::Messages);
         let confirmed = (report.confirmed, "messages that a consumer of {subject} had acknowledged");
         concluded(&self.check, (history, &self.client), report.conclude(), confirmed).with(forgotten)
@@ -238,7 +239,7 @@ impl Jobs {
         let Some(history) = history else {
             return vec![lost.inconclusive(no_history(client)), duplicated.inconclusive(no_history(client))];
         };
-        let mut report = jobs::check(history, NEEDED);
+        let mut report = jobs::check(history, MIN_OPERATIONS);
         report.findings.extend(job_runs::check(history, self.faults.as_deref()));
         let accepted = report.accepted.acked;
         let left = accepted - report.accepted.lost;
@@ -286,14 +287,16 @@ impl Records {
         let Some(history) = history else {
             return vec![self.check.named(RECORDS_KEPT).inconclusive(no_history(&self.client))];
         };
-        let report = records::check(history, NEEDED, self.only_final_state);
+        let report = records::check(history, MIN_OPERATIONS, self.only_final_state);
         let shared = shared::check(history, self.consistency());
-        let of_list = [report.insufficient.as_slice(), &report.insufficient_list].concat();
-        let of_reads = [report.insufficient, shared.insufficient].concat();
+        let list_shortfalls = [report.insufficient.as_slice(), &report.insufficient_list].concat();
+        let read_shortfalls = [report.insufficient, shared.insufficient].concat();
         let acknowledged = report.acknowledged + shared.created;
         let all = (acknowledged, "acknowledged");
         let is_ordered = self.is_linearizable && shared.created > 0;
         let kinds = [
+            // Each row: the check, its anomalies, the number of records with their adjective, and whether the check is
+            // reported even without anomalies.
             (RECORDS_KEPT, report.lost.and(shared.lost), all, true),
             (RECORDS_CURRENT, report.stale.and(shared.stale), all, !self.only_final_state),
             (RECORDS_INTACT, report.wrong.and(shared.wrong), all, true),
@@ -305,10 +308,13 @@ impl Records {
         ];
         let kinds = kinds.into_iter().filter(|(_, found, _, is_judged)| *is_judged || !found.anomalies.is_empty());
         let judged = kinds.map(|(kind, found, (count, which), _)| {
-            let conclusion = Conclusion::new(&found.anomalies, if kind == RECORDS_ONCE { &of_list } else { &of_reads });
+            let conclusion = Conclusion::new(
+                &found.anomalies,
+                if kind == RECORDS_ONCE { &list_shortfalls } else { &read_shortfalls },
+            );
             let records = format!("{which} records of {{subject}}");
             let result = concluded(&self.check.named(kind), (history, &self.client), conclusion, (count, &records));
-            found.first_us.map_or(result.clone(), |at_us| self.placed(result, at_us))
+            found.first_us.map_or(result.clone(), |at_us| self.with_time_and_situation(result, at_us))
         });
         let mut results: Vec<CheckResult> = judged.collect();
         if results[0].outcome == crate::Outcome::Inconclusive {
@@ -324,8 +330,8 @@ impl Records {
     fn add_earlier_records(&self, results: &mut [CheckResult], history: &History) {
         let earlier = earlier_records::check(history);
         for (kind, anomalies) in [(RECORDS_KEPT, earlier.lost), (RECORDS_INTACT, earlier.wrong)] {
-            let unbroken = results.iter_mut().find(|result| result.check.is(kind) && !result.is_failed());
-            let Some(result) = unbroken.filter(|_| !anomalies.is_empty()) else { continue };
+            let unfailed_result = results.iter_mut().find(|result| result.check.is(kind) && !result.is_failed());
+            let Some(result) = unfailed_result.filter(|_| !anomalies.is_empty()) else { continue };
             let sample = (earlier.read, "sampled earlier records of {subject}");
             *result = concluded(&result.check, (history, &self.client), Conclusion::Found(anomalies), sample);
             result.moment = None;
@@ -334,7 +340,7 @@ impl Records {
 
     /// Adds the time and the situation of its first anomaly to a failed result. A lost write gets no situation here:
     /// its time is that of the acknowledgement and not of the loss, so the judge determines the situation.
-    fn placed(&self, mut result: CheckResult, at_us: u64) -> CheckResult {
+    fn with_time_and_situation(&self, mut result: CheckResult, at_us: u64) -> CheckResult {
         let is_loss = result.moment.as_ref().is_some_and(|moment| moment.loss.is_some());
         if let Some((_, situation)) = self.situations.iter().rfind(|(from_us, _)| *from_us <= at_us && !is_loss) {
             result.check.situation = Some(situation.clone());
@@ -353,7 +359,7 @@ impl Unavailability {
 
     pub(super) fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> CheckResult {
         let Some(history) = histories(&self.client) else { return self.check.inconclusive(no_history(&self.client)) };
-        let concerned = |attempt: &Attempt| match (&self.groups, &attempt.group) {
+        let is_selected = |attempt: &Attempt| match (&self.groups, &attempt.group) {
             (None, _) => true,
             (Some(groups), Some(group)) => groups.contains(group),
             (Some(_), None) => false,
@@ -363,11 +369,11 @@ impl Unavailability {
         let is_service = |group: &OperationGroup| matches!(group, OperationGroup::Service(_));
         let by_worker = self.groups.iter().flatten().any(is_service);
         let report = match by_worker {
-            true => availability::check_workers(history, from_us, to_us, concerned),
-            false => availability::check(history, from_us, to_us, 0, concerned),
+            true => availability::check_workers(history, from_us, to_us, is_selected),
+            false => availability::check(history, from_us, to_us, 0, is_selected),
         };
         let (_, worst) = report.worst();
-        let outages = availability::outages(history, self.window, by_worker, concerned).into_iter();
+        let outages = availability::outages(history, self.window, by_worker, is_selected).into_iter();
         let outages = outages.flat_map(|(group, gap)| self.untolerated(gap).map(move |part| (group, part)));
         let (too_long, others): (Vec<_>, Vec<_>) = outages.partition(|(_, gap)| gap.length_us() > self.limit_us);
         let may_be_too_long = self.untolerated(worst.longest_gap).any(|gap| gap.length_us() > self.limit_us);
@@ -380,8 +386,8 @@ impl Unavailability {
             let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: 0, needed: 1 };
             return self.check.inconclusive(shortfall);
         }
-        let of_stores = self.depends_on.iter().filter_map(|client| histories(client));
-        let with_lookups: Vec<&History> = std::iter::once(history).chain(of_stores).collect();
+        let store_histories = self.depends_on.iter().filter_map(|client| histories(client));
+        let with_lookups: Vec<&History> = std::iter::once(history).chain(store_histories).collect();
         // Stale DNS must not hide a shorter gap that has another cause.
         let rank = |gap: &Gap| (self.stale_name(&with_lookups, gap).is_none(), gap.length_us());
         let reported = too_long.iter().copied().max_by_key(|(_, gap)| rank(gap));
@@ -393,6 +399,7 @@ impl Unavailability {
         self.metric.iter().map(|id| Metric::seconds(id, seconds).limit(limit)).fold(result, CheckResult::with)
     }
 
+    /// The parts of `gap` that lie outside of the tolerated windows.
     fn untolerated(&self, gap: Gap) -> impl Iterator<Item = Gap> {
         let parts = TimeWindow { from_us: gap.from_us, to_us: gap.to_us }.without(&self.tolerated);
         parts.into_iter().map(|TimeWindow { from_us, to_us }| Gap { from_us, to_us, untried_us: 0 })
@@ -413,7 +420,7 @@ impl Unavailability {
     ) -> CheckResult {
         let us = gap.length_us();
         let limit_us = self.limit_us;
-        let (client, group_named) = match (&self.proxy, group) {
+        let (client, reported_group) = match (&self.proxy, group) {
             // Name the proxy in the finding, since the store behind it may have been available.
             (Some(service), _) => (service.clone(), None),
             // One client queries many Services, so report the Service's name.
@@ -424,7 +431,7 @@ impl Unavailability {
             Some((name, stale_us)) => {
                 Finding::from(StaleAddress { client, name: name.to_owned(), us, stale_us, limit_us })
             }
-            None => Finding::from(Unavailable { client, group: group_named, us, limit_us }),
+            None => Finding::from(Unavailable { client, group: reported_group, us, limit_us }),
         };
         if us <= limit_us {
             return self.check.passed(finding);
@@ -437,7 +444,7 @@ impl Unavailability {
 
 /// The longest window over which the share of failed requests is computed, so that a long disruption elsewhere does not
 /// dilute the failures of one Service. In microseconds.
-const SHARE_OVER_US: u64 = 15_000_000;
+const SHARE_WINDOW_US: u64 = 15_000_000;
 
 /// Whether an attempt belongs to `group` (if given) and was not in flight during a tolerated window.
 fn counts(attempt: &Attempt, group: Option<&OperationGroup>, tolerated: &[TimeWindow]) -> bool {
@@ -452,8 +459,8 @@ impl Failures {
         let requests = |attempt: &Attempt| counts(attempt, self.group.as_ref(), &self.tolerated);
         // A single failure among few requests exceeds a small limit but is not significant.
         let significant = if self.limit_percent > 0.0 { (100.0 / self.limit_percent).ceil() as u64 } else { 0 };
-        let needed_for = |failed: u64| if failed == 1 { NEEDED.max(significant) } else { NEEDED };
-        let worst = availability::worst_share(history, self.window, SHARE_OVER_US, needed_for, requests);
+        let needed_for = |failed: u64| if failed == 1 { MIN_OPERATIONS.max(significant) } else { MIN_OPERATIONS };
+        let worst = availability::worst_share(history, self.window, SHARE_WINDOW_US, needed_for, requests);
         let availability::Share { failed, of: all } = worst;
         let needed = needed_for(failed);
         if all < needed {
@@ -482,7 +489,7 @@ impl Failures {
         let is_planned = self.check.situation.as_ref().is_some_and(Situation::is_planned);
         let finding = if in_short_bursts && is_planned { finding.hint(PRE_STOP_PAUSE) } else { finding };
         match lost.get(lost.len() / 2).filter(|_| is_failed) {
-            Some(amid_us) => self.check.failed(finding).at(amid_us / 1000).with(metric),
+            Some(median_us) => self.check.failed(finding).at(median_us / 1000).with(metric),
             None if is_failed => self.check.failed(finding).with(metric),
             None => self.check.passed(finding).with(metric),
         }
@@ -513,8 +520,8 @@ impl Interruptions {
         let in_time = |attempt: &&Attempt| (self.window.from_us..=self.window.to_us).contains(&attempt.invoked.wall_us);
         let requests = || history.attempts.iter().filter(in_time);
         let of = requests().count() as u64;
-        if of < NEEDED {
-            let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: of, needed: NEEDED };
+        if of < MIN_OPERATIONS {
+            let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: of, needed: MIN_OPERATIONS };
             return self.check.inconclusive(shortfall);
         }
         let interrupted = requests().filter(|attempt| attempt.reply == Some(Reply::Interrupted)).count() as u64;
@@ -530,8 +537,8 @@ impl Latency {
             counts(attempt, self.group.as_ref(), &self.tolerated)
         });
         let requests = seen.len() as u64;
-        let Some(p99_us) = quantile(&seen, 99).filter(|_| requests >= NEEDED) else {
-            let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: NEEDED };
+        let Some(p99_us) = quantile(&seen, 99).filter(|_| requests >= MIN_OPERATIONS) else {
+            let shortfall = Shortfall::TooFew { operations: Counted::Attempts, seen: requests, needed: MIN_OPERATIONS };
             return self.check.inconclusive(shortfall);
         };
         let finding = Finding::from(RequestLatency { p99_us, requests, limit_us: self.limit_us });
@@ -559,7 +566,7 @@ impl Refusals {
         let finding =
             Finding::from(PublishOutcomes { refused, unanswered: seen - refused, acknowledged: acked.len() as u64 });
         if !acked.is_empty() {
-            return at_first(check.failed(finding), history, &self.client, &acked);
+            return with_anomaly_moment(check.failed(finding), history, &self.client, &acked);
         }
         if seen < REFUSALS_NEEDED {
             let operations = Counted::UnacknowledgedPublishes;
@@ -580,8 +587,10 @@ impl NeedsQuorum {
             attempt.group.as_ref() == Some(&self.group) && (self.window.from_us..=self.window.to_us).contains(&began)
         };
         let is_in_time = |attempt: &&Attempt| attempt.completed.is_some_and(|at| at.wall_us <= self.window.to_us);
-        let arrived = |attempt: &&Attempt| matches!(attempt.outcome, OperationOutcome::Ok | OperationOutcome::Unknown);
-        let tried: Vec<&Attempt> = history.attempts.iter().filter(tried).filter(is_in_time).filter(arrived).collect();
+        let may_have_arrived =
+            |attempt: &&Attempt| matches!(attempt.outcome, OperationOutcome::Ok | OperationOutcome::Unknown);
+        let tried: Vec<&Attempt> =
+            history.attempts.iter().filter(tried).filter(is_in_time).filter(may_have_arrived).collect();
         let mut succeeded = tried.iter().filter(|attempt| attempt.is_ok());
         let count = succeeded.clone().count() as u64;
         let first = succeeded.next();
@@ -606,7 +615,7 @@ impl NeedsQuorum {
 impl Revisions {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
-        let report = revisions::check(history, NEEDED);
+        let report = revisions::check(history, MIN_OPERATIONS);
         concluded(
             &self.check,
             (history, &self.client),
@@ -625,9 +634,9 @@ impl Transactions {
             return checks.map(|check| check.inconclusive(no_history(&self.client))).collect();
         };
         let seen = (history, self.client.as_str());
-        let totals = transfers::check(history, NEEDED);
+        let totals = transfers::check(history, MIN_OPERATIONS);
         let whole = concluded(&whole, seen, totals.conclude(), (totals.reads, "reads of {subject}"));
-        let mut report = registers::check(history, NEEDED);
+        let mut report = registers::check(history, MIN_OPERATIONS);
         if self.may_lose {
             report.tolerate_losses();
         }
@@ -645,18 +654,18 @@ fn transactions(history: &History) -> Conclusion {
     if !history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::Transfer { .. })) {
         return Conclusion::Clean;
     }
-    match transfers::check(history, NEEDED).conclude() {
-        Conclusion::Clean => registers::check(history, NEEDED).conclude(),
+    match transfers::check(history, MIN_OPERATIONS).conclude() {
+        Conclusion::Clean => registers::check(history, MIN_OPERATIONS).conclude(),
         conclusion => conclusion,
     }
 }
 
-/// A finding if a Service was unavailable for longer than `limit_us`, which allows for pauses of busy test machines, or
-/// if the history is insufficient.
+/// A finding if a Service was unavailable for longer than `limit_us`, or if the history is insufficient. The limit
+/// leaves room for the pauses of a busy test machine.
 fn unanswered(client: &str, history: &History, limit_us: u64) -> Option<Finding> {
     let begin = history.attempts.iter().map(|attempt| attempt.invoked.wall_us).min().unwrap_or(0);
     let end = history.attempts.iter().filter_map(|attempt| attempt.completed).map(|at| at.wall_us).max().unwrap_or(0);
-    let report = availability::check(history, begin, end, NEEDED, |_| true);
+    let report = availability::check(history, begin, end, MIN_OPERATIONS, |_| true);
     let (group, worst) = report.worst();
     let us = worst.longest_gap.length_us();
     if us > limit_us {
@@ -705,26 +714,28 @@ impl LoadControl {
         match client.model {
             Model::Writes => {
                 let waited = u64::from(client.has_replicas);
-                writes::check(history, writes::Needs { plain: NEEDED, waited }).conclude()
+                writes::check(history, writes::Needs { plain: MIN_OPERATIONS, waited }).conclude()
             }
             Model::Transactions => {
-                match writes::check(history, writes::Needs { plain: NEEDED, waited: 0 }).conclude() {
+                match writes::check(history, writes::Needs { plain: MIN_OPERATIONS, waited: 0 }).conclude() {
                     Conclusion::Clean => transactions(history),
                     conclusion => conclusion,
                 }
             }
-            Model::Revisions => match writes::check(history, writes::Needs { plain: NEEDED, waited: 0 }).conclude() {
-                Conclusion::Clean => revisions::check(history, NEEDED).conclude(),
-                conclusion => conclusion,
-            },
-            Model::Records => match records::check(history, NEEDED, false).conclude() {
+            Model::Revisions => {
+                match writes::check(history, writes::Needs { plain: MIN_OPERATIONS, waited: 0 }).conclude() {
+                    Conclusion::Clean => revisions::check(history, MIN_OPERATIONS).conclude(),
+                    conclusion => conclusion,
+                }
+            }
+            Model::Records => match records::check(history, MIN_OPERATIONS, false).conclude() {
                 Conclusion::Clean => Conclusion::new(&shared::check(history, Consistency::Current).anomalies(), &[]),
                 conclusion => conclusion,
             },
-            Model::Jobs | Model::Requests | Model::Deliveries => jobs::check(history, NEEDED).conclude(),
-            Model::Messages => match nats::check(history, &self.stream, NEEDED).conclude() {
+            Model::Jobs | Model::Requests | Model::Deliveries => jobs::check(history, MIN_OPERATIONS).conclude(),
+            Model::Messages => match nats::check(history, &self.stream, MIN_OPERATIONS).conclude() {
                 Conclusion::Clean if consumes() => {
-                    nats_consumer::check(history, &self.stream, &self.consumer, NEEDED, &[]).conclude()
+                    nats_consumer::check(history, &self.stream, &self.consumer, MIN_OPERATIONS, &[]).conclude()
                 }
                 conclusion => conclusion,
             },

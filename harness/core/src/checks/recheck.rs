@@ -46,39 +46,42 @@ impl Recheck {
 }
 
 /// Replaces the recorded results with the new ones. Results without a saved input are carried over.
-pub fn recheck(scenario: &str, old: &Verdict, seen: &Observations, checked: &[Checked]) -> Recheck {
+pub fn recheck(scenario: &str, old: &Verdict, observations: &Observations, checked: &[Checked]) -> Recheck {
     let new: Vec<CheckResult> = checked.iter().flat_map(|checked| &checked.results).cloned().collect();
     let mut rows = Vec::new();
     let mut kept = Vec::new();
-    for pair in pairs(&seen.checks, &new) {
+    for pair in pairs(&observations.checks, &new) {
         match pair {
             (old, Some(new)) => {
-                let new = CheckResult { recorded_ms: old.and_then(|old| old.recorded_ms), ..counted_as(old, new) };
+                let new = CheckResult {
+                    recorded_ms: old.and_then(|old| old.recorded_ms),
+                    ..with_recorded_qualifiers(old, new)
+                };
                 rows.push(Row { old: old.cloned(), new });
             }
             (Some(old), None) => kept.push(old.clone()),
             (None, None) => {}
         }
     }
-    let mut now = Observations { checks: kept.clone(), ..seen.clone() };
+    let mut now = Observations { checks: kept.clone(), ..observations.clone() };
     now.checks.extend(rows.iter().map(|row| row.new.clone()));
     let controls: Vec<&Control> = checked.iter().filter_map(|checked| checked.control.as_ref()).collect();
     let controls = replace(&controls, &mut now.faults);
     rows.sort_by_key(|row| !row.differs());
     // The recorded verdict has an error that is not among the observations, such as a failure of the machine. Such an
     // error invalidates the observations, so the verdict is kept.
-    let is_void = seen.errors.is_empty() && !old.errors().is_empty();
-    let new = if is_void || matches!(old, Verdict::Skipped { .. }) { old.clone() } else { now.judge() };
+    let is_invalidated = observations.errors.is_empty() && !old.errors().is_empty();
+    let new = if is_invalidated || matches!(old, Verdict::Skipped { .. }) { old.clone() } else { now.judge() };
     Recheck { scenario: scenario.to_owned(), old: old.clone(), new, rows, controls, kept }
 }
 
 /// Carries the recorded qualifiers over to a new result: an unconfirmed promise stays unconfirmed, an expected failure
 /// stays expected, a check that was skipped cannot pass, and a finding blamed on an overloaded machine stays so.
-fn counted_as(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
-    let was_overloaded = |old: &&CheckResult| {
-        old.finding.read::<ExternalCause>().is_some_and(|tolerated| is_same(&tolerated.seen, &new.finding))
+fn with_recorded_qualifiers(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
+    let had_external_cause = |old: &&CheckResult| {
+        old.finding.read::<ExternalCause>().is_some_and(|external| is_same(&external.seen, &new.finding))
     };
-    if let Some(old) = old.filter(was_overloaded) {
+    if let Some(old) = old.filter(had_external_cause) {
         return old.clone();
     }
     match old.map(|old| old.outcome) {
@@ -105,15 +108,15 @@ fn follows_from_histories(control: &Control) -> bool {
 /// Assigns the new controls to the faults, one for all or one each, and returns the changes. Controls that were not
 /// clean for reasons other than histories are left unchanged.
 fn replace(controls: &[&Control], faults: &mut [FaultRecord]) -> Vec<(Control, Control)> {
-    let all = faults.len();
-    let control_at = |place: usize| match controls {
+    let fault_count = faults.len();
+    let control_at = |index: usize| match controls {
         [one] => Some(*one),
-        many if many.len() == all => many.get(place).copied(),
+        many if many.len() == fault_count => many.get(index).copied(),
         many => many.iter().copied().find(|control| !control.is_clean()),
     };
     let mut changes = Vec::new();
-    for (place, fault) in faults.iter_mut().enumerate() {
-        let changed = match (fault.control.is_clean(), control_at(place)) {
+    for (index, fault) in faults.iter_mut().enumerate() {
+        let changed = match (fault.control.is_clean(), control_at(index)) {
             (true, Some(new)) if !new.is_clean() => Some(new),
             (false, Some(new)) if new.is_clean() && follows_from_histories(&fault.control) => Some(new),
             _ => None,
@@ -266,8 +269,8 @@ mod tests {
         let new = result("limit", Outcome::Failed);
         let finding = Finding::from(ExternalCause { cause: Finding::quote("busy"), seen: new.finding.clone() });
         let old = CheckResult { outcome: Outcome::Inconclusive, finding, ..new.clone() };
-        assert_eq!(counted_as(Some(&old), &new), old);
+        assert_eq!(with_recorded_qualifiers(Some(&old), &new), old);
         let other = CheckResult { finding: Finding::quote("other"), ..new.clone() };
-        assert_eq!(counted_as(Some(&old), &other), other);
+        assert_eq!(with_recorded_qualifiers(Some(&old), &other), other);
     }
 }

@@ -52,13 +52,13 @@ pub fn blocked_dns<'a>(manifests: &Manifests<'a>, caller: &Workload<'a>) -> Opti
 pub fn graph(manifests: &Manifests<'_>) -> Graph {
     let calls = Calls::new(manifests);
     let mut graph = Graph::default();
-    let mut shared = Vec::new();
+    let mut shared_edges = Vec::new();
     for caller in &calls.workloads {
-        let mut uses_names = calls.is_meant_to_call(caller);
+        let mut uses_names = calls.may_call_host_names(caller);
         for mention in mentions::in_workload(manifests, caller) {
             let edges = calls.edges(caller, &mention);
             uses_names |= edges.iter().any(|edge| !mention.may_be_shared || edge.obstacles.is_empty());
-            if mention.may_be_shared { shared.extend(edges) } else { graph.add(edges) }
+            if mention.may_be_shared { shared_edges.extend(edges) } else { graph.add(edges) }
         }
         graph.add(calls.blocked_dns(caller).filter(|_| uses_names));
         graph.add(calls.blocked_api(caller));
@@ -66,12 +66,12 @@ pub fn graph(manifests: &Manifests<'_>) -> Graph {
     // An address in a shared ConfigMap is assumed to be meant only for the workloads that the NetworkPolicies allow to
     // call it, if there are any.
     let is_for_others = |edge: &Edge| {
-        let mut same = shared
+        let mut same_calls = shared_edges
             .iter()
             .filter(|other| (&other.setting, &other.to, other.port) == (&edge.setting, &edge.to, edge.port));
-        edge.obstacles.iter().any(Finding::is::<CallBlocked>) && same.any(|other| other.obstacles.is_empty())
+        edge.obstacles.iter().any(Finding::is::<CallBlocked>) && same_calls.any(|other| other.obstacles.is_empty())
     };
-    graph.add(shared.iter().filter(|edge| !is_for_others(edge)).cloned());
+    graph.add(shared_edges.iter().filter(|edge| !is_for_others(edge)).cloned());
     graph
 }
 
@@ -94,18 +94,19 @@ impl<'a, 'm> Calls<'a, 'm> {
         if aliases.any(|alias| *alias == mention.host) || names.iter().any(is_api) {
             return vec![];
         }
-        let named = names.iter().find_map(|name| Some((self.service(name, &mention.host)?, name.pod)));
-        let outside =
-            named.map_or(Some(mention.host.as_str()), |(service, _)| service.object["spec"]["externalName"].as_str());
-        let replacing = outside.and_then(|host| replacement::service_for(self.manifests, host));
-        let edges = match replacing.map(|service| (service, None)).or(named) {
-            Some((service, pod)) => self.through(caller, mention, service, pod),
+        let named_service = names.iter().find_map(|name| Some((self.service(name, &mention.host)?, name.pod)));
+        let external_host = named_service
+            .map_or(Some(mention.host.as_str()), |(service, _)| service.object["spec"]["externalName"].as_str());
+        let replacement_service = external_host.and_then(|host| replacement::service_for(self.manifests, host));
+        let edges = match replacement_service.map(|service| (service, None)).or(named_service) {
+            Some((service, pod)) => self.edges_through_service(caller, mention, service, pod),
             None if mention.is_certain && !self.is_pod_name(caller, mention) => {
-                let missing = names.iter().find(|name| self.is_expected(caller, name, &mention.host)).map(|name| {
-                    let service = name.service.to_owned();
-                    let namespace = name.namespace.to_owned();
-                    NoService { call: call(mention), service, namespace }.into()
-                });
+                let missing =
+                    names.iter().find(|name| self.is_expected_in_manifests(caller, name, &mention.host)).map(|name| {
+                        let service = name.service.to_owned();
+                        let namespace = name.namespace.to_owned();
+                        NoService { call: call(mention), service, namespace }.into()
+                    });
                 vec![edge(caller, Peer::host(&mention.host), mention.port.filter(|_| missing.is_none()), missing)]
             }
             None => vec![],
@@ -115,18 +116,19 @@ impl<'a, 'm> Calls<'a, 'm> {
 
     fn service(&self, name: &ServiceName<'_>, host: &str) -> Option<&'a Manifest> {
         // A manifest without a namespace may be intended for the namespace in the host name.
-        let is_there = |manifest: &Manifest| {
+        let is_in_namespace = |manifest: &Manifest| {
             manifest.namespace() == name.namespace
                 || (manifest.stated_namespace().is_none() && address::is_qualified(host))
         };
-        let is_meant = name.pod.is_none_or(|pod| address::is_qualified(host) || self.set_of(pod).is_some());
+        let is_pod_part_valid =
+            name.pod.is_none_or(|pod| address::is_qualified(host) || self.stateful_set_of(pod).is_some());
         self.manifests
             .by_kind("Service")
-            .find(|service| is_meant && service.name() == name.service && is_there(service))
+            .find(|service| is_pod_part_valid && service.name() == name.service && is_in_namespace(service))
     }
 
     /// The StatefulSet that a pod of this name belongs to, such as `db` for `db-0`.
-    fn set_of(&self, pod: &str) -> Option<&Workload<'a>> {
+    fn stateful_set_of(&self, pod: &str) -> Option<&Workload<'a>> {
         let (set, _) = pod.rsplit_once('-').filter(|(_, ordinal)| ordinal.parse::<u32>().is_ok())?;
         self.workloads.iter().find(|workload| (workload.kind, workload.name) == ("StatefulSet", set))
     }
@@ -134,40 +136,47 @@ impl<'a, 'm> Calls<'a, 'm> {
     /// Whether a mentioned host is a pod name, and so needs no Service. A pod resolves its own host name, and the
     /// members of a StatefulSet are often listed by their pod names.
     fn is_pod_name(&self, caller: &Workload<'a>, mention: &Mention) -> bool {
-        let Some(set) = self.set_of(&mention.host) else { return caller.spec()["hostname"] == mention.host };
-        let is_own = std::ptr::eq(set.manifest, caller.manifest);
+        let Some(set) = self.stateful_set_of(&mention.host) else { return caller.spec()["hostname"] == mention.host };
+        let is_callers_set = std::ptr::eq(set.manifest, caller.manifest);
         let is_list = mention.setting.to_lowercase().ends_with("hosts");
         match mention.port {
-            Some(_) => is_own && set.replicas() == 1,
+            Some(_) => is_callers_set && set.replicas() == 1,
             None => {
                 is_list
-                    || caller
-                        .containers()
-                        .any(|own| set.containers().any(|container| container["image"] == own["image"]))
+                    || caller.containers().any(|callers_container| {
+                        set.containers().any(|container| container["image"] == callers_container["image"])
+                    })
             }
         }
     }
 
     /// Whether the name is meant for a Service of these manifests, not for one of another deployment or
     /// an external host.
-    fn is_expected(&self, caller: &Workload<'a>, name: &ServiceName<'_>, host: &str) -> bool {
-        let is_own = self.workloads.iter().any(|workload| workload.namespace == name.namespace);
+    fn is_expected_in_manifests(&self, caller: &Workload<'a>, name: &ServiceName<'_>, host: &str) -> bool {
+        let is_deployed_namespace = self.workloads.iter().any(|workload| workload.namespace == name.namespace);
         if address::is_qualified(host) {
-            return is_own || self.manifests.by_kind("Service").any(|service| service.name() == name.service);
+            return is_deployed_namespace
+                || self.manifests.by_kind("Service").any(|service| service.name() == name.service);
         }
-        is_own
+        is_deployed_namespace
             && caller.spec()["dnsConfig"]["searches"].is_null()
-            && name.pod.is_none_or(|pod| self.set_of(pod).is_some())
+            && name.pod.is_none_or(|pod| self.stateful_set_of(pod).is_some())
     }
 
     /// The edges to the workloads behind a Service.
-    fn through(&self, caller: &Workload<'a>, mention: &Mention, service: &Manifest, pod: Option<&str>) -> Vec<Edge> {
+    fn edges_through_service(
+        &self,
+        caller: &Workload<'a>,
+        mention: &Mention,
+        service: &Manifest,
+        pod: Option<&str>,
+    ) -> Vec<Edge> {
         let spec = &service.object["spec"];
-        let ends_here =
+        let edge_to_service =
             |obstacle: Option<Finding>| vec![edge(caller, Peer::from_manifest(service), mention.port, obstacle)];
-        let set = pod.and_then(|pod| self.set_of(pod));
+        let set = pod.and_then(|pod| self.stateful_set_of(pod));
         if let Some(set) = set.filter(|set| set.manifest.object["spec"]["serviceName"] != service.name()) {
-            return ends_here(Some(NoPodName { call: call(mention), set: set.name.to_owned() }.into()));
+            return edge_to_service(Some(NoPodName { call: call(mention), set: set.name.to_owned() }.into()));
         }
         let is_direct = spec["clusterIP"] == "None" || spec["type"] == "ExternalName" || pod.is_some();
         let ports: Vec<&Value> = list(spec, "ports")
@@ -175,20 +184,20 @@ impl<'a, 'm> Calls<'a, 'm> {
             .collect();
         if ports.is_empty() && !is_direct {
             let ports = list(spec, "ports").map(|port| port["port"].to_string()).collect();
-            return ends_here(Some(
+            return edge_to_service(Some(
                 NoServicePort { call: call(mention), service: service.name().to_owned(), ports }.into(),
             ));
         }
-        let is_behind = |workload: &&Workload<'a>| {
+        let is_backend = |workload: &&Workload<'a>| {
             workload.namespace == service.namespace()
                 && workload.is_serving()
                 && service_selects(&spec["selector"], &workload.labels())
         };
-        let behind = set.map_or_else(|| self.workloads.iter().filter(is_behind).collect(), |set| vec![set]);
-        if behind.is_empty() {
-            return ends_here(None);
+        let backends = set.map_or_else(|| self.workloads.iter().filter(is_backend).collect(), |set| vec![set]);
+        if backends.is_empty() {
+            return edge_to_service(None);
         }
-        let to = |callee: &Workload<'a>| {
+        let edge_to_workload = |callee: &Workload<'a>| {
             let protocol = |port: &Value| if is_tcp(port) { Protocol::Tcp } else { Protocol::Udp };
             let mut targets: Vec<_> =
                 ports.iter().filter_map(|port| Some((callee.port(target_port(port))?, protocol(port)))).collect();
@@ -211,15 +220,16 @@ impl<'a, 'm> Calls<'a, 'm> {
                 targets = vec![(called, Protocol::Tcp)];
             }
             // A workload often knows its own address without calling it.
-            let is_own = std::ptr::eq(caller.manifest, callee.manifest) && !(is_direct && caller.replicas() > 1);
+            let is_self_reference =
+                std::ptr::eq(caller.manifest, callee.manifest) && !(is_direct && caller.replicas() > 1);
             let obstacle = match replacement::hosts(&service.object).is_empty() {
                 true => self.blocked(caller, &End::from_workload(callee), &targets, &call(mention)),
                 false => self.blocked_outside(caller, mention, service, &ports),
             };
             let port = targets.first().filter(|_| targets.len() == 1).map(|(port, _)| *port);
-            (!is_own).then(|| edge(caller, Peer::from_manifest(callee.manifest), port, obstacle))
+            (!is_self_reference).then(|| edge(caller, Peer::from_manifest(callee.manifest), port, obstacle))
         };
-        behind.into_iter().filter_map(to).collect()
+        backends.into_iter().filter_map(edge_to_workload).collect()
     }
 
     /// The obstacle if NetworkPolicies deny calls to the external host that a Service replaces. Does not apply to calls
@@ -249,17 +259,18 @@ impl<'a, 'm> Calls<'a, 'm> {
 
     /// Whether an egress rule lets the workload call more than fixed addresses. The host names that it calls may be in
     /// Secrets or in its image.
-    fn is_meant_to_call(&self, caller: &Workload<'a>) -> bool {
+    fn may_call_host_names(&self, caller: &Workload<'a>) -> bool {
         let policies = self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == caller.namespace);
-        let own = policies.map(|policy| &policy.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
-        own.flat_map(|spec| list(spec, "egress")).any(|rule| rule["to"][0]["ipBlock"].is_null())
+        let selecting_policies =
+            policies.map(|policy| &policy.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
+        selecting_policies.flat_map(|spec| list(spec, "egress")).any(|rule| rule["to"][0]["ipBlock"].is_null())
     }
 
     fn blocked_dns(&self, caller: &Workload<'a>) -> Option<Edge> {
         let dns = End { pod: Some(Subject::dns()), address: None };
         let obstacle = self.blocked(caller, &dns, &[(53, Protocol::Udp)], "DNS on UDP port 53 to resolve names")?;
-        let has_own = ["None", "Default"].iter().any(|policy| caller.spec()["dnsPolicy"] == *policy);
-        (!has_own).then(|| edge(caller, Peer::dns(), Some(53), Some(obstacle)))
+        let bypasses_cluster_dns = ["None", "Default"].iter().any(|policy| caller.spec()["dnsPolicy"] == *policy);
+        (!bypasses_cluster_dns).then(|| edge(caller, Peer::dns(), Some(53), Some(obstacle)))
     }
 
     /// The edge from a workload to the API server, if NetworkPolicies block it. A workload is assumed to call the API

@@ -22,15 +22,20 @@ pub fn declared_calls(manifests: &Manifests<'_>, observed: &Graph) -> Vec<(Peer,
         .any(|manifest| manifest.kind().ends_with("NetworkPolicy") && manifest.group() != "networking.k8s.io");
     let is_certain =
         |obstacle: &Finding| obstacle.is::<NoServicePort>() || (obstacle.is::<CallBlocked>() && !has_plugin_policies);
-    let stated = declared::graph(manifests);
-    let failure = |tried: &Edge| {
-        let obstacle = tried.obstacles.first()?.clone();
-        let mut doomed = stated.edges().iter().filter(|edge| edge.obstacles.iter().any(is_certain));
-        let same = doomed.find(|edge| {
-            edge.from == tried.from && edge.to == tried.to && (edge.port.is_none() || edge.port == tried.port)
+    let declared_graph = declared::graph(manifests);
+    let failure = |observed_edge: &Edge| {
+        let obstacle = observed_edge.obstacles.first()?.clone();
+        let mut blocked_edges = declared_graph.edges().iter().filter(|edge| edge.obstacles.iter().any(is_certain));
+        let declared_edge = blocked_edges.find(|edge| {
+            edge.from == observed_edge.from
+                && edge.to == observed_edge.to
+                && (edge.port.is_none() || edge.port == observed_edge.port)
         })?;
-        let call = same.obstacles.iter().find_map(call_of).unwrap_or_default().to_owned();
-        Some((tried.from.clone(), Finding::from(DeclaredCallFails { call, setting: same.setting.clone()?, obstacle })))
+        let call = declared_edge.obstacles.iter().find_map(call_of).unwrap_or_default().to_owned();
+        Some((
+            observed_edge.from.clone(),
+            Finding::from(DeclaredCallFails { call, setting: declared_edge.setting.clone()?, obstacle }),
+        ))
     };
     observed.edges().iter().filter_map(failure).collect()
 }
@@ -39,18 +44,18 @@ pub fn declared_calls(manifests: &Manifests<'_>, observed: &Graph) -> Vec<(Peer,
 pub fn without_failed_calls(warning: &Finding, failures: &[&Finding]) -> Option<Finding> {
     let all = by_object(warning);
     let failed: Vec<_> = failures.iter().copied().flat_map(by_object).collect();
-    let mut left = all.clone();
+    let mut remaining = all.clone();
     for (caller, failures) in &failed {
-        let Some(own) = left.get_mut(caller) else { continue };
+        let Some(caller_findings) = remaining.get_mut(caller) else { continue };
         for failure in failures.iter().filter(|failure| failure.is::<DeclaredCallFails>()) {
-            own.retain(|finding| call_of(finding) != call_of(failure));
+            caller_findings.retain(|finding| call_of(finding) != call_of(failure));
         }
     }
-    if left == all {
+    if remaining == all {
         return Some(warning.clone());
     }
-    left.retain(|_, own| !own.is_empty());
-    (!left.is_empty()).then(|| Finding { message: by_name(&left), ..warning.clone() }.summarized("{finding}"))
+    remaining.retain(|_, caller_findings| !caller_findings.is_empty());
+    (!remaining.is_empty()).then(|| Finding { message: by_name(&remaining), ..warning.clone() }.summarized("{finding}"))
 }
 
 /// The lint findings that a finding lists, by the kind and the name of their object.

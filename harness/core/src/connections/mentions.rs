@@ -8,10 +8,10 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// Suffixes of setting names whose value is a host, with or without a port.
-const OF_HOSTS: [&str; 4] = ["host", "hosts", "addr", "address"];
+const HOST_SUFFIXES: [&str; 4] = ["host", "hosts", "addr", "address"];
 
 /// Suffixes of setting names whose value is an address only if it has a port.
-const OF_ADDRESSES: [&str; 13] = [
+const ADDRESS_SUFFIXES: [&str; 13] = [
     "url",
     "urls",
     "uri",
@@ -69,7 +69,7 @@ pub struct Mention {
 
 /// Everything in the settings of a workload that may be an address that it calls.
 pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Mention> {
-    let mut found = Vec::new();
+    let mut all_mentions = Vec::new();
     let files = files(manifests, workload);
     let spec = workload.spec().to_string().replace("\\\"", "");
     let ports = SeparatePorts::from_texts(files.iter().map(|(_, text)| *text).chain([spec.as_str()]));
@@ -78,24 +78,25 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
         let is_namespace = |variable: &&Value| variable["valueFrom"]["fieldRef"]["fieldPath"] == "metadata.namespace";
         let names = list(container, "env").filter(is_namespace).filter_map(|variable| variable["name"].as_str());
         variables.extend(names.map(|name| (name.to_owned(), workload.namespace.to_owned())));
-        let own = list(container, "env").filter_map(|variable| variable["name"].as_str());
-        let beside: Vec<&str> =
-            own.chain(variables.keys().map(String::as_str)).filter(|name| *name != "PORT").collect();
+        let declared_names = list(container, "env").filter_map(|variable| variable["name"].as_str());
+        let sibling_names: Vec<&str> =
+            declared_names.chain(variables.keys().map(String::as_str)).filter(|name| *name != "PORT").collect();
         for (name, value) in variables.iter().filter(|(name, _)| !is_disabled(name, &variables)) {
             let may_be_shared = !list(container, "env").any(|variable| variable["name"] == *name);
             let setting = format!("variable {name}");
             let value = expanded(value, &variables);
             let mut mentions =
-                in_line(name, &value, port_beside(name, &variables), &setting, &|key| ports.of(key, &beside));
+                in_line(name, &value, port_beside(name, &variables), &setting, &|key| ports.of(key, &sibling_names));
             if let Some((host, port)) = in_connection_string(&value).filter(|_| may_be_called(&name.to_lowercase())) {
                 mentions.retain(|mention| mention.host != host || mention.port.is_some());
+                // A connection string states its host, so `is_host` and `is_address` are both true.
                 mentions.extend(mention(host, Some(port), true, true, &setting));
             }
-            found.extend(mentions.into_iter().map(|mention| Mention { may_be_shared, ..mention }));
+            all_mentions.extend(mentions.into_iter().map(|mention| Mention { may_be_shared, ..mention }));
         }
         let command = expanded(&arguments(container).collect::<Vec<&str>>().join(" "), &variables);
         let setting = format!("command of {}", container["name"].as_str().unwrap_or_default());
-        found.extend(in_text(&command, &setting, &ports));
+        all_mentions.extend(in_text(&command, &setting, &ports));
     }
     for (setting, text) in files {
         // A file may define short names of its own, such as nginx's upstreams, which have no port.
@@ -103,14 +104,14 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
             mention.host.contains('.')
                 || mention.port.is_none_or(|port| text.contains(&format!("{}:{port}", mention.host)))
         };
-        found.extend(in_text(text, &setting, &ports).into_iter().filter(is_host).map(|mention| {
+        all_mentions.extend(in_text(text, &setting, &ports).into_iter().filter(is_host).map(|mention| {
             let is_certain = mention.is_certain
                 && (address::is_qualified(&mention.host)
                     || mention.port.is_some_and(|port| ![80, 443].contains(&port)));
             Mention { is_certain, may_be_shared: true, ..mention }
         }));
     }
-    found
+    all_mentions
 }
 
 /// The entries of ConfigMaps that are mounted, each with its name.
@@ -153,8 +154,8 @@ fn in_connection_string(text: &str) -> Option<(&str, u16)> {
     let pairs = || address::words(text).filter_map(|word| word.split_once('='));
     let value_of =
         |keys: &[&str]| Some(pairs().find(|(key, _)| keys.iter().any(|wanted| key.eq_ignore_ascii_case(wanted)))?.1);
-    let of_go = || text.split_once("tcp(")?.1.split_once(')')?.0.split_once(':');
-    let (host, port) = value_of(&["host", "server"]).zip(value_of(&["port"])).or_else(of_go)?;
+    let from_go_dsn = || text.split_once("tcp(")?.1.split_once(')')?.0.split_once(':');
+    let (host, port) = value_of(&["host", "server"]).zip(value_of(&["port"])).or_else(from_go_dsn)?;
     Some((host, port.parse().ok()?))
 }
 
@@ -166,9 +167,10 @@ fn may_be_called(name: &str) -> bool {
 /// Whether a setting's feature is switched off. For `TRACING_URL`, this looks at `TRACING_ENABLED`, `ENABLE_TRACING`
 /// and `TRACING`.
 fn is_disabled(name: &str, variables: &BTreeMap<String, String>) -> bool {
-    let off =
+    let false_variables =
         variables.iter().filter(|(_, value)| ["false", "0", "no"].iter().any(|word| value.eq_ignore_ascii_case(word)));
-    let mut stems = off.map(|(switch, _)| switch.trim_end_matches("_ENABLED").trim_start_matches("ENABLE_"));
+    let mut stems =
+        false_variables.map(|(switch, _)| switch.trim_end_matches("_ENABLED").trim_start_matches("ENABLE_"));
     stems.any(|stem| name.strip_prefix(stem).is_some_and(|rest| rest.starts_with('_')))
 }
 
@@ -178,18 +180,19 @@ fn in_text(text: &str, setting: &str, ports: &SeparatePorts) -> Vec<Mention> {
     let lines: Vec<&str> = lines.map(|line| line.split(" # ").next().unwrap_or(line)).collect();
     let mut found = Vec::new();
     // The variable that a `map` block of nginx sets.
-    let mut mapped = None;
+    let mut map_variable = None;
     for (at, line) in lines.iter().enumerate() {
-        mapped = line.strip_prefix("map ").and_then(|rest| rest.split_whitespace().nth(1)).or(mapped);
-        let beside = &lines[at.saturating_sub(1)..lines.len().min(at + 2)];
-        found.extend(in_line("", line, None, setting, &|key| ports.of(mapped.unwrap_or(key), beside)));
-        mapped = mapped.filter(|_| !line.ends_with('}'));
+        map_variable = line.strip_prefix("map ").and_then(|rest| rest.split_whitespace().nth(1)).or(map_variable);
+        let adjacent_lines = &lines[at.saturating_sub(1)..lines.len().min(at + 2)];
+        found.extend(in_line("", line, None, setting, &|key| ports.of(map_variable.unwrap_or(key), adjacent_lines)));
+        map_variable = map_variable.filter(|_| !line.ends_with('}'));
     }
     found
 }
 
-/// The addresses in the value of the setting `name`. Options and keys within it name the words that follow them.
-/// `separate_port` is [`SeparatePorts::of`] the word before a URL.
+/// The addresses in `line`, the value of the setting `name`. An option or key in the line counts as the name of the
+/// words that follow it. For a URL without a port, `separate_port` gets the preceding word, and looks up a port that is
+/// configured elsewhere (see [`SeparatePorts::of`]).
 fn in_line(
     name: &str,
     line: &str,
@@ -201,27 +204,33 @@ fn in_line(
     let mut is_first = true;
     let mut found = Vec::new();
     let line = line.replace("\":", ":").replace(" = ", "=");
-    let mut before = name;
+    let mut previous_word = name;
     for word in address::words(&line) {
-        let (named, value) = match word.split("://").next().and_then(|start| start.rfind('=')) {
+        let (option, value) = match word.split("://").next().and_then(|start| start.rfind('=')) {
             Some(at) => word.split_at(at + 1),
             None if word.starts_with('-') || word.ends_with(':') => (word, ""),
             None => ("", word),
         };
-        if !named.is_empty() {
-            (key, is_first) = (format!("{name} {named}").to_lowercase(), true);
-            before = named;
+        if !option.is_empty() {
+            (key, is_first) = (format!("{name} {option}").to_lowercase(), true);
+            previous_word = option;
         }
         if !value.is_empty() && may_be_called(&key) {
-            let has =
+            let key_ends_with =
                 |endings: &[&str]| endings.iter().any(|ending| key.trim_end_matches(['=', ':']).ends_with(ending));
-            let is_host = std::mem::take(&mut is_first) && (has(&OF_HOSTS) || port.is_some());
+            let is_host = std::mem::take(&mut is_first) && (key_ends_with(&HOST_SUFFIXES) || port.is_some());
             let ends_with_host = value.split_once("://").is_some_and(|(_, rest)| !rest.contains([':', '/']));
-            let separate = if ends_with_host && port.is_none() { separate_port(before) } else { None };
-            let mention = mention(value, port, is_host, has(&OF_HOSTS) || has(&OF_ADDRESSES), setting);
+            let separate = if ends_with_host && port.is_none() { separate_port(previous_word) } else { None };
+            let mention = mention(
+                value,
+                port,
+                is_host,
+                key_ends_with(&HOST_SUFFIXES) || key_ends_with(&ADDRESS_SUFFIXES),
+                setting,
+            );
             found.extend(mention.map(|mention| Mention { port: separate.unwrap_or(mention.port), ..mention }));
         }
-        before = word;
+        previous_word = word;
     }
     found
 }

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 /// The label that every namespace has.
-const NAME: &str = "kubernetes.io/metadata.name";
+const NAMESPACE_NAME_LABEL: &str = "kubernetes.io/metadata.name";
 
 /// The properties of a pod that NetworkPolicies match on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl End {
     }
 }
 
-/// NetworkPolicies, and the labels of the namespaces, which they select by.
+/// NetworkPolicies, together with the namespace labels that their selectors match against.
 #[derive(Debug)]
 pub struct Policies {
     items: Vec<Value>,
@@ -99,21 +99,21 @@ impl Policies {
                 || list(rule, "ports").any(|allowed| is_port(allowed, to, port, protocol))
         };
         let ends = [(from, to, ConnectionEnd::Source, "to"), (to, from, ConnectionEnd::Destination, "from")];
-        let effects = ends.into_iter().filter_map(|(own, other, end, peers)| {
-            let own = own.pod.as_ref()?;
-            let admits = |rule: &Value| match list(rule, peers).next() {
+        let effects = ends.into_iter().filter_map(|(this_end, other_end, end, peers_key)| {
+            let this_end = this_end.pod.as_ref()?;
+            let admits = |rule: &Value| match list(rule, peers_key).next() {
                 None => Some(true),
-                Some(_) => any(list(rule, peers).map(|peer| self.is_peer(peer, &own.namespace, other))),
+                Some(_) => any(list(rule, peers_key).map(|peer| self.is_peer(peer, &this_end.namespace, other_end))),
             };
-            let says = |policy: &Value| {
+            let policy_answer = |policy: &Value| {
                 (name(policy), any(list(&policy["spec"], direction(end)).filter(has_port).map(admits)))
             };
             let selecting = self.items.iter().filter(|policy| {
-                namespace(policy) == own.namespace
+                namespace(policy) == this_end.namespace
                     && acts_on(policy, end)
-                    && matches(&policy["spec"]["podSelector"], &own.labels)
+                    && matches(&policy["spec"]["podSelector"], &this_end.labels)
             });
-            Some(effect(end, &selecting.map(says).collect::<Vec<_>>()))
+            Some(effect(end, &selecting.map(policy_answer).collect::<Vec<_>>()))
         });
         effects.collect()
     }
@@ -130,7 +130,7 @@ impl Policies {
 
     /// Whether a policy's `peer` matches this end of the connection. `None` if that depends on an unknown address or
     /// label.
-    fn is_peer(&self, peer: &Value, own: &str, end: &End) -> Option<bool> {
+    fn is_peer(&self, peer: &Value, policy_namespace: &str, end: &End) -> Option<bool> {
         if let Some(cidr) = peer["ipBlock"]["cidr"].as_str() {
             let mut except = list(&peer["ipBlock"], "except").filter_map(Value::as_str);
             return match end.address {
@@ -142,30 +142,32 @@ impl Policies {
         let Some(pod) = &end.pod else { return end.address.map(|_| false) };
         match &peer["namespaceSelector"] {
             _ if !matches(&peer["podSelector"], &pod.labels) => Some(false),
-            Value::Null => Some(pod.namespace == own),
+            Value::Null => Some(pod.namespace == policy_namespace),
             selector => self.selects_namespace(selector, &pod.namespace),
         }
     }
 
     fn selects_namespace(&self, selector: &Value, namespace: &str) -> Option<bool> {
-        let is_by_name = selector["matchLabels"].as_object().into_iter().flatten().all(|(key, _)| key == NAME)
-            && list(selector, "matchExpressions").all(|expression| expression["key"] == NAME);
+        let is_by_name =
+            selector["matchLabels"].as_object().into_iter().flatten().all(|(key, _)| key == NAMESPACE_NAME_LABEL)
+                && list(selector, "matchExpressions").all(|expression| expression["key"] == NAMESPACE_NAME_LABEL);
         let mut labels = self.namespaces.get(namespace).cloned().or_else(|| is_by_name.then(Labels::new))?;
-        labels.insert(NAME.to_owned(), namespace.to_owned());
+        labels.insert(NAMESPACE_NAME_LABEL.to_owned(), namespace.to_owned());
         Some(matches(selector, &labels))
     }
 }
 
-/// One policy that allows a connection is enough.
-fn effect(end: ConnectionEnd, says: &[(String, Option<bool>)]) -> PolicyEffect {
-    let decisive = any(says.iter().map(|(_, says)| *says));
+/// Combines the answers of the policies that select one end of a connection. Each answer is a policy's name and whether
+/// it allows the connection (`None` if unknown). One policy that allows it is enough.
+fn effect(end: ConnectionEnd, answers: &[(String, Option<bool>)]) -> PolicyEffect {
+    let decisive = any(answers.iter().map(|(_, answers)| *answers));
     let effect = match decisive {
-        _ if says.is_empty() => Effect::NotSelected,
+        _ if answers.is_empty() => Effect::NotSelected,
         Some(true) => Effect::Allowed,
         Some(false) => Effect::Denied,
         None => Effect::Unclear,
     };
-    let policies = says.iter().filter(|(_, says)| *says == decisive).map(|(name, _)| name.clone());
+    let policies = answers.iter().filter(|(_, answers)| *answers == decisive).map(|(name, _)| name.clone());
     PolicyEffect { end, effect, policies: policies.collect() }
 }
 
@@ -225,7 +227,7 @@ fn is_within(cidr: &str, address: IpAddr) -> bool {
         IpAddr::V6(v6) => (128_u32, v6.to_bits()),
     };
     let (width, network) = bits(network);
-    let (own_width, address) = bits(address);
+    let (address_width, address) = bits(address);
     let shift = |number: u128| number.checked_shr(width.saturating_sub(length)).unwrap_or(0);
-    width == own_width && length <= width && shift(network) == shift(address)
+    width == address_width && length <= width && shift(network) == shift(address)
 }

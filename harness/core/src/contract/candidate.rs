@@ -1,5 +1,5 @@
-//! A workload that looks like a store in the manifests. The kinds of stores describe it,
-//! for `init` and for runs without a contract.
+//! A workload that looks like a store in the manifests. The code for each kind of store creates these candidates, for
+//! `init` and for runs without a contract.
 
 use super::store::Inferred;
 use crate::manifests::container::ConfigValue;

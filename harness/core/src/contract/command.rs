@@ -127,9 +127,9 @@ impl Command {
             ("cluster-info", more) => more.is_none(),
             (verb, _) => has(VERBS, verb),
         };
-        let named = self.operands.iter().take(2).cloned().collect::<Vec<_>>().join(" ");
+        let subcommand = self.operands.iter().take(2).cloned().collect::<Vec<_>>().join(" ");
         let why = "only subcommands that do nothing but send requests to the run's cluster are";
-        is_allowed.then_some(()).ok_or_else(|| format!("`kubectl {named}` is not allowed: {why}"))
+        is_allowed.then_some(()).ok_or_else(|| format!("`kubectl {subcommand}` is not allowed: {why}"))
     }
 
     fn check_files(&self) -> Result<(), String> {
@@ -137,11 +137,11 @@ impl Command {
         if let Some(format) = self.values("output").find(reads_file) {
             return Err(format!("the output format `{format}` reads a file"));
         }
-        let is_below = |file: &&str| {
+        let is_in_contract_directory = |file: &&str| {
             let mut parts = Path::new(file).components();
             !file.contains([':', '"']) && parts.all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
         };
-        let outside = self.files().find(|file| !is_below(file));
+        let outside = self.files().find(|file| !is_in_contract_directory(file));
         outside.map_or(Ok(()), |file| Err(format!("`{file}` is not in or below the directory of the contract")))
     }
 

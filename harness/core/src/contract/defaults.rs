@@ -16,15 +16,15 @@ const OWN_DOCUMENT: &str = "system.yaml";
 impl Contract {
     /// Fills in what the file leaves out.
     pub(super) fn fill_defaults(&mut self) {
-        or_else(&mut self.title, &self.name.value);
-        or_else(&mut self.document, OWN_DOCUMENT);
+        set_if_empty(&mut self.title, &self.name.value);
+        set_if_empty(&mut self.document, OWN_DOCUMENT);
         for promise in &mut self.promises {
-            or_else(&mut promise.reference, &self.document);
+            set_if_empty(&mut promise.reference, &self.document);
         }
         if let Some(network) = &mut self.network {
             for row in network.ingress.iter_mut().chain(&mut network.egress).chain(&mut network.open) {
                 let ends = row.ends();
-                or_else(&mut row.reference, &ends);
+                set_if_empty(&mut row.reference, &ends);
             }
         }
         if self.overlays.len() == 1 {
@@ -68,7 +68,7 @@ impl Contract {
     }
 }
 
-fn or_else(text: &mut String, default: &str) {
+fn set_if_empty(text: &mut String, default: &str) {
     if text.is_empty() {
         default.clone_into(text);
     }

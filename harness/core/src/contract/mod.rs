@@ -82,7 +82,7 @@ impl Contract {
     /// The first syntax or schema error, or else every dangling reference and contradiction.
     pub fn parse(file: &str, text: &str) -> Result<Self, Problems> {
         let document = Document::parse(file, text).map_err(only)?;
-        Self::kernel(file, &document)?.validated(file, &[])
+        Self::read_core_keys(file, &document)?.validated(file, &[])
     }
 
     /// Parses and checks a whole contract, which may have the keys of these sections.
@@ -99,7 +99,7 @@ impl Contract {
             let problem = key.problem(file, format!("unknown key `{}`", key.value));
             return Err(Problems(vec![Problem { suggestion: Some(suggest::allowed(key.value, &allowed)), ..problem }]));
         }
-        let mut contract = Self::kernel(file, &document)?;
+        let mut contract = Self::read_core_keys(file, &document)?;
         for section in sections.iter().filter(|section| document.keys().any(|key| key.value == section.key)) {
             (section.read)(&document, &mut contract).map_err(only)?;
         }
@@ -134,7 +134,7 @@ impl Contract {
         store
     }
 
-    fn kernel(file: &str, document: &Document<'_>) -> Result<Self, Problems> {
+    fn read_core_keys(file: &str, document: &Document<'_>) -> Result<Self, Problems> {
         let origin = Origin {
             file: Some(file.to_owned()),
             lists_prerequisites: document.has(&["prerequisites"]),

@@ -204,8 +204,8 @@ impl Network {
     /// Finds an unconfirmed `open` row that covers the flow. Such a row is generated for a rule that could not be
     /// interpreted, and keeps this end from counting as denied. Rows with `anywhere` at this end are ignored.
     fn doubt<'a>(&'a self, side: &Side<'a>, flow: Flow<'_>) -> Option<&'a Rule> {
-        let speaks = |rule: &Rule| !(side.column)(rule).iter().any(|name| name.value == ANYWHERE);
-        self.open.iter().find(|rule| rule.unconfirmed && rule.covers(flow) && speaks(rule))
+        let names_this_end = |rule: &Rule| !(side.column)(rule).iter().any(|name| name.value == ANYWHERE);
+        self.open.iter().find(|rule| rule.unconfirmed && rule.covers(flow) && names_this_end(rule))
     }
 
     /// The rows of all tables.
@@ -213,8 +213,8 @@ impl Network {
         self.ingress.iter().chain(&self.egress).chain(&self.open)
     }
 
-    /// A copy with all ingress rows, egress rows and peers confirmed, to report the would-be outcome when nothing is
-    /// judged.
+    /// A copy in which all ingress rows, egress rows and peers are confirmed. It is used to report what the outcome
+    /// would be if a person confirmed them.
     pub fn assumed(&self) -> Self {
         let mut assumed = self.clone();
         assumed.ingress.iter_mut().chain(&mut assumed.egress).for_each(|rule| rule.unconfirmed = false);
@@ -241,13 +241,13 @@ impl Network {
         }
         let rules = &self.egress;
         let restricted = &self.restricted_egress;
-        let leaves = self.end(&Side { rules, restricted, party: flow.from, column: |rule| &rule.from }, flow);
+        let egress_end = self.end(&Side { rules, restricted, party: flow.from, column: |rule| &rule.from }, flow);
         let rules = &self.ingress;
         let restricted = &self.restricted_ingress;
-        let enters = self.end(&Side { rules, restricted, party: flow.to, column: |rule| &rule.to }, flow);
+        let ingress_end = self.end(&Side { rules, restricted, party: flow.to, column: |rule| &rule.to }, flow);
         let from = flow.from.unwrap_or("a stranger");
         let to = flow.to.unwrap_or("a stranger");
-        match (leaves, enters) {
+        match (egress_end, ingress_end) {
             (End::NotListed, _) => Expected::Denied(format!("no egress row of {from} lists it")),
             (_, End::NotListed) => Expected::Denied(format!("no ingress row of {to} lists it")),
             (End::Unconfirmed(row), _) | (_, End::Unconfirmed(row)) => Expected::Open(format!("unconfirmed: {row}")),

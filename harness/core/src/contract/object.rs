@@ -91,8 +91,8 @@ impl ObjectFields {
     /// Whether this entry is about that object.
     pub fn refers_to(&self, kind: &str, namespace: &str, name: &str) -> bool {
         self.kind.value == kind
-            && self.name.as_deref().is_none_or(|own| own == name)
-            && self.namespace.as_ref().is_none_or(|own| own.value == namespace)
+            && self.name.as_deref().is_none_or(|stated| stated == name)
+            && self.namespace.as_ref().is_none_or(|stated| stated.value == namespace)
     }
 
     /// The `scaleUp` or `scaleDown` rules of `spec.behavior`, if this entry promises them of an autoscaler.
@@ -109,7 +109,7 @@ impl ObjectFields {
         let min_available = pods("/spec/minAvailable").map(Disruption::MinAvailable);
         let allows = min_available.or(pods("/spec/maxUnavailable").map(Disruption::MaxUnavailable))?;
         let selector = required("/spec/selector")?;
-        let serving = workloads.filter(|workload| workload.kind.is_serving() && self.is_beside(workload));
+        let serving = workloads.filter(|workload| workload.kind.is_serving() && self.covers_namespace_of(workload));
         let selected: Vec<_> = serving.filter(|workload| selects(selector, &workload.labels)).collect();
         let [workload] = selected[..] else { return None };
         Some(Pdb { workload, allows, promise: &self.promise })
@@ -126,7 +126,7 @@ impl ObjectFields {
         let workload = workloads.find(|workload| {
             target["kind"] == workload.kind.as_str()
                 && target["name"] == workload.name.value
-                && self.is_beside(workload)
+                && self.covers_namespace_of(workload)
         })?;
         let percent = |resource: &str| {
             let metrics = required("/spec/metrics")?.as_array()?;
@@ -157,7 +157,7 @@ impl ObjectFields {
     }
 
     /// Whether the entry applies to the namespace of the workload.
-    fn is_beside(&self, workload: &WorkloadEntry) -> bool {
+    fn covers_namespace_of(&self, workload: &WorkloadEntry) -> bool {
         self.namespace.as_ref().is_none_or(|namespace| namespace.value == workload.namespace.value)
     }
 }

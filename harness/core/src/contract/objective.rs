@@ -164,10 +164,10 @@ impl Serving {
 
     /// The Service behind the endpoint; `None` if the contract does not identify it.
     pub fn service(&self) -> Option<&str> {
-        let named = self.service.as_ref().map(|service| service.value.as_str());
+        let stated_service = self.service.as_ref().map(|service| service.value.as_str());
         match &self.url {
-            Some(url) => named.or_else(|| service_of(&url.value)),
-            None => named.or(self.name.as_ref().map(|name| name.value.as_str())),
+            Some(url) => stated_service.or_else(|| service_of(&url.value)),
+            None => stated_service.or(self.name.as_ref().map(|name| name.value.as_str())),
         }
     }
 
@@ -179,7 +179,7 @@ impl Serving {
     /// Requests per second; `None` for the clients' default.
     pub fn rate(&self) -> Option<u32> {
         let share = self.planned.errors_at_most.filter(|share| share.0 > 0.0);
-        self.requests_per_second.or_else(|| share.map(Percent::shown_by))
+        self.requests_per_second.or_else(|| share.map(Percent::detecting_rate))
     }
 
     /// The entry's location in the contract.
@@ -203,7 +203,7 @@ pub struct Percent(pub f64);
 impl Percent {
     /// The request rate at which one failure above this limit is detectable within 15 s, capped at what clients can
     /// send alongside others.
-    fn shown_by(self) -> u32 {
+    fn detecting_rate(self) -> u32 {
         const AT_MOST: f64 = 200.0;
         (2.0 * 100.0 / self.0 / 15.0).ceil().clamp(20.0, AT_MOST) as u32
     }
@@ -395,7 +395,7 @@ pub fn with_request_settings<'a>(
     for objective in objectives {
         let is_for_service = |endpoint: &&mut Endpoint| Some(endpoint.service.as_str()) == objective.service();
         let Some(endpoint) = endpoints.iter_mut().find(is_for_service) else { continue };
-        let own = Endpoint {
+        let configured = Endpoint {
             url: objective.url.as_ref().map_or_else(|| endpoint.url.clone(), |url| url.value.clone()),
             expect: objective.expect,
             token: objective.token.as_ref().map(|name| name.value.clone()),
@@ -404,8 +404,8 @@ pub fn with_request_settings<'a>(
             ..endpoint.clone()
         };
         match objective.name.as_ref().filter(|_| !objective.is_of_service()) {
-            None => *endpoint = own,
-            Some(name) => endpoints.push(Endpoint { name: name.value.clone(), ..own }),
+            None => *endpoint = configured,
+            Some(name) => endpoints.push(Endpoint { name: name.value.clone(), ..configured }),
         }
     }
     endpoints

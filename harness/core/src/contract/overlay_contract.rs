@@ -50,8 +50,8 @@ impl Contract {
 
     /// The promise that a check counts for: the one that lists `id` under `builtInChecks`, or else `id` itself.
     pub fn promise_of<'a>(&'a self, id: &'a str) -> &'a str {
-        let says_so = |promise: &&Promise| promise.built_in_checks.iter().any(|expected| expected.value == id);
-        self.promises.iter().find(says_so).map_or(id, |promise| &promise.id.value)
+        let lists_check = |promise: &&Promise| promise.built_in_checks.iter().any(|expected| expected.value == id);
+        self.promises.iter().find(lists_check).map_or(id, |promise| &promise.id.value)
     }
 
     /// The program that enforces the promise, if it does not run: a stub replaces it, or only its CRDs are
@@ -192,10 +192,10 @@ impl<'a> OverlayContract<'a> {
 
     /// The contract's entry for an endpoint, if it has one.
     pub fn serving(self, endpoint: &Endpoint) -> Option<&'a Serving> {
-        let is_named = |serving: &&Serving| serving.name.as_ref().is_some_and(|name| name.value == endpoint.name);
+        let has_same_name = |serving: &&Serving| serving.name.as_ref().is_some_and(|name| name.value == endpoint.name);
         let is_for_service =
             |serving: &&Serving| serving.is_of_service() && serving.service() == Some(&endpoint.service);
-        self.endpoints().find(is_named).or_else(|| self.endpoints().find(is_for_service))
+        self.endpoints().find(has_same_name).or_else(|| self.endpoints().find(is_for_service))
     }
 
     /// The consensus objective of the named store, if it has one.
@@ -220,10 +220,10 @@ impl<'a> OverlayContract<'a> {
 
     /// The promise with this id, or those that list the built-in check with this id.
     pub fn promises_with_id(self, id: &str) -> Vec<&'a str> {
-        let is_meant = |promise: &&Promise| {
+        let has_id = |promise: &&Promise| {
             promise.id.value == id || promise.built_in_checks.iter().any(|listed| listed.value == id)
         };
-        self.promises().filter(is_meant).map(|promise| promise.id.as_str()).collect()
+        self.promises().filter(has_id).map(|promise| promise.id.as_str()).collect()
     }
 }
 

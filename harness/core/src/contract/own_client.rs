@@ -48,12 +48,12 @@ impl OwnClient {
 
     fn validate_name(&self, validation: &mut Validation<'_>) {
         let contract = validation.contract;
-        let has_both =
+        let are_both_in =
             |other: &Self, overlay: &str| exists(&self.overlays, overlay) && exists(&other.overlays, overlay);
-        let is_beside = |other: &&Self| {
-            !std::ptr::eq(*other, self) && contract.overlays.keys().any(|overlay| has_both(other, overlay))
+        let shares_an_overlay = |other: &&Self| {
+            !std::ptr::eq(*other, self) && contract.overlays.keys().any(|overlay| are_both_in(other, overlay))
         };
-        let mut taken = (contract.entries::<Self>().iter().filter(is_beside).map(|client| &client.name))
+        let mut taken = (contract.entries::<Self>().iter().filter(shares_an_overlay).map(|client| &client.name))
             .chain(contract.stores.iter().map(|store| &store.name))
             .chain(contract.pipelines.iter().map(|pipeline| &pipeline.name))
             .chain(contract.records.iter().map(|records| &records.name));

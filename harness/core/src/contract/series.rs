@@ -55,8 +55,8 @@ impl TryFrom<String> for Series {
     fn try_from(text: String) -> Result<Self, String> {
         let parsed = text.trim().rsplit_once(char::is_whitespace).and_then(|(name, values)| {
             let name = name.trim_end();
-            let is_whole = !name.is_empty() && name.contains('{') == name.ends_with('}');
-            Some(Self { name: name.to_owned(), course: Course::parse(values)? }).filter(|_| is_whole)
+            let has_valid_name = !name.is_empty() && name.contains('{') == name.ends_with('}');
+            Some(Self { name: name.to_owned(), course: Course::parse(values)? }).filter(|_| has_valid_name)
         });
         parsed.ok_or_else(|| {
             format!(

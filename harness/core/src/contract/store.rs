@@ -65,7 +65,8 @@ pub struct Inferred {
     pub container: String,
     /// The names that the server's process may have.
     pub programs: &'static [&'static str],
-    /// Whether the container's command or image names the server. Otherwise it may be a proxy.
+    /// Whether the container's command or image contains the name of the store's server program. If not, the container
+    /// may only be a proxy.
     pub is_named: bool,
     /// Whether the store has no PVC for its data.
     pub is_cache: bool,
@@ -73,10 +74,11 @@ pub struct Inferred {
     pub credentials: Option<Arc<Granted>>,
     /// Why clients cannot use the store, if the manifests show that.
     pub obstacle: Option<String>,
-    /// Whether the candidate has no data, and only chooses the primary among other servers.
+    /// Whether this is a failover manager, such as a Sentinel: it has no data, and only chooses the primary among other
+    /// servers.
     pub is_manager: bool,
-    /// The server in another workload that this one replicates according to the manifests, although this one responds
-    /// as a primary.
+    /// Set if this server responds as a primary although the manifests configure it as a replica. The value is its
+    /// configured primary, which is in another workload.
     pub stated_primary: Option<String>,
     /// The servers that choose the store's primary, such as Sentinels. They may run in the same pods as the members.
     pub managers: Vec<Part>,
@@ -118,7 +120,7 @@ impl Store {
 
     /// Whether the pods of this workload hold the store's data.
     pub fn runs_in(&self, workload: &str) -> bool {
-        self.workloads().any(|own| own == workload)
+        self.workloads().any(|name| name == workload)
     }
 
     /// The failover managers, such as Sentinels, that reported the store's members. Empty for a store that the contract
@@ -141,9 +143,9 @@ impl Store {
     /// If a command begins with one of this store's `cli` commands, returns the environment variable and the secret
     /// value that it needs.
     pub fn secret_for(&self, command: &[&str]) -> Option<(&'static str, &str)> {
-        let own = self.inferred.as_ref().map(|inferred| (&self.cli, &inferred.credentials));
+        let main_part = self.inferred.as_ref().map(|inferred| (&self.cli, &inferred.credentials));
         let parts = self.others.iter().chain(self.managers()).map(|part| (&part.cli, &part.credentials));
-        let mut all = own.into_iter().chain(parts);
+        let mut all = main_part.into_iter().chain(parts);
         let (_, granted) = all.find(|(cli, _)| cli.iter().eq(command.iter().take(cli.len())))?;
         Some((credentials::VARIABLE, granted.as_ref()?.cli_input.as_deref()?))
     }

@@ -23,6 +23,7 @@ pub struct Relation {
     pub contents: Contents,
 }
 
+/// What a relation holds: the rows of a table or view, or the position of a sequence.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Contents {

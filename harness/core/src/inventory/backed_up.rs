@@ -62,7 +62,8 @@ impl BackupComplete {
         let is_certain = |shortfall: &Shortfall<'_>| {
             self.other_backup == OtherBackup::None && shortfall.expected.retention != Retention::MaybeConsumed
         };
-        let mut unexplained: Vec<_> = shortfalls.filter(|shortfall| !self.is_explained(shortfall)).collect();
+        let mut unexplained: Vec<_> =
+            shortfalls.filter(|shortfall| !self.is_explained_by_deletions(shortfall)).collect();
         unexplained.extend(expected.iter().filter_map(|table| self.hidden_shortfall(table)));
         let (mut missing, mut undecided): (Vec<_>, Vec<_>) = unexplained.into_iter().partition(is_certain);
         if !missing.is_empty() {
@@ -131,7 +132,7 @@ impl BackupComplete {
     }
 
     /// Whether the application may have deleted the missing entries while the backup was taken or restored.
-    fn is_explained(&self, shortfall: &Shortfall<'_>) -> bool {
+    fn is_explained_by_deletions(&self, shortfall: &Shortfall<'_>) -> bool {
         let item = shortfall.expected;
         let series = [&self.source, &self.later];
         let turnover: u64 = series.iter().map(|series| shortfall::turnover(item, &Vec::from_iter(*series))).sum();

@@ -23,7 +23,7 @@ findings! {
 }
 
 /// An item that shrinks without a fault may shrink this many times faster during one, for example to catch up.
-const BURST: u64 = 4;
+const SHRINK_RATE_FACTOR: u64 = 4;
 
 /// An inventory, and when it was taken in microseconds since 1970.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,13 +108,13 @@ impl DataKept {
         let item = shortfall.expected;
         let latest = self.after.last().and_then(|sample| sample.inventory.find(item));
         let deleted_since = latest.map_or(0, |latest| latest.deleted.saturating_sub(item.deleted));
-        let is_counted = deleted_since >= shortfall.missing();
-        let usual = self.usual_shrinkage(item);
-        if shortfall.missing() <= usual || (is_counted && item.deleted > 0) {
+        let deletions_explain_it = deleted_since >= shortfall.missing();
+        let expected_shrinkage = self.usual_shrinkage(item);
+        if shortfall.missing() <= expected_shrinkage || (deletions_explain_it && item.deleted > 0) {
             Cause::Application
-        } else if usual > 0 {
+        } else if expected_shrinkage > 0 {
             Cause::Unknown("it also shrinks without a fault, though more slowly")
-        } else if is_counted {
+        } else if deletions_explain_it {
             Cause::Unknown("the store has counted as many deletions by the application")
         } else if item.retention == Retention::MaybeConsumed || latest.is_some_and(|now| now.deleted < item.deleted) {
             Cause::Unknown("the application also deletes such entries without a fault")
@@ -135,8 +135,8 @@ impl DataKept {
         };
         let extrapolated = |samples: &[Sample]| {
             let watched_us = samples.last()?.at_us.saturating_sub(samples.first()?.at_us);
-            let seen = shortfall::turnover(item, &inventories(samples));
-            Some(seen.saturating_mul(BURST * (1 + disturbed_us / watched_us.max(1))))
+            let vanished_entries = shortfall::turnover(item, &inventories(samples));
+            Some(vanished_entries.saturating_mul(SHRINK_RATE_FACTOR * (1 + disturbed_us / watched_us.max(1))))
         };
         extrapolated(&self.before).max(extrapolated(&self.after)).unwrap_or(0)
     }

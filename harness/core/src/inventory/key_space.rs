@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 /// The key space of all keys that do not begin with a word.
 pub const OTHER_KEYS: &str = "(other keys)";
 
-/// With more key spaces than this, the first words are data rather than names.
-const MOST_SPACES: usize = 200;
+/// With more key spaces than this, the first words are probably data rather than names, so all key spaces are merged
+/// into one.
+const MAX_KEY_SPACES: usize = 200;
 
 /// The prefix that names the key space of a key, with its separator: `cart:` for `cart:17`. A key that is a single
 /// word is its own prefix. `None` if the key does not begin with a word.
@@ -42,7 +43,7 @@ pub struct KeySpaces {
 impl KeySpaces {
     /// The item that this key belongs to. The caller increases the item's size.
     pub fn item(&mut self, key: &str, kind: Kind) -> &mut Item {
-        if self.spaces.len() > MOST_SPACES {
+        if self.spaces.len() > MAX_KEY_SPACES {
             self.merge();
         }
         let prefix = prefix(key).filter(|_| !self.is_merged).unwrap_or_default();

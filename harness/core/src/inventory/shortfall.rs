@@ -6,20 +6,20 @@ use super::{Inventory, Item, Kind, Retention};
 use crate::words::count;
 
 /// The maximum number of items that one message names.
-const NAMED: usize = 5;
+const MAX_NAMED_ITEMS: usize = 5;
 
 /// The items that all of the inventories have, each with its smallest size and position. Caches and the items that
 /// match one of the `declared` patterns are left out.
 pub(super) fn stable_items(inventories: &[&Inventory], declared: &[String]) -> Vec<Item> {
     let Some((last, earlier)) = inventories.split_last() else { return vec![] };
     let smallest = |item: &Item| {
-        earlier.iter().try_fold(item.clone(), |least, inventory| {
+        earlier.iter().try_fold(item.clone(), |minimum, inventory| {
             let other = inventory.find(item)?;
             Some(Item {
-                size: least.size.min(other.size),
-                position: least.position.min(other.position),
-                is_estimate: least.is_estimate || other.is_estimate,
-                ..least
+                size: minimum.size.min(other.size),
+                position: minimum.position.min(other.position),
+                is_estimate: minimum.is_estimate || other.is_estimate,
+                ..minimum
             })
         })
     };
@@ -104,9 +104,9 @@ impl<'a> Shortfall<'a> {
 pub(super) fn sentences(shortfalls: &mut [Shortfall<'_>], holder: &str) -> Vec<String> {
     let is_counter = |item: &Item| matches!(item.kind, Kind::Sequence | Kind::Consumer);
     shortfalls.sort_by_key(|shortfall| (is_counter(shortfall.expected), std::cmp::Reverse(shortfall.missing())));
-    let mut sentences: Vec<String> = shortfalls.iter().take(NAMED).map(|gap| gap.sentence(holder)).collect();
-    if shortfalls.len() > NAMED {
-        sentences.push(format!("and {} more", shortfalls.len() - NAMED));
+    let mut sentences: Vec<String> = shortfalls.iter().take(MAX_NAMED_ITEMS).map(|gap| gap.sentence(holder)).collect();
+    if shortfalls.len() > MAX_NAMED_ITEMS {
+        sentences.push(format!("and {} more", shortfalls.len() - MAX_NAMED_ITEMS));
     }
     sentences
 }
@@ -117,5 +117,5 @@ pub(super) fn contract_line(workload: &str, shortfalls: &[Shortfall<'_>], declar
         let name = shortfall.expected.path().replace('\'', "''");
         format!("{{workload: {workload}, name: '{name}', is: {declaration}}}")
     };
-    format!("data: [{}]", shortfalls.iter().take(NAMED).map(entry).collect::<Vec<_>>().join(", "))
+    format!("data: [{}]", shortfalls.iter().take(MAX_NAMED_ITEMS).map(entry).collect::<Vec<_>>().join(", "))
 }

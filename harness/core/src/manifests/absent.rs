@@ -22,16 +22,16 @@ pub fn resources<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
 /// Whether the workload may be the operator of this kind. Dashboards and backup tools have permissions on all API
 /// groups, so a workload with such broad permissions must also resemble the operator.
 fn may_operate(manifests: &Manifests<'_>, workload: &Workload<'_>, (group, kind): (&str, &str)) -> bool {
-    let has =
+    let has_rule_for =
         |group: &str| rights::names_group(manifests, (workload.namespace, service_account(workload.spec())), group);
     let is_related = || {
         let text = workload.manifest.object.to_string();
-        let mut words = group.rsplit('.').skip(1).filter(|word| word.len() > "k8s".len());
+        let mut group_labels = group.rsplit('.').skip(1).filter(|word| word.len() > "k8s".len());
         text.contains(group)
-            || words.any(|word| text.contains(word) || has_same_stem(workload.name, word))
+            || group_labels.any(|word| text.contains(word) || has_same_stem(workload.name, word))
             || ["operator", kind].iter().any(|word| workload.name.contains(&word.to_lowercase()))
     };
-    has(group) || (has("*") && is_related())
+    has_rule_for(group) || (has_rule_for("*") && is_related())
 }
 
 /// A program and its group are often named after one project, as `argocd` and `argoproj.io` are.

@@ -41,7 +41,7 @@ pub fn unknown_target(scaling: &Value) -> Option<Finding> {
 /// be zero.
 fn translate_scaled_object(spec: &Value) -> Value {
     let target = &spec["scaleTargetRef"];
-    let least = spec["idleReplicaCount"].as_u64().or_else(|| spec["minReplicaCount"].as_u64()).unwrap_or(0);
+    let min_replicas = spec["idleReplicaCount"].as_u64().or_else(|| spec["minReplicaCount"].as_u64()).unwrap_or(0);
     let metrics: Vec<Value> = list(spec, "triggers").map(metric).collect();
     json!({
         "scaleTargetRef": {
@@ -49,7 +49,7 @@ fn translate_scaled_object(spec: &Value) -> Value {
             "kind": target["kind"].as_str().unwrap_or("Deployment"),
             "name": target["name"],
         },
-        "minReplicas": least,
+        "minReplicas": min_replicas,
         "maxReplicas": spec["maxReplicaCount"].as_u64().unwrap_or(100),
         "metrics": metrics,
     })

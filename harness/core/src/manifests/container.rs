@@ -72,9 +72,11 @@ impl<'a> Container<'a> {
     /// The value of the first of these variables that is set, either directly or through a file that `NAME_FILE` points
     /// to.
     pub fn variable(&self, names: &[&str]) -> Option<ConfigValue> {
-        let of_file = |name: &str| self.file(&self.set(&format!("{name}_FILE"))?.text?);
-        let has_value = |given: &ConfigValue| given.text.as_deref() != Some("");
-        names.iter().find_map(|name| self.set(name).filter(has_value).or_else(|| of_file(name).filter(has_value)))
+        let from_file = |name: &str| self.file(&self.env_variable(&format!("{name}_FILE"))?.text?);
+        let has_value = |config_value: &ConfigValue| config_value.text.as_deref() != Some("");
+        names
+            .iter()
+            .find_map(|name| self.env_variable(name).filter(has_value).or_else(|| from_file(name).filter(has_value)))
     }
 
     /// The variables whose values are known, in the order in which they are set. References in them are not followed.
@@ -88,9 +90,10 @@ impl<'a> Container<'a> {
                 all.extend(keys.filter_map(|key| Some((format!("{prefix}{key}"), self.entry(kind, name, key).text?))));
             }
         }
-        let own = list(self.spec, "env");
+        let env_entries = list(self.spec, "env");
         all.extend(
-            own.filter_map(|variable| Some((variable["name"].as_str()?.to_owned(), self.value_of(variable)?.text?))),
+            env_entries
+                .filter_map(|variable| Some((variable["name"].as_str()?.to_owned(), self.value_of(variable)?.text?))),
         );
         all
     }
@@ -102,18 +105,18 @@ impl<'a> Container<'a> {
         let key = regex::escape(name);
         let pattern = format!(r#"(?:^|[\s{{,"'])-{{0,2}}{key}["']?(?:\s*[=:]\s*|\s+)({VALUE})"#);
         let pattern = Regex::new(&pattern).ok()?;
-        self.texts().into_iter().find_map(|within| {
-            let lines = within.text.as_deref()?.lines().filter(|line| !line.trim_start().starts_with('#'));
+        self.texts().into_iter().find_map(|config_text| {
+            let lines = config_text.text.as_deref()?.lines().filter(|line| !line.trim_start().starts_with('#'));
             let word = lines.flat_map(|line| pattern.captures_iter(line)).last()?.get(1)?.as_str();
             let word = word.trim_matches(['"', '\'']);
             if word.starts_with('$') {
                 return self.referenced(word);
             }
-            if within.source == Source::Plain {
+            if config_text.source == Source::Plain {
                 return Some(plain(word));
             }
             let shell =
-                format!(r#""$(printf '%s\n' {} | sed -n 's/^ *{name}  *//p' | tail -n 1 | xargs)""#, within.shell);
+                format!(r#""$(printf '%s\n' {} | sed -n 's/^ *{name}  *//p' | tail -n 1 | xargs)""#, config_text.shell);
             Some(ConfigValue { text: Some(word.to_owned()), source: Source::Hidden, shell })
         })
     }
@@ -131,10 +134,12 @@ impl<'a> Container<'a> {
         templates.map(|template| &template["metadata"]["name"]).chain(pvcs.map(|pvc| &pvc["name"])).any(|name| {
             let mount = |container: &'a Value| list(container, "volumeMounts").find(|mount| mount["name"] == *name);
             let is_unused = || self.workload.containers().all(|other| mount(other).is_none());
-            mount(self.spec).map_or_else(is_unused, |own| own["readOnly"] != true)
+            mount(self.spec).map_or_else(is_unused, |own_mount| own_mount["readOnly"] != true)
         })
     }
 
+    /// The texts that may contain options, in order of precedence: the command line, the literal variables, and the
+    /// mounted files.
     fn texts(&self) -> Vec<ConfigValue> {
         let mut line = String::new();
         let mut is_value = false;
@@ -156,11 +161,12 @@ impl<'a> Container<'a> {
         }
     }
 
-    fn set(&self, name: &str) -> Option<ConfigValue> {
+    /// The value of a variable from `env`, or else from `envFrom`.
+    fn env_variable(&self, name: &str) -> Option<ConfigValue> {
         let all: Vec<&Value> = list(self.spec, "env").collect();
         let mut wanted = name;
         // `$(OTHER)` stands for an earlier variable.
-        let own = all.into_iter().rev().find_map(|variable| {
+        let from_env = all.into_iter().rev().find_map(|variable| {
             if variable["name"] != wanted {
                 return None;
             }
@@ -168,7 +174,9 @@ impl<'a> Container<'a> {
             wanted = other.unwrap_or(wanted);
             self.value_of(variable).filter(|_| other.is_none())
         });
-        own.or_else(|| self.imported(wanted)).map(|given| ConfigValue { shell: format!("\"${name}\""), ..given })
+        from_env
+            .or_else(|| self.imported(wanted))
+            .map(|config_value| ConfigValue { shell: format!("\"${name}\""), ..config_value })
     }
 
     fn value_of(&self, variable: &Value) -> Option<ConfigValue> {
@@ -179,8 +187,8 @@ impl<'a> Container<'a> {
         let Some([kind, field, ..]) = SOURCES.into_iter().find(|[_, field, ..]| from[*field].is_object()) else {
             return Some(ConfigValue { source: Source::Hidden, ..ConfigValue::default() });
         };
-        let given = self.entry(kind, from[field]["name"].as_str()?, from[field]["key"].as_str()?);
-        (given.text.is_some() || from[field]["optional"] != true).then_some(given)
+        let config_value = self.entry(kind, from[field]["name"].as_str()?, from[field]["key"].as_str()?);
+        (config_value.text.is_some() || from[field]["optional"] != true).then_some(config_value)
     }
 
     /// A variable of `envFrom`.
@@ -205,13 +213,13 @@ impl<'a> Container<'a> {
     pub fn files(&self) -> Vec<(String, ConfigValue)> {
         let mut files = Vec::new();
         for mount in list(self.spec, "volumeMounts") {
-            let at = mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/');
+            let mount_path = mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/');
             let volume = list(self.workload.spec(), "volumes").filter(|volume| volume["name"] == mount["name"]);
             let parts = volume.flat_map(|volume| list(&volume["projected"], "sources").chain([volume]));
             for (name, file) in parts.flat_map(|part| self.files_of(part)) {
                 let path = match mount["subPath"].as_str().unwrap_or_default() {
-                    "" => format!("{at}/{name}"),
-                    only if only == name => at.to_owned(),
+                    "" => format!("{mount_path}/{name}"),
+                    sub_path if sub_path == name => mount_path.to_owned(),
                     _ => continue,
                 };
                 let shell = format!("\"$(cat {})\"", plain(&path).shell);
@@ -297,11 +305,11 @@ mod tests {
             "args: [-c, 'db --pass \"$(cat /w)\"'], volumeMounts: [{name: s, mountPath: /w, subPath: WORD}]",
             "volumeMounts: [{name: s, mountPath: /etc/db}]",
         ] {
-            let given =
+            let config_value =
                 with_container(fields, |container| container.option("pass").or_else(|| container.variable(&["WORD"])))
                     .expect(fields);
-            assert_eq!(given.text.as_deref(), Some("sesame"), "{fields}");
-            assert!(given.source != Source::Plain && !given.shell.contains("sesame"), "{fields}");
+            assert_eq!(config_value.text.as_deref(), Some("sesame"), "{fields}");
+            assert!(config_value.source != Source::Plain && !config_value.shell.contains("sesame"), "{fields}");
         }
     }
 

@@ -9,10 +9,10 @@ const ARGO: &str = "argoproj.io";
 
 /// The workloads whose RBAC permissions allow them to create other workloads.
 pub fn find<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
-    entitled(manifests, &["create"], &rights::RUN_PODS)
+    workloads_allowed_to(manifests, &["create"], &rights::RUN_PODS)
 }
 
-fn entitled<'a>(manifests: &Manifests<'a>, verbs: &[&str], resources: &[&str]) -> Vec<Workload<'a>> {
+fn workloads_allowed_to<'a>(manifests: &Manifests<'a>, verbs: &[&str], resources: &[&str]) -> Vec<Workload<'a>> {
     let all = manifests
         .all
         .iter()
@@ -36,17 +36,18 @@ pub fn is_settings(manifests: &Manifests<'_>, resource: &Manifest) -> bool {
         |spec: &&Value| spec["group"] == resource.group() && spec["names"]["kind"] == resource.kind();
     let Some(definition) = definitions.find(defines_resource) else { return false };
     let plural = definition["names"]["plural"].as_str().unwrap_or_default();
-    if entitled(manifests, &["get", "list", "watch"], &[plural]).is_empty() {
+    if workloads_allowed_to(manifests, &["get", "list", "watch"], &[plural]).is_empty() {
         return false;
     }
-    let has = |path: &str| {
+    let crd_has = |path: &str| {
         list(definition, "versions").any(|version| version.pointer(path).is_some_and(|value| *value != false))
     };
-    let is_written = !entitled(manifests, &["update", "patch"], &[plural, &format!("{plural}/status")]).is_empty();
-    if has("/subresources/status") || has("/schema/openAPIV3Schema/properties/status") {
+    let is_written =
+        !workloads_allowed_to(manifests, &["update", "patch"], &[plural, &format!("{plural}/status")]).is_empty();
+    if crd_has("/subresources/status") || crd_has("/schema/openAPIV3Schema/properties/status") {
         return !is_written && find(manifests).is_empty();
     }
-    !is_written || !has("/schema/openAPIV3Schema/x-kubernetes-preserve-unknown-fields")
+    !is_written || !crd_has("/schema/openAPIV3Schema/x-kubernetes-preserve-unknown-fields")
 }
 
 /// Whether the status of a custom resource says that its controller is done; `None` if it does not say.
@@ -65,8 +66,8 @@ pub fn is_done(live: &Manifest) -> Option<bool> {
     }
     let is_true =
         |name: &str| Some(list(status, "conditions").find(|condition| condition["type"] == name)?["status"] == "True");
-    let is_open = ["Reconciling", "Stalled"].iter().any(|name| is_true(name) == Some(true));
-    if is_open { Some(false) } else { is_true("Ready") }
+    let is_unfinished = ["Reconciling", "Stalled"].iter().any(|name| is_true(name) == Some(true));
+    if is_unfinished { Some(false) } else { is_true("Ready") }
 }
 
 #[cfg(test)]

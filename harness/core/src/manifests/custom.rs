@@ -69,32 +69,35 @@ pub fn is_created(live: &Manifest, manifests: &[Manifest]) -> bool {
     let is_applied = |manifest: &Manifest| {
         (manifest.kind(), manifest.namespace(), manifest.name()) == (live.kind(), live.namespace(), live.name())
     };
-    let managers: &[&str] = match live.kind() {
+    let built_in_owner_kinds: &[&str] = match live.kind() {
         "Pod" => &bare_pods::MANAGED_BY,
         "ReplicaSet" => &["Deployment"],
         "Job" => &["CronJob"],
         _ => &[],
     };
-    let is_managed = owners(&live.object).any(|owner| managers.iter().any(|kind| owner["kind"] == *kind));
+    let is_managed = owners(&live.object).any(|owner| built_in_owner_kinds.iter().any(|kind| owner["kind"] == *kind));
     // The PVCs of StatefulSets have no owner.
-    let is_of_cluster = is_managed || live.kind() == "PersistentVolumeClaim" || live.name() == "kube-root-ca.crt";
-    (!is_of_cluster || has_custom_owner(&live.object)) && !manifests.iter().any(is_applied)
+    let is_created_by_kubernetes =
+        is_managed || live.kind() == "PersistentVolumeClaim" || live.name() == "kube-root-ca.crt";
+    (!is_created_by_kubernetes || has_custom_owner(&live.object)) && !manifests.iter().any(is_applied)
 }
 
 /// Whether a created object belongs to a custom resource: by its owner, or else by its name, a label or an annotation,
 /// since the owner may be absent or a further resource of the operator.
 pub fn is_for(created: &Manifest, custom: &Manifest) -> bool {
-    let marks = ["labels", "annotations"].into_iter().filter_map(|key| created.object["metadata"][key].as_object());
+    let metadata_maps =
+        ["labels", "annotations"].into_iter().filter_map(|key| created.object["metadata"][key].as_object());
     // As in `NAME`, `NAMESPACE/NAME`, and Argo CD's `NAME:GROUP/KIND:NAMESPACE/OBJECT`.
-    let mut names = marks.flatten().filter_map(|(_, mark)| mark.as_str()?.split(':').next()?.rsplit(['/', '_']).next());
-    let is_marked = names.any(|name| name == custom.name());
-    let is_near = custom.stated_namespace().is_none_or(|namespace| namespace == created.namespace());
-    let is_named = format!("-{}-", created.name()).contains(&format!("-{}-", custom.name()));
+    let mut names =
+        metadata_maps.flatten().filter_map(|(_, mark)| mark.as_str()?.split(':').next()?.rsplit(['/', '_']).next());
+    let has_name_in_metadata = names.any(|name| name == custom.name());
+    let is_in_same_namespace = custom.stated_namespace().is_none_or(|namespace| namespace == created.namespace());
+    let name_contains_resource = format!("-{}-", created.name()).contains(&format!("-{}-", custom.name()));
     let is_custom_resource = |owner: &Value| owner["kind"] == custom.kind() && owner["name"] == custom.name();
-    let has_sibling_as_owner = owners(&created.object).any(|owner| owner["kind"] == custom.kind());
-    match has_sibling_as_owner {
-        true => is_near && owners(&created.object).any(is_custom_resource),
-        false => is_marked || (is_near && is_named),
+    let has_owner_of_same_kind = owners(&created.object).any(|owner| owner["kind"] == custom.kind());
+    match has_owner_of_same_kind {
+        true => is_in_same_namespace && owners(&created.object).any(is_custom_resource),
+        false => has_name_in_metadata || (is_in_same_namespace && name_contains_resource),
     }
 }
 

@@ -14,7 +14,7 @@ pub struct Deadlock<'a> {
     pub definitions: Vec<&'a Manifest>,
 }
 
-/// What the pods of `earlier` need of `later`.
+/// The objects in `later` that pods in `earlier` need in order to start.
 pub fn between<'a>(earlier: &'a [Manifest], later: &'a [Manifest]) -> Vec<Deadlock<'a>> {
     let sources = secret_source::sources(&Manifests::new(later));
     let mut found = Vec::new();
@@ -27,11 +27,11 @@ pub fn between<'a>(earlier: &'a [Manifest], later: &'a [Manifest]) -> Vec<Deadlo
             let wanted = [kind, workload.namespace, name];
             let plain =
                 later.iter().filter(|manifest| [manifest.kind(), manifest.namespace(), manifest.name()] == wanted);
-            let hidden = sources
+            let secret_sources = sources
                 .iter()
                 .filter(|source| ["Secret", source.namespace, source.name] == wanted)
                 .map(|source| source.manifest);
-            let definitions: Vec<&Manifest> = plain.chain(hidden).collect();
+            let definitions: Vec<&Manifest> = plain.chain(secret_sources).collect();
             if !definitions.is_empty() {
                 found.push(Deadlock { workload, object: format!("{kind} {name}"), definitions });
             }
@@ -40,15 +40,16 @@ pub fn between<'a>(earlier: &'a [Manifest], later: &'a [Manifest]) -> Vec<Deadlo
     found
 }
 
-/// The deadlocks among the objects of one sync of Argo CD. A Secret that it skips is usually created by hand.
+/// The deadlocks among the objects of one Argo CD sync. A Secret that the sync never applies does not count, since such
+/// a Secret is usually created by hand.
 pub fn in_waves(manifests: &[Manifest]) -> Vec<Deadlock<'_>> {
     let first_step = |manifest: &Manifest| sync::steps(&manifest.object).pop_first();
     let mut found = between(manifests, manifests);
     found.retain(|Deadlock { workload, definitions, .. }| {
-        let Some(own) = first_step(workload.manifest) else { return false };
+        let Some(workload_step) = first_step(workload.manifest) else { return false };
         definitions
             .iter()
-            .all(|definition| first_step(definition).map_or(definition.kind() != "Secret", |step| step > own))
+            .all(|definition| first_step(definition).map_or(definition.kind() != "Secret", |step| step > workload_step))
     });
     found
 }

@@ -165,21 +165,21 @@ pub fn members(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Members> {
 pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
-    let mut taken = BTreeSet::new();
+    let mut used_names = BTreeSet::new();
     let mut services: Vec<&Manifest> = manifests.by_kind("Service").collect();
     services.sort_by_key(|service| is_headless(service));
     let services = services.into_iter().filter_map(|service| {
         let workload = manifests.workloads.iter().find(|workload| {
             workload.is_serving()
                 && workload.initial_replicas() > 0
-                && manifests.services(workload).any(|own| std::ptr::eq(own, service))
+                && manifests.services(workload).any(|workload_service| std::ptr::eq(workload_service, service))
         })?;
         let namespace = service.namespace();
         let name = service.name();
-        let is_free = taken.insert(name);
+        let is_name_unused = used_names.insert(name);
         let url = url(service, workload)?;
         Some(Endpoint {
-            name: if is_free { name.to_owned() } else { format!("{name}.{namespace}") },
+            name: if is_name_unused { name.to_owned() } else { format!("{name}.{namespace}") },
             service: name.to_owned(),
             namespace: namespace.to_owned(),
             suggested_url: suggested_url(service, &url),
@@ -202,8 +202,8 @@ pub fn of_roles(manifests: &Manifests<'_>, workloads: &[&Workload<'_>]) -> Vec<E
         let owned = |(key, value): (&str, &str)| (key.to_owned(), value.to_owned());
         let role: BTreeMap<_, _> =
             selector().filter(|(key, value)| labels.get(key) != Some(value)).map(owned).collect();
-        let is_near = role.len() < selector().count() && service.namespace() == workload.namespace;
-        let url = url(service, workload).filter(|_| is_near)?;
+        let shares_labels = role.len() < selector().count() && service.namespace() == workload.namespace;
+        let url = url(service, workload).filter(|_| shares_labels)?;
         let stable = labels.iter().filter(|(key, _)| !role.contains_key(**key));
         Some(Endpoint {
             name: service.name().to_owned(),
@@ -219,14 +219,14 @@ pub fn of_roles(manifests: &Manifests<'_>, workloads: &[&Workload<'_>]) -> Vec<E
     };
     let selects_a_template = |service: &Manifest| {
         let mut selecting = manifests.workloads.iter().flat_map(|workload| manifests.services(workload));
-        selecting.any(|own| std::ptr::eq(own, service))
+        selecting.any(|selecting_service| std::ptr::eq(selecting_service, service))
     };
     let services = manifests.by_kind("Service").filter(|service| !is_headless(service) && !selects_a_template(service));
-    let of_nearest = |service: &Manifest| {
+    let closest_endpoint = |service: &Manifest| {
         let endpoints = workloads.iter().filter_map(|workload| to_endpoint(service, workload));
         endpoints.min_by_key(|endpoint| endpoint.role.len())
     };
-    services.filter_map(of_nearest).collect()
+    services.filter_map(closest_endpoint).collect()
 }
 
 /// Whether a Service has no cluster IP.
@@ -249,8 +249,9 @@ pub fn without_peer_discovery(
     let mut earlier: Vec<Endpoint> = Vec::new();
     endpoints.retain(|endpoint| {
         let service = manifests.find("Service", &endpoint.namespace, &endpoint.service);
-        let has_unready_pods = service.is_some_and(|own| own.object["spec"]["publishNotReadyAddresses"] == true);
-        let is_another_way = earlier
+        let has_unready_pods =
+            service.is_some_and(|manifest| manifest.object["spec"]["publishNotReadyAddresses"] == true);
+        let leads_to_new_port = earlier
             .iter()
             .filter(|other| other.namespace == endpoint.namespace && other.labels == endpoint.labels)
             .all(|other| other.is_headless && other.port() != endpoint.port() && !has_unready_pods);
@@ -259,7 +260,9 @@ pub fn without_peer_discovery(
             (&members.namespace, &members.service) == (&endpoint.namespace, &endpoint.service)
                 && members.port.as_u64() == endpoint.port()
         });
-        !endpoint.is_headless || endpoint.is_from_contract || (is_another_way && is_declared && !is_of_store(endpoint))
+        !endpoint.is_headless
+            || endpoint.is_from_contract
+            || (leads_to_new_port && is_declared && !is_of_store(endpoint))
     });
     endpoints
 }
@@ -273,18 +276,20 @@ pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint>
         let namespace = metadata["namespace"].as_str().unwrap_or("default");
         let is_of_service =
             |endpoint: &&Endpoint| metadata["name"] == endpoint.service.as_str() && namespace == endpoint.namespace;
-        let own: Vec<&Endpoint> = endpoints
+        let service_endpoints: Vec<&Endpoint> = endpoints
             .iter()
             .filter(is_of_service)
             .filter(|endpoint| !endpoint.is_outside() && !endpoint.is_headless)
             .collect();
-        let is_asked = |port: u64| {
-            own.iter().any(|endpoint| endpoint.url.split(['/', ' ']).any(|part| part.ends_with(&format!(":{port}"))))
+        let is_already_tested = |port: u64| {
+            service_endpoints
+                .iter()
+                .any(|endpoint| endpoint.url.split(['/', ' ']).any(|part| part.ends_with(&format!(":{port}"))))
         };
         let ports =
             list(&service["spec"], "ports").filter(|port| is_tcp(port)).filter_map(|port| port["port"].as_u64());
         let further = |port: u64| {
-            let first = own.first()?;
+            let first = service_endpoints.first()?;
             Some(Endpoint {
                 name: format!("{} (port {port})", first.service),
                 url: format!("tcp://{}.{namespace}.svc:{port}", first.service),
@@ -296,7 +301,7 @@ pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint>
                 ..Endpoint::clone(first)
             })
         };
-        ports.filter(|port| !is_asked(*port)).filter_map(further).collect::<Vec<Endpoint>>()
+        ports.filter(|port| !is_already_tested(*port)).filter_map(further).collect::<Vec<Endpoint>>()
     };
     objects.iter().filter(|object| object["kind"] == "Service").flat_map(to_endpoints).collect()
 }
@@ -304,18 +309,19 @@ pub fn further_ports(objects: &[Value], endpoints: &[Endpoint]) -> Vec<Endpoint>
 fn url(service: &Manifest, workload: &Workload<'_>) -> Option<String> {
     let spec = &service.object["spec"];
     let ports = || list(spec, "ports").filter(|port| is_tcp(port));
-    let sent_to = |port: &Value| workload.port(target_port(port));
+    let pod_port = |port: &Value| workload.port(target_port(port));
     // Clients of a headless Service connect to a pod.
-    let at = |port: &Value| if is_headless(service) { sent_to(port).map(u64::from) } else { port["port"].as_u64() };
+    let client_port =
+        |port: &Value| if is_headless(service) { pod_port(port).map(u64::from) } else { port["port"].as_u64() };
     let host = format!("{}.{}.svc", service.name(), service.namespace());
     let probed = ports().find_map(|port| {
-        let to = sent_to(port)?;
-        let port = at(port)?;
+        let to = pod_port(port)?;
+        let port = client_port(port)?;
         let http = workload.http_path(to).map(|path| format!("http://{host}:{port}{path}"));
         let https = || workload.https_path(to).map(|path| format!("https://{host}:{port}{path}"));
         http.or_else(https).or_else(|| workload.speaks_grpc(to).then(|| format!("grpc://{host}:{port}")))
     });
-    probed.or_else(|| Some(format!("tcp://{host}:{}", ports().find_map(at)?)))
+    probed.or_else(|| Some(format!("tcp://{host}:{}", ports().find_map(client_port)?)))
 }
 
 /// Pods without an HTTP probe may still serve HTTP. `url` is that of the Service's first TCP port, if it is `tcp://…`.
@@ -323,12 +329,12 @@ fn suggested_url(service: &Manifest, url: &str) -> Option<String> {
     let address = url.strip_prefix("tcp://")?;
     let port = list(&service.object["spec"], "ports").find(|port| is_tcp(port))?;
     let names = [&port["appProtocol"], &port["name"], target_port(port)].map(|name| name.as_str().unwrap_or_default());
-    let is_named = |protocol: &str| names.iter().any(|name| name.split('-').any(|word| word == protocol));
-    if is_named("dns") || port["port"] == 53 {
+    let names_protocol = |protocol: &str| names.iter().any(|name| name.split('-').any(|word| word == protocol));
+    if names_protocol("dns") || port["port"] == 53 {
         return Some(format!("dns://{address}"));
     }
     // Nearly every server answers `/robots.txt` cheaply, unlike its start page.
-    let is_http = is_named("http") || is_named("web") || port["port"] == 80 || port["port"] == 8080;
+    let is_http = names_protocol("http") || names_protocol("web") || port["port"] == 80 || port["port"] == 8080;
     is_http.then(|| format!("http://{address}/robots.txt"))
 }
 

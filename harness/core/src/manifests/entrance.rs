@@ -68,10 +68,10 @@ fn controller<'a, 'm>(
 }
 
 /// The port of a controller's Service for HTTP (80) or HTTPS (443).
-fn port(service: &Manifest, usual: u64) -> Option<u64> {
-    let names = if usual == 80 { ["web", "http"] } else { ["websecure", "https"] };
+fn port(service: &Manifest, standard_port: u64) -> Option<u64> {
+    let names = if standard_port == 80 { ["web", "http"] } else { ["websecure", "https"] };
     let mut ports = list(&service.object["spec"], "ports");
-    ports.find(|port| port["port"] == usual || names.iter().any(|name| port["name"] == *name))?["port"].as_u64()
+    ports.find(|port| port["port"] == standard_port || names.iter().any(|name| port["name"] == *name))?["port"].as_u64()
 }
 
 /// The URL through which clients reach a route of an Ingress.
@@ -94,11 +94,11 @@ fn url(ingress: &Manifest, host: Option<&str>, route: &Value, backend: &Endpoint
             || (route["pathType"] != "Exact" && path.starts_with(&format!("{}/", prefix.trim_end_matches('/'))))
     };
     let mut annotations = ingress.object["metadata"]["annotations"].as_object().into_iter().flatten();
-    let is_plain = !annotations.any(|(name, _)| name.contains("ingress"));
+    let has_no_ingress_annotations = !annotations.any(|(name, _)| name.contains("ingress"));
     let probed = probed.filter(is_below);
     RouteUrl {
         url: format!("{scheme}://{host}:{port}{}", probed.unwrap_or(prefix)),
-        is_probed: probed.is_some() && is_plain,
+        is_probed: probed.is_some() && has_no_ingress_annotations,
     }
 }
 

@@ -29,8 +29,8 @@ impl Field {
     /// Sets [`Self::value`], unless the value is a list, a map or null.
     #[must_use]
     pub fn with_value(self, value: &serde_json::Value) -> Self {
-        let of_other = || (value.is_number() || value.is_boolean()).then(|| value.to_string());
-        Self { value: value.as_str().map(str::to_owned).or_else(of_other), ..self }
+        let from_number_or_bool = || (value.is_number() || value.is_boolean()).then(|| value.to_string());
+        Self { value: value.as_str().map(str::to_owned).or_else(from_number_or_bool), ..self }
     }
 }
 

@@ -16,8 +16,8 @@ pub struct Sleep {
 /// How long a hook's command sleeps before doing anything else. `None` if it does something else first, if the duration
 /// is known only at run time, or if the hook is not a command.
 pub fn sleep(hook: &Value) -> Option<Sleep> {
-    let words: Vec<&str> = list(&hook["exec"], "command").filter_map(Value::as_str).collect();
-    let tokens = shell::tokens(&script(&words).map_or_else(|| words.join(" "), str::to_owned));
+    let argv: Vec<&str> = list(&hook["exec"], "command").filter_map(Value::as_str).collect();
+    let tokens = shell::tokens(&script(&argv).map_or_else(|| argv.join(" "), str::to_owned));
     let [Token::Word(program), Token::Word(time), after @ ..] = &tokens[..] else { return None };
     let waits = matches!(after.first(), None | Some(Token::End | Token::Joint)) && !is_background(after);
     let seconds = time.trim_end_matches('s').parse().ok()?;

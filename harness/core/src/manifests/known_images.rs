@@ -1,4 +1,4 @@
-//! Well-known images: the official ones, and those whose program a package has.
+//! Well-known images: the official ones, and those that a packaged program can replace.
 
 use super::image::short_name;
 use crate::suggest;
@@ -33,8 +33,8 @@ pub fn is_available_locally(image: &str) -> bool {
     BUILT_IN.contains(&short_name(image))
 }
 
-/// Whether a package has the program of this image. The `nats` of nats-box is Gauntlet's own,
-/// so a contract must ask for it.
+/// Whether a packaged program can replace this image. nats-box is excluded: its `nats` would be Gauntlet's own
+/// implementation, which is used only if a contract asks for it.
 pub fn is_packaged(image: &str) -> bool {
     is_available_locally(image) && short_name(image) != "natsio/nats-box"
 }

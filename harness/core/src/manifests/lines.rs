@@ -108,8 +108,8 @@ fn documents<'a>(text: &'a str, [kind, name, namespace]: [&str; 3]) -> Vec<Docum
     let depth = |line: &str| (indent(line), line.split("kind").next().unwrap_or_default().matches('{').count());
     let of_kind = lines.split(|(_, line)| line.starts_with("---")).filter(|document| {
         let kinds = || document.iter().filter_map(|(_, line)| Some((depth(line), values(line, "kind").next()?)));
-        let least = kinds().map(|(depth, _)| depth).min();
-        kinds().any(|(depth, value)| Some(depth) == least && value == kind)
+        let outermost_depth = kinds().map(|(depth, _)| depth).min();
+        kinds().any(|(depth, value)| Some(depth) == outermost_depth && value == kind)
     });
     let fit = |declared: &str| match declared {
         "" => None,
@@ -146,7 +146,7 @@ fn follow(document: &Document<'_>, field: &Field) -> FieldLine {
     let lines = &document.lines;
     let mut at = 0;
     let mut number = document.named_on;
-    let mut is_whole = false;
+    let mut has_last_key = false;
     let mut last_key = "";
     for step in field.path.split('.').filter(|step| !step.is_empty()) {
         let (key, item) = step.split_once('[').map_or((step, None), |(key, item)| (key, item.strip_suffix(']')));
@@ -154,7 +154,7 @@ fn follow(document: &Document<'_>, field: &Field) -> FieldLine {
         let found = (at..block_end(lines, at, number == document.named_on))
             .filter(with_key)
             .min_by_key(|at| indent(lines[*at].1));
-        (is_whole, last_key) = (found.is_some(), key);
+        (has_last_key, last_key) = (found.is_some(), key);
         let Some(found) = found else { continue };
         at = item.and_then(|name| item_named(lines, found, name)).unwrap_or(found);
         number = lines[at].0;
@@ -164,20 +164,22 @@ fn follow(document: &Document<'_>, field: &Field) -> FieldLine {
         written.iter().any(|written| written.is_empty() || written.contains("{{") || value.starts_with(written))
     };
     match field.value.as_ref().is_none_or(is_as_rendered) {
-        true => FieldLine { number, is_exact: is_whole },
+        true => FieldLine { number, is_exact: has_last_key },
         false => FieldLine { number, is_exact: false },
     }
 }
 
-/// The index just past the lines of the key or list item at `start`, or past the whole document if `is_all` is set.
-fn block_end(lines: &[Numbered<'_>], start: usize, is_all: bool) -> usize {
-    let own = indent(lines[start].1);
+/// The index just past the lines of the key or list item at `start`, or past the last line if `is_whole_document` is
+/// set.
+fn block_end(lines: &[Numbered<'_>], start: usize, is_whole_document: bool) -> usize {
+    let start_indent = indent(lines[start].1);
     let is_item = lines[start].1.trim_start().starts_with('-');
     let ends = |line: &str| {
         let text = line.trim_start();
         // The items of a list may be indented like its key.
-        let is_below = indent(line) > own || (indent(line) == own && !is_item && text.starts_with('-'));
-        !is_all && !is_below && !text.is_empty() && !text.starts_with("{{")
+        let is_below =
+            indent(line) > start_indent || (indent(line) == start_indent && !is_item && text.starts_with('-'));
+        !is_whole_document && !is_below && !text.is_empty() && !text.starts_with("{{")
     };
     (start + 1..lines.len()).find(|at| ends(lines[*at].1)).unwrap_or(lines.len())
 }
@@ -214,9 +216,9 @@ fn indent(line: &str) -> usize {
 fn values<'a>(line: &'a str, key: &str) -> impl Iterator<Item = &'a str> {
     let found = line.match_indices(key).filter_map(|(at, _)| {
         let rest = &line[at + key.len()..];
-        let is_whole = !line[..at].ends_with(|letter: char| letter.is_alphanumeric() || letter == '/');
+        let is_whole_key = !line[..at].ends_with(|letter: char| letter.is_alphanumeric() || letter == '/');
         let after =
-            rest.strip_prefix(['"', '\'']).unwrap_or(rest).trim_start().strip_prefix(':').filter(|_| is_whole)?;
+            rest.strip_prefix(['"', '\'']).unwrap_or(rest).trim_start().strip_prefix(':').filter(|_| is_whole_key)?;
         after.trim().trim_matches(['"', '\'']).split([',', '}', ' ', '"', '\'']).next()
     });
     found.collect::<Vec<&str>>().into_iter()

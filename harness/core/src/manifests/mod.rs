@@ -191,12 +191,12 @@ impl<'a> Manifests<'a> {
         if let Some(other) = self.workloads.iter().find(|other| other.name == workload.name) {
             return Some(format!("{} has this name already", other.manifest.origin()));
         }
-        let refused = |what: &str, name: &str| format!("{name:?} is not a valid {what} name in Kubernetes");
+        let invalid_name = |what: &str, name: &str| format!("{name:?} is not a valid {what} name in Kubernetes");
         if !dns::is_subdomain(workload.name) {
-            return Some(refused("workload", workload.name));
+            return Some(invalid_name("workload", workload.name));
         }
         if !dns::is_label(workload.namespace) {
-            return Some(refused("namespace", workload.namespace));
+            return Some(invalid_name("namespace", workload.namespace));
         }
         workload.labels().is_empty().then(|| "its pods have no labels to select them by".to_owned())
     }
@@ -265,24 +265,24 @@ impl<'a> Manifests<'a> {
         let has_pods =
             |manifest: &&&Manifest| ["Pod", "ReplicaSet", "ReplicationController"].contains(&manifest.kind());
         let pods = self.all.iter().filter(has_pods).map(|manifest| manifest.namespace());
-        let own = self.workloads.iter().map(|workload| workload.namespace).chain(declared).chain(pods);
+        let own_namespaces = self.workloads.iter().map(|workload| workload.namespace).chain(declared).chain(pods);
         let stated = self.all.iter().filter_map(|manifest| manifest.stated_namespace());
-        let known = |name: &str| EVERYWHERE.contains(&name) || ADD_ON_NAMESPACES.contains(&name);
-        own.chain(stated.filter(|name| !known(name))).filter(|name| dns::is_label(name)).collect()
+        let is_shared = |name: &str| EVERYWHERE.contains(&name) || ADD_ON_NAMESPACES.contains(&name);
+        own_namespaces.chain(stated.filter(|name| !is_shared(name))).filter(|name| dns::is_label(name)).collect()
     }
 
     /// Namespaces that appear to be externally owned, with one object for each.
     pub fn foreign_namespaces(&self) -> BTreeMap<&'a str, &'a Manifest> {
-        let own = self.namespaces();
+        let own_namespaces = self.namespaces();
         let stated = self.all.iter().rev().filter_map(|manifest| Some((manifest.stated_namespace()?, *manifest)));
-        stated.filter(|(name, _)| dns::is_label(name) && !own.contains(name)).collect()
+        stated.filter(|(name, _)| dns::is_label(name) && !own_namespaces.contains(name)).collect()
     }
 
     /// The replicas with which a workload starts, and the minimum and maximum of its autoscaler.
     pub fn sizes(&self, workload: &Workload<'a>) -> BTreeSet<u64> {
         let scalers = self.by_kind("HorizontalPodAutoscaler").filter(|autoscaler| workload.is_scaled_by(autoscaler));
-        let most = scalers.filter_map(|autoscaler| count(&autoscaler.object["spec"]["maxReplicas"]));
-        most.chain(workload.scaled_from).chain([workload.replicas()]).collect()
+        let maximums = scalers.filter_map(|autoscaler| count(&autoscaler.object["spec"]["maxReplicas"]));
+        maximums.chain(workload.scaled_from).chain([workload.replicas()]).collect()
     }
 
     /// The labels of a workload's pods that do not change at run time. Labels that differ between the pods of one
@@ -352,11 +352,11 @@ pub fn count(value: &Value) -> Option<u64> {
 
 /// The value and everything in it, at any depth.
 pub fn nested(value: &Value) -> impl Iterator<Item = &Value> {
-    let mut open = vec![value];
+    let mut unvisited = vec![value];
     std::iter::from_fn(move || {
-        let value = open.pop()?;
-        open.extend(value.as_array().into_iter().flatten());
-        open.extend(value.as_object().into_iter().flat_map(|fields| fields.values()));
+        let value = unvisited.pop()?;
+        unvisited.extend(value.as_array().into_iter().flatten());
+        unvisited.extend(value.as_object().into_iter().flat_map(|fields| fields.values()));
         Some(value)
     })
 }

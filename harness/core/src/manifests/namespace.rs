@@ -39,15 +39,18 @@ pub const CLUSTER_SCOPED: [&str; 27] = [
 pub fn with_default_namespace(mut manifests: Vec<Manifest>, namespace: Option<&str>) -> Vec<Manifest> {
     let Some(namespace) = namespace else { return manifests };
     let definitions = manifests.iter().filter(|manifest| manifest.kind() == "CustomResourceDefinition");
-    let of_cluster = definitions.map(|manifest| &manifest.object["spec"]).filter(|spec| spec["scope"] == "Cluster");
-    let of_cluster: Vec<[Value; 2]> =
-        of_cluster.map(|spec| [spec["group"].clone(), spec["names"]["kind"].clone()]).collect();
+    let cluster_scoped_crds =
+        definitions.map(|manifest| &manifest.object["spec"]).filter(|spec| spec["scope"] == "Cluster");
+    let cluster_scoped_crds: Vec<[Value; 2]> =
+        cluster_scoped_crds.map(|spec| [spec["group"].clone(), spec["names"]["kind"].clone()]).collect();
     for manifest in &mut manifests {
-        let is_of_cluster = match OWN_GROUPS.contains(&manifest.group()) {
+        let is_cluster_scoped = match OWN_GROUPS.contains(&manifest.group()) {
             true => CLUSTER_SCOPED.contains(&manifest.kind()),
-            false => of_cluster.iter().any(|[group, kind]| *group == manifest.group() && *kind == manifest.kind()),
+            false => {
+                cluster_scoped_crds.iter().any(|[group, kind]| *group == manifest.group() && *kind == manifest.kind())
+            }
         };
-        if is_of_cluster || manifest.stated_namespace().is_some() {
+        if is_cluster_scoped || manifest.stated_namespace().is_some() {
             continue;
         }
         if let Some(metadata) = manifest.object.get_mut("metadata").and_then(Value::as_object_mut) {

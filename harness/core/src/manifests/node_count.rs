@@ -48,11 +48,11 @@ pub fn cramped<'a>(manifests: &Manifests<'a>) -> Vec<NeedsSpareNode<'a>> {
 }
 
 fn nodes_taken(manifests: &Manifests<'_>) -> u64 {
-    let apart =
+    let exclusive_counts =
         movable(manifests).flat_map(|workload| exclusions(manifests, workload)).map(|exclusion| exclusion.places);
     // A deployment that fits on the default nodes is tested there, even if a drain then finds no capacity.
     let filled = Some(room::nodes_filled(movable(manifests))).filter(|filled| *filled > MIN_NODES);
-    apart.chain(filled).max().unwrap_or_default()
+    exclusive_counts.chain(filled).max().unwrap_or_default()
 }
 
 /// The workloads whose pods can move between nodes. DaemonSets are excluded, since they have one pod on every node.

@@ -9,26 +9,26 @@ fn subjects<'m, 'a>(manifests: &'m Manifests<'a>, pdb: &'a Manifest) -> impl Ite
     manifests.selected(pdb.namespace(), &pdb.object["spec"]["selector"]).filter(|workload| workload.is_serving())
 }
 
-/// What a PDB allows, in pods.
+/// The field that a PDB sets (`minAvailable` or `maxUnavailable`), and its value as a number of pods.
 fn allowance(pdb: &Manifest, replicas: u64) -> Option<(&'static str, u64)> {
     let spec = &pdb.object["spec"];
-    let word = if spec["minAvailable"].is_null() { "maxUnavailable" } else { "minAvailable" };
-    Some((word, pods(&spec[word], replicas)?))
+    let field_name = if spec["minAvailable"].is_null() { "maxUnavailable" } else { "minAvailable" };
+    Some((field_name, pods(&spec[field_name], replicas)?))
 }
 
 /// The minimum number of pods that a workload's PDBs keep available; `None` without a PDB.
 /// All evictions that a shared PDB grants may hit this workload.
 pub fn minimum_available(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> {
     let pdbs = manifests.by_kind("PodDisruptionBudget");
-    let mine =
+    let selecting_pdbs =
         pdbs.filter(|pdb| subjects(manifests, pdb).any(|subject| std::ptr::eq(subject.manifest, workload.manifest)));
-    let floors = mine.filter_map(|pdb| {
-        let all = subjects(manifests, pdb).map(Workload::replicas).fold(0, u64::saturating_add);
-        let (word, amount) = allowance(pdb, all)?;
-        let evictions = if word == "minAvailable" { all.saturating_sub(amount) } else { amount };
+    let minimums = selecting_pdbs.filter_map(|pdb| {
+        let selected_replicas = subjects(manifests, pdb).map(Workload::replicas).fold(0, u64::saturating_add);
+        let (field_name, amount) = allowance(pdb, selected_replicas)?;
+        let evictions = if field_name == "minAvailable" { selected_replicas.saturating_sub(amount) } else { amount };
         Some(workload.replicas().saturating_sub(evictions))
     });
-    floors.min()
+    minimums.min()
 }
 
 /// A number of pods, or a percentage of them, rounded up as Kubernetes does.

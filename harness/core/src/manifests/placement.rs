@@ -25,7 +25,7 @@ const ARCH_LABELS: [&str; 2] = ["kubernetes.io/arch", "beta.kubernetes.io/arch"]
 
 /// Whether uniform nodes on this machine have the label with one of these values.
 fn is_met<'a>(label: &str, mut values: impl Iterator<Item = &'a Value>) -> bool {
-    let here = match std::env::consts::ARCH {
+    let host_arch = match std::env::consts::ARCH {
         "x86_64" => "amd64",
         "aarch64" => "arm64",
         other => other,
@@ -34,7 +34,7 @@ fn is_met<'a>(label: &str, mut values: impl Iterator<Item = &'a Value>) -> bool 
         let is_elsewhere = |value: &Value| !value.as_str().is_some_and(is_embedded);
         return !values.any(is_elsewhere);
     }
-    KNOWN.contains(&label) || (ARCH_LABELS.contains(&label) && values.any(|value| value == here))
+    KNOWN.contains(&label) || (ARCH_LABELS.contains(&label) && values.any(|value| value == host_arch))
 }
 
 fn is_embedded(name: &str) -> bool {
@@ -71,7 +71,7 @@ fn affinity(spec: &mut Value, removed: &mut BTreeSet<String>) {
     const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
     let Some(affinity) = spec.pointer_mut("/affinity/nodeAffinity").and_then(Value::as_object_mut) else { return };
     let terms = affinity.get_mut(REQUIRED).and_then(|required| required["nodeSelectorTerms"].as_array_mut());
-    let mut is_free = false;
+    let mut has_unconstrained_term = false;
     for term in terms.into_iter().flatten() {
         let Some(expressions) = term.get_mut("matchExpressions").and_then(Value::as_array_mut) else { continue };
         expressions.retain(|expression| {
@@ -84,9 +84,9 @@ fn affinity(spec: &mut Value, removed: &mut BTreeSet<String>) {
             }
             is_met
         });
-        is_free |= expressions.is_empty() && term["matchFields"].is_null();
+        has_unconstrained_term |= expressions.is_empty() && term["matchFields"].is_null();
     }
-    if is_free {
+    if has_unconstrained_term {
         affinity.remove(REQUIRED);
     }
 }

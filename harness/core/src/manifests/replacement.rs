@@ -37,7 +37,7 @@ pub fn hint(host: &str) -> String {
 /// # Errors
 /// An annotation would have no effect, or an ambiguous one. The message names its object.
 pub fn check(manifests: &Manifests<'_>) -> Result<(), String> {
-    let mut taken = BTreeSet::new();
+    let mut replaced_hosts = BTreeSet::new();
     for manifest in
         manifests.all.iter().filter(|manifest| !manifest.object["metadata"]["annotations"][ANNOTATION].is_null())
     {
@@ -48,7 +48,7 @@ pub fn check(manifests: &Manifests<'_>) -> Result<(), String> {
         } else if hosts.is_empty() || !hosts.iter().all(|host| is_outside(host)) {
             // Do not quote the value, which may be a URL with a password.
             "takes names outside of the cluster, such as db.example.com: no URL, port or IP address".to_owned()
-        } else if let Some(host) = hosts.into_iter().find(|host| !taken.insert(host.clone())) {
+        } else if let Some(host) = hosts.into_iter().find(|host| !replaced_hosts.insert(host.clone())) {
             format!("names {host}, which is replaced already")
         } else {
             continue;
@@ -71,20 +71,21 @@ pub fn is_outside(host: &str) -> bool {
 /// NetworkPolicies under which a replacement Service behaves like the external host that it replaces: no policy of its
 /// namespace restricts it, and an egress rule for any `ipBlock` allows it on that rule's ports.
 pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
-    let given: Vec<&Manifest> =
+    let user_policies: Vec<&Manifest> =
         manifests.by_kind("NetworkPolicy").filter(|policy| policy.group() == "networking.k8s.io").collect();
     let mut specs = Vec::new();
     for service in services(manifests) {
         let pods = json!({"matchLabels": service.object["spec"]["selector"]});
-        if given.iter().any(|policy| policy.namespace() == service.namespace()) {
+        if user_policies.iter().any(|policy| policy.namespace() == service.namespace()) {
             specs.push((service.namespace(), json!({"podSelector": pods, "ingress": [{}], "egress": [{}]})));
         }
         let namespace = json!({"matchLabels": {"kubernetes.io/metadata.name": service.namespace()}});
-        for policy in &given {
+        for policy in &user_policies {
             let spec = &policy.object["spec"];
-            let open = list(&service.object["spec"], "ports").filter(|port| lets_out(spec, port));
+            let allowed_ports =
+                list(&service.object["spec"], "ports").filter(|port| allows_external_egress(spec, port));
             let ports: Vec<Value> =
-                open.map(|port| json!({"port": target_port(port), "protocol": protocol(port)})).collect();
+                allowed_ports.map(|port| json!({"port": target_port(port), "protocol": protocol(port)})).collect();
             if !ports.is_empty() {
                 let rule = json!({"to": [{"namespaceSelector": namespace, "podSelector": pods}], "ports": ports});
                 let callers = spec["podSelector"].as_object().cloned().unwrap_or_default();
@@ -108,13 +109,15 @@ pub fn denial(manifests: &Manifests<'_>, caller: &Workload<'_>, ports: &[&Value]
             && restricts_egress(&policy.object["spec"])
             && caller.is_selected(&policy.object["spec"]["podSelector"])
     };
-    let own: Vec<&Manifest> = manifests.by_kind("NetworkPolicy").filter(restricts).collect();
-    let is_open = own.is_empty()
+    let egress_policies: Vec<&Manifest> = manifests.by_kind("NetworkPolicy").filter(restricts).collect();
+    let is_allowed = egress_policies.is_empty()
         || ports.is_empty()
         || caller.spec()["hostNetwork"] == true
-        || own.iter().any(|policy| ports.iter().any(|port| lets_out(&policy.object["spec"], port)));
-    let names: Vec<&str> = own.iter().map(|policy| policy.name()).collect();
-    (!is_open).then(|| format!("the egress rules of NetworkPolicy {}", names.join(", ")))
+        || egress_policies
+            .iter()
+            .any(|policy| ports.iter().any(|port| allows_external_egress(&policy.object["spec"], port)));
+    let names: Vec<&str> = egress_policies.iter().map(|policy| policy.name()).collect();
+    (!is_allowed).then(|| format!("the egress rules of NetworkPolicy {}", names.join(", ")))
 }
 
 fn restricts_egress(policy: &Value) -> bool {
@@ -125,7 +128,7 @@ fn restricts_egress(policy: &Value) -> bool {
 }
 
 /// Whether the spec of a policy opens the port of a Service for some address outside of the cluster.
-fn lets_out(policy: &Value, port: &Value) -> bool {
+fn allows_external_egress(policy: &Value, port: &Value) -> bool {
     let allows_port = |allowed: &Value| {
         let last = allowed["endPort"].as_u64().or(allowed["port"].as_u64());
         let has_number =

@@ -16,35 +16,41 @@ pub fn bindings<'a>(manifests: &Manifests<'a>, namespace: &str, account: &str) -
     let user = format!("system:serviceaccount:{namespace}:{account}");
     let own_group = format!("system:serviceaccounts:{namespace}");
     let groups = ["system:authenticated", "system:serviceaccounts", own_group.as_str()];
-    let means = |binding: &&Manifest| {
+    let binds_account = |binding: &&Manifest| {
         list(&binding.object, "subjects").any(|subject| {
             let name = subject["name"].as_str().unwrap_or_default();
-            let of = subject["namespace"].as_str().unwrap_or(binding.namespace());
+            let subject_namespace = subject["namespace"].as_str().unwrap_or(binding.namespace());
             match subject["kind"].as_str() {
-                Some("ServiceAccount") => (of, name) == (namespace, account),
+                Some("ServiceAccount") => (subject_namespace, name) == (namespace, account),
                 Some("Group") => groups.contains(&name),
                 Some("User") => name == user,
                 _ => false,
             }
         })
     };
-    manifests.by_kind("RoleBinding").chain(manifests.by_kind("ClusterRoleBinding")).filter(means).collect()
+    manifests.by_kind("RoleBinding").chain(manifests.by_kind("ClusterRoleBinding")).filter(binds_account).collect()
 }
 
-/// Whether an account could create an object of a kind, such as `Secret`, in the namespace `place`, directly or
+/// Whether an account could create an object of a kind, such as `Secret`, in `target_namespace`, directly or
 /// indirectly. An account or role that is missing from the manifests may have any permission.
-pub fn may_create(manifests: &Manifests<'_>, (namespace, account): (&str, &str), kind: &str, place: &str) -> bool {
+pub fn may_create(
+    manifests: &Manifests<'_>,
+    (namespace, account): (&str, &str),
+    kind: &str,
+    target_namespace: &str,
+) -> bool {
     if account != "default" && !manifests.has("ServiceAccount", namespace, account) {
         return true;
     }
     let singular = kind.to_lowercase();
     let resource = format!("{singular}{}", if singular.ends_with('s') { "es" } else { "s" });
-    let may = |binding: &Manifest| match role(manifests, binding) {
+    let grants_creation = |binding: &Manifest| match role(manifests, binding) {
         Some(role) => list(role, "rules").any(|rule| allows(rule, &resource)),
         None => true,
     };
-    let reaches = |binding: &&Manifest| binding.kind() == "ClusterRoleBinding" || binding.namespace() == place;
-    bindings(manifests, namespace, account).into_iter().filter(reaches).any(may)
+    let reaches =
+        |binding: &&Manifest| binding.kind() == "ClusterRoleBinding" || binding.namespace() == target_namespace;
+    bindings(manifests, namespace, account).into_iter().filter(reaches).any(grants_creation)
 }
 
 /// Whether a role of the manifests lets an account watch a resource, such as `ingresses`, by its name.
@@ -63,8 +69,8 @@ pub(super) fn names_group(manifests: &Manifests<'_>, (namespace, account): (&str
     bindings(manifests, namespace, account).into_iter().any(|binding| match role(manifests, binding) {
         Some(role) => list(role, "rules").flat_map(|rule| list(rule, "apiGroups")).any(|listed| listed == group),
         None => {
-            let named = &binding.object["roleRef"];
-            group == "*" && named["kind"] == "ClusterRole" && !named["name"].as_str().is_some_and(is_limited)
+            let role_ref = &binding.object["roleRef"];
+            group == "*" && role_ref["kind"] == "ClusterRole" && !role_ref["name"].as_str().is_some_and(is_limited)
         }
     })
 }
@@ -89,9 +95,9 @@ pub(super) fn may_use(
 
 /// The role that a binding grants, if the manifests define its rules.
 pub fn role<'a>(manifests: &Manifests<'a>, binding: &Manifest) -> Option<&'a Value> {
-    let named = &binding.object["roleRef"];
-    let kind = named["kind"].as_str()?;
-    let name = named["name"].as_str()?;
+    let role_ref = &binding.object["roleRef"];
+    let kind = role_ref["kind"].as_str()?;
+    let name = role_ref["name"].as_str()?;
     let is_bound_role =
         |role: &&Manifest| role.name() == name && (kind == "ClusterRole" || role.namespace() == binding.namespace());
     let found = manifests.by_kind(kind).find(is_bound_role)?;

@@ -23,9 +23,9 @@ const NODE: [(&str, f64); 2] = [("cpu", 8.0), ("memory", 16.0 * 1024.0 * 1024.0 
 /// larger nodes.
 pub fn nodes_filled<'a>(workloads: impl Iterator<Item = &'a Workload<'a>>) -> u64 {
     let share = |workload: &Workload<'_>| {
-        let fit = NODE.map(|(resource, has)| (has / requested(workload, resource)).floor());
-        let fit = fit.into_iter().fold(f64::INFINITY, f64::min);
-        if fit < 2.0 { 0.0 } else { workload.initial_replicas() as f64 / fit }
+        let pods_per_node = NODE.map(|(resource, capacity)| (capacity / requested(workload, resource)).floor());
+        let pods_per_node = pods_per_node.into_iter().fold(f64::INFINITY, f64::min);
+        if pods_per_node < 2.0 { 0.0 } else { workload.initial_replicas() as f64 / pods_per_node }
     };
     workloads.map(share).sum::<f64>().ceil() as u64
 }
@@ -33,8 +33,8 @@ pub fn nodes_filled<'a>(workloads: impl Iterator<Item = &'a Workload<'a>>) -> u6
 /// Whether a pod requests more CPU or memory than a node has allocatable. Both are API objects.
 pub fn exceeds(pod: &Value, node: &Value) -> bool {
     NODE.iter().any(|(resource, _)| {
-        let has = amount(&node["status"]["allocatable"][resource]);
-        has.is_some_and(|has| largest_request(std::slice::from_ref(pod), resource) > has)
+        let capacity = amount(&node["status"]["allocatable"][resource]);
+        capacity.is_some_and(|capacity| largest_request(std::slice::from_ref(pod), resource) > capacity)
     })
 }
 

@@ -8,10 +8,10 @@ pub struct Settings {
     /// All settings as one text, in which options are written like lines of a file, and variables as `NAME=value`.
     pub text: String,
     /// The text in lower case with dots between words, so that files, options and variables are spelled alike.
-    spelled: String,
+    normalized: String,
     /// How much of the text is commands, in bytes.
     commands: usize,
-    /// Entries of the ConfigMaps.
+    /// The keys of the ConfigMaps' entries, which are file names once mounted.
     files: Vec<String>,
 }
 
@@ -44,15 +44,15 @@ impl Settings {
                 }
             }
         }
-        let spelled = text.to_lowercase().replace(['_', '-'], ".");
-        Self { text, spelled, commands, files }
+        let normalized = text.to_lowercase().replace(['_', '-'], ".");
+        Self { text, normalized, commands, files }
     }
 
     /// The value of a Redis directive: arguments override files, and the last of several lines wins.
     pub fn directive(&self, name: &str) -> Option<&str> {
         let (commands, files) = self.text.split_at(self.commands);
-        let of_scripts = || last_after(files, &format!("--{name}"));
-        last_after(commands, name).or_else(of_scripts).or_else(|| last_after(files, name))
+        let from_scripts = || last_after(files, &format!("--{name}"));
+        last_after(commands, name).or_else(from_scripts).or_else(|| last_after(files, name))
     }
 
     /// JetStream's `sync_interval` from the NATS server configuration.
@@ -75,18 +75,18 @@ impl Settings {
 
     /// Whether an option is named.
     pub fn has(&self, option: &str) -> bool {
-        self.spelled.contains(option)
+        self.normalized.contains(option)
     }
 
     /// The value of an option, up to the end of its line.
     pub fn value(&self, option: &str) -> Option<&str> {
-        let lines = self.spelled.lines().filter_map(|line| line.split_once(option));
+        let lines = self.normalized.lines().filter_map(|line| line.split_once(option));
         let mut set = lines.filter_map(|(_, rest)| rest.trim_start_matches(['"', '\'', ' ']).strip_prefix(['=', ':']));
         set.next()
     }
 
     pub fn is_jetstream(&self) -> bool {
-        self.spelled.contains("jetstream") || self.text.split_whitespace().any(|word| word == "js" || word == "-js")
+        self.normalized.contains("jetstream") || self.text.split_whitespace().any(|word| word == "js" || word == "-js")
     }
 
     /// The word after an option, anywhere in the settings.

@@ -125,7 +125,7 @@ pub fn awaited(tokens: &[Token]) -> Vec<Vec<&str>> {
         rest = match rest {
             [End | Background, after @ ..] => after,
             [Word(first), ..] if first == "until" || first == "while" => {
-                let Some((condition, after)) = waiting(rest) else { return found };
+                let Some((condition, after)) = wait_loop(rest) else { return found };
                 found.push(condition);
                 after
             }
@@ -146,7 +146,7 @@ fn after_command(tokens: &[Token]) -> Option<&[Token]> {
 
 /// The condition of a loop that waits for one command to succeed, and what follows the loop.
 /// `None` for loops of other kinds and in the background.
-fn waiting(tokens: &[Token]) -> Option<(Vec<&str>, &[Token])> {
+fn wait_loop(tokens: &[Token]) -> Option<(Vec<&str>, &[Token])> {
     let condition = match tokens {
         [Word(until), condition @ ..] if until == "until" => condition,
         [Word(_), Word(not), condition @ ..] if not == "!" => condition,
@@ -160,11 +160,11 @@ fn waiting(tokens: &[Token]) -> Option<(Vec<&str>, &[Token])> {
     let words = words.collect::<Option<Vec<&str>>>()?;
     let body = &condition[end + 1..];
     let mut depth = 0_usize;
-    let mut begins = true;
+    let mut is_command_start = true;
     for (index, token) in body.iter().enumerate() {
         match token {
-            Word(word) if begins && word == "do" => depth += 1,
-            Word(word) if begins && word == "done" => depth = depth.checked_sub(1)?,
+            Word(word) if is_command_start && word == "do" => depth += 1,
+            Word(word) if is_command_start && word == "done" => depth = depth.checked_sub(1)?,
             _ => {}
         }
         if depth == 0 {
@@ -172,15 +172,15 @@ fn waiting(tokens: &[Token]) -> Option<(Vec<&str>, &[Token])> {
             return (index > 0 && after.first() != Some(&Background)).then_some((words, after));
         }
         // `do` may stand right before the next command.
-        begins = !matches!(token, Word(_));
+        is_command_start = !matches!(token, Word(_));
     }
     None
 }
 
 /// The script of an `sh -c` command, if the command is one.
-pub fn script<'a>(words: &[&'a str]) -> Option<&'a str> {
+pub fn script<'a>(argv: &[&'a str]) -> Option<&'a str> {
     const SHELLS: [&str; 4] = ["sh", "ash", "bash", "dash"];
-    let (shell, arguments) = words.split_first()?;
+    let (shell, arguments) = argv.split_first()?;
     let is_last_option = |word: &&str| word.starts_with('-') && !word.starts_with("--") && word.ends_with('c');
     let option = arguments.iter().position(is_last_option)?;
     arguments.get(option + 1).copied().filter(|_| shell.rsplit('/').next().is_some_and(|name| SHELLS.contains(&name)))

@@ -21,7 +21,7 @@ pub fn is_encrypted(text: &str) -> bool {
 /// Whether an object has an encrypted value, also in base64, as kustomize's generators write it.
 pub fn has_ciphertext(object: &Value) -> bool {
     let mut encoded = base64_field(object).and_then(|field| object[field].as_object()).into_iter().flatten();
-    is_anywhere(object) || encoded.any(|(_, value)| is_ciphertext(value))
+    contains_encrypted(object) || encoded.any(|(_, value)| is_ciphertext(value))
 }
 
 /// Whether SOPS encrypted more than the object's values, so that no substitute for the object can be generated.
@@ -36,7 +36,7 @@ pub fn with_values(object: &Value, value: &dyn Fn(&str) -> String) -> Value {
     let Some(fields) = plain.as_object_mut().filter(|_| has_ciphertext(object)) else { return plain };
     fields.remove("sops");
     if let Some(encoded) = base64_field(object) {
-        fields.retain(|field, content| field != "type" || !is_anywhere(content));
+        fields.retain(|field, content| field != "type" || !contains_encrypted(content));
         for field in ["data", "stringData", "binaryData"] {
             let Some(entries) = fields.get_mut(field).and_then(Value::as_object_mut) else { continue };
             entries.retain(|key, _| !is_metadata(key));
@@ -68,15 +68,15 @@ fn base64_field(object: &Value) -> Option<&'static str> {
     }
 }
 
-fn is_anywhere(value: &Value) -> bool {
+fn contains_encrypted(value: &Value) -> bool {
     super::nested(value).filter_map(Value::as_str).any(is_encrypted)
 }
 
 fn replace_settings(within: &mut Value, value: &dyn Fn(&str) -> String) {
     let annotations = within.get_mut("annotations").and_then(Value::as_object_mut).into_iter().flatten();
-    annotations.filter(|(_, text)| is_anywhere(text)).for_each(|(name, text)| *text = value(name).into());
+    annotations.filter(|(_, text)| contains_encrypted(text)).for_each(|(name, text)| *text = value(name).into());
     let variables = within.get_mut("env").and_then(Value::as_array_mut).into_iter().flatten();
-    for variable in variables.filter(|variable| is_anywhere(&variable["value"])) {
+    for variable in variables.filter(|variable| contains_encrypted(&variable["value"])) {
         variable["value"] = value(variable["name"].as_str().unwrap_or_default()).into();
     }
     match within {

@@ -82,17 +82,17 @@ pub fn recognise<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Opti
     }
     let settings = Settings::from_workload(manifests, workload);
     let mut found: Vec<Found<'a>> = Vec::new();
-    for (place, container) in workload.containers().enumerate() {
+    for (index, container) in workload.containers().enumerate() {
         // An application's cache sidecar is not a store of the system.
-        let is_asked = place == 0 || workload.kind == "StatefulSet" || is_reached(manifests, workload, container);
+        let may_be_store = index == 0 || workload.kind == "StatefulSet" || is_reached(manifests, workload, container);
         let server = Container { manifests, workload, spec: container };
-        if let Some(known) = is_asked.then(|| recognise_container(&server, &settings)).flatten() {
+        if let Some(known) = may_be_store.then(|| recognise_container(&server, &settings)).flatten() {
             found.push(Found { known, container });
         }
     }
-    let is_watched = found.iter().any(|found| found.known == Known::Sentinels);
+    let has_sentinels = found.iter().any(|found| found.known == Known::Sentinels);
     let first = found.into_iter().next();
-    let first = first.map(|found| Found { known: if is_watched { Known::Sentinels } else { found.known }, ..found });
+    let first = first.map(|found| Found { known: if has_sentinels { Known::Sentinels } else { found.known }, ..found });
     first.or_else(|| {
         let container = workload.containers().next()?;
         let votes = RAFT_OPTIONS.iter().any(|option| settings.has(option));
@@ -194,18 +194,18 @@ fn is_sentinel(container: &Value) -> bool {
 
 /// Kafka's controllers vote, where it has any; its brokers do not.
 fn kafka(settings: &Settings, members: u64) -> Known {
-    let copies = "the required number of brokers depends on the replication factor of their topics, \
+    let broker_reason = "the required number of brokers depends on the replication factor of their topics, \
                   which manifests do not specify";
     let are_controllers = settings.value("process.roles").map(|roles| roles.contains("controller"));
     let voters = settings.value("controller.quorum.voters").map(|voters| voters.matches('@').count() as u64);
     match (are_controllers, voters) {
-        (Some(false), _) => Known::Unclear(copies.to_owned()),
+        (Some(false), _) => Known::Unclear(broker_reason.to_owned()),
         (_, Some(voters)) if voters != 0 && voters != members => Known::Unclear(format!(
             "its settings name {voters} voters and it has {members} pods, so the number of voting pods is unknown"
         )),
         (Some(true), _) | (_, Some(_)) => Known::Voting,
         (None, None) if settings.has("controller.quorum.bootstrap.servers") => Known::Voting,
-        (None, None) => Known::Unclear(copies.to_owned()),
+        (None, None) => Known::Unclear(broker_reason.to_owned()),
     }
 }
 
@@ -222,15 +222,15 @@ fn search(settings: &Settings) -> Known {
 
 /// The smallest member count at which a quorum applies, the quorum size, and the reason.
 pub fn quorum(known: &Known, replicas: u64, program: &str) -> (u64, u64, String) {
-    let most = replicas / 2 + 1;
+    let majority = replicas / 2 + 1;
     match known {
         Known::Redis | Known::Primary => (2, 1, "one server has the data".to_owned()),
         Known::RedisCluster => {
-            (3, most, format!("a majority of {replicas} members must be available to agree on a failover"))
+            (3, majority, format!("a majority of {replicas} members must be available to agree on a failover"))
         }
-        Known::Sentinels => (3, most, format!("a majority of {replicas} sentinels must agree on a failover")),
+        Known::Sentinels => (3, majority, format!("a majority of {replicas} sentinels must agree on a failover")),
         Known::JetStream | Known::Voting | Known::Unclear(_) => {
-            (3, most, format!("a majority of {replicas} members of {program} must agree"))
+            (3, majority, format!("a majority of {replicas} members of {program} must agree"))
         }
         // Data placement is unknown, so two lost members may hold two of a row's three copies.
         Known::Copies => {

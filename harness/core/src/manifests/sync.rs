@@ -36,7 +36,7 @@ fn annotation<'a>(object: &'a Value, name: &str) -> Option<&'a str> {
     object["metadata"]["annotations"][name].as_str()
 }
 
-fn words<'a>(object: &'a Value, name: &str) -> Vec<&'a str> {
+fn annotation_items<'a>(object: &'a Value, name: &str) -> Vec<&'a str> {
     annotation(object, name).into_iter().flat_map(|text| text.split(',')).map(str::trim).collect()
 }
 
@@ -58,8 +58,8 @@ pub fn wave(object: &Value) -> i64 {
 /// When a sync that succeeds applies an object: never, once, or in several phases.
 pub fn steps(object: &Value) -> BTreeSet<Step> {
     let events = match annotation(object, HOOK) {
-        Some(_) => words(object, HOOK),
-        None if is_hook(object) => words(object, HELM_HOOK),
+        Some(_) => annotation_items(object, HOOK),
+        None if is_hook(object) => annotation_items(object, HELM_HOOK),
         None => vec!["Sync"],
     };
     let phases = events.into_iter().filter_map(|event| match event {
@@ -71,8 +71,9 @@ pub fn steps(object: &Value) -> BTreeSet<Step> {
     phases.map(|phase| Step { phase, wave: wave(object) }).collect()
 }
 
-fn has_policy(hook: &Value, policy: &str, of_helm: &str) -> bool {
-    words(hook, DELETE_POLICY).contains(&policy) || words(hook, HELM_DELETE_POLICY).contains(&of_helm)
+fn has_policy(hook: &Value, policy: &str, helm_policy: &str) -> bool {
+    annotation_items(hook, DELETE_POLICY).contains(&policy)
+        || annotation_items(hook, HELM_DELETE_POLICY).contains(&helm_policy)
 }
 
 /// Whether the object is a hook that is deleted once the whole sync has succeeded.

@@ -95,10 +95,10 @@ impl UndeclaredPort {
     pub fn is_behind(&self, endpoint: &Endpoint) -> bool {
         let NamedBy::Service { name, port } = &self.named_by else { return false };
         let is_pod = endpoint.host().parse::<Ipv4Addr>().is_ok();
-        let asked = if is_pod { u64::from(self.port) } else { *port };
+        let expected_port = if is_pod { u64::from(self.port) } else { *port };
         (name, &self.namespace) == (&endpoint.service, &endpoint.namespace)
             && !endpoint.is_outside()
-            && endpoint.port() == Some(asked)
+            && endpoint.port() == Some(expected_port)
     }
 
     /// Whether a Service forwards this address, such as `web.shop.svc:80`, to the port.

@@ -66,8 +66,8 @@ impl<'a> Workload<'a> {
     /// The workload with `scaled_from` set from the autoscaler that targets it.
     pub fn scaled_by(self, mut autoscalers: impl Iterator<Item = &'a Manifest>) -> Self {
         // `minReplicas` defaults to 1.
-        let least = |scaler: &Manifest| count(&scaling(scaler)?["minReplicas"]).or(Some(1));
-        Self { scaled_from: autoscalers.find(|scaler| self.is_scaled_by(scaler)).and_then(least), ..self }
+        let min_replicas = |scaler: &Manifest| count(&scaling(scaler)?["minReplicas"]).or(Some(1));
+        Self { scaled_from: autoscalers.find(|scaler| self.is_scaled_by(scaler)).and_then(min_replicas), ..self }
     }
 
     /// Whether the workload is long-running, that is, not a Job or CronJob.
@@ -155,17 +155,17 @@ impl<'a> Workload<'a> {
     pub fn http_path(&self, port: u16) -> Option<String> {
         let probes =
             self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
-        let mut here = probes.filter(|get| self.port(&get["port"]) == Some(port) && get["scheme"] != "HTTPS");
-        here.next().map(probed_path)
+        let mut on_port = probes.filter(|get| self.port(&get["port"]) == Some(port) && get["scheme"] != "HTTPS");
+        on_port.next().map(probed_path)
     }
 
     /// The path of the HTTPS probe on a port, ignoring probes of other hosts.
     pub fn https_path(&self, port: u16) -> Option<String> {
         let probes =
             self.containers_and_sidecars().flat_map(|container| PROBES.map(|kind| &container[kind]["httpGet"]));
-        let own = probes.filter(|get| get["scheme"] == "HTTPS" && get["host"].is_null());
-        let mut here = own.filter(|get| self.port(&get["port"]) == Some(port));
-        here.next().map(probed_path)
+        let https_probes = probes.filter(|get| get["scheme"] == "HTTPS" && get["host"].is_null());
+        let mut on_port = https_probes.filter(|get| self.port(&get["port"]) == Some(port));
+        on_port.next().map(probed_path)
     }
 
     /// Whether the workload has a gRPC probe on a port.

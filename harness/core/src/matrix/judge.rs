@@ -10,7 +10,7 @@ use crate::contract::network::Expected;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// How policies deny traffic, as detected by the canary.
+/// How NetworkPolicies deny traffic on this cluster, as a test connection that a policy denies has shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Enforcement {
@@ -38,23 +38,23 @@ pub struct Probed {
 
 /// The interpretation of a single probe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Way {
+enum Passage {
     Through,
     Stopped,
     /// Undetermined, with the reason.
     Unclear(Doubt),
 }
 
-fn way(probed: &Probed, enforcement: Enforcement) -> Way {
+fn way(probed: &Probed, enforcement: Enforcement) -> Passage {
     match (probed.seen, enforcement) {
-        (ProbeResult::Open, _) | (ProbeResult::Refused, Enforcement::Drops) => Way::Through,
-        (ProbeResult::Timeout, _) => Way::Stopped,
+        (ProbeResult::Open, _) | (ProbeResult::Refused, Enforcement::Drops) => Passage::Through,
+        (ProbeResult::Timeout, _) => Passage::Stopped,
         (ProbeResult::Refused, Enforcement::Rejects) => match (probed.control.before, probed.control.after) {
-            (Some(ProbeResult::Open), Some(ProbeResult::Open)) => Way::Stopped,
-            _ => Way::Unclear(Doubt::RefusedByHostOrPolicy),
+            (Some(ProbeResult::Open), Some(ProbeResult::Open)) => Passage::Stopped,
+            _ => Passage::Unclear(Doubt::RefusedByHostOrPolicy),
         },
-        (ProbeResult::Unresolved, _) => Way::Unclear(Doubt::Unresolved),
-        (ProbeResult::ProbeFailed, _) => Way::Unclear(Doubt::ProbeFailed),
+        (ProbeResult::Unresolved, _) => Passage::Unclear(Doubt::Unresolved),
+        (ProbeResult::ProbeFailed, _) => Passage::Unclear(Doubt::ProbeFailed),
     }
 }
 
@@ -72,34 +72,35 @@ pub fn judge(
     enforcement: Enforcement,
     must_listen: bool,
 ) -> (Option<Outcome>, Option<CellFinding>) {
-    let breaks = match expected {
+    let forbidden_passage = match expected {
         Expected::Open(_) => return (None, None),
         _ if probes.is_empty() => {
             return (Some(Outcome::Inconclusive), Some(CellFinding::NotProbed { reason: NotProbed::NoProbe }));
         }
-        Expected::Denied(_) => Way::Through,
-        Expected::Allowed(_) => Way::Stopped,
+        Expected::Denied(_) => Passage::Through,
+        Expected::Allowed(_) => Passage::Stopped,
     };
-    let ways: Vec<(&Probed, Way)> = probes.iter().map(|probed| (probed, way(probed, enforcement))).collect();
+    let ways: Vec<(&Probed, Passage)> = probes.iter().map(|probed| (probed, way(probed, enforcement))).collect();
     // An answer needs no control; a timeout says nothing about policies unless the target answered other clients.
     let answered = |probed: &Probed| probed.control.before.is_some() && probed.control.after.is_some();
-    let counts = |probed: &Probed, way: Way| way == Way::Through || answered(probed);
+    let is_conclusive = |probed: &Probed, way: Passage| way == Passage::Through || answered(probed);
     let must_answer =
         must_listen && matches!(expected, Expected::Allowed(_)) && matches!(enforcement, Enforcement::Drops);
-    let is_failed =
-        |probed: &Probed, way: Way| (way == breaks && counts(probed, way)) || (must_answer && is_closed(probed));
+    let is_failed = |probed: &Probed, way: Passage| {
+        (way == forbidden_passage && is_conclusive(probed, way)) || (must_answer && is_closed(probed))
+    };
     let failed: Vec<&Probed> =
         ways.iter().filter(|(probed, way)| is_failed(probed, *way)).map(|(probed, _)| *probed).collect();
     if let Some(first) = failed.first() {
-        let small = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
-        let count = small(failed.len());
-        let of = small(probes.len());
+        let to_u32 = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
+        let count = to_u32(failed.len());
+        let of = to_u32(probes.len());
         let finding = CellFinding::Unexpected { count, of, example: first.way.clone(), seen: first.seen };
         return (Some(Outcome::Failed), Some(finding));
     }
     let unclear = ways.iter().filter_map(|(probed, way)| match way {
-        Way::Unclear(doubt) => Some((*probed, *doubt)),
-        way if !counts(probed, *way) => Some((*probed, unanswered(probed.control))),
+        Passage::Unclear(doubt) => Some((*probed, *doubt)),
+        way if !is_conclusive(probed, *way) => Some((*probed, unanswered(probed.control))),
         _ => None,
     });
     // Prefer doubts that a rerun could resolve; no run can resolve a closed port.

@@ -103,12 +103,12 @@ impl MatrixProbes {
         let unexpected: Vec<Cell> = worst.into_iter().flat_map(|worst| cells_with(Some(worst))).cloned().collect();
         let allowed =
             cells_with(Some(Outcome::Passed)).filter(|cell| matches!(cell.expected, Expected::Allowed(_))).count();
-        let small = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
+        let to_u32 = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
         let finding = Finding::from(Reached {
-            allowed: small(allowed),
-            denied: small(passed - allowed),
-            skipped: small(cells_with(None).count()),
-            more: small(unexpected.len().saturating_sub(EXAMPLES)),
+            allowed: to_u32(allowed),
+            denied: to_u32(passed - allowed),
+            skipped: to_u32(cells_with(None).count()),
+            more: to_u32(unexpected.len().saturating_sub(EXAMPLES)),
             unexpected: unexpected.into_iter().take(EXAMPLES).collect(),
         });
         let check = self.check.clone().about(Subject::Source(cells[0].from.clone()));

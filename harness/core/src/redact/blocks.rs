@@ -69,7 +69,7 @@ static WEBHOOK: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// A password on its own line, below a line that announces it.
-static BELOW: LazyLock<Regex> = LazyLock::new(|| {
+static ON_NEXT_LINE: LazyLock<Regex> = LazyLock::new(|| {
     compiled(&format!(
         r"(?im)\b(?:password|passphrase|token)\b[^\n]*:[ \t\r]*\n(?:{TIME}[ \t\r]*\n){{0,3}}{TIME}[ \t]*({MIXED})[ \t\r]*$"
     ))
@@ -93,15 +93,15 @@ pub const MIXED: &str = r#"[^\s"'<>]{3,}(?:[A-Za-z][0-9]|[0-9][A-Za-z]|[!#$%^&*+
 /// The spans of all such secrets in a text.
 pub fn found(text: &str) -> Vec<Span> {
     let mut spans: Vec<Span> = TOKEN.find_iter(text).map(|found| found.range()).collect();
-    let parts = [&*WEBHOOK, &*BELOW].into_iter().flat_map(|pattern| pattern.captures_iter(text));
+    let parts = [&*WEBHOOK, &*ON_NEXT_LINE].into_iter().flat_map(|pattern| pattern.captures_iter(text));
     spans.extend(parts.filter_map(|found| found.get(1)).map(|found| found.range()));
     if text.contains(": |") || text.contains(": >") {
         spans.extend(block_scalars(text));
     }
     if text.contains("-----") {
         let blocks: Vec<Span> = BLOCK.find_iter(text).map(|found| found.range()).collect();
-        let is_in_one = |tail: &Span| blocks.iter().any(|block| block.start <= tail.start && tail.end <= block.end);
-        let tails = TAIL.find_iter(text).map(|found| found.range()).filter(|tail| !is_in_one(tail));
+        let is_in_block = |tail: &Span| blocks.iter().any(|block| block.start <= tail.start && tail.end <= block.end);
+        let tails = TAIL.find_iter(text).map(|found| found.range()).filter(|tail| !is_in_block(tail));
         spans.extend(tails);
         spans.extend(blocks);
     }

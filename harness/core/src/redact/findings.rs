@@ -5,30 +5,30 @@ use serde_json::{Map, Value};
 
 type Redact<'a> = &'a dyn Fn(&str) -> String;
 
-/// Redacts every string with `all`, except in findings: a finding's code is never changed, and if its values contain no
-/// secret, its sentences are only redacted with `known`.
-pub fn each_string(value: &mut Value, known: Redact<'_>, all: Redact<'_>) {
+/// Redacts every string with `redact_all`, except in findings: a finding's code is never changed, and if its values
+/// contain no secret, its sentences are only redacted with `redact_known`.
+pub fn each_string(value: &mut Value, redact_known: Redact<'_>, redact_all: Redact<'_>) {
     match value {
-        Value::String(text) => *text = all(text),
-        Value::Array(items) => items.iter_mut().for_each(|item| each_string(item, known, all)),
+        Value::String(text) => *text = redact_all(text),
+        Value::Array(items) => items.iter_mut().for_each(|item| each_string(item, redact_known, redact_all)),
         Value::Object(fields) if ["code", "values", "message"].iter().all(|key| fields.contains_key(*key)) => {
-            finding(fields, known, all);
+            finding(fields, redact_known, redact_all);
         }
-        Value::Object(fields) => fields.values_mut().for_each(|field| each_string(field, known, all)),
+        Value::Object(fields) => fields.values_mut().for_each(|field| each_string(field, redact_known, redact_all)),
         _ => {}
     }
 }
 
-fn finding(fields: &mut Map<String, Value>, known: Redact<'_>, all: Redact<'_>) {
+fn finding(fields: &mut Map<String, Value>, redact_known: Redact<'_>, redact_all: Redact<'_>) {
     let original = fields["values"].clone();
-    each_string(&mut fields["values"], known, all);
+    each_string(&mut fields["values"], redact_known, redact_all);
     let changed = changes(&original, &fields["values"]);
     for key in ["message", "summary"] {
         let Some(Value::String(sentence)) = fields.get_mut(key) else { continue };
         // A pattern may match only at the start or the end of a value, which the sentence hides.
         let replaced =
             changed.iter().fold(sentence.clone(), |text, (before, after)| text.replace(before.trim(), after.trim()));
-        *sentence = if changed.is_empty() { known(&replaced) } else { all(&replaced) };
+        *sentence = if changed.is_empty() { redact_known(&replaced) } else { redact_all(&replaced) };
     }
 }
 

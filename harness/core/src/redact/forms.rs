@@ -96,12 +96,12 @@ pub fn forms(value: &[u8]) -> Vec<String> {
 
 /// The value as lists of hex or decimal bytes, as in dumps.
 fn listed(value: &[u8]) -> Vec<String> {
-    let list = |byte: fn(&u8) -> String, between: &str| value.iter().map(byte).collect::<Vec<_>>().join(between);
-    let hex = [" ", ":"].into_iter().flat_map(|between| {
-        let small = list(|byte| format!("{byte:02x}"), between);
-        [small.to_uppercase(), small]
+    let list = |byte: fn(&u8) -> String, separator: &str| value.iter().map(byte).collect::<Vec<_>>().join(separator);
+    let hex = [" ", ":"].into_iter().flat_map(|separator| {
+        let lower_case = list(|byte| format!("{byte:02x}"), separator);
+        [lower_case.to_uppercase(), lower_case]
     });
-    let decimal = [", ", ",", " "].into_iter().map(|between| list(u8::to_string, between));
+    let decimal = [", ", ",", " "].into_iter().map(|separator| list(u8::to_string, separator));
     hex.chain(decimal).collect()
 }
 
@@ -109,11 +109,11 @@ fn listed(value: &[u8]) -> Vec<String> {
 /// are dropped where they depend on neighbouring bytes.
 fn aligned(value: &[u8]) -> Vec<String> {
     let mut forms = Vec::new();
-    for before in 0..3_usize {
-        let whole = [vec![0; before], value.to_vec()].concat();
+    for offset in 0..3_usize {
+        let whole = [vec![0; offset], value.to_vec()].concat();
         for encoded in [STANDARD_NO_PAD.encode(&whole), URL_SAFE_NO_PAD.encode(&whole)] {
             let end = encoded.len() - usize::from(whole.len() % 3 != 0);
-            forms.push(encoded[(before * 8).div_ceil(6)..end].to_owned());
+            forms.push(encoded[(offset * 8).div_ceil(6)..end].to_owned());
         }
     }
     forms

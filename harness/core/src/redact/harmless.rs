@@ -131,19 +131,25 @@ pub fn is_path(value: &str) -> bool {
 /// a format specifier.
 pub fn is_harmless(value: &str) -> bool {
     let value = value.trim_matches(['\\', '"', '\'']);
-    let is_mark = !value.contains(|letter: char| letter.is_alphanumeric());
-    let is_small = value.len() < 4 && value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
-    let is_verb = value.len() == 2 && value.starts_with('%');
+    let is_punctuation = !value.contains(|letter: char| letter.is_alphanumeric());
+    let is_small_number = value.len() < 4 && value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+    let is_format_specifier = value.len() == 2 && value.starts_with('%');
     // A quote before one of these characters is a closing quote, and a second colon is a `::` path separator.
     let is_syntax = value.starts_with([' ', ',', '}', ')', ']', ':']);
-    is_reference(value) || is_mark || is_small || is_verb || is_syntax || is_key_file(value) || begins_with_word(value)
+    is_reference(value)
+        || is_punctuation
+        || is_small_number
+        || is_format_specifier
+        || is_syntax
+        || is_key_file(value)
+        || begins_with_word(value)
 }
 
 /// Whether a word that follows a keyword such as `password` is prose: one of the words above, or an inflected verb.
 pub fn is_prose_word(word: &str) -> bool {
-    let is_small = word.bytes().all(|byte| byte.is_ascii_lowercase());
-    let is_form = is_small && ["ed", "ing", "tion"].iter().any(|end| word.ends_with(end));
-    is_form || PROSE_WORDS.contains(&word.to_lowercase().as_str())
+    let is_lower_case = word.bytes().all(|byte| byte.is_ascii_lowercase());
+    let is_inflected = is_lower_case && ["ed", "ing", "tion"].iter().any(|end| word.ends_with(end));
+    is_inflected || PROSE_WORDS.contains(&word.to_lowercase().as_str())
 }
 
 fn begins_with_word(value: &str) -> bool {

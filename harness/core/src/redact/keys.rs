@@ -22,26 +22,26 @@ static PIECE: LazyLock<Regex> = LazyLock::new(|| compiled("[A-Z]?[a-z]+|[A-Z]+|[
 static UUID: LazyLock<Regex> = LazyLock::new(|| compiled("^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$"));
 
 /// If a setting's name ends with one of these words, its hexadecimal value is a commit id or a digest, and not a key.
-const OF_VERSIONS: [&str; 15] = [
+const VERSION_WORDS: [&str; 15] = [
     "build", "checksum", "commit", "commits", "digest", "git", "image", "ref", "release", "rev", "revision", "sha",
     "tag", "vcs", "version",
 ];
 
 /// If a setting's name contains one of these words, a less random value already counts as a key.
-const OF_SECRETS: [&str; 8] = ["key", "pass", "passwd", "password", "pepper", "salt", "secret", "token"];
+const SECRET_WORDS: [&str; 8] = ["key", "pass", "passwd", "password", "pepper", "salt", "secret", "token"];
 
 /// The keys in the value of a variable, or in the entry of a ConfigMap, with this name.
 pub fn found(name: &str, value: &str) -> Vec<String> {
     let value = PUBLIC.replace_all(value, " ");
-    let is_announced = has_word(name, &OF_SECRETS) && !value.contains(char::is_whitespace);
+    let has_secret_name = has_word(name, &SECRET_WORDS) && !value.contains(char::is_whitespace);
     let mut keys = Vec::new();
     for line in value.lines() {
         let is_version =
-            |run: &str| !is_announced && is_named_version(name, line.split(run).next().unwrap_or_default());
+            |run: &str| !has_secret_name && is_named_version(name, line.split(run).next().unwrap_or_default());
         let is_key = |word: &&str| {
             let mut runs = word.split(|letter: char| !letter.is_ascii_alphanumeric());
             UUID.is_match(word)
-                || (is_announced && tokens::is_random(word))
+                || (has_secret_name && tokens::is_random(word))
                 || runs.any(|run| if is_hex(run) { run.len() >= 16 && !is_version(run) } else { is_random(run) })
                 || is_random_with_marks(word)
         };
@@ -74,7 +74,7 @@ fn is_named_version(name: &str, before: &str) -> bool {
             .last()
             .map(str::to_lowercase)
     };
-    [last(before), last(key).or_else(|| last(name))].iter().flatten().any(|word| OF_VERSIONS.contains(&word.as_str()))
+    [last(before), last(key).or_else(|| last(name))].iter().flatten().any(|word| VERSION_WORDS.contains(&word.as_str()))
 }
 
 fn has_word(text: &str, words: &[&str]) -> bool {

@@ -12,9 +12,10 @@ use std::collections::BTreeSet;
 const SHORTEST: usize = 6;
 
 /// Minimum length for a value to be matched across line breaks. Shorter values would match unrelated adjacent words.
-const SHORTEST_BROKEN: usize = 20;
+const SHORTEST_WRAPPED: usize = 20;
 
-/// Words that often appear both in Secrets and in logs. Replacing one everywhere would show that it is the secret.
+/// Words that often appear both in Secrets and in logs. They are not redacted, since replacing such a word everywhere
+/// would reveal that it is the secret.
 const COMMON: [&str; 14] = [
     "default",
     "password",
@@ -33,7 +34,7 @@ const COMMON: [&str; 14] = [
 ];
 
 /// Common values under secret-like names outside of Secrets: switches, and passwords that are a program's name.
-const COMMON_OUTSIDE: [&str; 18] = [
+const COMMON_OUTSIDE_SECRETS: [&str; 18] = [
     "enabled",
     "optional",
     "internal",
@@ -60,7 +61,7 @@ pub struct Known {
     forms: BTreeSet<String>,
     finder: Option<AhoCorasick>,
     /// Matches the values that are long enough to be wrapped across lines.
-    broken: Option<AhoCorasick>,
+    wrapped_finder: Option<AhoCorasick>,
     /// Names of objects and the like, which are not secrets even under a secret-like key.
     names: BTreeSet<String>,
     /// Matches public names. A secret value is not redacted where it is part of one.
@@ -71,34 +72,34 @@ pub struct Known {
 impl Known {
     /// A copy extended with the learned values.
     pub fn with(&self, learned: Learned, public: &BTreeSet<String>) -> Self {
-        let mut more = self.clone();
-        more.names.extend(learned.names.iter().map(|name| name.to_lowercase()));
+        let mut extended = self.clone();
+        extended.names.extend(learned.names.iter().map(|name| name.to_lowercase()));
         let is_public = |text: &str| COMMON.contains(&text) || public.contains(text);
         let length = |value: &[u8]| plain(value).len();
         let is_short =
             |entry: &&Entry| (1..SHORTEST).contains(&length(&entry.value)) && !is_public(&plain(&entry.value));
-        more.short.extend(learned.secrets.iter().filter(is_short).map(|entry| entry.name.clone()));
+        extended.short.extend(learned.secrets.iter().filter(is_short).map(|entry| entry.name.clone()));
         let candidate_values = learned
             .candidates
             .into_iter()
-            .filter(|candidate| more.is_distinctive(candidate))
+            .filter(|candidate| extended.is_distinctive(candidate))
             .map(|candidate| candidate.value.into_bytes());
-        let within: Vec<Vec<u8>> = learned.secrets.iter().flat_map(|entry| more.within(&entry.value)).collect();
+        let within: Vec<Vec<u8>> = learned.secrets.iter().flat_map(|entry| extended.within(&entry.value)).collect();
         let values = learned.secrets.into_iter().map(|entry| entry.value).chain(candidate_values).chain(within);
         let parts = values.flat_map(|value| forms::parts(&value));
         let worth_redacting = parts.filter(|part| length(part) >= SHORTEST && !is_public(&plain(part)));
-        let fresh: Vec<String> = worth_redacting.flat_map(|part| forms::forms(&part)).collect();
-        more.forms.extend(fresh);
-        if more.forms.len() > self.forms.len() {
-            more.public = public_finder(public);
-            more.finder = finder(&more.forms);
+        let new_forms: Vec<String> = worth_redacting.flat_map(|part| forms::forms(&part)).collect();
+        extended.forms.extend(new_forms);
+        if extended.forms.len() > self.forms.len() {
+            extended.public = public_finder(public);
+            extended.finder = finder(&extended.forms);
             let joined =
                 |form: &String| view::joined(form.as_bytes()).map_or(form.clone().into_bytes(), |view| view.bytes);
-            let broken: BTreeSet<Vec<u8>> =
-                more.forms.iter().map(joined).filter(|form| form.len() >= SHORTEST_BROKEN).collect();
-            more.broken = finder(&broken);
+            let joined_forms: BTreeSet<Vec<u8>> =
+                extended.forms.iter().map(joined).filter(|form| form.len() >= SHORTEST_WRAPPED).collect();
+            extended.wrapped_finder = finder(&joined_forms);
         }
-        more
+        extended
     }
 
     /// The tokens that may be secrets in a document stored in a Secret.
@@ -114,7 +115,7 @@ impl Known {
         let is_word =
             || text.len() < 12 && text.bytes().all(|byte| byte.is_ascii_alphabetic() || b"._-".contains(&byte));
         !self.names.contains(&text)
-            && !COMMON_OUTSIDE.contains(&text.as_str())
+            && !COMMON_OUTSIDE_SECRETS.contains(&text.as_str())
             && !harmless::is_path(&candidate.value)
             && (candidate.is_sure || !is_word())
     }
@@ -159,10 +160,10 @@ impl Known {
     /// Matches the text verbatim and with wrapped lines joined.
     fn read(&self, text: &[u8]) -> Vec<Span> {
         let Some(finder) = &self.finder else { return vec![] };
-        let Some(broken) = &self.broken else { return vec![] };
+        let Some(wrapped_finder) = &self.wrapped_finder else { return vec![] };
         let mut spans = matches(finder, text);
         if let Some(view) = view::joined(text) {
-            spans.extend(matches(broken, &view.bytes).iter().map(|part| view.in_text(part)));
+            spans.extend(matches(wrapped_finder, &view.bytes).iter().map(|part| view.in_text(part)));
         }
         spans
     }

@@ -48,8 +48,8 @@ impl Learned {
         let keys = object::settings(object).into_iter().flat_map(|(name, value)| keys::found(name, &value));
         self.candidates.extend(keys.map(|value| Candidate { value, is_sure: true }));
         // Uses the same traversal as redaction, so that exactly the redacted values are learned.
-        object::walk(&mut object.clone(), &mut |seen, text| {
-            let (values, is_sure) = match seen {
+        object::walk(&mut object.clone(), &mut |sensitivity, text| {
+            let (values, is_sure) = match sensitivity {
                 Sensitivity::Entry => return,
                 // Kubernetes unescapes `$$` to `$`.
                 Sensitivity::Secret { is_sure } => (vec![text.clone(), text.replace("$$", "$")], is_sure),

@@ -154,7 +154,7 @@ impl Redactor {
         let original = serde_json::to_value(record)?;
         let is_word = |text: &str| text.bytes().all(|letter| letter.is_ascii_lowercase() || b"-_".contains(&letter));
         let changed_words = RefCell::new(BTreeSet::new());
-        let sparing = |spared: &BTreeSet<String>| {
+        let redact_except = |spared: &BTreeSet<String>| {
             let mut value = original.clone();
             findings::each_string(&mut value, &|text| self.current().without(text).into_owned(), &|text| {
                 let redacted = if spared.contains(text) { text.to_owned() } else { self.text(text) };
@@ -165,11 +165,13 @@ impl Redactor {
             });
             serde_json::from_value::<Record>(value)
         };
-        sparing(&BTreeSet::new()).or_else(|_| {
+        // If the fully redacted event no longer deserializes, a schema keyword was redacted. Find the keywords by
+        // redacting one changed word at a time, and keep only those.
+        redact_except(&BTreeSet::new()).or_else(|_| {
             let words: BTreeSet<String> = changed_words.take();
-            let is_of_schema =
-                |word: &&String| sparing(&words.iter().filter(|other| other != word).cloned().collect()).is_err();
-            sparing(&words.iter().filter(is_of_schema).cloned().collect())
+            let is_schema_keyword =
+                |word: &&String| redact_except(&words.iter().filter(|other| other != word).cloned().collect()).is_err();
+            redact_except(&words.iter().filter(is_schema_keyword).cloned().collect())
         })
     }
 }

@@ -51,8 +51,8 @@ pub fn is_secret_variable(name: &str) -> bool {
 
 /// Whether this is a connection string. A URL without user info is only an address.
 pub fn is_connection(name: &str, value: &str) -> bool {
-    let is_place = value.contains("://") && !value.contains('@');
-    CONNECTION.is_match(name) && !value.is_empty() && !is_place
+    let is_plain_address = value.contains("://") && !value.contains('@');
+    CONNECTION.is_match(name) && !value.is_empty() && !is_plain_address
 }
 
 /// The programs on a command line, which determine which of its arguments are secrets.

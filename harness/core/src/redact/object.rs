@@ -42,8 +42,8 @@ pub fn redacted(mut object: Value, text: &dyn Fn(&str) -> String) -> Value {
             annotations.remove(LAST_APPLIED);
         }
     }
-    walk(&mut object, &mut |seen, string| {
-        let replacement = match seen {
+    walk(&mut object, &mut |sensitivity, string| {
+        let replacement = match sensitivity {
             Sensitivity::Entry | Sensitivity::Secret { .. } => REDACTED.to_owned(),
             Sensitivity::Connection if shape::without(string) == *string => REDACTED.to_owned(),
             Sensitivity::Connection | Sensitivity::Text => text(string),
@@ -95,21 +95,21 @@ fn within(value: &mut Value, visit: &mut Visit<'_>) {
 
 /// Visits a list as a command line, where a flag may mark the next argument as a secret.
 fn arguments(list: &mut [Value], command: names::Command, visit: &mut Visit<'_>) {
-    let mut is_next = false;
-    let mut may_be_next = false;
+    let mut is_announced = false;
+    let mut may_be_announced = false;
     for value in list {
         let announces = value.as_str().is_some_and(|word| command.announces_secret(word));
         let may_announce = value.as_str().is_some_and(|word| command.may_announce_secret(word));
         match value {
             Value::String(string) if harmless::is_reference(string) => {}
             Value::String(string)
-                if is_next || command.is_secret(string) || (may_be_next && sentences::is_random(string)) =>
+                if is_announced || command.is_secret(string) || (may_be_announced && sentences::is_random(string)) =>
             {
                 visit(Sensitivity::Secret { is_sure: true }, string);
             }
             value => within(value, visit),
         }
-        (is_next, may_be_next) = (announces, may_announce);
+        (is_announced, may_be_announced) = (announces, may_announce);
     }
 }
 
@@ -143,8 +143,8 @@ fn visit_named(name: &str, is_variable: bool, string: &mut String, visit: &mut V
     let is_sure = names::is_certainly_secret(name);
     let is_secret = names::is_secret_name(name) || (is_variable && names::is_secret_variable(name));
     if !is_secret {
-        let seen = if names::is_connection(name, string) { Sensitivity::Connection } else { Sensitivity::Text };
-        visit(seen, string);
+        let sensitivity = if names::is_connection(name, string) { Sensitivity::Connection } else { Sensitivity::Text };
+        visit(sensitivity, string);
     } else if !harmless::is_reference(string) && (is_sure || !harmless::is_key_file(string)) {
         visit(Sensitivity::Secret { is_sure }, string);
     }
@@ -160,12 +160,13 @@ pub fn settings(object: &Value) -> Vec<(&str, String)> {
     let decoded = |encoded: &str| String::from_utf8(crate::bytes::decode(encoded).ok()?).ok();
     let mut found: Vec<(&str, String)> = entries("data").map(|(name, value)| (name, value.to_owned())).collect();
     found.extend(entries("binaryData").filter_map(|(name, encoded)| Some((name, decoded(encoded)?))));
-    let mut open = vec![object];
-    while let Some(value) = open.pop() {
+    let mut unvisited = vec![object];
+    while let Some(value) = unvisited.pop() {
         let variables =
             list(value, "env").filter_map(|variable| Some((variable["name"].as_str()?, variable["value"].as_str()?)));
         found.extend(variables.map(|(name, value)| (name, value.to_owned())));
-        open.extend(value.as_object().into_iter().flat_map(Map::values).chain(value.as_array().into_iter().flatten()));
+        unvisited
+            .extend(value.as_object().into_iter().flat_map(Map::values).chain(value.as_array().into_iter().flatten()));
     }
     found
 }

@@ -17,6 +17,7 @@ static PAIR: LazyLock<Regex> = LazyLock::new(|| {
 
 /// The spans of values with secret-like names, including their quotes.
 pub fn found(text: &str) -> Vec<Span> {
+    // A quick test for `value` or `Value`, which avoids running the regex on most texts.
     if !text.contains("alue") {
         return vec![];
     }

@@ -53,8 +53,8 @@ const WORDS: [&str; 32] = [
 ];
 
 /// Every secret-like name contains one of these keywords.
-const OF_NAMES: &[&str] = &["pass", "pwd", "secret", "token", "key", "cred", "salt", "auth", "_pw", ".pw", "-pw"];
-const OF_URLS: &[&str] = &["://", "@tcp(", "@unix("];
+const NAME_KEYWORDS: &[&str] = &["pass", "pwd", "secret", "token", "key", "cred", "salt", "auth", "_pw", ".pw", "-pw"];
+const URL_KEYWORDS: &[&str] = &["://", "@tcp(", "@unix("];
 
 static FINDER: LazyLock<AhoCorasick> = LazyLock::new(|| {
     AhoCorasick::builder().ascii_case_insensitive(true).build(WORDS).expect("the words are constants of this module")
@@ -70,8 +70,8 @@ fn mask(words: &[&str]) -> u32 {
     WORDS.iter().enumerate().filter(|(_, word)| words.contains(word)).map(|(bit, _)| 1 << bit).sum()
 }
 
-pub static URLS: LazyLock<u32> = LazyLock::new(|| mask(OF_URLS));
-pub static NAMED: LazyLock<u32> = LazyLock::new(|| mask(OF_NAMES));
+pub static URLS: LazyLock<u32> = LazyLock::new(|| mask(URL_KEYWORDS));
+pub static NAMED: LazyLock<u32> = LazyLock::new(|| mask(NAME_KEYWORDS));
 
 /// Restricts `\w` and `\b` to ASCII, like the names. Unicode classes make the automata huge, and slow on non-ASCII
 /// text.
@@ -109,7 +109,7 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
         (&["x-honeycomb-team"], format!(r#"(?i)(\bx-honeycomb-team\\?["']?[ \t]*[:=][ \t]*)({VALUE})"#)),
         // Log messages.
         (
-            OF_NAMES,
+            NAME_KEYWORDS,
             format!(
                 r"(?i)(\blog(?:ged|ging)?[ -]?in[ \t]+with[ \t]+(?:the[ \t]+)?{SECRET_NOUNS}[ \t]+)(\S{{4,}})[ \t\r]*$"
             ),
@@ -126,22 +126,22 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
         (&["signature="], r"(?i)(\bx-(?:amz|goog)-signature=)([0-9a-z%/+=]+)".to_owned()),
         (&["sig="], r"(?i)((?:[?&;]|u0026)sig=)([0-9a-z%/+=_-]{6,})".to_owned()),
         (
-            OF_NAMES,
+            NAME_KEYWORDS,
             format!(r#"(?i)(\b(?:with|using)[ \t]+(?:the[ \t]+)?{SECRET_NOUNS}[ \t]+)("[^"]+"|'[^']+'|{MIXED})"#),
         ),
         (
-            OF_NAMES,
+            NAME_KEYWORDS,
             format!(
                 r#"(?i)(\b{SECRET_NOUNS}(?:[ \t]+(?:for|of)[ \t][^\n:]+?)?[ \t]+(?:is|was|(?:set|changed|reset)[ \t]+to)[ \t]*:?[ \t]+)("[^"]+"|'[^']+'|{MIXED})"#
             ),
         ),
         (
-            OF_NAMES,
+            NAME_KEYWORDS,
             format!(
                 r"(?i)((?:\b{GENERATED}\b[^\n:]*\b{SECRET_NOUNS}\b|\b{SECRET_NOUNS}\b(?:[^\n:]*\b{GENERATED}\b|[ \t]+for\b))[^\n:]*:[ \t]+)({MIXED})[ \t\r]*$"
             ),
         ),
-        (OF_NAMES, format!(r#"(?i)(\\?["']?\b[\w./-]*(?:{NAMES}){ENDS}\\?["']?(?:[ \t]*=>?|:)[ \t]*)({VALUE})"#)),
+        (NAME_KEYWORDS, format!(r#"(?i)(\\?["']?\b[\w./-]*(?:{NAMES}){ENDS}\\?["']?(?:[ \t]*=>?|:)[ \t]*)({VALUE})"#)),
         // A name with an object that holds the value.
         (
             &["value"],
@@ -155,16 +155,19 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
             r#"(?i)(\b(?:machine[ \t]+\S+|default)[ \t]+login[ \t]+\S+[ \t]+password[ \t]+)([^\s"'\\]+)"#.to_owned(),
         ),
         // An unquoted value may start with a bracket where it cannot be structured data.
-        (OF_NAMES, format!(r#"(?i)(\b[\w./-]*(?:{NAMES}){ENDS}=)([{{(\[<][^\s"'\\:=]{{3,}})"#)),
+        (NAME_KEYWORDS, format!(r#"(?i)(\b[\w./-]*(?:{NAMES}){ENDS}=)([{{(\[<][^\s"'\\:=]{{3,}})"#)),
         (&["pass"], format!(r"(?i)(\bpass=)({VALUE})")),
         // A YAML line: the rest of the line is the value.
         (
-            OF_NAMES,
+            NAME_KEYWORDS,
             format!(
                 r#"(?i)(^(?:[0-9]{{4}}-[0-9T:.+Z-]+ )?[ \t]*(?:- )?[\w./-]*(?:{NAMES}){ENDS}:[ \t]+)([^\s"'|>{{\[$#,=:][^\n,=:"'{{}}#]*[^\s,=:"'{{}}#])[ \t\r]*$"#
             ),
         ),
-        (OF_NAMES, format!(r#"(?i)((?:^|[\s"'])--?[\w-]*(?:{FLAGS})[ \t]+)("[^"]*"|'[^']*'|[^\s"'|;&-][^\s"'|;&]*)"#)),
+        (
+            NAME_KEYWORDS,
+            format!(r#"(?i)((?:^|[\s"'])--?[\w-]*(?:{FLAGS})[ \t]+)("[^"]*"|'[^']*'|[^\s"'|;&-][^\s"'|;&]*)"#),
+        ),
         (&["pass", "auth"], format!(r#"(?i)(\b(?:{REDIS_DIRECTIVES})[ \t]+)("[^"]*"|'[^']*'|[^\s"'|;&]+)"#)),
         (&["redis-cli"], r#"(\bredis-cli\b[^\n|;&]*?\s-a[ \t]+)("[^"]*"|'[^']*'|[^\s"'|;&]+)"#.to_owned()),
         (&["curl"], r#"(\bcurl\b[^\n|;&]*?\s(?:-u[ \t]*|--user[ =]))("[^"]*"|'[^']*'|[^\s"'|;&]+)"#.to_owned()),
@@ -208,7 +211,7 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
             r#"(\\?"auth\\?"[ \t]*:[ \t]*)(\\?"(?:[A-Za-z0-9+/]{4}){2,}(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?\\?")"#
                 .to_owned(),
         ),
-        (OF_NAMES, format!(r"(?i)(<[\w:.-]*(?:{NAMES}){ENDS}(?:\s[^<>]*)?>)([^<>]+)</")),
+        (NAME_KEYWORDS, format!(r"(?i)(<[\w:.-]*(?:{NAMES}){ENDS}(?:\s[^<>]*)?>)([^<>]+)</")),
     ];
     patterns.iter().map(|(words, pattern)| (mask(words), compiled(&format!("(?m){}", in_ascii(pattern))))).collect()
 });

@@ -11,20 +11,21 @@ pub fn is_in_variable(name: &str, value: &str, is_key: IsKey<'_>) -> bool {
     // Sort keys and partition keys are not secrets.
     let is_other_key =
         !names::is_certainly_secret(name) && name.to_lowercase().ends_with("key") && !sentences::is_random(value);
-    let is_named = is_key(name) || (names::is_secret_variable(name) && !is_other_key);
+    let has_secret_name = is_key(name) || (names::is_secret_variable(name) && !is_other_key);
     // A key/value connection string: `host=db password=…`.
-    let connects = || names::is_connection(name, value) && !value.contains("://") && !shape::values(value).is_empty();
-    (is_named && is_literal(value)) || has_password(value) || connects()
+    let is_secret_connection =
+        || names::is_connection(name, value) && !value.contains("://") && !shape::values(value).is_empty();
+    (has_secret_name && is_literal(value)) || has_password(value) || is_secret_connection()
 }
 
 /// Whether a command line has a secret among its words.
-pub fn is_in_arguments(words: &[&str], is_key: IsKey<'_>) -> bool {
-    let command = names::Command::from_line(words);
-    let follows = |pair: &[&str]| {
+pub fn is_in_arguments(argv: &[&str], is_key: IsKey<'_>) -> bool {
+    let command = names::Command::from_line(argv);
+    let is_flag_with_secret = |pair: &[&str]| {
         // `-a` and `-p` are for passwords alone, in the programs that are known to take them.
         command.announces_secret(pair[0]) && is_secret_value(pair[0], pair[1], pair[0].len() == 2)
     };
-    words.windows(2).any(follows) || words.iter().any(|word| is_in_text(word, is_key))
+    argv.windows(2).any(is_flag_with_secret) || argv.iter().any(|word| is_in_text(word, is_key))
 }
 
 /// Whether a file or a script has a secret in one of its lines.
@@ -35,15 +36,15 @@ pub fn is_in_text(text: &str, is_key: IsKey<'_>) -> bool {
 
 fn is_in_line(line: &str, is_key: IsKey<'_>) -> bool {
     let bare = |text: &str| text.trim().trim_end_matches([',', ';']).trim_matches(['"', '\'']).to_owned();
-    let is_set = line.split_once([':', '=']).is_some_and(|(name, value)| {
+    let assigns_secret = line.split_once([':', '=']).is_some_and(|(name, value)| {
         let name = bare(name.trim_start_matches("- ").trim_start_matches("export "));
         let value = bare(value);
-        let is_own = is_key(&name);
-        (is_own || names::is_certainly_secret(&name)) && is_secret_value(&name, &value, is_own)
+        let is_secret_key = is_key(&name);
+        (is_secret_key || names::is_certainly_secret(&name)) && is_secret_value(&name, &value, is_secret_key)
     });
     let mut words = line.split_whitespace();
     let is_directive = matches!(words.next(), Some("requirepass" | "masterauth"));
-    is_set || has_password(line) || (is_directive && words.next().is_some_and(|word| is_word(&bare(word))))
+    assigns_secret || has_password(line) || (is_directive && words.next().is_some_and(|word| is_word(&bare(word))))
 }
 
 /// Whether a named value in a text is a secret. Unless the name denotes a password, the value must look random.
@@ -59,8 +60,8 @@ fn is_word(value: &str) -> bool {
 
 /// Whether the value is neither a reference, a file path nor a word such as `disabled`.
 fn is_literal(value: &str) -> bool {
-    let is_place = value.starts_with('/') && !value.contains(['+', '=']);
-    !harmless::is_harmless(value) && !is_place && !value.contains('$')
+    let is_path = value.starts_with('/') && !value.contains(['+', '=']);
+    !harmless::is_harmless(value) && !is_path && !value.contains('$')
 }
 
 /// Whether a URL contains a password. A user name alone does not count.

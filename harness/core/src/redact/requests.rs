@@ -99,8 +99,9 @@ impl Credentials {
     fn named(&mut self, name: &str, value: &str) {
         // Forms have names such as `user[password]`.
         let name = name.trim_end_matches(']').replace('[', ".").to_lowercase();
-        let is_proof = ["session", "sessionid", "session-id", "sig", "signature"].iter().any(|end| name.ends_with(end));
-        if is_proof || names::is_secret_variable(&name) {
+        let is_session_or_signature =
+            ["session", "sessionid", "session-id", "sig", "signature"].iter().any(|end| name.ends_with(end));
+        if is_session_or_signature || names::is_secret_variable(&name) {
             self.add(value, names::is_certainly_secret(&name));
         }
         // Patterns may end a value within a placeholder.

@@ -36,13 +36,13 @@ pub fn found(lines: &str) -> Vec<Span> {
     let mut spans = Vec::new();
     let mut from = 0;
     while let Some(captures) = KEYWORD_AND_VALUE.captures_at(lines, from) {
-        let Some(what) = captures.get(1) else { break };
+        let Some(keyword) = captures.get(1) else { break };
         let Some(word) = captures.get(2) else { break };
         let value = word.as_str().trim_end_matches([',', ';', ':', '.', ')', ']', '}']);
         let end = word.start() + value.len();
         // "Unexpected token" is a parser error.
-        let is_parser = lines[..what.start()].trim_end().ends_with("nexpected");
-        if !is_parser && is_secret(what.as_str(), value, &lines[end..]) {
+        let is_parser = lines[..keyword.start()].trim_end().ends_with("nexpected");
+        if !is_parser && is_secret(keyword.as_str(), value, &lines[end..]) {
             spans.push(word.start()..end);
         }
         // The word may itself be the next keyword.
@@ -51,17 +51,17 @@ pub fn found(lines: &str) -> Vec<Span> {
     spans
 }
 
-fn is_secret(what: &str, value: &str, after: &str) -> bool {
+fn is_secret(keyword: &str, value: &str, after: &str) -> bool {
     // A placeholder, a shell substitution or a function call.
     let is_code = ["{", "(", "${", "$(", "%("].iter().any(|open| value.starts_with(open)) || value.ends_with('(');
-    let is_none = harmless::is_harmless(value) || harmless::is_path(value) || FIELD.is_match(value);
-    if value.contains(REDACTED) || is_code || is_none {
+    let is_harmless_value = harmless::is_harmless(value) || harmless::is_path(value) || FIELD.is_match(value);
+    if value.contains(REDACTED) || is_code || is_harmless_value {
         return false;
     }
-    let what = what.to_lowercase();
-    let is_password = what.starts_with("pass");
+    let keyword = keyword.to_lowercase();
+    let is_password = keyword.starts_with("pass");
     // After `secret`, the word may be the name of a Kubernetes Secret.
-    let is_object = |marks: &[char]| what == "secret" && value.contains(marks);
+    let is_object = |marks: &[char]| keyword == "secret" && value.contains(marks);
     let is_certain = REFUSED.is_match(after) || (is_password && FOR_USER.is_match(after));
     if is_certain && !is_object(&['/']) && value.len() >= SHORTEST && !harmless::is_prose_word(value) {
         return true;
@@ -75,9 +75,9 @@ pub fn is_random(word: &str) -> bool {
     let is_part = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric());
     let is_phrase = word.split('-').count() > 2 && word.split('-').all(is_part);
     let is_error = ["Error", "Exception"].iter().any(|end| word.ends_with(end));
-    let is_place = word.contains(['.', '/', ':']) && tokens::is_ordinary(word);
+    let is_address_or_path = word.contains(['.', '/', ':']) && tokens::is_ordinary(word);
     let is_algorithm = word.to_lowercase().contains("-sha-");
-    let is_other = is_error || is_place || is_algorithm;
+    let is_other = is_error || is_address_or_path || is_algorithm;
     word.len() >= SHORTEST_RANDOM && !is_other && (has_digit || is_phrase || is_mixed(word))
 }
 

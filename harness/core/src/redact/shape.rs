@@ -12,9 +12,9 @@ pub fn without(text: &str) -> Cow<'_, str> {
     without_but(text, |_| false)
 }
 
-/// Like [`without`], but keeps the values for which `is_none` is true.
-pub fn without_but(text: &str, is_none: impl Fn(&str) -> bool) -> Cow<'_, str> {
-    spans::covered(text, found(text).into_iter().filter(|span| !is_none(&text[span.clone()])).collect())
+/// Like [`without`], but keeps the values for which `is_exempt` is true.
+pub fn without_but(text: &str, is_exempt: impl Fn(&str) -> bool) -> Cow<'_, str> {
+    spans::covered(text, found(text).into_iter().filter(|span| !is_exempt(&text[span.clone()])).collect())
 }
 
 /// The values in a text that look like secrets, so that they can be redacted elsewhere too.
@@ -41,18 +41,18 @@ fn found_in(text: &str) -> Vec<Span> {
     spans
 }
 
-fn in_lines(lines: &str, words: u32) -> Vec<Span> {
-    let mut spans = if words & *patterns::URLS == 0 { vec![] } else { url::found(lines) };
-    if words & *patterns::NAMED != 0 {
+fn in_lines(lines: &str, keyword_mask: u32) -> Vec<Span> {
+    let mut spans = if keyword_mask & *patterns::URLS == 0 { vec![] } else { url::found(lines) };
+    if keyword_mask & *patterns::NAMED != 0 {
         spans.extend(sentences::found(lines));
     }
-    let after = patterns::AFTER.iter().filter(|(needed, _)| words & needed != 0);
+    let after = patterns::AFTER.iter().filter(|(needed, _)| keyword_mask & needed != 0);
     spans.extend(after.flat_map(|(_, pattern)| following(lines, pattern)));
-    for (_, place, value) in patterns::WITHIN.iter().filter(|(needed, ..)| words & needed != 0) {
-        for place in place.find_iter(lines) {
-            let values = value.captures_iter(place.as_str()).filter_map(|found| found.get(1));
+    for (_, context, value) in patterns::WITHIN.iter().filter(|(needed, ..)| keyword_mask & needed != 0) {
+        for context in context.find_iter(lines) {
+            let values = value.captures_iter(context.as_str()).filter_map(|found| found.get(1));
             let values = values.filter(|value| !harmless::is_reference(value.as_str()));
-            spans.extend(values.map(|value| shifted(&value.range(), place.start())));
+            spans.extend(values.map(|value| shifted(&value.range(), context.start())));
         }
     }
     spans

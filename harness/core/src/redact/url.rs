@@ -33,15 +33,15 @@ pub fn found(line: &str) -> Vec<Span> {
 /// the `@`.
 fn secret(scheme: &str, rest: &str) -> Option<Span> {
     let is_web = ["http", "https", "ws", "wss"].contains(&scheme.to_lowercase().as_str());
-    let of_host = rest.find(['/', '?', '#']).unwrap_or(rest.len());
+    let authority_end = rest.find(['/', '?', '#']).unwrap_or(rest.len());
     // Paths of non-web URLs contain no `@`, so an `@` after a slash means that the password contains a slash.
-    let path = rest.find('?').unwrap_or(rest.len());
-    let end = if is_web { rest[..of_host].rfind('@') } else { rest[..path].rfind('@') };
-    let end = end.or_else(|| rest.rfind('@').filter(|_| is_broken(&rest[..of_host])))?;
+    let path_end = rest.find('?').unwrap_or(rest.len());
+    let end = if is_web { rest[..authority_end].rfind('@') } else { rest[..path_end].rfind('@') };
+    let end = end.or_else(|| rest.rfind('@').filter(|_| is_broken(&rest[..authority_end])))?;
     let colon = rest[..end].find(':').filter(|colon| !rest[..*colon].contains('@'));
     let span = match colon {
         Some(colon) => colon + 1..end,
-        None => 0..rest[..of_host].rfind('@')?,
+        None => 0..rest[..authority_end].rfind('@')?,
     };
     (!span.is_empty()).then_some(span)
 }

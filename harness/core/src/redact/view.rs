@@ -31,16 +31,16 @@ impl View {
         let mut copied = 0;
         let mut at = 0;
         while at < text.len() {
-            let Some((read, taken)) = step(text, at) else {
+            let Some((decoded, consumed)) = step(text, at) else {
                 at += 1;
                 continue;
             };
             view.bytes.extend_from_slice(&text[copied..at]);
             view.jumps.push(OffsetMapping { at: view.bytes.len(), before: at, after: at });
-            view.bytes.extend(read);
-            at += taken;
+            view.bytes.extend(decoded);
+            at += consumed;
             let before =
-                if view.jumps.last().is_some_and(|jump| jump.at == view.bytes.len()) { at - taken } else { at };
+                if view.jumps.last().is_some_and(|jump| jump.at == view.bytes.len()) { at - consumed } else { at };
             view.jumps.push(OffsetMapping { at: view.bytes.len(), before, after: at });
             copied = at;
         }

@@ -9,7 +9,7 @@ use std::time::Duration;
 const TOLERANCE: Duration = Duration::from_secs(30);
 
 /// Metrics may take 45 s to show that the load has ended, and longer on a busy machine.
-const LATE_AT_MOST: Duration = Duration::from_secs(90);
+const MAX_METRICS_DELAY: Duration = Duration::from_secs(90);
 
 /// An autoscaler's scale-down rules.
 #[derive(Debug, Clone, PartialEq)]
@@ -18,7 +18,7 @@ pub struct ScaleDown {
     window: Duration,
     policies: Vec<Policy>,
     /// Whether `selectPolicy` is `Min`: the policy that removes the fewest pods applies.
-    takes_least: bool,
+    selects_min_policy: bool,
     is_disabled: bool,
 }
 
@@ -46,7 +46,7 @@ impl ScaleDown {
         Self {
             window: Duration::from_secs(rules["stabilizationWindowSeconds"].as_u64().unwrap_or(WINDOW)),
             policies: Policy::all(rules, &[Policy { is_percent: true, value: 100, period: 15 }]),
-            takes_least: rules["selectPolicy"] == "Min",
+            selects_min_policy: rules["selectPolicy"] == "Min",
             is_disabled: is_disabled(rules),
         }
     }
@@ -60,7 +60,7 @@ impl ScaleDown {
     /// time after which a pod would otherwise have been removed.
     pub fn takes_at_most(&self, pods: u32, minimum: u32) -> Duration {
         let removing = if self.is_disabled { 0 } else { self.removing(pods.into(), minimum.into()) };
-        self.window + LATE_AT_MOST + Duration::from_secs(removing)
+        self.window + MAX_METRICS_DELAY + Duration::from_secs(removing)
     }
 
     /// The seconds that the policies need to scale from `pods` down to `minimum`.
@@ -69,7 +69,7 @@ impl ScaleDown {
         let mut removed = Vec::new();
         while pods > minimum {
             let allowed = self.policies.iter().map(|policy| policy.leaves(pods, &removed, now));
-            let allowed = if self.takes_least { allowed.max() } else { allowed.min() };
+            let allowed = if self.selects_min_policy { allowed.max() } else { allowed.min() };
             let left = allowed.unwrap_or(minimum).clamp(minimum, pods);
             removed.push((now, pods - left));
             pods = left;
@@ -78,11 +78,11 @@ impl ScaleDown {
         now
     }
 
-    /// Judges the desired replica counts since the load ended: `course` has each count with the time when it was first
-    /// seen. `None` while the outcome is still open.
-    pub fn judge(&self, course: &[(Duration, u32)], minimum: u32, now: Duration) -> Option<ScaledDown> {
-        let (last_change, pods) = *course.last()?;
-        let removal = first_removal(course);
+    /// Judges the desired replica counts since the load ended: `replica_history` has each count with the time when it
+    /// was first seen. `None` while the outcome is still open.
+    pub fn judge(&self, replica_history: &[(Duration, u32)], minimum: u32, now: Duration) -> Option<ScaledDown> {
+        let (last_change, pods) = *replica_history.last()?;
+        let removal = first_removal(replica_history);
         let (since, maximum) = removal.map_or((last_change, pods), |(before, _)| before);
         if pods < minimum {
             return Some(ScaledDown::BelowMinimum(pods));
@@ -93,7 +93,9 @@ impl ScaleDown {
                 return Some(ScaledDown::TooSoon(after));
             }
         }
-        if let Some(too_fast) = (1..course.len()).find_map(|step| self.too_fast(&course[..step], course[step])) {
+        if let Some(too_fast) =
+            (1..replica_history.len()).find_map(|step| self.too_fast(&replica_history[..step], replica_history[step]))
+        {
             return Some(too_fast);
         }
         let waited = now.saturating_sub(since);
@@ -114,15 +116,15 @@ impl ScaleDown {
             let latest = pods_at(before, began + PACE_TOLERANCE);
             earliest.min(latest).map_or(0, |pods| policy.keeps(pods.into()))
         });
-        let allowed = if self.takes_least { allowed.max() } else { allowed.min() };
+        let allowed = if self.selects_min_policy { allowed.max() } else { allowed.min() };
         let allowed = u32::try_from(allowed?).ok()?;
         (pods < allowed).then_some(ScaledDown::TooFast { pods, allowed })
     }
 }
 
-/// The entry of `course` before the first scale-down, and the time of that scale-down.
-pub fn first_removal(course: &[(Duration, u32)]) -> Option<((Duration, u32), Duration)> {
-    let mut changes = course.iter().zip(course.iter().skip(1));
+/// The entry of `replica_history` before the first scale-down, and the time of that scale-down.
+pub fn first_removal(replica_history: &[(Duration, u32)]) -> Option<((Duration, u32), Duration)> {
+    let mut changes = replica_history.iter().zip(replica_history.iter().skip(1));
     changes.find(|(before, after)| after.1 < before.1).map(|(before, after)| (*before, after.0))
 }
 
@@ -166,7 +168,7 @@ mod tests {
             (json!({"policies": [tenth, two]}), 6, 45 + 15),
             (json!({"policies": [tenth, two], "selectPolicy": "Min"}), 4, 75 + 15),
         ] {
-            let expected = seconds(300 + removing) + LATE_AT_MOST;
+            let expected = seconds(300 + removing) + MAX_METRICS_DELAY;
             assert_eq!(ScaleDown::from_rules(&rules).takes_at_most(pods, 2), expected, "{rules} {pods}");
         }
     }
@@ -179,7 +181,7 @@ mod tests {
         let either = json!({"policies": [tenth, two]});
         let both = json!({"policies": [tenth, two], "selectPolicy": "Min"});
         let at_once = json!({"policies": [tenth], "stabilizationWindowSeconds": 0});
-        for (rules, course, expected) in [
+        for (rules, replica_history, expected) in [
             (&slow, &[(0, 6), (300, 5), (360, 4), (415, 3)][..], None),
             (&slow, &[(0, 6), (300, 2)], Some((2, 5))),
             (&slow, &[(0, 6), (300, 5), (315, 4)], Some((4, 5))),
@@ -188,9 +190,15 @@ mod tests {
             // The period may have begun with fewer pods, before the load.
             (&at_once, &[(0, 6), (30, 3)], None),
         ] {
-            let course: Vec<(Duration, u32)> = course.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
-            let judged = ScaleDown::from_rules(rules).judge(&course, 2, course[course.len() - 1].0);
-            assert_eq!(judged, expected.map(|(pods, allowed)| ScaledDown::TooFast { pods, allowed }), "{course:?}");
+            let replica_history: Vec<(Duration, u32)> =
+                replica_history.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
+            let judged =
+                ScaleDown::from_rules(rules).judge(&replica_history, 2, replica_history[replica_history.len() - 1].0);
+            assert_eq!(
+                judged,
+                expected.map(|(pods, allowed)| ScaledDown::TooFast { pods, allowed }),
+                "{replica_history:?}"
+            );
         }
     }
 
@@ -199,7 +207,7 @@ mod tests {
         let by_default = json!(null);
         let at_once = json!({"stabilizationWindowSeconds": 0});
         let never = json!({"selectPolicy": "Disabled"});
-        for (rules, course, now, expected) in [
+        for (rules, replica_history, now, expected) in [
             (&by_default, &[(0, 6)][..], 300, None),
             (&by_default, &[(0, 6), (290, 2)], 290, Some(ScaledDown::ToMinimum(seconds(290)))),
             (&by_default, &[(0, 6), (290, 4)], 300, None),
@@ -215,11 +223,12 @@ mod tests {
             (&never, &[(0, 6)], 391, Some(ScaledDown::NotAtAll)),
             (&never, &[(0, 6), (350, 5)], 350, Some(ScaledDown::TooSoon(seconds(350)))),
         ] {
-            let course: Vec<(Duration, u32)> = course.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
+            let replica_history: Vec<(Duration, u32)> =
+                replica_history.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
             assert_eq!(
-                ScaleDown::from_rules(rules).judge(&course, 2, seconds(now)),
+                ScaleDown::from_rules(rules).judge(&replica_history, 2, seconds(now)),
                 expected,
-                "{rules} {course:?} {now}"
+                "{rules} {replica_history:?} {now}"
             );
         }
     }

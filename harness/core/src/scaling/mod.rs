@@ -40,9 +40,9 @@ impl Policy {
     }
 }
 
-/// The replica count at a time. `course` lists each replica count with the time when it was first seen.
-fn pods_at(course: &[(Duration, u32)], time: Duration) -> Option<u32> {
-    course.iter().rev().find(|(at, _)| *at <= time).map(|(_, pods)| *pods)
+/// The replica count at a time. `replica_history` lists each replica count with the time when it was first seen.
+fn pods_at(replica_history: &[(Duration, u32)], time: Duration) -> Option<u32> {
+    replica_history.iter().rev().find(|(at, _)| *at <= time).map(|(_, pods)| *pods)
 }
 
 /// Whether these rules disable scaling in their direction.

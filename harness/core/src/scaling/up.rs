@@ -11,7 +11,7 @@ pub struct ScaleUp {
     window: Duration,
     policies: Vec<Policy>,
     /// Whether `selectPolicy` is `Min`: the policy that adds the fewest pods applies.
-    takes_least: bool,
+    selects_min_policy: bool,
 }
 
 /// A deviation from the configured scale-up rate.
@@ -32,22 +32,23 @@ impl ScaleUp {
         Self {
             window: Duration::from_secs(rules["stabilizationWindowSeconds"].as_u64().unwrap_or(0)),
             policies: Policy::all(rules, &defaults),
-            takes_least: rules["selectPolicy"] == "Min",
+            selects_min_policy: rules["selectPolicy"] == "Min",
         }
     }
 
-    /// The first deviation up to `now`. `course` has each number of pods with the time when it was first seen,
+    /// The first deviation up to `now`. `replica_history` has each number of pods with the time when it was first seen,
     /// and begins before the load; at `loaded` the autoscaler had seen that load.
     pub fn judge(
         &self,
-        course: &[(Duration, u32)],
+        replica_history: &[(Duration, u32)],
         maximum: u32,
         loaded: Duration,
         now: Duration,
     ) -> Option<RateDeviation> {
-        course.iter().enumerate().find_map(|(step, &(at, pods))| {
+        replica_history.iter().enumerate().find_map(|(step, &(at, pods))| {
             let since = at.max(loaded + self.window);
-            self.too_fast(&course[..step], at, pods).or_else(|| self.too_slow(course, (since, pods), maximum, now))
+            self.too_fast(&replica_history[..step], at, pods)
+                .or_else(|| self.too_slow(replica_history, (since, pods), maximum, now))
         })
     }
 
@@ -62,7 +63,7 @@ impl ScaleUp {
 
     fn too_slow(
         &self,
-        course: &[(Duration, u32)],
+        replica_history: &[(Duration, u32)],
         (since, before): (Duration, u32),
         maximum: u32,
         now: Duration,
@@ -71,7 +72,7 @@ impl ScaleUp {
         // A sync just before the end of the period adds no pods.
         let after = Duration::from_secs(longest + SYNC_PERIOD) + PACE_TOLERANCE;
         let at = since + after;
-        let pods = pods_at(course, at)?;
+        let pods = pods_at(replica_history, at)?;
         let due = self.allowed(|_| before).min(maximum);
         (at <= now && pods < due).then_some(RateDeviation::TooSlow { before, pods, due, after, at })
     }
@@ -79,7 +80,7 @@ impl ScaleUp {
     /// The highest replica count that the policies allow, given the count at the start of each policy's period.
     fn allowed(&self, began_with: impl Fn(&Policy) -> u32) -> u32 {
         let allowed = self.policies.iter().map(|policy| policy.reaches(began_with(policy).into()));
-        let allowed = if self.takes_least { allowed.min() } else { allowed.max() };
+        let allowed = if self.selects_min_policy { allowed.min() } else { allowed.max() };
         allowed.and_then(|pods| pods.try_into().ok()).unwrap_or(u32::MAX)
     }
 }
@@ -110,7 +111,7 @@ mod tests {
         let fast = |pods, allowed| Some(RateDeviation::TooFast { pods, allowed });
         let slow =
             |before, pods, due| Some(RateDeviation::TooSlow { before, pods, due, after: seconds(40), at: seconds(60) });
-        for (rules, course, now, expected) in [
+        for (rules, replica_history, now, expected) in [
             (&doubles, &[(0, 2), (20, 4), (35, 8), (50, 10)][..], 200, None),
             // Every other sync is slightly too early.
             (&doubles, &[(0, 2), (20, 4), (50, 8), (80, 10)], 80, None),
@@ -125,9 +126,10 @@ mod tests {
             (&one_a_minute, &[(0, 2), (20, 3), (80, 4), (155, 5)], 160, None),
             (&one_a_minute, &[(0, 2), (20, 3), (35, 4)], 35, fast(4, 3)),
         ] {
-            let course: Vec<(Duration, u32)> = course.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
-            let judged = ScaleUp::from_rules(rules).judge(&course, 10, seconds(20), seconds(now));
-            assert_eq!(judged, expected, "{rules} {course:?} {now}");
+            let replica_history: Vec<(Duration, u32)> =
+                replica_history.iter().map(|(at, pods)| (seconds(*at), *pods)).collect();
+            let judged = ScaleUp::from_rules(rules).judge(&replica_history, 10, seconds(20), seconds(now));
+            assert_eq!(judged, expected, "{rules} {replica_history:?} {now}");
         }
     }
 }

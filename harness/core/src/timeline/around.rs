@@ -77,7 +77,7 @@ fn seen(attempt: &Attempt, lost_us: &[u64]) -> ObservedOperation {
 }
 
 /// Truncates a name to its suffix: names are long and share a prefix.
-fn ending(name: &str) -> String {
+fn shortened(name: &str) -> String {
     const KEPT: usize = 24;
     let skipped = name.chars().count().saturating_sub(KEPT);
     if skipped == 0 { name.to_owned() } else { format!("…{}", name.chars().skip(skipped).collect::<String>()) }
@@ -85,21 +85,23 @@ fn ending(name: &str) -> String {
 
 pub(super) fn what(operation: &Operation) -> String {
     match operation {
-        Operation::Write { key, wait: None, .. } => format!("write {}", ending(key)),
-        Operation::Write { key, wait: Some(n), .. } => format!("write {}, wait for {n}", ending(key)),
-        Operation::SetRegister { register, version } => format!("set {} to version {version}", ending(register)),
-        Operation::ReadRegister { register } => format!("read {}", ending(register)),
+        Operation::Write { key, wait: None, .. } => format!("write {}", shortened(key)),
+        Operation::Write { key, wait: Some(n), .. } => format!("write {}, wait for {n}", shortened(key)),
+        Operation::SetRegister { register, version } => format!("set {} to version {version}", shortened(register)),
+        Operation::ReadRegister { register } => format!("read {}", shortened(register)),
         Operation::Transfer { from, to, amount } => format!("transfer {amount} from account {from} to {to}"),
         Operation::Total { .. } => "sum up all accounts".to_owned(),
-        Operation::Read { key } => format!("read {}", ending(key)),
-        Operation::Publish { subject, msg_id, .. } => format!("publish {} to {}", ending(msg_id), ending(subject)),
-        Operation::Fetch { consumer, .. } => format!("fetch for {}", ending(consumer)),
+        Operation::Read { key } => format!("read {}", shortened(key)),
+        Operation::Publish { subject, msg_id, .. } => {
+            format!("publish {} to {}", shortened(msg_id), shortened(subject))
+        }
+        Operation::Fetch { consumer, .. } => format!("fetch for {}", shortened(consumer)),
         Operation::Ack { sequence, delivery, .. } => format!("acknowledge {sequence}, delivery {delivery}"),
-        Operation::Floor { consumer, .. } => format!("get the ack floor of {}", ending(consumer)),
-        Operation::JobSubmit { name } => format!("submit job {}", ending(name)),
-        Operation::WriteRecord { value, .. } => format!("write {}", ending(value)),
-        Operation::ReadRecord { value } => format!("read {}", ending(value)),
-        Operation::Shared { record, step } => format!("{}: {step}", ending(record)),
+        Operation::Floor { consumer, .. } => format!("get the ack floor of {}", shortened(consumer)),
+        Operation::JobSubmit { name } => format!("submit job {}", shortened(name)),
+        Operation::WriteRecord { value, .. } => format!("write {}", shortened(value)),
+        Operation::ReadRecord { value } => format!("read {}", shortened(value)),
+        Operation::Shared { record, step } => format!("{}: {step}", shortened(record)),
         Operation::HttpProbe { target } => format!("GET {target}"),
         Operation::GrpcHealth { target } => format!("gRPC health check of {target}"),
         Operation::WebSocket { target } => format!("ping {target}"),
@@ -127,9 +129,9 @@ fn describe_reply(reply: &Reply) -> String {
         Reply::Ack => "confirmed".to_owned(),
         Reply::Floor { floor } => format!("acknowledged up to {floor}"),
         Reply::Interrupted => "the connection was interrupted".to_owned(),
-        Reply::JobSubmit { job } => format!("job {}", ending(job)),
-        Reply::WriteRecord { id } => format!("record {}", ending(id)),
-        Reply::ReadRecord { found: Some(found) } => ending(found),
+        Reply::JobSubmit { job } => format!("job {}", shortened(job)),
+        Reply::WriteRecord { id } => format!("record {}", shortened(id)),
+        Reply::ReadRecord { found: Some(found) } => shortened(found),
         Reply::Values { values } if !values.is_empty() => values.join(", "),
         Reply::Conflict => "a conflict".to_owned(),
         Reply::ReadRecord { found: None } | Reply::Values { .. } | Reply::Gone => "no such record".to_owned(),
@@ -181,7 +183,7 @@ mod tests {
 
     #[test]
     fn long_names_keep_their_suffix() {
-        assert_eq!(ending(&format!("{}-7", "x".repeat(40))), format!("…{}-7", "x".repeat(22)));
-        assert_eq!(ending("short"), "short");
+        assert_eq!(shortened(&format!("{}-7", "x".repeat(40))), format!("…{}-7", "x".repeat(22)));
+        assert_eq!(shortened("short"), "short");
     }
 }

@@ -69,16 +69,16 @@ impl Loss {
 /// state has its value: a later change may hide its loss.
 fn others_us(history: &History, lost: &BTreeSet<u64>) -> Vec<u64> {
     let mut kept: BTreeSet<&String> = BTreeSet::new();
-    for seen in &history.observations {
-        if let Observation::Shared { values, .. } = seen {
+    for observation in &history.observations {
+        if let Observation::Shared { values, .. } = observation {
             kept.extend(values);
         }
     }
-    let counts = |attempt: &&Attempt| match &attempt.op {
+    let is_counted = |attempt: &&Attempt| match &attempt.op {
         Operation::Shared { step, .. } => step.value().is_some_and(|value| kept.contains(value)),
         _ => true,
     };
-    history.attempts.iter().filter(counts).filter_map(acknowledged_us).filter(|at| !lost.contains(at)).collect()
+    history.attempts.iter().filter(is_counted).filter_map(acknowledged_us).filter(|at| !lost.contains(at)).collect()
 }
 
 /// When a write was acknowledged; `None` for other operations and outcomes.

@@ -13,7 +13,7 @@ pub fn typical_failure<'a>(attempts: impl IntoIterator<Item = &'a Attempt>) -> O
             by_kind.entry(kind(error)).or_default().push(attempt);
         }
     }
-    let first = by_kind.values().max_by_key(|alike| (alike.len(), Reverse(alike[0].invoked.wall_us)))?[0];
+    let first = by_kind.values().max_by_key(|same_kind| (same_kind.len(), Reverse(same_kind[0].invoked.wall_us)))?[0];
     let error = first.error.clone()?;
     Some(match first.op {
         // Errors of requests from a contract's templates already begin with the request's method and URL.

@@ -28,12 +28,12 @@ fn casts_doubt(fault: &FaultRecord, result: &CheckResult) -> bool {
     let happened_ms = moment.map(|moment| moment.at_ms).or(result.recorded_ms);
     // A lost write is dated by the write, but the loss is only detected in the final read. A fault that is still in
     // place may hide data from that read, so the time of recording is used.
-    let seen_ms = if moment.is_some_and(|moment| moment.loss.is_some()) { result.recorded_ms } else { happened_ms };
-    let is_by = |at_ms: Option<u64>, limit_ms: u64| at_ms.is_some_and(|at_ms| at_ms <= limit_ms);
-    let has_effect = fault.effect.is_shown() || is_by(happened_ms, fault.at_ms);
+    let detected_ms = if moment.is_some_and(|moment| moment.loss.is_some()) { result.recorded_ms } else { happened_ms };
+    let is_at_or_before = |at_ms: Option<u64>, limit_ms: u64| at_ms.is_some_and(|at_ms| at_ms <= limit_ms);
+    let has_effect = fault.effect.is_shown() || is_at_or_before(happened_ms, fault.at_ms);
     // If the control was not clean, the clients' problems may have occurred at any time in their history, regardless of
     // the fault.
-    let has_control = fault.control.is_clean() || is_by(result.recorded_ms, fault.at_ms);
-    let is_healed = fault.healed.is_shown() || is_by(seen_ms, fault.healing_ms.unwrap_or(u64::MAX));
+    let has_control = fault.control.is_clean() || is_at_or_before(result.recorded_ms, fault.at_ms);
+    let is_healed = fault.healed.is_shown() || is_at_or_before(detected_ms, fault.healing_ms.unwrap_or(u64::MAX));
     !(has_effect && has_control && is_healed)
 }

@@ -28,9 +28,9 @@ fn documents(text: &str) -> Result<Vec<Value>, Error> {
     let mut result = parsed(text);
     let mut text = Cow::Borrowed(text);
     for _ in 0..repairs {
-        let Some(better) = result.as_ref().err().and_then(|error| repaired(&text, error)) else { break };
-        result = parsed(&better);
-        text = Cow::Owned(better);
+        let Some(repaired_text) = result.as_ref().err().and_then(|error| repaired(&text, error)) else { break };
+        result = parsed(&repaired_text);
+        text = Cow::Owned(repaired_text);
     }
     result
 }
@@ -56,7 +56,7 @@ fn repaired(text: &str, error: &Error) -> Option<String> {
     let error = error.without_snippet();
     let offset = usize::try_from(error.location()?.span().offset()).ok()?;
     let (before, after) = text.split_at(text.char_indices().nth(offset)?.0);
-    let says = |part: &str| error.to_string().contains(part);
+    let error_contains = |part: &str| error.to_string().contains(part);
     match error {
         // A commit id such as `123e4567` is too large for a number, and so a string.
         Error::NonFiniteFloat { value, .. } if value.contains(|letter: char| letter.is_ascii_digit()) => {
@@ -64,11 +64,13 @@ fn repaired(text: &str, error: &Error) -> Option<String> {
         }
         // Leading blanks on a continuation line of a quoted string are not part of the string, so adding some is
         // harmless.
-        _ if says("invalid indentation in multiline quoted") => Some(format!("{before}{:64}{after}", "")),
-        _ if says("comments must be separated") => Some(format!("{before} {after}")),
+        _ if error_contains("invalid indentation in multiline quoted") => Some(format!("{before}{:64}{after}", "")),
+        _ if error_contains("comments must be separated") => Some(format!("{before} {after}")),
         // As in `[kubectl, apply, -f, -]`.
-        _ if says("plain scalar cannot start with '-'") => Some(format!("{before}'-'{}", after.strip_prefix('-')?)),
-        _ if says("unknown escape character") => {
+        _ if error_contains("plain scalar cannot start with '-'") => {
+            Some(format!("{before}'-'{}", after.strip_prefix('-')?))
+        }
+        _ if error_contains("unknown escape character") => {
             let mut letters = after.strip_prefix('"')?.char_indices();
             let at = loop {
                 match letters.next()? {
@@ -93,7 +95,7 @@ fn listed(mut document: Value) -> Vec<Value> {
     }
     let version = document["apiVersion"].clone();
     let Value::Array(items) = document["items"].take() else { return vec![] };
-    let whole = |mut item: Value| {
+    let with_inherited_type = |mut item: Value| {
         if let Some(object) = item.as_object_mut()
             && !kind.is_empty()
         {
@@ -102,5 +104,5 @@ fn listed(mut document: Value) -> Vec<Value> {
         }
         item
     };
-    items.into_iter().map(whole).flat_map(listed).collect()
+    items.into_iter().map(with_inherited_type).flat_map(listed).collect()
 }

@@ -27,7 +27,7 @@ findings! {
 /// The share of requests that may fail once an application has had time to adapt to a change in its store, such as a
 /// failover. For comparison, an application that keeps using one lost member out of three fails a third of its
 /// requests.
-const FAILED_AFTER_FOLLOWING_PERCENT: f64 = 15.0;
+const FAILED_AFTER_STORE_CHANGE_PERCENT: f64 = 15.0;
 
 /// The availability limits that a client's requests must meet in a time window.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -90,7 +90,7 @@ impl Demand {
         } else if self.follows_stores && !results[0].is_failed() {
             // A fault is healed as soon as the application serves again. That leaves too few requests for this check to
             // pass, so it is reported only if it fails.
-            let limit = Limit { at_most: FAILED_AFTER_FOLLOWING_PERCENT, tolerable: Tolerable::Downtime };
+            let limit = Limit { at_most: FAILED_AFTER_STORE_CHANGE_PERCENT, tolerable: Tolerable::Downtime };
             results.extend(Some(failures(limit).check(history)).filter(CheckResult::is_failed));
         }
         if let Some(limit) = self.p99_us {
@@ -113,13 +113,14 @@ impl Demand {
         outages: &StoreOutages,
         tolerable: Tolerable,
     ) -> Vec<ToleratedOutage<'j>> {
-        let is_own_defect = |tolerated_outage: &ToleratedOutage<'_>| {
-            let mut own = tolerated_outage.fault.targets.iter().filter(|target| self.servers.contains(&target.key()));
-            self.needs_spread && own.any(is_lost_together)
+        let is_due_to_missing_spread = |tolerated_outage: &ToleratedOutage<'_>| {
+            let mut hit_servers =
+                tolerated_outage.fault.targets.iter().filter(|target| self.servers.contains(&target.key()));
+            self.needs_spread && hit_servers.any(is_lost_together)
         };
         let mut tolerated_outages = judgement.tolerated_outages(&self.servers, tolerable, outages);
         tolerated_outages.retain(|tolerated_outage| {
-            tolerated_outage.window.overlaps(self.window) && !is_own_defect(tolerated_outage)
+            tolerated_outage.window.overlaps(self.window) && !is_due_to_missing_spread(tolerated_outage)
         });
         tolerated_outages
     }

@@ -40,7 +40,7 @@ impl Completion {
     /// Checks `jobs`, each given as its time of acceptance and its final state. `None` if all have succeeded.
     pub(super) fn check(&self, judgement: &Judgement, jobs: &[(u64, &str)]) -> Option<CheckResult> {
         let has_failed = |job: &&(u64, &str)| !job.1.eq_ignore_ascii_case(&self.done_state);
-        let windows = self.untolerated(judgement);
+        let windows = self.graceful_shutdown_windows(judgement);
         let judged = || jobs.iter().filter(|(at_us, _)| windows.iter().any(|window| window.contains(*at_us)));
         let check = self.check.named(JOBS_DONE);
         if judged().filter(has_failed).count() * 100 <= judged().count() * INTERRUPTED_PERCENT {
@@ -57,17 +57,17 @@ impl Completion {
 
     /// The windows in which an accepted job can only have been affected by graceful shutdowns. Faults on all workloads
     /// count, since any workload may take part in a job.
-    fn untolerated(&self, judgement: &Judgement) -> Vec<TimeWindow> {
+    fn graceful_shutdown_windows(&self, judgement: &Judgement) -> Vec<TimeWindow> {
         let targets = || judgement.faults.iter().flat_map(|fault| &fault.targets);
-        let settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);
+        let window_until_settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);
         let downtimes = judgement.tolerated_outages(
             &targets().map(Target::key).collect(),
             Tolerable::Failover,
             &StoreOutages::new(),
         );
-        let abrupt = targets().filter(|target| target.impact != Impact::Stopped).map(settled);
+        let abrupt = targets().filter(|target| target.impact != Impact::Stopped).map(window_until_settled);
         let tolerated = downtimes.iter().map(|tolerated_outage| tolerated_outage.window).chain(abrupt);
         let tolerated: Vec<TimeWindow> = tolerated.map(|window| window.widened(micros(self.done_within), 0)).collect();
-        targets().flat_map(|target| settled(target).without(&tolerated)).collect()
+        targets().flat_map(|target| window_until_settled(target).without(&tolerated)).collect()
     }
 }

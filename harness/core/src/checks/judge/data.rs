@@ -109,7 +109,7 @@ fn interruptions(judgement: &Judgement) -> Option<Vec<TimeWindow>> {
 fn add_reads(results: &mut Vec<CheckResult>, new: CheckResult) {
     let severity = |result: &CheckResult| (result.is_failed(), result.outcome != Outcome::Passed);
     match results.iter_mut().find(|result| result.check.is(READS_CURRENT)) {
-        Some(known) if severity(known) < severity(&new) => *known = new,
+        Some(existing) if severity(existing) < severity(&new) => *existing = new,
         Some(_) => {}
         None => results.push(new),
     }
@@ -153,18 +153,18 @@ impl StoreData {
         };
         let mut results = writes.check(history);
         // Lost writes also revert overwrites and deletes. If a loss is already reported, do not report these as well.
-        let without_loss = history.filter(|_| !results.iter().any(CheckResult::is_failed));
+        let history_without_loss = history.filter(|_| !results.iter().any(CheckResult::is_failed));
         // A store with revisions promises one order of all operations (etcd, "API guarantees").
         let is_ordered = matches!(self.model, Model::Revisions) && !may_lose;
         let consistency = if is_ordered { Consistency::Linearizable } else { Consistency::Current };
-        let of_changes =
-            without_loss.and_then(|history| changed_keys(&check, &client, history, consistency, &tolerated));
+        let changed_keys_result =
+            history_without_loss.and_then(|history| changed_keys(&check, &client, history, consistency, &tolerated));
         match self.model {
             Model::Revisions => results.push(Revisions { check: check.named(REVISIONS_KEPT), client }.check(history)),
             Model::Transactions => results.extend(Transactions { check, client, may_lose }.check(history)),
             _ => {}
         }
-        if let Some(result) = of_changes {
+        if let Some(result) = changed_keys_result {
             add_reads(&mut results, result);
         }
         results
@@ -195,6 +195,7 @@ impl StoreData {
         std::iter::once(messages.check(history)).chain(consumer.map(|consumer| consumer.check(history))).collect()
     }
 
+    /// The window in which the consumer's leader may have confirmed acknowledgements that no other member received.
     fn unreplicated_acknowledgements(&self, consumer: &DurableConsumer, hit: &Hit<'_>) -> TimeWindow {
         let Target { impact, window, .. } = *hit.target;
         let spare = self.tolerance.replicas.map_or(0, |replicas| replicas.failover.spare);

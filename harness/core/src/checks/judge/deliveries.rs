@@ -31,18 +31,18 @@ const ROUTES_SETTLE_US: u64 = 5_000_000;
 pub(super) fn check(check: &Check, judgement: &Judgement, history: Option<&History>) -> CheckResult {
     let check = check.named(MESSAGES_DELIVERED);
     let attempts = history.map_or(&[][..], |history| &history.attempts);
-    let of_targets = judgement.faults.iter().flat_map(|fault| &fault.targets).map(|target| target.window);
-    let windows = judgement.faults.iter().map(|fault| fault.window).chain(of_targets);
+    let target_windows = judgement.faults.iter().flat_map(|fault| &fault.targets).map(|target| target.window);
+    let windows = judgement.faults.iter().map(|fault| fault.window).chain(target_windows);
     let windows: Vec<TimeWindow> = windows.map(|window| window.widened(0, ROUTES_SETTLE_US)).collect();
     let lost = lost_outside(attempts, &windows);
     if let Some(first) = lost.first() {
         let pairs = lost.iter().filter_map(|attempt| attempt.group.as_ref()).map(OperationGroup::title).collect();
         return check.failed(NotDelivered { messages: lost.len(), pairs }).at(first.invoked.wall_us / 1000);
     }
-    let having = |outcome| attempts.iter().filter(|attempt| attempt.outcome == outcome).count() as u64;
-    match having(Outcome::Ok) {
+    let count_with = |outcome| attempts.iter().filter(|attempt| attempt.outcome == outcome).count() as u64;
+    match count_with(Outcome::Ok) {
         0 => check.inconclusive(NothingSent),
-        messages => check.passed(Delivered { messages, lost_in_faults: having(Outcome::Failed) }),
+        messages => check.passed(Delivered { messages, lost_in_faults: count_with(Outcome::Failed) }),
     }
 }
 
@@ -53,9 +53,9 @@ fn lost_outside<'a>(attempts: &'a [Attempt], faults: &[TimeWindow]) -> Vec<&'a A
     let mut lost = Vec::new();
     for attempt in attempts {
         let delivered_us = last_delivered_us.entry(&attempt.group).or_insert(0);
-        let is_open = |fault: &TimeWindow| fault.from_us <= attempt.ended_us() && *delivered_us <= fault.to_us;
+        let may_explain_loss = |fault: &TimeWindow| fault.from_us <= attempt.ended_us() && *delivered_us <= fault.to_us;
         match attempt.outcome {
-            Outcome::Failed if !faults.iter().any(is_open) => lost.push(attempt),
+            Outcome::Failed if !faults.iter().any(may_explain_loss) => lost.push(attempt),
             Outcome::Ok => *delivered_us = attempt.invoked.wall_us,
             _ => {}
         }

@@ -65,7 +65,7 @@ impl Judgement {
     /// that survived without a fault proves nothing about durability.
     pub fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Vec<CheckResult> {
         let data = self.writers.iter().flat_map(|writer| writer.check(self, histories(&writer.client)));
-        let data = data.map(|result| self.attributed(result));
+        let data = data.map(|result| self.with_situation_of_loss(result));
         let outages = self.store_outages(&histories);
         let availability = self.demands.iter().flat_map(|demand| demand.check(self, &outages, &histories));
         let jobs = self
@@ -78,7 +78,7 @@ impl Judgement {
 
     /// For a result with lost writes, sets the situation to that of the faults during which the writes were lost, if
     /// there is exactly one such situation.
-    fn attributed(&self, mut result: CheckResult) -> CheckResult {
+    fn with_situation_of_loss(&self, mut result: CheckResult) -> CheckResult {
         let Some(loss) = result.moment.as_ref().and_then(|moment| moment.loss.as_ref()) else { return result };
         let situation_of = |fault: &FaultInterval| {
             let (_, situation) = self.situations.iter().rfind(|(from_us, _)| *from_us <= fault.window.from_us)?;
@@ -105,12 +105,13 @@ struct Hit<'a> {
 /// All hits of faults on `workload`, or on one of the `members` of its store.
 fn hits<'a>(faults: &'a [FaultInterval], workload: &str, members: &BTreeSet<String>) -> Vec<Hit<'a>> {
     let targets = faults.iter().flat_map(|fault| fault.targets.iter().map(move |target| (fault, target)));
-    let is_own = |key: String| key == workload || members.contains(&key);
-    let own: Vec<(&FaultInterval, &Target)> = targets.filter(|(_, target)| is_own(target.key())).collect();
+    let is_in_store = |key: String| key == workload || members.contains(&key);
+    let store_targets: Vec<(&FaultInterval, &Target)> =
+        targets.filter(|(_, target)| is_in_store(target.key())).collect();
     let hit = |&(fault, target): &(&'a FaultInterval, &'a Target)| {
-        let simultaneous = own.iter().filter(|(_, other)| other.window.overlaps(target.window));
+        let simultaneous = store_targets.iter().filter(|(_, other)| other.window.overlaps(target.window));
         let pods: BTreeSet<&String> = simultaneous.flat_map(|(_, other)| &other.pods).collect();
         Hit { fault, target, lost: pods.len() }
     };
-    own.iter().map(hit).collect()
+    store_targets.iter().map(hit).collect()
 }

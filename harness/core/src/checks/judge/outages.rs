@@ -69,7 +69,7 @@ impl Judgement {
     /// The periods in which each store did not serve Gauntlet's own client. An outage of one shard or stream counts as
     /// an outage of the whole store.
     pub(super) fn store_outages<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> StoreOutages {
-        let always = TimeWindow {
+        let since_first_fault = TimeWindow {
             from_us: self.faults.iter().map(|fault| fault.window.from_us).min().unwrap_or(0),
             to_us: u64::MAX,
         };
@@ -81,7 +81,9 @@ impl Judgement {
             if store.model == Model::Deliveries {
                 continue;
             }
-            let gaps = availability::outages(history, always, false, |_| true).into_iter().map(|(_, gap)| gap);
+            // `false`: look at the client as a whole, and not at each of its workers.
+            let gaps =
+                availability::outages(history, since_first_fault, false, |_| true).into_iter().map(|(_, gap)| gap);
             let long = gaps.filter(|gap| gap.length_us() > PAUSE_US);
             let windows: Vec<TimeWindow> =
                 long.map(|gap| TimeWindow { from_us: gap.from_us, to_us: gap.to_us }).collect();
@@ -102,17 +104,18 @@ impl Judgement {
         let answering = self.with_members(servers);
         let called = self.callees(servers);
         let callees = self.with_members(&called);
-        let unknown = Role::default();
+        let default_role = Role::default();
         let mut tolerated_outages = Vec::new();
         for workload in answering.union(&callees) {
             let is_callee = !answering.contains(workload);
             let tolerable = if is_callee && tolerable >= Tolerable::Downtime { Tolerable::Failover } else { tolerable };
-            let Role { failover, members, .. } = self.workloads.get(workload).unwrap_or(&unknown);
-            let has_others = tolerable == Tolerable::Failover && !members.is_empty() && members.is_subset(servers);
+            let Role { failover, members, .. } = self.workloads.get(workload).unwrap_or(&default_role);
+            let has_other_members =
+                tolerable == Tolerable::Failover && !members.is_empty() && members.is_subset(servers);
             for hit in hits(&self.faults, workload, members).into_iter().filter(|hit| hit.target.key() == *workload) {
-                let is_last = !has_others && leaves_no_replica(&hit);
-                let followed = is_callee.then(|| outages.get(workload).map_or(&[][..], Vec::as_slice));
-                let windows = downtimes(&hit, tolerable, *failover, followed, is_last).into_iter();
+                let hits_last_pod = !has_other_members && leaves_no_replica(&hit);
+                let store_outages = is_callee.then(|| outages.get(workload).map_or(&[][..], Vec::as_slice));
+                let windows = downtimes(&hit, tolerable, *failover, store_outages, hits_last_pod).into_iter();
                 tolerated_outages.extend(windows.map(|window| ToleratedOutage {
                     window,
                     fault: hit.fault,
@@ -133,48 +136,48 @@ impl Judgement {
     /// The workloads that `callers` call, directly or indirectly.
     fn callees(&self, callers: &BTreeSet<String>) -> BTreeSet<String> {
         let mut callees = BTreeSet::new();
-        let mut open: Vec<&String> = callers.iter().collect();
-        while let Some(caller) = open.pop() {
+        let mut unvisited: Vec<&String> = callers.iter().collect();
+        while let Some(caller) = unvisited.pop() {
             let calls = self.workloads.get(caller).into_iter().flat_map(|role| &role.calls);
-            open.extend(calls.filter(|callee| callees.insert((*callee).clone())));
+            unvisited.extend(calls.filter(|callee| callees.insert((*callee).clone())));
         }
         callees
     }
 }
 
-/// The windows in which this hit makes an outage tolerable. `followed` holds the outages of the hit workload's store,
-/// and is set only when judging that workload's callers. `is_last` says that the hit takes down the last pod that the
-/// requests can reach.
+/// The windows in which this hit makes an outage tolerable. `store_outages` holds the outages of the hit workload's
+/// store, and is set only when judging that workload's callers. `hits_last_pod` says that the hit takes down the last
+/// pod that the requests can reach.
 fn downtimes(
     hit: &Hit<'_>,
     tolerable: Tolerable,
     failover: Option<Failover>,
-    followed: Option<&[TimeWindow]>,
-    is_last: bool,
+    store_outages: Option<&[TimeWindow]>,
+    hits_last_pod: bool,
 ) -> Vec<TimeWindow> {
     let impact = hit.target.impact;
-    let whole = hit.target.window.widened(NOTICED_WITHIN_US, SETTLES_WITHIN_US);
+    let whole_window = hit.target.window.widened(NOTICED_WITHIN_US, SETTLES_WITHIN_US);
     let is_tolerated = (tolerable >= Tolerable::Impairment && matches!(impact, Impact::Impaired | Impact::Partitioned))
-        || (tolerable >= Tolerable::Downtime && is_last)
+        || (tolerable >= Tolerable::Downtime && hits_last_pod)
         || (tolerable >= Tolerable::LossOfMember && hit.target.replicas > 1);
-    match (failover.filter(|_| tolerable >= Tolerable::Failover), followed) {
-        _ if is_tolerated => vec![whole],
+    match (failover.filter(|_| tolerable >= Tolerable::Failover), store_outages) {
+        _ if is_tolerated => vec![whole_window],
         (None, _) => vec![],
-        (Some(failover), _) if hit.lost > failover.spare => vec![whole],
-        (Some(_), Some(outages)) => following(hit, outages, whole),
+        (Some(failover), _) if hit.lost > failover.spare => vec![whole_window],
+        (Some(_), Some(outages)) => adaptation_windows(hit, outages, whole_window),
         (Some(failover), None) if impact.is_absence() => {
-            let loss = TimeWindow { to_us: hit.fault.effective_us, ..whole };
-            let comeback = TimeWindow { from_us: hit.fault.window.to_us, ..whole };
+            let loss = TimeWindow { to_us: hit.fault.effective_us, ..whole_window };
+            let comeback = TimeWindow { from_us: hit.fault.window.to_us, ..whole_window };
             vec![loss.widened(0, micros(failover.within)), comeback]
         }
-        (Some(_), None) => vec![whole],
+        (Some(_), None) => vec![whole_window],
     }
 }
 
 /// The windows in which the callers of a store may fail although the store can do without the member that was hit.
 /// Callers need time to adapt to the member's loss, to its return, and to any of the store's `outages` that are `near`
 /// the hit.
-fn following(hit: &Hit<'_>, outages: &[TimeWindow], near: TimeWindow) -> Vec<TimeWindow> {
+fn adaptation_windows(hit: &Hit<'_>, outages: &[TimeWindow], near: TimeWindow) -> Vec<TimeWindow> {
     let away = hit.target.window;
     let changes = match hit.target.impact.is_absence() {
         true => vec![

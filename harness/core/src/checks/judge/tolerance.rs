@@ -109,13 +109,13 @@ impl Tolerance {
     }
 
     fn may_lose_all(&self, hit: &Hit<'_>) -> bool {
-        let is_replaced = self.replicas.is_some_and(|replicas| has_lasted(hit, replicas.detects_after));
+        let has_failed_over = self.replicas.is_some_and(|replicas| has_lasted(hit, replicas.detects_after));
         match (self.persistence, hit.target.impact) {
             (Persistence::SyncedWithin(_), _) => self.unsynced(hit).is_some_and(|time| time >= WRITTEN_BACK),
             (_, Impact::Partitioned) | (Persistence::AtStop, Impact::Stopped) => false,
             // If a primary restarts empty before a failover has replaced it, its replicas copy the empty data set.
             (_, Impact::KeptDown | Impact::Paused | Impact::Unreachable) => {
-                !is_replaced || self.is_beyond_failover(hit)
+                !has_failed_over || self.is_beyond_failover(hit)
             }
             _ => true,
         }

@@ -78,12 +78,14 @@ impl Recovery {
                 Ok(groups) => groups,
                 Err(error) => return check.inconclusive(finding(Some(error.clone()))),
             };
-            let Some(group) = groups.iter().find(|group| covered.as_ref().is_none_or(|own| own == *group)) else {
+            let Some(group) =
+                groups.iter().find(|group| covered.as_ref().is_none_or(|covered_group| covered_group == *group))
+            else {
                 return check.passed(AsExpected);
             };
             let attempts = history.into_iter().flat_map(|history| history.attempts.iter().rev());
-            let mut of_group = attempts.filter(|attempt| attempt.group.as_ref() == Some(group));
-            check.failed(finding(of_group.find_map(|attempt| attempt.error.clone())))
+            let mut group_attempts = attempts.filter(|attempt| attempt.group.as_ref() == Some(group));
+            check.failed(finding(group_attempts.find_map(|attempt| attempt.error.clone())))
         };
         self.checks.iter().map(judge).collect()
     }

@@ -125,9 +125,9 @@ fn concurrent_primaries(samples: &[Sample]) -> Vec<String> {
             terms.entry((&primary.pod, started)).or_insert(first).to_us = sample.asked_us;
         }
     }
-    let overlaps = |pod: &str, own: &TimeWindow| {
+    let overlaps = |pod: &str, own_term: &TimeWindow| {
         let mut others = terms.iter().filter(|((other, _), _)| *other != pod);
-        others.any(|(_, other)| own.from_us.max(other.from_us) <= own.to_us.min(other.to_us))
+        others.any(|(_, other)| own_term.from_us.max(other.from_us) <= own_term.to_us.min(other.to_us))
     };
     let pods = terms.iter().filter(|((pod, _), term)| overlaps(pod, term)).map(|((pod, _), _)| (*pod).to_owned());
     Vec::from_iter(pods.collect::<BTreeSet<String>>())

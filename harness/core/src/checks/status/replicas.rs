@@ -47,6 +47,7 @@ impl StatusCheck {
         status.groups.iter().find_map(|group| self.incomplete(group)).unwrap_or(Decision::met([]))
     }
 
+    /// A pending decision if the group has no primary or too few replicas.
     fn incomplete(&self, group: &Group) -> Option<Decision> {
         let Some(primary) = group.primary() else { return Some(self.late(format!("{} has no primary", group.name))) };
         let expected = group.size.saturating_sub(1);
@@ -75,15 +76,16 @@ impl StatusCheck {
         Decision::met([self.check.passed(WritesArrived { primaries: status.primaries(), replicas })])
     }
 
-    /// Says which replica lacks what the primary had in the previous sample. Clients go on writing, so a replica is
-    /// never at the position that its primary has now.
+    /// A pending decision if a replica has not reached the position that the primary had in the previous sample. The
+    /// previous sample is used because clients go on writing, so replicas rarely reach the primary's current position.
     fn lacking_writes(&self, group: &Group) -> Option<Decision> {
         group.primary()?.position.as_ref()?;
         let earlier = self.previous().and_then(|status| status.group(&group.name)?.primary());
         let Some((primary, written)) = earlier.and_then(|primary| Some((primary, primary.position.as_ref()?))) else {
             return Some(self.inconclusive("the position of the primary was read only once"));
         };
-        let has_reached_write = |member: &&Member| member.position.as_ref().is_some_and(|own| own.has_reached(written));
+        let has_reached_write =
+            |member: &&Member| member.position.as_ref().is_some_and(|position| position.has_reached(written));
         let behind = group.replicas().find(|member| !has_reached_write(member))?;
         Some(self.late(format!("{} has not received the writes to {}", behind.pod, primary.pod)))
     }
@@ -99,7 +101,8 @@ impl StatusCheck {
         match status.groups.iter().find_map(|group| Some((&group.holds, self.behind(group)?))) {
             None => Decision::met([self.check.passed(AsExpected)]),
             Some((Holds::Everything | Holds::Nothing, decision)) => decision,
-            // An application may still be creating its streams, or keep them busy.
+            // An application may still be creating its streams or keeping them busy, so a lagging replica is not a
+            // failure.
             Some((_, Decision { state: State::Pending(why), .. })) => self.inconclusive(why),
             Some((_, decision)) => decision,
         }
@@ -114,7 +117,7 @@ impl StatusCheck {
         behind.unwrap_or_else(|| Decision::met([self.check.passed(AsExpected).with(self.time(metric))]))
     }
 
-    /// Says why not every member of a consensus group has the current data.
+    /// A pending decision, with the reason, if a member of this consensus group lacks the current data.
     fn behind(&self, group: &Group) -> Option<Decision> {
         let lagging = group.members.iter().find(|member| !self.has_caught_up(&group.name, &member.pod));
         let lagging = lagging.map(|member| format!("{}: {} has not caught up", group.name, member.pod));

@@ -38,13 +38,13 @@ impl StatusCheck {
     }
 
     pub(super) fn sentinels_to_spare(&self, status: &Status) -> Decision {
-        let decision = self.sentinels_agree(status);
+        let agreement = self.sentinels_agree(status);
         let Some(needed) = needed(status) else {
-            return problem(status).map_or(decision, |why| self.inconclusive(why));
+            return problem(status).map_or(agreement, |why| self.inconclusive(why));
         };
         let of = status.sentinels.len();
-        if decision.state != State::Met || needed < of {
-            return decision;
+        if agreement.state != State::Met || needed < of {
+            return agreement;
         }
         let hint = "run at least three Sentinels, with a `quorum` below their number";
         let primaries = status.primaries();

@@ -37,7 +37,7 @@ findings! {
 }
 
 /// The minimum number of replicas with which a stream survives the loss of one.
-const WITH_SPARE: usize = 3;
+const FAULT_TOLERANT_REPLICAS: usize = 3;
 
 /// A setting that the contract promises for every server.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -96,7 +96,7 @@ impl StatusCheck {
             Holds::Stream(name) => Some((name.clone(), group.size)),
             _ => None,
         };
-        let Some(own) = status.groups.iter().find(|group| group.holds == Holds::TestStream) else {
+        let Some(test_stream) = status.groups.iter().find(|group| group.holds == Holds::TestStream) else {
             return self
                 .inconclusive(status.silence().unwrap_or("the stream of Gauntlet's client is missing".to_owned()));
         };
@@ -104,16 +104,16 @@ impl StatusCheck {
             status.groups.iter().filter_map(size_of).partition(|(name, _)| promised.contains(name));
         let mut results = Vec::new();
         if !streams.is_empty() {
-            let are_kept = streams.values().all(|size| *size == own.size);
-            let finding = StreamReplicas { expected: own.size, streams };
-            results.push(if are_kept { self.check.passed(finding) } else { self.check.failed(finding) });
+            let have_promised_size = streams.values().all(|size| *size == test_stream.size);
+            let finding = StreamReplicas { expected: test_stream.size, streams };
+            results.push(if have_promised_size { self.check.passed(finding) } else { self.check.failed(finding) });
         }
-        let small: Vec<String> =
-            others.iter().filter(|(_, size)| **size < WITH_SPARE).map(|(name, _)| name.clone()).collect();
+        let under_replicated: Vec<String> =
+            others.iter().filter(|(_, size)| **size < FAULT_TOLERANT_REPLICAS).map(|(name, _)| name.clone()).collect();
         if warns && !others.is_empty() {
-            results.push(match small.is_empty() {
+            results.push(match under_replicated.is_empty() {
                 true => self.check.passed(StreamsReplicated { streams: others.into_keys().collect() }),
-                false => self.check.warning(StreamsWithoutQuorum { streams: small }),
+                false => self.check.warning(StreamsWithoutQuorum { streams: under_replicated }),
             });
         }
         Decision::met(results)

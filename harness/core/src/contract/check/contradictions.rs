@@ -29,13 +29,13 @@ pub(super) fn check(validation: &mut Validation<'_>) {
 /// Reports entries that name an overlay to which their promise does not apply. Such an entry would silently never be
 /// checked there.
 fn promises_of_other_overlays(validation: &mut Validation<'_>) {
-    let c = validation.contract;
-    let entries = (c.objects.iter().map(|x| (Some(&x.promise), &x.overlays)))
-        .chain(c.ingresses.iter().map(|x| (x.promise.as_ref(), &x.overlays)));
+    let contract = validation.contract;
+    let entries = (contract.objects.iter().map(|x| (Some(&x.promise), &x.overlays)))
+        .chain(contract.ingresses.iter().map(|x| (x.promise.as_ref(), &x.overlays)));
     for (promise, overlays) in entries {
         let Some(promise) = promise else { continue };
         for overlay in overlays {
-            if c.for_overlay(Some(overlay.as_str())).is_some_and(|deployment| !deployment.is_promised(promise)) {
+            if contract.for_overlay(Some(overlay.as_str())).is_some_and(|deployment| !deployment.is_promised(promise)) {
                 validation.add_hinted(
                     overlay,
                     format!("the promise `{}` does not apply to the overlay `{}`", promise.value, overlay.value),
@@ -63,7 +63,13 @@ fn nodes(validation: &mut Validation<'_>) {
 /// The workloads of that name with the overlay in which each exists and its replicas there.
 fn sizes<'a>(contract: &'a Contract, name: &Ref) -> Vec<(&'a str, &'a WorkloadEntry, u32)> {
     let overlays = contract.overlays.keys().filter_map(|overlay| contract.for_overlay(Some(overlay)));
-    overlays.filter_map(|d| d.workload(&name.value).map(|w| (d.overlay_name, w, d.replicas(w)))).collect()
+    overlays
+        .filter_map(|overlay_contract| {
+            overlay_contract
+                .workload(&name.value)
+                .map(|w| (overlay_contract.overlay_name, w, overlay_contract.replicas(w)))
+        })
+        .collect()
 }
 
 /// Reports link to the document, so only HTTP(S) URLs and plain fragments are allowed.
@@ -76,7 +82,9 @@ fn document(validation: &mut Validation<'_>) {
     for at in validation.contract.promises.iter().filter_map(|promise| promise.at.as_ref()) {
         if url.is_none() {
             validation.add_hinted(at, "`at` requires a document URL", "add `documentUrl` to the contract");
-        } else if at.value.is_empty() || at.value.contains(|c: char| !c.is_ascii_graphic() || "<>\"".contains(c)) {
+        } else if at.value.is_empty()
+            || at.value.contains(|contract: char| !contract.is_ascii_graphic() || "<>\"".contains(contract))
+        {
             let message = format!("`{}` is not a valid URL fragment", at.value);
             validation.add_hinted(at, message, "copy what follows the # of a link to the passage");
         }
@@ -149,12 +157,12 @@ fn has_port(workload: &WorkloadEntry, port: u16) -> bool {
 
 fn images(validation: &mut Validation<'_>) {
     for image in &validation.contract.images {
-        let fits = |part: &JobPart| match image.runs {
+        let is_allowed = |part: &JobPart| match image.runs {
             ImageSource::Listener(_) => true,
             ImageSource::Stub(_) => part.ends(),
             _ => false,
         };
-        if !image.jobs.iter().all(fits) {
+        if !image.jobs.iter().all(is_allowed) {
             validation.add(&image.name, "`jobs` is for images that run a listener; another stub may only `migrate`");
         }
     }
@@ -183,7 +191,7 @@ fn pipelines(validation: &mut Validation<'_>) {
 fn losses(validation: &mut Validation<'_>) {
     let objectives = &validation.contract.objectives;
     let failovers = objectives.failover.iter().map(|f| (&f.promise, f.plain_loss_percent));
-    let drains = objectives.drain.iter().map(|d| (&d.promise, d.plain_loss_percent));
+    let drains = objectives.drain.iter().map(|drain| (&drain.promise, drain.plain_loss_percent));
     for (promise, percent) in failovers.chain(drains) {
         if !(0.0..=100.0).contains(&percent) {
             validation.add(promise, format!("plainLossPercent {percent} is not between 0 and 100"));
@@ -203,13 +211,13 @@ fn failovers(validation: &mut Validation<'_>) {
 
 fn endpoints(validation: &mut Validation<'_>) {
     for serving in &validation.contract.endpoints {
-        let Some(place) = serving.place() else {
+        let Some(location) = serving.place() else {
             validation.add(&validation.contract.name, "an entry of `endpoints` has neither a `name` nor a `url`");
             continue;
         };
         if serving.service().is_none() {
             validation.add_hinted(
-                place,
+                location,
                 "cannot determine the Service from the endpoint's URL",
                 "add `service:` with the name of the Service behind that host",
             );
@@ -217,14 +225,14 @@ fn endpoints(validation: &mut Validation<'_>) {
         if let Some(rate) = serving.requests_per_second.filter(|rate| !(1..=REQUESTS_PER_SECOND_AT_MOST).contains(rate))
         {
             let message = format!("requestsPerSecond {rate} is not between 1 and {REQUESTS_PER_SECOND_AT_MOST}");
-            validation.add(place, message);
+            validation.add(location, message);
         }
         if let Some(status) = serving.expect.filter(|status| !(100..600).contains(status)) {
-            validation.add(place, format!("expect: {status} is not an HTTP status code"));
+            validation.add(location, format!("expect: {status} is not an HTTP status code"));
         }
         if serving.planned.p99.is_some_and(|limit| limit.0.is_zero() || limit >= CLIENTS_WAIT) {
             // Such a limit could never be exceeded.
-            validation.add(place, format!("p99 is not between 0 and {CLIENTS_WAIT}, the client timeout"));
+            validation.add(location, format!("p99 is not between 0 and {CLIENTS_WAIT}, the client timeout"));
         }
         let Some(url) = &serving.url else { continue };
         let scheme = url.value.split_once("://").filter(|(_, rest)| !rest.is_empty()).map(|(scheme, _)| scheme);
@@ -272,19 +280,19 @@ fn consensus(validation: &mut Validation<'_>) {
 fn network(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     let Some(network) = &contract.network else { return };
-    let named =
+    let workloads_named =
         |name: &str| -> Vec<&WorkloadEntry> { contract.workloads.iter().filter(|w| w.name.value == name).collect() };
     for (n, peer) in network.peers.iter().enumerate() {
         let name = peer.name.value.as_str();
-        let twice = network.peers[..n].iter().any(|other| other.name.value == name);
-        if twice || BUILTIN_PEERS.contains(&name) || !named(name).is_empty() {
+        let is_duplicate = network.peers[..n].iter().any(|other| other.name.value == name);
+        if is_duplicate || BUILTIN_PEERS.contains(&name) || !workloads_named(name).is_empty() {
             validation.add(&peer.name, format!("`{name}` is already the name of a workload or peer"));
         }
     }
     for rule in network.rules() {
         for port in &rule.ports {
             let listens = |to: &Ref| {
-                let known = named(&to.value);
+                let known = workloads_named(&to.value);
                 known.is_empty() || known.into_iter().any(|workload| has_port(workload, port.value))
             };
             if !rule.to.is_empty() && !rule.to.iter().any(listens) {

@@ -21,6 +21,7 @@ pub(super) fn check(validation: &mut Validation<'_>) {
     }
 }
 
+/// The `known` placeholders together with `more`.
 fn with(known: &BTreeSet<String>, more: &[&str]) -> BTreeSet<String> {
     known.iter().cloned().chain(more.iter().map(|name| (*name).to_owned())).collect()
 }
@@ -56,7 +57,7 @@ fn pipeline(validation: &mut Validation<'_>, pipeline: &Pipeline) {
     }
 }
 
-/// Returns the placeholders that have a value after the last step.
+/// Validates the `prepare` steps, and returns the placeholders that have a value after the last step.
 fn preparation(validation: &mut Validation<'_>, records: &Records) -> BTreeSet<String> {
     let mut known: BTreeSet<String> = records.secrets.keys().cloned().chain(["client".to_owned()]).collect();
     for step in &records.prepare {
@@ -70,8 +71,10 @@ fn preparation(validation: &mut Validation<'_>, records: &Records) -> BTreeSet<S
             validation.add_hinted(&records.name, format!("`{name}` cannot be the name of a placeholder"), hint);
         }
     }
-    let of_all = records.headers.values().chain(&records.basic_auth).flat_map(|text| placeholders(text));
-    of_all.filter(|name| !known.contains(name)).for_each(|name| validation.add(&records.name, no_value(&name, &known)));
+    let shared_placeholders = records.headers.values().chain(&records.basic_auth).flat_map(|text| placeholders(text));
+    shared_placeholders
+        .filter(|name| !known.contains(name))
+        .for_each(|name| validation.add(&records.name, no_value(&name, &known)));
     known
 }
 
@@ -80,37 +83,40 @@ fn templates(validation: &mut Validation<'_>, records: &Records, known: &BTreeSe
     request(validation, write, &with(known, &["id", "value"]), &["id"]);
     request(validation, read, &with(known, &["id", "value"]), &["value", "missing", "save"]);
     list.iter().for_each(|list| request(validation, list, &with(known, &["page", "value"]), &[]));
-    let has = |request: &Request, name: &str| request.placeholders().contains(name);
-    if !has(write, "value") {
+    let has_placeholder = |request: &Request, name: &str| request.placeholders().contains(name);
+    if !has_placeholder(write, "value") {
         validation.add_hinted(write, "`write` must contain {value}", "in YAML it needs quotes: '{value}'");
     }
-    if !has(read, "id") && !has(read, "value") {
+    if !has_placeholder(read, "id") && !has_placeholder(read, "value") {
         validation.add(read, "`read` must contain {id} or {value}");
     }
-    if has(read, "id") && write.id.is_none() && !has(write, "id") {
+    if has_placeholder(read, "id") && write.id.is_none() && !has_placeholder(write, "id") {
         validation
             .add(write, "`read` uses {id}, so `write` needs `id`, where the response has it, or must contain {id}");
     }
-    if let Some(list) = list.as_ref().filter(|list| has(list, "page") && has(list, "value")) {
+    if let Some(list) = list.as_ref().filter(|list| has_placeholder(list, "page") && has_placeholder(list, "value")) {
         validation.add(list, "`list` has either {page} or {value}");
     }
 }
 
 fn changes(validation: &mut Validation<'_>, records: &Records, known: &BTreeSet<String>) {
     let Records { read, update, delete, .. } = records;
-    let has = |request: &Request, name: &str| request.placeholders().contains(name);
-    let mut of_record = with(known, &["id", "previous"]);
-    of_record.extend(read.save.keys().cloned());
-    update.iter().for_each(|update| request(validation, update, &with(&of_record, &["value"]), &[]));
-    delete.iter().for_each(|delete| request(validation, delete, &of_record, &[]));
+    let has_placeholder = |request: &Request, name: &str| request.placeholders().contains(name);
+    let mut record_placeholders = with(known, &["id", "previous"]);
+    record_placeholders.extend(read.save.keys().cloned());
+    update.iter().for_each(|update| request(validation, update, &with(&record_placeholders, &["value"]), &[]));
+    delete.iter().for_each(|delete| request(validation, delete, &record_placeholders, &[]));
     for (key, change, name) in [("update", update, "id"), ("update", update, "value"), ("delete", delete, "id")] {
-        if let Some(change) = change.as_ref().filter(|change| !has(change, name)) {
+        if let Some(change) = change.as_ref().filter(|change| !has_placeholder(change, name)) {
             validation.add(change, format!("`{key}` must contain {{{name}}}"));
         }
     }
     let is_changed = update.is_some() || delete.is_some();
     let mistakes = [
-        (is_changed && has(read, "value"), "with `update` or `delete`, `read` must find a record by {id} alone"),
+        (
+            is_changed && has_placeholder(read, "value"),
+            "with `update` or `delete`, `read` must find a record by {id} alone",
+        ),
         (!is_changed && !read.save.is_empty(), "`save` in `read` needs `update` or `delete`"),
         (read.save.keys().any(|name| known.contains(name)), "`read` saves a placeholder that already has a value"),
         (records.update_appends && update.is_none(), "`updateAppends` needs `update`"),
@@ -124,8 +130,8 @@ fn changes(validation: &mut Validation<'_>, records: &Records, known: &BTreeSet<
 
 fn limits(validation: &mut Validation<'_>, records: &Records) {
     if !WRITES_PER_SECOND.contains(&records.writes_per_second) {
-        let (least, most) = WRITES_PER_SECOND.into_inner();
-        validation.add(&records.name, format!("writesPerSecond is not between {least} and {most}"));
+        let (min_rate, max_rate) = WRITES_PER_SECOND.into_inner();
+        validation.add(&records.name, format!("writesPerSecond is not between {min_rate} and {max_rate}"));
     }
     if records.visible_within > VISIBLE_AT_THE_LATEST {
         validation.add(&records.name, format!("visibleWithin is more than {VISIBLE_AT_THE_LATEST}"));

@@ -48,21 +48,21 @@ fn key(entry: &Value) -> Option<(String, Vec<Part>)> {
 
 /// The keys of a template replace those that were fetched, unless its `mergePolicy` is `Merge`.
 fn with_template(mut source: SecretSource<'_>) -> SecretSource<'_> {
-    let own = template::keys(&source);
-    let has_further =
-        !source.template["templateFrom"][0].is_null() || own.len() < entries(&source.template["data"]).count();
-    if !own.is_empty() && source.template["mergePolicy"] != "Merge" {
+    let template_keys = template::keys(&source);
+    let has_unknown_keys = !source.template["templateFrom"][0].is_null()
+        || template_keys.len() < entries(&source.template["data"]).count();
+    if !template_keys.is_empty() && source.template["mergePolicy"] != "Merge" {
         source.keys.clear();
         source.is_complete = true;
     }
-    source.keys.extend(own);
-    source.is_complete &= !has_further;
+    source.keys.extend(template_keys);
+    source.is_complete &= !has_unknown_keys;
     source
 }
 
 /// The namespaces of the manifests that a ClusterExternalSecret names or selects.
 fn namespaces<'a>(manifests: &Manifests<'a>, spec: &Value) -> BTreeSet<&'a str> {
-    let is_meant = |name: &&str| {
+    let is_targeted = |name: &&str| {
         let declared = manifests.by_kind("Namespace").filter(|namespace| namespace.name() == *name);
         let labels = declared.flat_map(|namespace| entries(&namespace.object["metadata"]["labels"]));
         let labels = labels.filter_map(|(key, value)| Some((key.as_str(), value.as_str()?)));
@@ -71,7 +71,7 @@ fn namespaces<'a>(manifests: &Manifests<'a>, spec: &Value) -> BTreeSet<&'a str> 
         list(spec, "namespaces").any(|listed| listed == *name)
             || selectors.any(|selector| selector.is_object() && selects(selector, &labels))
     };
-    manifests.namespaces().into_iter().filter(is_meant).collect()
+    manifests.namespaces().into_iter().filter(is_targeted).collect()
 }
 
 /// Whether the object is an ExternalSecret whose operator is in the manifests, and whose values are generated passwords
@@ -82,10 +82,10 @@ pub(super) fn is_self_contained(manifests: &Manifests<'_>, manifest: &Manifest) 
         if let Some(generator) = text(&entry["sourceRef"]["generatorRef"]["kind"]) {
             return ["Fake", "Password", "UUID"].contains(&generator);
         }
-        let named = entry["sourceRef"].get("storeRef").unwrap_or(&spec["secretStoreRef"]);
-        let stores = manifests.by_kind(text(&named["kind"]).unwrap_or("SecretStore"));
+        let store_ref = entry["sourceRef"].get("storeRef").unwrap_or(&spec["secretStoreRef"]);
+        let stores = manifests.by_kind(text(&store_ref["kind"]).unwrap_or("SecretStore"));
         let mut providers =
-            stores.filter(|store| named["name"] == store.name()).map(|store| &store.object["spec"]["provider"]);
+            stores.filter(|store| store_ref["name"] == store.name()).map(|store| &store.object["spec"]["provider"]);
         providers.any(|provider| provider["fake"].is_object())
     };
     manifest.kind() == "ExternalSecret"

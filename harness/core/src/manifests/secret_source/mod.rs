@@ -27,7 +27,7 @@ pub struct SecretSource<'a> {
     pub keys: BTreeMap<String, Vec<Part>>,
     /// Whether the Secret has no other keys.
     pub is_complete: bool,
-    /// Where the values of other keys are kept.
+    /// The vault key or Secret that holds the values of keys which are not in `keys`. See [`Hidden::place`].
     place: String,
     /// Whether this source only adds keys to a Secret that something else creates.
     is_addition: bool,
@@ -57,14 +57,14 @@ impl Part {
 
 /// One source for each Secret that has any, by namespace and name.
 pub fn sources<'a>(manifests: &Manifests<'a>) -> Vec<SecretSource<'a>> {
-    let of_object = |manifest: &&'a Manifest| match (manifest.group(), manifest.kind()) {
+    let sources_of = |manifest: &&'a Manifest| match (manifest.group(), manifest.kind()) {
         ("", "Secret") if sops::has_ciphertext(&manifest.object) => vec![SecretSource::from_secret(manifest)],
         ("bitnami.com", "SealedSecret") => vec![SecretSource::from_sealed(manifest)],
         ("external-secrets.io", _) => external::sources(manifests, manifest),
         _ => vec![],
     };
     let mut all: BTreeMap<(&str, &str), SecretSource<'a>> = BTreeMap::new();
-    for source in manifests.all.iter().flat_map(of_object) {
+    for source in manifests.all.iter().flat_map(sources_of) {
         match all.get_mut(&(source.namespace, source.name)) {
             Some(known) => known.merge(source),
             None => drop(all.insert((source.namespace, source.name), source)),
