@@ -44,10 +44,10 @@ pub const MANAGER: &str = "gauntlet";
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 
 /// The size of the request buffer.
-const AT_ONCE: usize = 1024;
+const REQUEST_BUFFER_SIZE: usize = 1024;
 
 /// The oldest supported Kubernetes, as major and minor version.
-const OLDEST: (u32, u32) = (1, 30);
+const OLDEST_KUBERNETES: (u32, u32) = (1, 30);
 
 /// The result of a request to the API server's `/readyz`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -115,15 +115,15 @@ impl Access {
         let server = config.cluster_url.to_string();
         let certificate_expired =
             client_certificate(&config.auth_info).and_then(|pem| explain::expired(&pem, ASN1Time::now()));
-        let program = config.auth_info.exec.clone();
-        let why = |error: kube::Error| match error {
-            kube::Error::Auth(error) => explain::no_credentials(&error, program.as_ref()),
+        let credential_program = config.auth_info.exec.clone();
+        let explain_error = |error: kube::Error| match error {
+            kube::Error::Auth(error) => explain::no_credentials(&error, credential_program.as_ref()),
             error => unusable(&error.to_string()),
         };
-        let builder = ClientBuilder::try_from(config).map_err(|error| why(error).doing(doing()))?;
+        let builder = ClientBuilder::try_from(config).map_err(|error| explain_error(error).doing(doing()))?;
         let retry_stats = RetryStats::default();
         let retry = RetryLayer::new(RetryPolicy::counting(retry_stats.clone()));
-        let builder = builder.with_layer(&BufferLayer::new(AT_ONCE)).with_layer(&retry);
+        let builder = builder.with_layer(&BufferLayer::new(REQUEST_BUFFER_SIZE)).with_layer(&retry);
         let client = builder.with_layer(&layer_fn(WarningService)).build();
         let kubeconfig = path.to_owned();
         let signers = Signers::default();
@@ -150,8 +150,8 @@ impl Access {
     pub async fn check_version(&self) -> Result<(), Error> {
         let version = self.version().await?;
         match minor_version(&version) {
-            Some(found) if found < OLDEST => {
-                let (major, minor) = OLDEST;
+            Some(found) if found < OLDEST_KUBERNETES => {
+                let (major, minor) = OLDEST_KUBERNETES;
                 Err(Error::input(format!("the cluster runs Kubernetes {version}; {major}.{minor} or later is needed")))
             }
             _ => Ok(()),
@@ -163,8 +163,8 @@ impl Access {
     /// # Errors
     /// The API does not answer.
     pub async fn version(&self) -> Result<String, Error> {
-        let asked = timeout(ANSWERS_WITHIN, self.client.apiserver_version()).await;
-        match asked {
+        let response = timeout(ANSWERS_WITHIN, self.client.apiserver_version()).await;
+        match response {
             Ok(Ok(version)) => Ok(version.git_version),
             Ok(Err(error)) => Err(self.unreachable(&cause(&error), explain::is_html_response(&error))),
             Err(_) => {
@@ -186,6 +186,7 @@ impl Access {
         }
     }
 
+    /// The error for an API server that cannot be used, with hints. `is_html` is whether it answered with an HTML page.
     fn unreachable(&self, why: &str, is_html: bool) -> Error {
         let file = self.kubeconfig.display();
         let (why, hint) = match explain::explain(&self.server, why, is_html, self.certificate_expired.as_deref()) {
@@ -261,7 +262,7 @@ fn minor_version(version: &str) -> Option<(u32, u32)> {
     Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
 }
 
-/// Treats a request about an object that does not exist as done.
+/// Treats a 404 response as success, for example when the object to delete is already gone.
 ///
 /// # Errors
 /// The API has refused the request for another reason.

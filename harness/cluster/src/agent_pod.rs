@@ -48,8 +48,8 @@ pub fn security() -> Value {
     })
 }
 
-/// The entry of `securityContext.sysctls` with which a user other than root can listen on these ports; `None` if none
-/// is below 1024. containerd before 2.0 reserves those. Every Pod Security level allows this sysctl.
+/// The entry of `securityContext.sysctls` that lets a non-root user listen on these ports; `None` if no port is below
+/// 1024. containerd before 2.0 reserves such ports for root. Every Pod Security level allows this sysctl.
 pub fn sysctl_for(ports: impl IntoIterator<Item = u16>) -> Option<Value> {
     let is_needed = ports.into_iter().any(|port| port < 1024);
     is_needed.then(|| json!({"name": "net.ipv4.ip_unprivileged_port_start", "value": "0"}))

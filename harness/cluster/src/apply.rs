@@ -109,12 +109,12 @@ pub async fn refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result
 pub async fn dry_run_until_admitted(access: &Access, run: &str, objects: Vec<Value>) -> Result<ApiWarnings, Error> {
     match (Applying { access, run, among_others: false, dry_run: true }).apply(objects).await {
         Err(NotApplied::Refused { .. }) => Ok(ApiWarnings::new()),
-        warned => Ok(warned?),
+        api_warnings => Ok(api_warnings?),
     }
 }
 
-/// Deletes objects, ignoring those that do not exist. For an object with a run label, another owner's object of the
-/// same name is kept: it may have existed before, so that the run could not apply its own.
+/// Deletes objects, ignoring those that do not exist. On a shared cluster, an object with a run label is deleted only
+/// if the live object belongs to that run: another owner's object of the same name may have existed first.
 ///
 /// # Errors
 /// An API request failed.
@@ -170,7 +170,7 @@ struct Applying<'a> {
     dry_run: bool,
 }
 
-/// Why one object was refused.
+/// Why one object was refused: a [`Refusal`] without the object's name.
 pub(crate) struct Refused {
     message: String,
     is_invalid: bool,
@@ -188,14 +188,15 @@ impl Refused {
     }
 
     fn by_api(error: &kube::Error) -> Self {
-        let is_invalid = matches!(error, kube::Error::Api(status) if is_about_the_object(status.code, &status.message));
+        let is_invalid =
+            matches!(error, kube::Error::Api(status) if means_invalid_object(status.code, &status.message));
         Self { message: error_message(error), is_invalid }
     }
 }
 
 /// Whether an API error means that the object is invalid, rather than that the user lacks permission. Both admission
 /// and authorization use 403 Forbidden.
-fn is_about_the_object(code: u16, message: &str) -> bool {
+fn means_invalid_object(code: u16, message: &str) -> bool {
     match code {
         400 | 422 => true,
         // Server-side apply reports unknown fields and wrong types with status 500.
@@ -212,9 +213,9 @@ impl Applying<'_> {
         let is_definition = |object: &Value| object["kind"] == "CustomResourceDefinition";
         let (definitions, others): (Vec<Value>, Vec<Value>) = objects.into_iter().partition(is_definition);
         let mut refusals = Vec::new();
-        let mut warned = ApiWarnings::new();
+        let mut api_warnings = ApiWarnings::new();
         if !definitions.is_empty() {
-            refusals = self.apply_all(definitions.clone(), &mut warned).await?;
+            refusals = self.apply_all(definitions.clone(), &mut api_warnings).await?;
             for definition in &definitions {
                 let object = name_of(definition);
                 if !self.dry_run && !refusals.iter().any(|refusal| refusal.object == object) {
@@ -223,21 +224,21 @@ impl Applying<'_> {
                 }
             }
         }
-        refusals.extend(self.apply_all(others, &mut warned).await?);
-        if refusals.is_empty() { Ok(warned) } else { Err(NotApplied::Refused { refusals, of: count }) }
+        refusals.extend(self.apply_all(others, &mut api_warnings).await?);
+        if refusals.is_empty() { Ok(api_warnings) } else { Err(NotApplied::Refused { refusals, of: count }) }
     }
 
     /// Applies objects of kinds that are served already.
-    async fn apply_all(&self, objects: Vec<Value>, warned: &mut ApiWarnings) -> Result<Vec<Refusal>, NotApplied> {
+    async fn apply_all(&self, objects: Vec<Value>, api_warnings: &mut ApiWarnings) -> Result<Vec<Refusal>, NotApplied> {
         let kinds = self.access.kinds().await.with_context(|| "cannot discover the API's kinds");
         let kinds = kinds.map_err(NotApplied::Error)?;
         let mut refusals = Vec::new();
         for mut object in objects {
             label(&mut object, self.run);
             let name = name_of(&object);
-            match self.apply_in_time(&kinds, &object).await {
+            match self.apply_with_retries(&kinds, &object).await {
                 Ok(warnings) => {
-                    warnings.into_iter().for_each(|warning| warned.entry(warning).or_default().push(name.clone()))
+                    warnings.into_iter().for_each(|warning| api_warnings.entry(warning).or_default().push(name.clone()))
                 }
                 Err(Refused { message, is_invalid }) => refusals.push(Refusal { object: name, message, is_invalid }),
             }
@@ -246,11 +247,11 @@ impl Applying<'_> {
     }
 
     /// Applies an object, retrying while the refusal is transient. Returns the API's warnings.
-    async fn apply_in_time(&self, kinds: &Discovery, object: &Value) -> Result<Vec<String>, Refused> {
+    async fn apply_with_retries(&self, kinds: &Discovery, object: &Value) -> Result<Vec<String>, Refused> {
         let started = Instant::now();
         loop {
             match self.apply_one(kinds, object).await {
-                Err(refused) if passes_within(&refused.message).is_some_and(|within| started.elapsed() < within) => {
+                Err(refused) if retry_period(&refused.message).is_some_and(|within| started.elapsed() < within) => {
                     tokio::time::sleep(RETRY_INTERVAL).await;
                 }
                 applied => return applied,
@@ -268,13 +269,15 @@ impl Applying<'_> {
             if is_namespaced {
                 self.check_namespace(namespace).await?;
             }
-            let found = api.get_opt(name).await.map_err(|error| error_message(&error))?;
-            if let Some(found) = found
-                && !ownership::may_change(self.access, self.run, &found).await.map_err(|error| error_message(&error))?
+            let existing = api.get_opt(name).await.map_err(|error| error_message(&error))?;
+            if let Some(existing) = existing
+                && !ownership::may_change(self.access, self.run, &existing)
+                    .await
+                    .map_err(|error| error_message(&error))?
             {
                 // An existing CRD works as well as one that the run applies.
-                let serves = object["kind"] == "CustomResourceDefinition";
-                return if serves {
+                let is_crd = object["kind"] == "CustomResourceDefinition";
+                return if is_crd {
                     Ok(vec![])
                 } else {
                     Err("it exists already and is not this run's".to_owned().into())
@@ -362,7 +365,7 @@ fn set_label(object: &mut Value, run: &str) {
 
 /// How long to retry a transient refusal; `None` if it is permanent. Refusals can only be recognized by the messages of
 /// their admission plugins.
-fn passes_within(why: &str) -> Option<Duration> {
+fn retry_period(why: &str) -> Option<Duration> {
     // A new namespace has no default ServiceAccount yet. Other ServiceAccounts are not created automatically.
     let lacks_account =
         why.contains("error looking up service account") && why.contains("serviceaccount \"default\" not found");
@@ -401,6 +404,7 @@ pub(crate) fn api_for(
     }
 }
 
+/// Looks up the API resource for an object's `apiVersion` and `kind`.
 pub(crate) fn resolve(kinds: &Discovery, object: &Value) -> Result<(ApiResource, ApiCapabilities), Refused> {
     let types = TypeMeta {
         api_version: object["apiVersion"].as_str().unwrap_or_default().to_owned(),
@@ -436,7 +440,7 @@ mod tests {
         for (code, message, expected) in
             [(422, "", true), (400, "", true), (403, violates, true), (403, may_not, false), (500, "", false)]
         {
-            assert_eq!(is_about_the_object(code, message), expected, "{code} {message}");
+            assert_eq!(means_invalid_object(code, message), expected, "{code} {message}");
         }
     }
 
@@ -474,7 +478,7 @@ mod tests {
             (quota.to_owned(), None),
             ("namespaces \"n\" not found".to_owned(), None),
         ] {
-            assert_eq!(passes_within(&why), expected, "{why}");
+            assert_eq!(retry_period(&why), expected, "{why}");
         }
     }
 

@@ -59,8 +59,8 @@ pub async fn exec(
     command: &[&str],
     deadline: Duration,
 ) -> Result<Output, Error> {
-    let once = async { run(access, place, command, None).await.map_err(Interrupted::why) };
-    within(deadline, place, command, once).await
+    let single_attempt = async { run(access, place, command, None).await.map_err(Interrupted::why) };
+    within(deadline, place, command, single_attempt).await
 }
 
 /// Runs a read-only command. If its stream breaks, it is retried a few times within the deadline.
@@ -73,8 +73,8 @@ pub async fn exec_read_only(
     command: &[&str],
     deadline: Duration,
 ) -> Result<Output, Error> {
-    let asking = retry::over_broken_streams(&access.retry_stats, || run(access, place, command, None));
-    within(deadline, place, command, asking).await
+    let with_retries = retry::over_broken_streams(&access.retry_stats, || run(access, place, command, None));
+    within(deadline, place, command, with_retries).await
 }
 
 /// As [`exec`], with one line of input.
@@ -89,8 +89,8 @@ pub async fn exec_with_line(
     deadline: Duration,
 ) -> Result<Output, Error> {
     let input = format!("{line}\n");
-    let once = async { run(access, place, command, Some(&input)).await.map_err(Interrupted::why) };
-    within(deadline, place, command, once).await
+    let single_attempt = async { run(access, place, command, Some(&input)).await.map_err(Interrupted::why) };
+    within(deadline, place, command, single_attempt).await
 }
 
 /// As [`exec`], with a secret in a variable of the command. The secret is sent as input,
@@ -108,8 +108,8 @@ pub async fn exec_with_secret(
     let script = format!(r#"IFS= read -r {variable} && export {variable} && exec "$@""#);
     let wrapped = [&["sh", "-c", &script, "sh"], command].concat();
     let input = format!("{secret}\n");
-    let once = async { run(access, place, &wrapped, Some(&input)).await.map_err(Interrupted::why) };
-    within(deadline, place, command, once).await
+    let single_attempt = async { run(access, place, &wrapped, Some(&input)).await.map_err(Interrupted::why) };
+    within(deadline, place, command, single_attempt).await
 }
 
 async fn within(

@@ -44,7 +44,7 @@ pub struct Response {
 /// # Errors
 /// Nothing listens there, or there was no answer before the deadline.
 pub async fn get(access: &Access, port: Port<'_>, path: &str, deadline: Duration) -> Result<Response, Error> {
-    let sending = retry::over_broken_streams(&access.retry_stats, || once(access, port, path));
+    let sending = retry::over_broken_streams(&access.retry_stats, || get_once(access, port, path));
     within(deadline, sending).await.with_context(|| format!("cannot get {path} from {port}"))
 }
 
@@ -76,17 +76,17 @@ pub async fn send(
     let sending = async {
         let request =
             request.header(header::HOST, "localhost").body(Empty::new()).map_err(|error| error.to_string())?;
-        let (stream, refusal) = connect(access, port).await.map_err(Interrupted::why)?;
+        let (stream, node_error) = connect(access, port).await.map_err(Interrupted::why)?;
         tokio::select! {
             biased;
-            Some(why) = refusal => Err(why.trim().to_owned()),
-            answer = begin(stream, request) => answer.map_err(|error| error.to_string()),
+            Some(why) = node_error => Err(why.trim().to_owned()),
+            answer = start_request(stream, request) => answer.map_err(|error| error.to_string()),
         }
     };
     within(deadline, sending).await.with_context(|| format!("cannot request {path} from {port}"))
 }
 
-async fn begin(stream: DuplexStream, request: Request<Empty<Bytes>>) -> hyper::Result<Streamed> {
+async fn start_request(stream: DuplexStream, request: Request<Empty<Bytes>>) -> hyper::Result<Streamed> {
     let (mut sender, connection) = http1::handshake(TokioIo::new(stream)).await?;
     let mut driver = JoinSet::new();
     driver.spawn(connection);
@@ -95,8 +95,8 @@ async fn begin(stream: DuplexStream, request: Request<Empty<Bytes>>) -> hyper::R
 }
 
 async fn within<T>(deadline: Duration, sending: impl Future<Output = Result<T, String>>) -> Result<T, String> {
-    let asked = tokio::time::timeout(deadline, sending).await;
-    asked.unwrap_or_else(|_| Err(format!("no answer within {}", gauntlet_core::duration::HumanDuration(deadline))))
+    let result = tokio::time::timeout(deadline, sending).await;
+    result.unwrap_or_else(|_| Err(format!("no answer within {}", gauntlet_core::duration::HumanDuration(deadline))))
 }
 
 /// Opens a connection to a pod's port. The future yields the node's error if the port cannot be reached.
@@ -110,17 +110,18 @@ pub(crate) async fn connect(
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), port.namespace);
     let forwarder = pods.portforward(port.pod, &[port.number]).await;
     let mut forwarder = forwarder.map_err(|error| Interrupted::from_open_error(&error))?;
-    let (Some(stream), Some(refusal)) = (forwarder.take_stream(port.number), forwarder.take_error(port.number)) else {
+    let (Some(stream), Some(node_error)) = (forwarder.take_stream(port.number), forwarder.take_error(port.number))
+    else {
         return Err(Interrupted::Refused("the port was not forwarded".to_owned()));
     };
-    Ok((stream, refusal))
+    Ok((stream, node_error))
 }
 
-async fn once(access: &Access, port: Port<'_>, path: &str) -> Result<Response, Interrupted> {
-    let (stream, refusal) = connect(access, port).await?;
+async fn get_once(access: &Access, port: Port<'_>, path: &str) -> Result<Response, Interrupted> {
+    let (stream, node_error) = connect(access, port).await?;
     tokio::select! {
         biased;
-        Some(why) = refusal => Err(Interrupted::Refused(why.trim().to_owned())),
+        Some(why) = node_error => Err(Interrupted::Refused(why.trim().to_owned())),
         answer = exchange(stream, path) => answer.map_err(|error| Interrupted::StreamBroke(error.to_string())),
     }
 }

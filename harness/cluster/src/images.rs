@@ -43,14 +43,14 @@ pub fn replaced(mut objects: Vec<Value>, images: &[Image], agent_image: &str) ->
     objects
 }
 
-/// Lets listeners bind ports below 1024 where the manifests leave their user to the image. That image may run as root,
-/// but the agent's does not.
+/// Lets listeners bind ports below 1024 if the manifests do not set their user. The replaced image may run as root and
+/// bind such ports, but the agent's image runs as another user.
 fn allow_low_ports(spec: &mut Value) {
-    let names_user = |of: &Value| {
-        let context = &of["securityContext"];
+    let sets_user = |pod_or_container: &Value| {
+        let context = &pod_or_container["securityContext"];
         !context["runAsUser"].is_null() || context["runAsNonRoot"] == true
     };
-    let containers = CONTAINERS.iter().flat_map(|key| list(spec, key)).filter(|container| !names_user(container));
+    let containers = CONTAINERS.iter().flat_map(|key| list(spec, key)).filter(|container| !sets_user(container));
     let ports = containers.filter_map(listener_arguments).flatten().filter_map(|argument| argument.parse().ok());
     let Some(sysctl) = agent_pod::sysctl_for(ports) else { return };
     let mut sysctls: Vec<Value> = list(&spec["securityContext"], "sysctls").cloned().collect();
@@ -58,7 +58,7 @@ fn allow_low_ports(spec: &mut Value) {
     let is_map = spec["securityContext"].is_object() || spec["securityContext"].is_null();
     if is_map
         && spec["hostNetwork"] != true
-        && !names_user(spec)
+        && !sets_user(spec)
         && sysctls.iter().all(|existing| existing["name"] != sysctl["name"])
     {
         sysctls.push(sysctl);
@@ -71,7 +71,7 @@ pub fn listening(mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     each_container(&mut objects, |container, context| {
         let Some(image) = image(container, images) else { return };
         if let Some((ports, jobs)) = as_listener(image, context.ends) {
-            listen(container, ports, jobs, context);
+            make_listener(container, ports, jobs, context);
         } else if let ImageSource::Image(other) = &image.runs {
             container["image"] = other.as_str().into();
         }
@@ -93,15 +93,15 @@ struct ContainerContext<'a> {
     /// The container runs to completion.
     ends: bool,
     /// The ports that the manifests name for the container.
-    named: Option<&'a BTreeSet<u16>>,
+    named_ports: Option<&'a BTreeSet<u16>>,
     /// The pod's termination grace period.
     killed_after_seconds: u64,
     /// Ports already used by the pod's listeners: all its containers share one address.
-    taken: &'a mut BTreeSet<u16>,
+    taken_ports: &'a mut BTreeSet<u16>,
 }
 
 fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, ContainerContext<'_>)) {
-    let named = answering_ports(objects);
+    let named_ports = answering_ports(objects);
     for object in objects {
         let text = |value: &Value, default: &str| value.as_str().unwrap_or(default).to_owned();
         let metadata = &object["metadata"];
@@ -110,7 +110,7 @@ fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, Cont
         let name = text(&metadata["name"], "");
         let is_job = matches!(object["kind"].as_str(), Some("Job" | "CronJob")) || (kind == "Pod" && is_hook(object));
         let Some(spec) = pod_template::spec_path(object).and_then(|path| object.pointer_mut(path)) else { continue };
-        let mut taken = BTreeSet::new();
+        let mut taken_ports = BTreeSet::new();
         let killed_after_seconds = spec["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
         // Main containers get their ports before sidecars.
         for list in CONTAINERS.into_iter().rev() {
@@ -122,7 +122,12 @@ fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, Cont
                 let id: ContainerId = [kind.clone(), namespace.clone(), name.clone(), text(&container["name"], "")];
                 change(
                     container,
-                    ContainerContext { ends, named: named.get(&id), killed_after_seconds, taken: &mut taken },
+                    ContainerContext {
+                        ends,
+                        named_ports: named_ports.get(&id),
+                        killed_after_seconds,
+                        taken_ports: &mut taken_ports,
+                    },
                 );
             }
         }
@@ -183,8 +188,8 @@ pub fn listens_on(container: &Value, port: u16) -> bool {
 
 /// A listener's arguments: ports and options. `None` for other containers.
 fn listener_arguments(container: &Value) -> Option<Vec<&str>> {
-    let words = container["command"].as_array().into_iter().flatten();
-    let command: Vec<&str> = words.filter_map(Value::as_str).collect();
+    let argv = container["command"].as_array().into_iter().flatten();
+    let command: Vec<&str> = argv.filter_map(Value::as_str).collect();
     match command[..] {
         [PROGRAM, "agent", "listener", ref arguments @ ..] => Some(arguments.to_vec()),
         _ => None,
@@ -196,7 +201,7 @@ pub fn migrates(container: &Value) -> bool {
     listener_arguments(container).is_some_and(|arguments| arguments.contains(&MIGRATES))
 }
 
-/// The arguments of a listener that takes part in the work of its system.
+/// The arguments that give a listener its role in the system's job queue or database migration.
 fn part(jobs: &JobPart) -> [String; 2] {
     let (option, variable) = match jobs {
         JobPart::Accept(variable) => ("--accepts-jobs", variable),
@@ -206,7 +211,8 @@ fn part(jobs: &JobPart) -> [String; 2] {
     [option.to_owned(), variable.clone()]
 }
 
-fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], context: ContainerContext<'_>) {
+/// Changes a container's command to that of a listener, and removes the hooks and probes that need the real program.
+fn make_listener(container: &mut Value, ports: &[u16], jobs: &[JobPart], context: ContainerContext<'_>) {
     let end = context.ends.then(|| ENDS.to_owned());
     let parts = jobs.iter().filter(|part| part.ends() == context.ends).flat_map(part);
     // An image may run in several workloads, and its listener answers on the ports that each container declares.
@@ -215,16 +221,18 @@ fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], context: Conta
     // the listener does not open it.
     let is_own_port =
         |port: &u16| declared.is_empty() || ports.is_empty() || declared.contains(port) || ports.contains(port);
-    let ports: Vec<u16> = match context.named {
-        Some(named) if !named.is_empty() => named.iter().copied().filter(is_own_port).collect(),
+    let ports: Vec<u16> = match context.named_ports {
+        Some(named_ports) if !named_ports.is_empty() => named_ports.iter().copied().filter(is_own_port).collect(),
         _ => ports.to_vec(),
     };
-    let free: Vec<u16> = ports.into_iter().filter(|port| context.ends || context.taken.insert(*port)).collect();
+    let free: Vec<u16> = ports.into_iter().filter(|port| context.ends || context.taken_ports.insert(*port)).collect();
     container["command"] = std::iter::once(PROGRAM.to_owned()).chain(listener(&free)).chain(end).chain(parts).collect();
     let Some(container) = container.as_object_mut() else { return };
     container.remove("args");
     let hooks = container.remove("lifecycle");
-    if let Some(seconds) = hooks.and_then(|hooks| wait(&hooks["preStop"], context.killed_after_seconds)) {
+    if let Some(seconds) =
+        hooks.and_then(|hooks| pre_stop_sleep_seconds(&hooks["preStop"], context.killed_after_seconds))
+    {
         container.insert("lifecycle".to_owned(), json!({"preStop": {"sleep": {"seconds": seconds}}}));
     }
     for probe in PROBES {
@@ -235,7 +243,7 @@ fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], context: Conta
         let actions =
             container.get_mut(probe).and_then(Value::as_object_mut).into_iter().flat_map(|fields| fields.values_mut());
         for action in actions.filter_map(Value::as_object_mut) {
-            if action.get("host").and_then(Value::as_str).is_some_and(is_own) {
+            if action.get("host").and_then(Value::as_str).is_some_and(is_local_host) {
                 action.remove("host");
             }
         }
@@ -243,13 +251,13 @@ fn listen(container: &mut Value, ports: &[u16], jobs: &[JobPart], context: Conta
 }
 
 /// Whether a host refers to the local machine.
-fn is_own(host: &str) -> bool {
+fn is_local_host(host: &str) -> bool {
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback() || address.is_unspecified())
 }
 
-/// The initial sleep of a `preStop` hook in seconds, which a stub keeps. It is capped, because the API rejects a
-/// sleep action longer than the grace period, whereas a command is just killed.
-fn wait(hook: &Value, killed_after_seconds: u64) -> Option<u64> {
+/// The seconds that a `preStop` hook sleeps first; the stub sleeps as long. A `sleep` command is capped at the grace
+/// period, because it becomes a sleep action, and the API rejects a sleep action that is longer.
+fn pre_stop_sleep_seconds(hook: &Value, killed_after_seconds: u64) -> Option<u64> {
     let by_command = || Some(hook::sleep(hook)?.seconds.min(killed_after_seconds)).filter(|seconds| *seconds > 0);
     hook["sleep"]["seconds"].as_u64().or_else(by_command)
 }
@@ -258,7 +266,7 @@ fn replace(container: &mut Value, images: &[Image], agent_image: &str, context: 
     let image = image(container, images);
     if let Some((ports, jobs)) = image.and_then(|image| as_listener(image, context.ends)) {
         run_agent(container, agent_image);
-        return listen(container, ports, jobs, context);
+        return make_listener(container, ports, jobs, context);
     }
     match image.map(|image| &image.runs) {
         None | Some(ImageSource::Program | ImageSource::Nearest(_) | ImageSource::Listener(_)) => {}
@@ -412,7 +420,7 @@ mod tests {
             (json!({"httpGet": {"port": 80}}), None),
             (json!(null), None),
         ] {
-            assert_eq!(wait(&hook, 30), seconds, "{hook}");
+            assert_eq!(pre_stop_sleep_seconds(&hook, 30), seconds, "{hook}");
         }
     }
 
@@ -470,7 +478,7 @@ mod tests {
         assert_eq!(container["image"], "cordum-dashboard:v2");
         assert!(container.get("args").is_none() && container.get("readinessProbe").is_none(), "{container}");
         assert_eq!(container["livenessProbe"]["httpGet"], json!({"port": 80}));
-        assert!(is_own("localhost") && !is_own("10.96.0.1") && !is_own("example.com"));
+        assert!(is_local_host("localhost") && !is_local_host("10.96.0.1") && !is_local_host("example.com"));
     }
 
     #[test]

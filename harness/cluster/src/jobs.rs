@@ -49,8 +49,8 @@ pub fn from_template(cron_job: &CronJob, name: &str, run: &str, env: &BTreeMap<S
         "spec": spec,
     });
     for container in job["spec"]["template"]["spec"]["containers"].as_array_mut().into_iter().flatten() {
-        let own = container["env"].as_array().cloned().unwrap_or_default();
-        let kept = own.into_iter().filter(|v| !env.contains_key(v["name"].as_str().unwrap_or_default()));
+        let existing_variables = container["env"].as_array().cloned().unwrap_or_default();
+        let kept = existing_variables.into_iter().filter(|v| !env.contains_key(v["name"].as_str().unwrap_or_default()));
         let added = env.iter().map(|(name, value)| json!({"name": name, "value": value}));
         container["env"] = kept.chain(added).collect();
     }
@@ -89,18 +89,18 @@ pub async fn rerunnable(access: &Access, namespace: &str, name: &str) -> Result<
     let api: Api<Job> = Api::namespaced(access.client.clone(), namespace);
     let job =
         api.get_opt(name).await.map_err(|e| Error::harness(format!("cannot get job {name}: {}", error_message(&e))))?;
-    Ok(job.map(|job| anew(&json!(job))))
+    Ok(job.map(|job| without_generated_fields(&json!(job))))
 }
 
-fn anew(job: &Value) -> Value {
-    const ADDED: [&str; 4] =
+fn without_generated_fields(job: &Value) -> Value {
+    const GENERATED_LABELS: [&str; 4] =
         ["controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name"];
     let mut spec = job["spec"].clone();
     if let Some(spec) = spec.as_object_mut() {
         spec.remove("selector");
     }
     if let Some(labels) = spec["template"]["metadata"]["labels"].as_object_mut() {
-        labels.retain(|name, _| !ADDED.contains(&name.as_str()));
+        labels.retain(|name, _| !GENERATED_LABELS.contains(&name.as_str()));
     }
     let old = &job["metadata"];
     let metadata = json!({"name": old["name"], "namespace": old["namespace"], "labels": old["labels"]});
@@ -190,10 +190,10 @@ const SUSPENDED: &str = "gauntlet.test/suspended";
 
 /// The objects, with the CronJobs of these names suspended.
 pub fn suspended(mut objects: Vec<Value>, names: &BTreeSet<String>) -> Vec<Value> {
-    let is_meant = |object: &&mut Value| {
+    let is_named_cron_job = |object: &&mut Value| {
         object["kind"] == "CronJob" && names.iter().any(|name| object["metadata"]["name"] == *name)
     };
-    for object in objects.iter_mut().filter(is_meant).filter(|object| object["spec"]["suspend"] != true) {
+    for object in objects.iter_mut().filter(is_named_cron_job).filter(|object| object["spec"]["suspend"] != true) {
         let mut annotations = object["metadata"]["annotations"].as_object().cloned().unwrap_or_default();
         annotations.insert(SUSPENDED.to_owned(), "true".into());
         object["metadata"]["annotations"] = annotations.into();
@@ -276,7 +276,7 @@ mod tests {
             },
             "status": {"succeeded": 1},
         });
-        let job = anew(&old);
+        let job = without_generated_fields(&old);
         assert_eq!(job["spec"], json!({"template": {"metadata": {"labels": {"app": "j"}}}}));
         assert_eq!(job["metadata"], json!({"name": "j", "namespace": "ns", "labels": {"a": "b"}}));
         assert!(job.get("status").is_none());

@@ -14,7 +14,7 @@ use std::path::Path;
 use std::time::Duration;
 
 /// How many lines of output are reported.
-const LINES: usize = 3;
+const REPORTED_LINES: usize = 3;
 
 /// `kubectl` for one run.
 pub struct Kubectl<'a> {
@@ -57,9 +57,9 @@ async fn ended(mut command: tokio::process::Command, within: Duration) -> Result
     let doing = || "cannot run kubectl";
     // A file preserves the output even if the command is killed.
     let mut output = tempfile::tempfile().with_context(doing)?;
-    let normal = output.try_clone().with_context(doing)?;
-    let errors = output.try_clone().with_context(doing)?;
-    let mut child = command.stdout(normal).stderr(errors).spawn().with_context(doing)?;
+    let stdout = output.try_clone().with_context(doing)?;
+    let stderr = output.try_clone().with_context(doing)?;
+    let mut child = command.stdout(stdout).stderr(stderr).spawn().with_context(doing)?;
     let exit_code = match tokio::time::timeout(within, child.wait()).await {
         Ok(status) => status.with_context(doing)?.code(),
         Err(_) => {
@@ -79,7 +79,7 @@ fn read(output: &mut File) -> std::io::Result<String> {
 
 fn last_lines(text: &str) -> String {
     let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-    lines[lines.len().saturating_sub(LINES)..].join("; ")
+    lines[lines.len().saturating_sub(REPORTED_LINES)..].join("; ")
 }
 
 #[cfg(test)]

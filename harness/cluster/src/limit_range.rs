@@ -26,9 +26,9 @@ pub async fn fit_pods(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value
     let ranges = api.list(&ListParams::default()).await.with_context(|| "cannot list LimitRanges")?;
     for pod in &mut pods {
         let namespace = pod["metadata"]["namespace"].as_str().map(str::to_owned);
-        let here = ranges.items.iter().filter(|range| range.namespace() == namespace);
+        let ranges_in_namespace = ranges.items.iter().filter(|range| range.namespace() == namespace);
         let items: Vec<LimitRangeItem> =
-            here.filter_map(|range| range.spec.clone()).flat_map(|spec| spec.limits).collect();
+            ranges_in_namespace.filter_map(|range| range.spec.clone()).flat_map(|spec| spec.limits).collect();
         fit(pod, &items);
     }
     Ok(pods)
@@ -74,14 +74,14 @@ impl Bounds {
     /// a limit. A ratio raises the request: a lower limit could get the container killed, and the defaults of a range
     /// need not obey its ratio.
     fn nearest(&self, request: Option<u128>, limit: Option<u128>) -> (Option<u128>, Option<u128>) {
-        let least = request.unwrap_or(0).max(self.min);
-        let by_ratio = self.ratio.map(|ratio| least * (ratio / 1000)).filter(|limit| *limit > 0);
-        let Some(limit) = limit.or(by_ratio).or(self.default_limit).or(self.max) else {
-            return ((least > 0).then_some(least), None);
+        let min_request = request.unwrap_or(0).max(self.min);
+        let limit_from_ratio = self.ratio.map(|ratio| min_request * (ratio / 1000)).filter(|limit| *limit > 0);
+        let Some(limit) = limit.or(limit_from_ratio).or(self.default_limit).or(self.max) else {
+            return ((min_request > 0).then_some(min_request), None);
         };
         let limit = limit.max(self.min).min(self.max.unwrap_or(u128::MAX));
-        let least = least.max(self.ratio.map_or(0, |ratio| (limit * 1000).div_ceil(ratio)));
-        (Some(least.min(limit)), Some(limit))
+        let min_request = min_request.max(self.ratio.map_or(0, |ratio| (limit * 1000).div_ceil(ratio)));
+        (Some(min_request.min(limit)), Some(limit))
     }
 }
 
@@ -90,12 +90,12 @@ fn fit(pod: &mut Value, items: &[LimitRangeItem]) {
     for (resource, scale) in RESOURCES {
         let bounds = Bounds::from_items(items, resource, scale, containers.len() as u128);
         for container in containers.iter_mut() {
-            let [own_request, own_limit] = ["requests", "limits"]
+            let [stated_request, stated_limit] = ["requests", "limits"]
                 .map(|field| container["resources"][field][resource].as_str().and_then(|text| amount(text, scale)));
-            let (request, limit) = bounds.nearest(own_request, own_limit);
-            for (field, own, fitted) in [("requests", own_request, request), ("limits", own_limit, limit)] {
-                if let Some(fitted) = fitted.filter(|fitted| own != Some(*fitted)) {
-                    container["resources"][field][resource] = Value::from(written(resource, fitted));
+            let (request, limit) = bounds.nearest(stated_request, stated_limit);
+            for (field, stated, fitted) in [("requests", stated_request, request), ("limits", stated_limit, limit)] {
+                if let Some(fitted) = fitted.filter(|fitted| stated != Some(*fitted)) {
+                    container["resources"][field][resource] = Value::from(format_quantity(resource, fitted));
                 }
             }
         }
@@ -107,7 +107,7 @@ fn amount(text: &str, scale: f64) -> Option<u128> {
 }
 
 /// Formats an amount in millicores or bytes as a Kubernetes quantity.
-fn written(resource: &str, amount: u128) -> String {
+fn format_quantity(resource: &str, amount: u128) -> String {
     match (resource, amount / MEBIBYTE, amount % MEBIBYTE) {
         ("cpu", _, _) => format!("{amount}m"),
         (_, mebibytes @ 1.., 0) => format!("{mebibytes}Mi"),

@@ -26,12 +26,12 @@ pub fn object(name: &str) -> Value {
 /// An API request failed, or the namespace is still terminating after two minutes.
 pub async fn ensure(access: &Access, run: &str, name: &str) -> Result<bool, Error> {
     let api: Api<Namespace> = Api::all(access.client.clone());
-    let there = api.get_opt(name).await.with_context(|| format!("cannot look for namespace {name}"))?;
-    if let Some(there) = there {
-        if there.metadata.deletion_timestamp.is_none() {
+    let existing = api.get_opt(name).await.with_context(|| format!("cannot look for namespace {name}"))?;
+    if let Some(existing) = existing {
+        if existing.metadata.deletion_timestamp.is_none() {
             return Ok(false);
         }
-        let uid = there.uid().unwrap_or_default();
+        let uid = existing.uid().unwrap_or_default();
         let gone = await_condition(api, name, is_deleted(&uid));
         match tokio::time::timeout(GONE_WITHIN, gone).await {
             Ok(gone) => drop(gone.with_context(|| format!("cannot watch namespace {name}"))?),

@@ -70,9 +70,9 @@ pub async fn heartbeat(access: &Access, node: &str) -> Result<Heartbeat, Error> 
     let leases: Api<Lease> = Api::namespaced(access.client.clone(), "kube-node-lease");
     let lease = leases.get(node).await.with_context(|| format!("cannot get the lease of node {node}"))?;
     let spec = lease.spec.unwrap_or_default();
-    let good_for = spec.lease_duration_seconds.and_then(|seconds| u32::try_from(seconds).ok()).unwrap_or(40);
+    let lease_seconds = spec.lease_duration_seconds.and_then(|seconds| u32::try_from(seconds).ok()).unwrap_or(40);
     let renewed = spec.renew_time.map(|time| time.0.to_string()).unwrap_or_default();
-    Ok(Heartbeat { renewed, due_every: Duration::from_secs(good_for.into()) / 4 })
+    Ok(Heartbeat { renewed, due_every: Duration::from_secs(lease_seconds.into()) / 4 })
 }
 
 /// The result of one eviction request.
@@ -118,7 +118,7 @@ async fn request_eviction(
     let pods: Api<Pod> = Api::namespaced(access.client.clone(), namespace);
     match pods.evict(pod, params).await {
         Ok(_) => Ok(Eviction::Granted),
-        Err(kube::Error::Api(status)) if is_of_a_pdb(&status) => {
+        Err(kube::Error::Api(status)) if is_refused_by_pdb(&status) => {
             let causes = status.details.iter().flat_map(|details| &details.causes).map(|cause| cause.message.clone());
             let why: Vec<String> = std::iter::once(status.message.clone()).chain(causes).collect();
             Ok(Eviction::Refused { why: why.join(" ") })
@@ -128,17 +128,17 @@ async fn request_eviction(
             Ok(Eviction::Refused { why: status.message.clone() })
         }
         Err(kube::Error::Api(status)) if status.code == 429 => {
-            let asked = status.details.as_ref().map_or(0, |details| details.retry_after_seconds);
-            Ok(Eviction::Busy { again: Duration::from_secs(asked.clamp(1, 10).into()) })
+            let retry_after_seconds = status.details.as_ref().map_or(0, |details| details.retry_after_seconds);
+            Ok(Eviction::Busy { again: Duration::from_secs(retry_after_seconds.clamp(1, 10).into()) })
         }
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(Eviction::Gone),
         Err(error) => Err(Error::harness(format!("cannot evict {namespace}/{pod}: {}", error_message(&error)))),
     }
 }
 
-/// An overloaded API server also returns 429; only a PDB gives this cause (`policy/v1`,
-/// `DisruptionBudgetCause`).
-fn is_of_a_pdb(status: &kube::core::Status) -> bool {
+/// Whether a 429 response comes from a PDB. An overloaded API server also returns 429, but only a PDB gives the cause
+/// `DisruptionBudget` (`DisruptionBudgetCause` in `policy/v1`).
+fn is_refused_by_pdb(status: &kube::core::Status) -> bool {
     let mut causes = status.details.iter().flat_map(|details| &details.causes);
     status.code == 429 && causes.any(|cause| cause.reason == "DisruptionBudget")
 }
@@ -177,7 +177,7 @@ pub async fn empty(
     progress: &dyn Progress,
 ) -> Result<DrainOutcome, Error> {
     let mut drained = Drained::default();
-    let mut busy = None;
+    let mut busy_retry_after = None;
     let mut waiting = Waiting::start(format!("node {node} to be empty"), deadline, progress);
     let until = waiting.until();
     let work = async {
@@ -191,25 +191,25 @@ pub async fn empty(
                 return Ok(None);
             }
             let refused = evict_all(access, &left, &mut granted, &mut drained, progress).await?;
-            busy = refused.busy;
+            busy_retry_after = refused.busy;
             let refused = refused.by_pdbs;
             waiting.seen(&describe(&left, &refused));
             if !refused.is_empty() && is_hopeless(&view.snapshot()) {
                 return Ok(Some(describe(&left, &refused)));
             }
-            let again = match busy {
-                Some(again) => again,
+            let retry_after = match busy_retry_after {
+                Some(retry_after) => retry_after,
                 None if refused.is_empty() => deadline,
                 None => RETRY_AFTER,
             };
-            let _ = tokio::time::timeout(again, changes.changed()).await;
+            let _ = tokio::time::timeout(retry_after, changes.changed()).await;
         }
     };
     match tokio::time::timeout_at(until, work).await {
         Ok(Ok(None)) => Ok(DrainOutcome::Empty(drained)),
         Ok(Ok(Some(left))) => Ok(DrainOutcome::Late { left }),
         Ok(Err(error)) => Err(error),
-        Err(_) if busy.is_some() => Err(Error::harness(format!(
+        Err(_) if busy_retry_after.is_some() => Err(Error::harness(format!(
             "the API server was too busy to evict all pods from {node} within {}",
             HumanDuration(deadline)
         ))
@@ -220,10 +220,11 @@ pub async fn empty(
 
 /// The pods that a drain of this node has to evict.
 pub fn pods_to_evict(pods: &[std::sync::Arc<Pod>], node: &str) -> Vec<std::sync::Arc<Pod>> {
-    let here = |pod: &&std::sync::Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
-    let of_daemon_set = |pod: &Pod| pod.owner_references().iter().any(|owner| owner.kind == "DaemonSet");
-    let stays = |pod: &Pod| of_daemon_set(pod) || pod.annotations().contains_key(MIRROR) || is_finished(pod);
-    pods.iter().filter(here).filter(|pod| !stays(pod)).cloned().collect()
+    let is_on_node =
+        |pod: &&std::sync::Arc<Pod>| pod.spec.as_ref().and_then(|spec| spec.node_name.as_deref()) == Some(node);
+    let belongs_to_daemon_set = |pod: &Pod| pod.owner_references().iter().any(|owner| owner.kind == "DaemonSet");
+    let stays = |pod: &Pod| belongs_to_daemon_set(pod) || pod.annotations().contains_key(MIRROR) || is_finished(pod);
+    pods.iter().filter(is_on_node).filter(|pod| !stays(pod)).cloned().collect()
 }
 
 /// The annotation on mirror pods, which eviction cannot terminate (kubectl's drain, `mirrorPodFilter`).
@@ -248,14 +249,17 @@ pub fn is_controlled(pod: &Pod) -> bool {
 
 fn check_recreatable(pods: &[std::sync::Arc<Pod>], node: &str) -> Result<(), Error> {
     let is_harness_pod = |pod: &Pod| run_of(pod).is_some();
-    let lost = pods.iter().filter(|pod| !is_controlled(pod) && !is_harness_pod(pod));
-    let lost: Vec<String> =
-        lost.map(|pod| format!("{}/{}", pod.namespace().unwrap_or_default(), pod.name_any())).collect();
-    if lost.is_empty() {
+    let unrecoverable = pods.iter().filter(|pod| !is_controlled(pod) && !is_harness_pod(pod));
+    let unrecoverable: Vec<String> =
+        unrecoverable.map(|pod| format!("{}/{}", pod.namespace().unwrap_or_default(), pod.name_any())).collect();
+    if unrecoverable.is_empty() {
         return Ok(());
     }
-    Err(Error::harness(format!("refusing to drain node {node}: no controller would recreate {}", lost.join(", ")))
-        .hint("move these pods, or give them a controller"))
+    Err(Error::harness(format!(
+        "refusing to drain node {node}: no controller would recreate {}",
+        unrecoverable.join(", ")
+    ))
+    .hint("move these pods, or give them a controller"))
 }
 
 /// Why pods were not evicted at once.
@@ -326,8 +330,8 @@ mod tests {
             let status = json!({"status": "Failure", "code": 429, "reason": "TooManyRequests", "details": details});
             serde_json::from_value::<kube::core::Status>(status).unwrap()
         };
-        assert!(is_of_a_pdb(&status(json!({"causes": [{"reason": "DisruptionBudget", "message": "m"}]}))));
-        assert!(!is_of_a_pdb(&status(json!({"retryAfterSeconds": 1}))));
+        assert!(is_refused_by_pdb(&status(json!({"causes": [{"reason": "DisruptionBudget", "message": "m"}]}))));
+        assert!(!is_refused_by_pdb(&status(json!({"retryAfterSeconds": 1}))));
     }
 
     #[test]

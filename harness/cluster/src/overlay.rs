@@ -8,21 +8,21 @@ use gauntlet_core::manifests::namespace::with_default_namespace;
 use std::path::Path;
 
 /// Renders an overlay of the contract in `directory`. Its pre-rendered copy is used if no renderer is installed.
-/// `given` and `settings` are the restrictor and the values of the command line.
+/// `cli_restrictor` and `settings` are the restrictor and the values of the command line.
 ///
 /// # Errors
 /// As [`render::render`] and [`chart::render`]; or the overlay has a key that has no effect on it.
 pub async fn render(
     directory: &Path,
     overlay: &Overlay,
-    given: LoadRestrictor,
+    cli_restrictor: LoadRestrictor,
     settings: &chart::Settings,
 ) -> Result<Rendered, Error> {
     let path = directory.join(&overlay.path.value);
     let copy = overlay.rendered.as_ref().map(|copy| directory.join(&copy.value));
     check_keys(&path, overlay)?;
     if !chart::is_chart(&path) {
-        let restrictor = given.max(overlay.load_restrictor);
+        let restrictor = cli_restrictor.max(overlay.load_restrictor);
         let rendered = render::render(&path, copy.as_deref(), restrictor, &settings.api_versions).await?;
         return Ok(in_namespace(rendered, overlay));
     }
@@ -64,10 +64,10 @@ pub fn in_namespace(rendered: Rendered, overlay: &Overlay) -> Rendered {
     Rendered { objects: placed.into_iter().map(|manifest| manifest.object).collect(), ..rendered }
 }
 
-/// The values of an overlay, followed by those that are `given` on the command line.
-pub fn chart_settings(directory: &Path, overlay: &Overlay, given: &chart::Settings) -> chart::Settings {
-    let own = overlay.values.iter().map(|file| directory.join(file));
-    chart::Settings { values: own.chain(given.values.clone()).collect(), ..given.clone() }
+/// The chart settings of the command line, with the overlay's values files before those of the command line.
+pub fn chart_settings(directory: &Path, overlay: &Overlay, cli_settings: &chart::Settings) -> chart::Settings {
+    let overlay_values = overlay.values.iter().map(|file| directory.join(file));
+    chart::Settings { values: overlay_values.chain(cli_settings.values.clone()).collect(), ..cli_settings.clone() }
 }
 
 #[cfg(test)]

@@ -43,10 +43,12 @@ pub async fn create(
         return Ok(());
     }
     let pending = Mutex::new(limit_range::fit_pods(access, pods).await?);
-    let look = || attempt(access, run, &pending, among_others);
-    match poll_until(progress, "room in a ResourceQuota", within, look).await {
+    let try_to_create = || attempt(access, run, &pending, among_others);
+    match poll_until(progress, "room in a ResourceQuota", within, try_to_create).await {
         Ok(created) => created,
-        Err(late) => Err(Error::harness(late.to_string()).hint("raise the quota to leave room for Gauntlet's pods")),
+        Err(timed_out) => {
+            Err(Error::harness(timed_out.to_string()).hint("raise the quota to leave room for Gauntlet's pods"))
+        }
     }
 }
 

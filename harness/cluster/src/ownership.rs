@@ -18,11 +18,11 @@ use std::time::Duration;
 /// A namespace name that is unique to the run and within the length limit.
 pub fn name(run: &str, what: &str) -> String {
     let name = format!("gauntlet-{}-{what}", short(run));
-    if name.len() <= LABEL_AT_MOST {
+    if name.len() <= MAX_NAME_LENGTH {
         return name;
     }
     let digest = format!("{:08x}", Seed(0).derive(&name).0 & 0xffff_ffff);
-    let kept: String = name.chars().take(LABEL_AT_MOST - digest.len() - 1).collect();
+    let kept: String = name.chars().take(MAX_NAME_LENGTH - digest.len() - 1).collect();
     format!("{}-{digest}", kept.trim_end_matches('-'))
 }
 
@@ -32,7 +32,7 @@ pub fn short(run: &str) -> &str {
 }
 
 /// The maximum length of a namespace name (RFC 1123).
-const LABEL_AT_MOST: usize = 63;
+const MAX_NAME_LENGTH: usize = 63;
 
 /// The runs that have something on the cluster: those whose label a namespace carries.
 ///
@@ -125,7 +125,7 @@ pub async fn remove(
             }
         }
     }
-    match remove_rest(access, &is_chosen).await {
+    match remove_other_objects(access, &is_chosen).await {
         Ok(rest) => removed.extend(rest),
         Err(cause) => errors.push(cause),
     }
@@ -163,7 +163,7 @@ async fn remove_namespace(
     let name = namespace.name_any();
     let uid = namespace.uid().unwrap_or_default();
     let doing = || format!("cannot remove namespace {name}");
-    match api.delete(&name, &exactly(&uid)).await {
+    match api.delete(&name, &delete_params_for_uid(&uid)).await {
         // The namespace may already be terminating.
         Err(kube::Error::Api(status)) if status.code == 404 || status.code == 409 => {}
         other => drop(other.with_context(doing)?),
@@ -176,14 +176,14 @@ async fn remove_namespace(
 }
 
 /// Delete parameters with a UID precondition, so that a replacement of the same name is not deleted.
-fn exactly(uid: &str) -> DeleteParams {
+fn delete_params_for_uid(uid: &str) -> DeleteParams {
     let uid = (!uid.is_empty()).then(|| uid.to_owned());
     DeleteParams { preconditions: Some(Preconditions { uid, resource_version: None }), ..DeleteParams::default() }
 }
 
 /// Deletes labelled objects outside the run's namespaces. Kinds that may not be listed are skipped: a run starts only
 /// if it may list every kind that it creates.
-async fn remove_rest(access: &Access, is_chosen: impl Fn(&str) -> bool) -> Result<Vec<String>, Error> {
+async fn remove_other_objects(access: &Access, is_chosen: impl Fn(&str) -> bool) -> Result<Vec<String>, Error> {
     let kinds = access.kinds().await.with_context(|| "cannot discover the API's kinds")?;
     let mut removed = Vec::new();
     for group in kinds.groups() {
@@ -207,7 +207,7 @@ async fn remove_rest(access: &Access, is_chosen: impl Fn(&str) -> bool) -> Resul
                     Some(namespace) => Api::namespaced_with(access.client.clone(), &namespace, &resource),
                     None => api.clone(),
                 };
-                match api.delete(&name, &exactly(&object.uid().unwrap_or_default())).await {
+                match api.delete(&name, &delete_params_for_uid(&object.uid().unwrap_or_default())).await {
                     Ok(_) => removed.push(format!("{} {name}", resource.kind)),
                     Err(kube::Error::Api(status)) if status.code == 404 => {}
                     Err(error) => {
@@ -230,9 +230,9 @@ mod tests {
         assert_eq!(name(run, "network-matrix"), "gauntlet-4f78-network-matrix");
         assert_ne!(name(run, "a"), name("20260101-000000-a3b1", "a"));
         let long = |last: &str| name(run, &format!("{}-{last}", "x".repeat(60)));
-        assert_eq!(long("1").len(), LABEL_AT_MOST);
+        assert_eq!(long("1").len(), MAX_NAME_LENGTH);
         assert_ne!(long("1"), long("2"), "what is truncated still counts");
         let at_a_dash = name(run, &format!("{}-{}", "x".repeat(39), "y".repeat(30)));
-        assert!(at_a_dash.len() <= LABEL_AT_MOST && !at_a_dash.contains("--"), "{at_a_dash}");
+        assert!(at_a_dash.len() <= MAX_NAME_LENGTH && !at_a_dash.contains("--"), "{at_a_dash}");
     }
 }

@@ -54,9 +54,13 @@ impl<E: Display> TimedOut<E> {
 }
 
 impl<E: Display> From<TimedOut<E>> for Finding {
-    fn from(late: TimedOut<E>) -> Self {
-        WaitedInVain { awaited: late.awaited, after_us: micros(late.after), last_seen: late.last_seen.to_string() }
-            .into()
+    fn from(timed_out: TimedOut<E>) -> Self {
+        WaitedInVain {
+            awaited: timed_out.awaited,
+            after_us: micros(timed_out.after),
+            last_seen: timed_out.last_seen.to_string(),
+        }
+        .into()
     }
 }
 
@@ -66,7 +70,7 @@ impl<E> Display for TimedOut<E> {
     }
 }
 
-/// Polls until `look` succeeds, at least once. Its error is reported as progress whenever it changes.
+/// Polls until `poll` succeeds, at least once. Its error is reported as progress whenever it changes.
 ///
 /// ```
 /// use gauntlet_cluster::{poll::poll_until, progress::Quiet};
@@ -86,13 +90,13 @@ pub async fn poll_until<T, E, F>(
     progress: &dyn Progress,
     what: &str,
     within: Duration,
-    look: impl FnMut() -> F + Send,
+    poll: impl FnMut() -> F + Send,
 ) -> Result<T, TimedOut<E>>
 where
     E: Display + Send,
     F: Future<Output = Result<T, E>> + Send,
 {
-    poll_with(Pace::BackOff, progress, what, within, look).await
+    poll_with(Pace::BackOff, progress, what, within, poll).await
 }
 
 /// How long to pause between two polls.
@@ -113,7 +117,7 @@ pub async fn poll_with<T, E, F>(
     progress: &dyn Progress,
     what: &str,
     within: Duration,
-    mut look: impl FnMut() -> F + Send,
+    mut poll: impl FnMut() -> F + Send,
 ) -> Result<T, TimedOut<E>>
 where
     E: Display + Send,
@@ -122,7 +126,7 @@ where
     let mut waiting = Waiting::start(what, within, progress);
     loop {
         let began = Instant::now();
-        let last_seen = match look().await {
+        let last_seen = match poll().await {
             Ok(found) => return Ok(found),
             Err(last_seen) => last_seen,
         };
@@ -138,10 +142,10 @@ where
     }
 }
 
-/// The pause after a poll that lasted `took`, with `left` remaining. Many polls exec into the pods being measured and
-/// are slow when those lack CPU; backing off leaves the CPU to the pods.
-fn pause(took: Duration, left: Duration) -> Duration {
-    (took * 2).min(left).clamp(SHORTEST_PAUSE, LONGEST_PAUSE)
+/// The pause after a poll: twice as long as the poll took, within bounds. Many polls exec into the pods being measured
+/// and are slow when those pods lack CPU; backing off leaves the CPU to the pods.
+fn pause(poll_duration: Duration, time_left: Duration) -> Duration {
+    (poll_duration * 2).min(time_left).clamp(SHORTEST_PAUSE, LONGEST_PAUSE)
 }
 
 #[cfg(test)]

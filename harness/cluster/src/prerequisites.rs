@@ -58,19 +58,20 @@ pub async fn complete(
         all(&access.signers, deployment, directory)?.into_iter().partition(is_missing);
     apply::apply(access, run, missing).await?;
     for sourced in &deployment.contract.prerequisites.sourced {
-        if let Some(object) = present.iter().find(|object| is(object, sourced)) {
+        if let Some(object) = present.iter().find(|object| is_secret_of(object, sourced)) {
             add_keys(access, sourced, &object["data"]).await?;
         }
     }
     Ok(())
 }
 
-fn is(object: &Value, sourced: &SourcedSecret) -> bool {
+fn is_secret_of(object: &Value, sourced: &SourcedSecret) -> bool {
     let metadata = &object["metadata"];
     object["kind"] == "Secret" && metadata["namespace"] == sourced.namespace && metadata["name"] == sourced.name
 }
 
-/// Gives an existing Secret the keys of `data` that it lacks, as its changed source would.
+/// Adds to an existing Secret the keys of `data` that it lacks, as the Secret's operator would after a change of the
+/// source. Existing values are kept.
 async fn add_keys(access: &Access, sourced: &SourcedSecret, data: &Value) -> Result<(), Error> {
     let doing = || format!("cannot add keys to the Secret {}/{}", sourced.namespace, sourced.name);
     let secrets: Api<api::Secret> = Api::namespaced(access.client.clone(), &sourced.namespace);
@@ -185,7 +186,7 @@ fn values(wanted: &Secret) -> BTreeMap<String, String> {
     wanted.values.iter().map(|(key, wanted)| (key.clone(), value(wanted))).collect()
 }
 
-/// The Secret with its own values beside this `data`.
+/// The Secret that replaces a source such as a SealedSecret: `data`, plus the values of the source's keys.
 fn sourced_secret(sourced: &SourcedSecret, mut data: BTreeMap<String, String>) -> Value {
     for (key, pieces) in &sourced.values {
         data.insert(key.clone(), pieces.iter().map(text).collect());
@@ -199,11 +200,11 @@ fn sourced_secret(sourced: &SourcedSecret, mut data: BTreeMap<String, String>) -
 /// The text of one piece of a Secret's value. A random piece is generated once per process, so that the Secrets of two
 /// releases agree.
 fn text(piece: &Piece) -> String {
-    static DRAWN: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
+    static GENERATED_VALUES: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
     match piece {
         Piece::Given(text) | Piece::Generated { value: SecretValue::Literal(text), .. } => text.clone(),
         Piece::Generated { id, value: SecretValue::RandomHex(bytes) } => {
-            DRAWN.lock().entry(id.clone()).or_insert_with(|| random_hex(*bytes)).clone()
+            GENERATED_VALUES.lock().entry(id.clone()).or_insert_with(|| random_hex(*bytes)).clone()
         }
     }
 }

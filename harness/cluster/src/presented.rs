@@ -55,9 +55,9 @@ pub fn host_of(certificate: &[u8]) -> Option<String> {
 /// # Errors
 /// The port could not be forwarded.
 pub async fn discover(access: &Access, port: Port<'_>, host: &str) -> Result<Option<(TlsPreamble, Chain)>, String> {
-    for opening in [TlsPreamble::Nothing, TlsPreamble::Request, TlsPreamble::Greeting] {
-        if let Some(chain) = chain(access, port, opening, host).await? {
-            return Ok(Some((opening, chain)));
+    for preamble in [TlsPreamble::Nothing, TlsPreamble::Request, TlsPreamble::Greeting] {
+        if let Some(chain) = chain(access, port, preamble, host).await? {
+            return Ok(Some((preamble, chain)));
         }
     }
     Ok(None)
@@ -67,24 +67,29 @@ pub async fn discover(access: &Access, port: Port<'_>, host: &str) -> Result<Opt
 ///
 /// # Errors
 /// As [`discover`].
-pub async fn chain(access: &Access, port: Port<'_>, opening: TlsPreamble, host: &str) -> Result<Option<Chain>, String> {
-    let (stream, refusal) = forward::connect(access, port).await.map_err(|interrupted| interrupted.why())?;
+pub async fn chain(
+    access: &Access,
+    port: Port<'_>,
+    preamble: TlsPreamble,
+    host: &str,
+) -> Result<Option<Chain>, String> {
+    let (stream, node_error) = forward::connect(access, port).await.map_err(|interrupted| interrupted.why())?;
     let recorder = Arc::new(CertificateRecorder::default());
     tokio::select! {
         // The handshake always fails, because the recorder accepts no certificate.
-        _ = tokio::time::timeout(ANSWERS_WITHIN, handshake(stream, opening, host, recorder.clone())) => {}
-        Some(_) = refusal => {}
+        _ = tokio::time::timeout(ANSWERS_WITHIN, handshake(stream, preamble, host, recorder.clone())) => {}
+        Some(_) = node_error => {}
     }
     Ok(recorder.0.get().cloned())
 }
 
 async fn handshake(
     mut stream: impl AsyncRead + AsyncWrite + Unpin,
-    opening: TlsPreamble,
+    preamble: TlsPreamble,
     host: &str,
     recorder: Arc<CertificateRecorder>,
 ) -> io::Result<()> {
-    match opening {
+    match preamble {
         TlsPreamble::Nothing => {}
         TlsPreamble::Greeting => while stream.read_u8().await? != b'\n' {},
         TlsPreamble::Request => {
@@ -131,7 +136,7 @@ mod tests {
         let key = PrivateKeyDer::from_pem_slice(pem.as_bytes()).unwrap();
         let acceptor =
             TlsAcceptor::from(Arc::new(builder.with_single_cert(vec![expected[0].clone().into()], key).unwrap()));
-        for (opening, request, answer) in [
+        for (preamble, request, answer) in [
             (TlsPreamble::Nothing, 0, ""),
             (TlsPreamble::Greeting, 0, "INFO {}\r\n"),
             (TlsPreamble::Request, SSL_REQUEST.len(), "S"),
@@ -143,8 +148,8 @@ mod tests {
                 server.write_all(answer.as_bytes()).await.unwrap();
                 acceptor.accept(server).await.is_ok()
             };
-            let (is_complete, _) = tokio::join!(serve, handshake(client, opening, "any.shop.test", recorder.clone()));
-            assert_eq!((recorder.0.get(), is_complete), (Some(&expected), false), "{opening:?}");
+            let (is_complete, _) = tokio::join!(serve, handshake(client, preamble, "any.shop.test", recorder.clone()));
+            assert_eq!((recorder.0.get(), is_complete), (Some(&expected), false), "{preamble:?}");
         }
     }
 }

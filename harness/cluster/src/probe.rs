@@ -53,20 +53,20 @@ pub async fn probe(
     access: &Access,
     place: ContainerRef<'_>,
     targets: &[Target],
-    patience: Duration,
+    connect_timeout: Duration,
 ) -> Result<Vec<ProbeResult>, Error> {
-    let command = command(targets, patience);
+    let command = command(targets, connect_timeout);
     let command: Vec<&str> = command.iter().map(String::as_str).collect();
-    let output = exec::exec_read_only(access, place, &command, patience + STARTS_WITHIN).await?;
+    let output = exec::exec_read_only(access, place, &command, connect_timeout + STARTS_WITHIN).await?;
     if !output.success() {
         return Err(Error::harness(format!("the prober in {place} exited with {}: {}", output.code, output.stderr)));
     }
     answers(&output.stdout, targets).with_context(|| format!("the prober in {place} returned invalid output"))
 }
 
-fn command(targets: &[Target], patience: Duration) -> Vec<String> {
+fn command(targets: &[Target], connect_timeout: Duration) -> Vec<String> {
     let mut command: Vec<String> = AGENT.iter().map(|word| (*word).to_owned()).collect();
-    command.extend(["probe".to_owned(), format!("--timeout-ms={}", patience.as_millis())]);
+    command.extend(["probe".to_owned(), format!("--timeout-ms={}", connect_timeout.as_millis())]);
     for protocol in [Protocol::Tcp, Protocol::Udp] {
         let list: Vec<&str> =
             targets.iter().filter(|target| target.protocol == protocol).map(|target| target.address.as_str()).collect();

@@ -57,9 +57,9 @@ impl<'a> Waiting<'a> {
     }
 
     fn seen_at(&mut self, last_seen: &str, now: Instant) {
-        let is_known =
+        let was_just_reported =
             |(reported, at): &(String, Instant)| reported == last_seen && now.duration_since(*at) < REPEAT_AFTER;
-        if !self.reported.as_ref().is_some_and(is_known) {
+        if !self.reported.as_ref().is_some_and(was_just_reported) {
             self.progress.waiting(&self.what, last_seen, now.duration_since(self.started), self.deadline);
             self.reported = Some((last_seen.to_owned(), now));
         }

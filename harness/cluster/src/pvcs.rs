@@ -70,8 +70,11 @@ impl Pvc {
     /// An API request failed, or a pod does not terminate.
     pub async fn remove_abandoned_pods(&self, access: &Access) -> Result<(), Error> {
         let api: Api<Pod> = Api::namespaced(access.client.clone(), &self.namespace);
-        let own = ListParams::default().labels(&format!("{}={ROLE},{RUN_LABEL}={}", agent_pod::AGENT_LABEL, self.run));
-        for pod in api.list(&own).await.with_context(|| format!("cannot list the pods of {}", self.namespace))? {
+        let own_pods_selector =
+            ListParams::default().labels(&format!("{}={ROLE},{RUN_LABEL}={}", agent_pod::AGENT_LABEL, self.run));
+        for pod in
+            api.list(&own_pods_selector).await.with_context(|| format!("cannot list the pods of {}", self.namespace))?
+        {
             self.remove(access, &pod.name_any()).await?;
         }
         Ok(())

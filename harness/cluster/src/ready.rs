@@ -36,33 +36,33 @@ pub(crate) fn counts(kind: &str, place: NamespacedName<'_>, snapshot: &Snapshot)
         "Deployment" => {
             let object = find(&snapshot.deployments, place)?;
             let status = object.status.as_ref()?;
-            let current = status.observed_generation >= object.metadata.generation;
+            let is_reconciled = status.observed_generation >= object.metadata.generation;
             let wanted = object.spec.as_ref()?.replicas.unwrap_or(1);
             let ready = status.ready_replicas.unwrap_or(0).min(status.updated_replicas.unwrap_or(0));
             // Surplus pods mean that a rollout is under way, and the status does not say which revision the ready pods
             // have.
-            Some((if current && status.replicas.unwrap_or(0) <= wanted { ready } else { 0 }, wanted))
+            Some((if is_reconciled && status.replicas.unwrap_or(0) <= wanted { ready } else { 0 }, wanted))
         }
         "StatefulSet" => {
             let object = find(&snapshot.stateful_sets, place)?;
             let status = object.status.as_ref()?;
-            let current = status.observed_generation >= object.metadata.generation;
+            let is_reconciled = status.observed_generation >= object.metadata.generation;
             let spec = object.spec.as_ref()?;
             let strategy = spec.update_strategy.as_ref();
             // With `OnDelete` or a partition, pods of the old revision may remain.
-            let rolls = strategy.is_none_or(|strategy| {
+            let updates_all_pods = strategy.is_none_or(|strategy| {
                 strategy.type_.as_deref() != Some("OnDelete")
                     && strategy.rolling_update.as_ref().and_then(|rolling_update| rolling_update.partition).unwrap_or(0)
                         == 0
             });
-            let updated = if rolls { status.updated_replicas.unwrap_or(0) } else { i32::MAX };
+            let updated = if updates_all_pods { status.updated_replicas.unwrap_or(0) } else { i32::MAX };
             let ready = status.ready_replicas.unwrap_or(0).min(updated);
-            Some((if current { ready } else { 0 }, spec.replicas.unwrap_or(1)))
+            Some((if is_reconciled { ready } else { 0 }, spec.replicas.unwrap_or(1)))
         }
         "DaemonSet" => {
             let object = find(&snapshot.daemon_sets, place)?;
             let status = object.status.as_ref()?;
-            let current = status.observed_generation >= object.metadata.generation;
+            let is_reconciled = status.observed_generation >= object.metadata.generation;
             // The number of nodes is unknown until the controller has observed the DaemonSet.
             let strategy = object.spec.as_ref().and_then(|spec| spec.update_strategy.as_ref()?.type_.as_deref());
             let updated = match strategy {
@@ -70,7 +70,7 @@ pub(crate) fn counts(kind: &str, place: NamespacedName<'_>, snapshot: &Snapshot)
                 _ => status.updated_number_scheduled.unwrap_or(0),
             };
             let ready = status.number_ready.min(updated);
-            Some(if current { (ready, status.desired_number_scheduled) } else { (0, 1) })
+            Some(if is_reconciled { (ready, status.desired_number_scheduled) } else { (0, 1) })
         }
         "ReplicaSet" => {
             let object = find(&snapshot.replica_sets, place)?;
@@ -102,7 +102,7 @@ pub(crate) fn is_run_by(pod: &Pod, kind: &str, (namespace, name): NamespacedName
     }
 }
 
-/// The [group](bare_pods::group_name) of a long-running pod that Kubernetes has not created.
+/// The [group](bare_pods::group_name) of a long-running pod that no built-in controller of Kubernetes manages.
 fn group_of(pod: &Pod) -> Option<String> {
     let is_managed = pod.owner_references().iter().any(|owner| {
         ["v1", "apps/v1", "batch/v1"].contains(&owner.api_version.as_str())
@@ -116,11 +116,12 @@ fn group_of(pod: &Pod) -> Option<String> {
 pub fn pods_of(workload: &contract::workload::WorkloadEntry, snapshot: &Snapshot) -> Vec<Arc<Pod>> {
     let namespace = Some(workload.namespace.value.clone());
     let carries = |pod: &Arc<Pod>| selector::carries(pod.labels(), &workload.labels);
-    let runs = |pod: &Pod| is_run_by(pod, workload.kind.as_str(), (&workload.namespace.value, &workload.name.value));
-    let is_free = |pod: &Pod| pod.owner_references().is_empty() && workload.kind.as_str() != "Pod";
+    let is_run_by_workload =
+        |pod: &Pod| is_run_by(pod, workload.kind.as_str(), (&workload.namespace.value, &workload.name.value));
+    let has_no_owner = |pod: &Pod| pod.owner_references().is_empty() && workload.kind.as_str() != "Pod";
     // A CronJob owns its pods only through Jobs with arbitrary names, so ownership is checked only for serving
     // workloads.
-    let is_own_pod = |pod: &Arc<Pod>| !workload.kind.is_serving() || is_free(pod) || runs(pod);
+    let is_own_pod = |pod: &Arc<Pod>| !workload.kind.is_serving() || has_no_owner(pod) || is_run_by_workload(pod);
     let pods = snapshot.pods.iter().filter(|pod| pod.namespace() == namespace && carries(pod) && is_own_pod(pod));
     pods.cloned().collect()
 }
@@ -145,9 +146,10 @@ pub fn is_ready(pod: &Pod) -> bool {
 
 /// Whether the Service of an endpoint selects a role, such as the leader's, that no ready pod has.
 pub fn lacks_role(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
-    let near = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&endpoint.namespace));
-    let mut own = near.filter(|pod| is_ready(pod) && selector::carries(pod.labels(), &endpoint.labels));
-    !endpoint.role.is_empty() && !own.any(|pod| selector::carries(pod.labels(), &endpoint.role))
+    let pods_in_namespace = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&endpoint.namespace));
+    let mut ready_pods =
+        pods_in_namespace.filter(|pod| is_ready(pod) && selector::carries(pod.labels(), &endpoint.labels));
+    !endpoint.role.is_empty() && !ready_pods.any(|pod| selector::carries(pod.labels(), &endpoint.role))
 }
 
 /// Whether the pod has succeeded or failed.

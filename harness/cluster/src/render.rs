@@ -35,7 +35,7 @@ pub const OLDEST_KUBECTL: (u32, u32) = (1, 27);
 pub const KUSTOMIZATIONS: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
 /// The annotation by which a mutant sets its load restrictor.
-const OF_MUTANT: &str = "gauntlet.test/load-restrictor";
+const RESTRICTOR_ANNOTATION: &str = "gauntlet.test/load-restrictor";
 
 /// How a user turns the load restrictor off.
 pub const TO_READ_OUTSIDE: &str = "move the file, or allow this kustomization to read any file of the repository: \
@@ -154,12 +154,12 @@ pub struct Rendered {
 ///
 /// # Errors
 /// As [`render`].
-pub async fn mutant(directory: &Path, of_overlay: LoadRestrictor) -> Result<Rendered, Error> {
+pub async fn mutant(directory: &Path, overlay_restrictor: LoadRestrictor) -> Result<Rendered, Error> {
     let file = directory.join(KUSTOMIZATIONS[0]);
-    let own: Value = yaml::parse(&file.display().to_string(), &text_of(&file)?)
+    let kustomization: Value = yaml::parse(&file.display().to_string(), &text_of(&file)?)
         .map_err(|problem| Error::input(problem.to_string()))?;
-    let is_off = own["metadata"]["annotations"][OF_MUTANT] == LoadRestrictor::Off.as_str();
-    Ok(render(directory, None, if is_off { LoadRestrictor::Off } else { of_overlay }, &[]).await?)
+    let is_off = kustomization["metadata"]["annotations"][RESTRICTOR_ANNOTATION] == LoadRestrictor::Off.as_str();
+    Ok(render(directory, None, if is_off { LoadRestrictor::Off } else { overlay_restrictor }, &[]).await?)
 }
 
 /// Renders a kustomization directory or reads a manifest. `copy` is used where no program can render. The charts of
@@ -207,9 +207,9 @@ pub fn read(path: &Path) -> Result<Rendered, Error> {
 /// The text is not YAML, or one of its documents is not a Kubernetes object.
 pub fn parse(name: &str, text: &str) -> Result<Vec<Value>, Error> {
     let objects = yaml::parse_all(name, text).map_err(|problem| Error::input(problem.to_string()))?;
-    let is_hidden =
+    let has_encrypted_identity =
         |object: &Value| [&object["kind"], &object["metadata"]["name"]].into_iter().any(sops::has_ciphertext);
-    if let Some(n) = objects.iter().position(is_hidden) {
+    if let Some(n) = objects.iter().position(has_encrypted_identity) {
         let message = format!("{name}: SOPS has encrypted the kind or the name of document {}", n + 1);
         return Err(Error::input(message).hint(sops::TO_READ));
     }

@@ -29,7 +29,7 @@ pub async fn stop_retaining(access: &Access, namespaces: &[Namespace]) -> Vec<Re
         // With its UID, the patch does not apply to a replacement of the same name.
         let change = json!({"metadata": {"uid": volume.uid()}, "spec": {"persistentVolumeReclaimPolicy": "Delete"}});
         let changed = api.patch(&volume.name_any(), &PatchParams::default(), &Patch::Merge(change)).await;
-        results.push(changed.map_err(|error| left(&volume, &error_message(&error))));
+        results.push(changed.map_err(|error| not_removed_error(&volume, &error_message(&error))));
     }
     results
 }
@@ -43,12 +43,12 @@ pub async fn await_deleted(access: &Access, volume: &PersistentVolume, until: In
     let name = volume.name_any();
     let uid = volume.uid().unwrap_or_default();
     match timeout_at(until, await_condition(api, &name, is_deleted(&uid))).await {
-        Ok(gone) => gone.map(drop).map_err(|error| left(volume, &error.to_string())),
-        Err(_) => Err(left(volume, "its provisioner has not deleted it by the deadline")),
+        Ok(gone) => gone.map(drop).map_err(|error| not_removed_error(volume, &error.to_string())),
+        Err(_) => Err(not_removed_error(volume, "its provisioner has not deleted it by the deadline")),
     }
 }
 
-fn left(volume: &PersistentVolume, why: &str) -> Error {
+fn not_removed_error(volume: &PersistentVolume, why: &str) -> Error {
     let name = volume.name_any();
     Error::harness(format!("cannot remove the volume {name}, which was provisioned for this run: {why}"))
         .hint(format!("see its state with `kubectl describe persistentvolume {name}`"))

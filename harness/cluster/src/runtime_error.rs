@@ -10,7 +10,7 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 
 /// What runc, crun and containerd say, in lower case, if the pod or its image is wrong on every node.
-const OF_POD: [&str; 21] = [
+const POD_ERRORS: [&str; 21] = [
     // The command.
     "exec: \"",
     "executable file",
@@ -47,20 +47,20 @@ pub fn of_node(pod: &Pod) -> Option<Error> {
 /// As [`of_node`], but also covers a container that is running again, if its previous attempt was refused at or after
 /// `since`.
 pub fn of_node_since(pod: &Pod, since: Timestamp) -> Option<Error> {
-    let (container, message) = refusals(pod, since).find(|(_, message)| !is_of_pod(message))?;
+    let (container, message) = refusals(pod, since).find(|(_, message)| !is_caused_by_pod(message))?;
     Some(error(&format!("the container {}/{container}", pod.name_any()), message))
 }
 
 /// Whether the runtime refuses a container of this pod because of a defect in the pod or its image.
 pub fn has_mistake(pod: &Pod) -> bool {
-    refusals(pod, Timestamp::MAX).any(|(_, message)| is_of_pod(message))
+    refusals(pod, Timestamp::MAX).any(|(_, message)| is_caused_by_pod(message))
 }
 
 /// The node's error for a pod sandbox, from the text that says why the pod is not ready. Only Events report such
 /// errors.
 pub fn of_sandbox(why: &str) -> Option<Error> {
     let is_waiting = why.contains("ContainerCreating") && why.contains("Failed to create pod sandbox");
-    (is_waiting && !is_of_pod(why)).then(|| error("the pod's sandbox", why))
+    (is_waiting && !is_caused_by_pod(why)).then(|| error("the pod's sandbox", why))
 }
 
 fn error(what: &str, message: &str) -> Error {
@@ -74,6 +74,8 @@ fn refusals(pod: &Pod, since: Timestamp) -> impl Iterator<Item = (&str, &str)> {
     crate::ready::statuses(pod).filter_map(move |status| Some((status.name.as_str(), refusal(status, since)?)))
 }
 
+/// The runtime's message, if it could not create or start the container. If the container runs again, the message
+/// counts only if the failure was at or after `since`.
 fn refusal(container: &ContainerStatus, since: Timestamp) -> Option<&str> {
     let state = container.state.as_ref()?;
     if let Some(waiting) = &state.waiting
@@ -83,15 +85,15 @@ fn refusal(container: &ContainerStatus, since: Timestamp) -> Option<&str> {
     }
     let end = state.terminated.as_ref().or_else(|| container.last_state.as_ref()?.terminated.as_ref())?;
     let is_refusal = matches!(end.reason.as_deref(), Some("StartError" | "ContainerCannotRun"));
-    let counts = state.running.is_none() || end.finished_at.as_ref().is_some_and(|time| time.0 >= since);
-    end.message.as_deref().filter(|_| is_refusal && counts)
+    let is_relevant = state.running.is_none() || end.finished_at.as_ref().is_some_and(|time| time.0 >= since);
+    end.message.as_deref().filter(|_| is_refusal && is_relevant)
 }
 
-fn is_of_pod(message: &str) -> bool {
+fn is_caused_by_pod(message: &str) -> bool {
     let message = message.to_lowercase();
     // No mount point or device can be created below a read-only volume.
     let lacks_mount_point = message.contains("read-only file system") && message.contains("during container init");
-    (lacks_mount_point && !message.contains("cgroup")) || OF_POD.iter().any(|words| message.contains(words))
+    (lacks_mount_point && !message.contains("cgroup")) || POD_ERRORS.iter().any(|words| message.contains(words))
 }
 
 #[cfg(test)]

@@ -14,10 +14,10 @@ use std::time::Duration;
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
 /// A page of a listing has up to 1000 objects.
-const MOST_PAGES: usize = 100;
+const MAX_PAGES: usize = 100;
 
-const IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
-const IN_PATH: &AsciiSet = &IN_QUERY.remove(b'/');
+const ESCAPED_IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+const ESCAPED_IN_PATH: &AsciiSet = &ESCAPED_IN_QUERY.remove(b'/');
 
 /// Whether a command or a setting names S3, or one of its clients.
 pub fn is_mentioned(text: &str) -> bool {
@@ -93,14 +93,14 @@ impl Server {
     async fn objects_in(&self, access: &Access, bucket: &str) -> Result<Vec<Object>, Error> {
         let mut all = Vec::new();
         let mut query = "list-type=2".to_owned();
-        for _ in 0..MOST_PAGES {
+        for _ in 0..MAX_PAGES {
             let page = self.document(access, bucket, &query, "ListBucketResult").await?;
             all.extend(listed(bucket, &page)?);
             if !elements(&page, "IsTruncated").any(|element| element == "true") {
                 return Ok(all);
             }
             let token = text(&page, "NextContinuationToken")?;
-            query = format!("continuation-token={}&list-type=2", utf8_percent_encode(&token, IN_QUERY));
+            query = format!("continuation-token={}&list-type=2", utf8_percent_encode(&token, ESCAPED_IN_QUERY));
         }
         Err(Error::harness(format!("the bucket {bucket} has more than {} objects", all.len())))
     }
@@ -113,7 +113,7 @@ impl Server {
 
     /// `query` is encoded and sorted.
     async fn get(&self, access: &Access, path: &str, query: &str) -> Result<Vec<u8>, Error> {
-        let path = format!("/{}", utf8_percent_encode(path, IN_PATH));
+        let path = format!("/{}", utf8_percent_encode(path, ESCAPED_IN_PATH));
         let request = self.credentials.request(&path, query, Timestamp::now());
         let mut response = forward::send(access, self.port(), request, ANSWERS_WITHIN).await?;
         if response.status != 200 {
@@ -136,14 +136,14 @@ impl Credentials {
         const SIGNED: &str = "host;x-amz-content-sha256;x-amz-date";
         let time = now.strftime("%Y%m%dT%H%M%SZ").to_string();
         let scope = format!("{}/{}/s3/aws4_request", now.strftime("%Y%m%d"), self.region);
-        let empty = s3_signature::digest(b"");
-        let headers = format!("host:localhost\nx-amz-content-sha256:{empty}\nx-amz-date:{time}\n");
-        let canonical = ["GET", path, query, &headers, SIGNED, &empty].join("\n");
+        let empty_body_digest = s3_signature::digest(b"");
+        let headers = format!("host:localhost\nx-amz-content-sha256:{empty_body_digest}\nx-amz-date:{time}\n");
+        let canonical = ["GET", path, query, &headers, SIGNED, &empty_body_digest].join("\n");
         let signature = s3_signature::sign(&self.secret, &time, &scope, &canonical);
-        let proof = format!("Credential={}/{scope}, SignedHeaders={SIGNED}, Signature={signature}", self.key);
+        let authorization = format!("Credential={}/{scope}, SignedHeaders={SIGNED}, Signature={signature}", self.key);
         http::Request::get(format!("{path}?{query}").trim_end_matches('?'))
-            .header("authorization", format!("AWS4-HMAC-SHA256 {proof}"))
-            .header("x-amz-content-sha256", empty)
+            .header("authorization", format!("AWS4-HMAC-SHA256 {authorization}"))
+            .header("x-amz-content-sha256", empty_body_digest)
             .header("x-amz-date", time)
     }
 }

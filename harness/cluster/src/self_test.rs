@@ -48,7 +48,7 @@ impl Volume {
 /// The step that failed, or why the pod did not run.
 pub async fn run(cluster: &dyn Cluster, view: &View, volume: Volume, progress: &dyn Progress) -> Result<(), Error> {
     let access = cluster.access();
-    let mut objects = surroundings(volume);
+    let mut objects = supporting_objects(volume);
     objects.push(pod(cluster, volume));
     let test = async {
         apply::apply(access, NAME, objects.clone()).await?;
@@ -91,7 +91,7 @@ fn object(api_version: &str, kind: &str, mut fields: Value) -> Value {
 }
 
 /// The pod's Service, its PVC, and its right to watch Roles.
-fn surroundings(volume: Volume) -> Vec<Value> {
+fn supporting_objects(volume: Volume) -> Vec<Value> {
     const RBAC: &str = "rbac.authorization.k8s.io";
     let rule = json!({"apiGroups": [RBAC], "resources": ["roles"], "verbs": ["watch"]});
     let binding = json!({

@@ -11,16 +11,21 @@ use std::collections::BTreeMap;
 pub type Pods = BTreeMap<(String, String), PodObservation>;
 
 pub fn pods(snapshot: &Snapshot) -> Pods {
-    let seen = snapshot.pods.iter().map(|pod| pod_seen(pod));
-    seen.map(|seen| ((seen.namespace.clone(), seen.pod.clone()), seen)).collect()
+    let observation = snapshot.pods.iter().map(|pod| pod_seen(pod));
+    observation.map(|observation| ((observation.namespace.clone(), observation.pod.clone()), observation)).collect()
 }
 
 /// The pods that changed or were deleted between `before` and `now`.
 pub fn changed(before: &Pods, now: &Pods) -> Vec<PodObservation> {
-    let gone = before.iter().filter(|(key, seen)| !now.contains_key(*key) && seen.state != PodState::Gone);
-    let gone = gone.map(|(_, seen)| PodObservation { state: PodState::Gone, detail: None, ..seen.clone() });
-    let other = now.iter().filter(|(key, seen)| before.get(*key) != Some(*seen)).map(|(_, seen)| seen.clone());
-    gone.chain(other).collect()
+    let gone =
+        before.iter().filter(|(key, observation)| !now.contains_key(*key) && observation.state != PodState::Gone);
+    let gone =
+        gone.map(|(_, observation)| PodObservation { state: PodState::Gone, detail: None, ..observation.clone() });
+    let updated = now
+        .iter()
+        .filter(|(key, observation)| before.get(*key) != Some(*observation))
+        .map(|(_, observation)| observation.clone());
+    gone.chain(updated).collect()
 }
 
 fn pod_seen(pod: &Pod) -> PodObservation {
@@ -58,8 +63,8 @@ fn problem(container: &ContainerStatus) -> Option<String> {
     let state = container.state.as_ref()?;
     if let Some(waiting) = &state.waiting {
         let reason = waiting.reason.clone().unwrap_or_default();
-        let usual = ["", "ContainerCreating", "PodInitializing"].contains(&reason.as_str());
-        return (!usual).then_some(reason);
+        let is_normal_startup = ["", "ContainerCreating", "PodInitializing"].contains(&reason.as_str());
+        return (!is_normal_startup).then_some(reason);
     }
     let ended = state.terminated.as_ref().filter(|ended| ended.exit_code != 0)?;
     Some(format!("{} ended with {}", container.name, ended.exit_code))

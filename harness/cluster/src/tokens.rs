@@ -30,7 +30,7 @@ const VALID_FOR: Duration = Duration::from_secs(7 * 24 * 3600);
 const ISSUED_AGO: Duration = Duration::from_secs(2 * 3600);
 
 /// The size in bytes of each of a signature's two integers.
-const NUMBER: usize = 32;
+const INTEGER_BYTES: usize = 32;
 
 /// The default of the claim `sub`.
 const SUBJECT: &str = "gauntlet";
@@ -39,14 +39,14 @@ const SUBJECT: &str = "gauntlet";
 pub struct Keys(KeyPair);
 
 /// This process's key: all clusters of a run are deployed with it.
-static OWN: LazyLock<Result<Keys, String>> = LazyLock::new(|| Keys::new().map_err(|error| error.message));
+static PROCESS_KEYS: LazyLock<Result<Keys, String>> = LazyLock::new(|| Keys::new().map_err(|error| error.message));
 
 /// The key that this process's deployments trust as the issuer's.
 ///
 /// # Errors
 /// Key generation failed.
 pub fn own() -> Result<&'static Keys, Error> {
-    OWN.as_ref().map_err(Error::harness)
+    PROCESS_KEYS.as_ref().map_err(Error::harness)
 }
 
 impl Keys {
@@ -143,26 +143,26 @@ fn claims(token: &Token, now: Duration) -> Value {
 
 /// Converts a DER signature to the JWS form: two fixed-width integers. DER integers are as short as possible, with a
 /// leading zero where they would otherwise be negative.
-fn plain(der: &[u8]) -> Option<[u8; 2 * NUMBER]> {
+fn plain(der: &[u8]) -> Option<[u8; 2 * INTEGER_BYTES]> {
     let [0x30, _, numbers @ ..] = der else { return None };
     let mut rest = numbers;
-    let mut plain = [0; 2 * NUMBER];
-    for place in plain.chunks_exact_mut(NUMBER) {
+    let mut plain = [0; 2 * INTEGER_BYTES];
+    for place in plain.chunks_exact_mut(INTEGER_BYTES) {
         let [0x02, length, after @ ..] = rest else { return None };
         let (number, others) = after.split_at_checked(usize::from(*length))?;
         let zeros = number.iter().take_while(|byte| **byte == 0).count();
         let number = &number[zeros..];
-        place.get_mut(NUMBER.checked_sub(number.len())?..)?.copy_from_slice(number);
+        place.get_mut(INTEGER_BYTES.checked_sub(number.len())?..)?.copy_from_slice(number);
         rest = others;
     }
     Some(plain)
 }
 
-/// The objects, with `published` in place of the JWKS address in each token validator's configuration.
-pub fn with_jwks(mut objects: Vec<Value>, deployment: OverlayContract<'_>, published: &str) -> Vec<Value> {
+/// The objects, with `jwks` in place of the JWKS address in each token validator's configuration.
+pub fn with_jwks(mut objects: Vec<Value>, deployment: OverlayContract<'_>, jwks: &str) -> Vec<Value> {
     for address in deployment.tokens().filter_map(|token| token.keys.as_ref()) {
         for text in objects.iter_mut().filter(|object| object["kind"] == "ConfigMap").flat_map(texts) {
-            if let Some(changed) = with_keys(text, address.as_str(), published) {
+            if let Some(changed) = with_keys(text, address.as_str(), jwks) {
                 *text = Value::String(changed);
             }
         }
@@ -170,10 +170,10 @@ pub fn with_jwks(mut objects: Vec<Value>, deployment: OverlayContract<'_>, publi
     objects
 }
 
-/// The ConfigMaps of these objects that have `published`, as `NAMESPACE/NAME`.
-pub fn changed(objects: &[Value], published: &str) -> Vec<String> {
-    let quoted = Value::from(published).to_string();
-    let mentions_address = |object: &&Value| {
+/// The ConfigMaps among these objects that contain the key set `jwks`, as `NAMESPACE/NAME`.
+pub fn changed(objects: &[Value], jwks: &str) -> Vec<String> {
+    let quoted = Value::from(jwks).to_string();
+    let contains_keys = |object: &&Value| {
         let mut texts = object["data"].as_object().into_iter().flatten().filter_map(|(_, text)| text.as_str());
         object["kind"] == "ConfigMap" && texts.any(|text| text.contains(&quoted))
     };
@@ -181,7 +181,7 @@ pub fn changed(objects: &[Value], published: &str) -> Vec<String> {
         let part = |key: &str| object["metadata"][key].as_str().unwrap_or("default").to_owned();
         format!("{}/{}", part("namespace"), part("name"))
     };
-    objects.iter().filter(mentions_address).map(name).collect()
+    objects.iter().filter(contains_keys).map(name).collect()
 }
 
 fn texts(object: &mut Value) -> impl Iterator<Item = &mut Value> {
@@ -190,10 +190,10 @@ fn texts(object: &mut Value) -> impl Iterator<Item = &mut Value> {
 
 /// An Envoy configuration with these keys in place of those at `address`; `None` if it fetches none from there. The
 /// result is JSON, which is also YAML.
-fn with_keys(text: &Value, address: &str, published: &str) -> Option<String> {
+fn with_keys(text: &Value, address: &str, jwks: &str) -> Option<String> {
     let text = text.as_str().filter(|text| text.contains(REMOTE) && text.contains(address))?;
     let mut configuration: Value = yaml::parse("configuration", text).ok()?;
-    (replace(&mut configuration, address, published) > 0).then(|| format!("{configuration:#}"))
+    (replace(&mut configuration, address, jwks) > 0).then(|| format!("{configuration:#}"))
 }
 
 /// The fields of `envoy.filters.http.jwt_authn` for a JWKS address and for inline keys.
@@ -201,18 +201,17 @@ const REMOTE: &str = "remote_jwks";
 const LOCAL: &str = "local_jwks";
 
 /// Replaces the address by the inline keys. Returns the number of replacements.
-fn replace(value: &mut Value, address: &str, published: &str) -> usize {
+fn replace(value: &mut Value, address: &str, jwks: &str) -> usize {
     let has_address = value[REMOTE]["http_uri"]["uri"] == address;
     match value {
         Value::Object(fields) => {
             if has_address {
                 fields.remove(REMOTE);
-                fields.insert(LOCAL.to_owned(), json!({"inline_string": published}));
+                fields.insert(LOCAL.to_owned(), json!({"inline_string": jwks}));
             }
-            usize::from(has_address)
-                + fields.values_mut().map(|value| replace(value, address, published)).sum::<usize>()
+            usize::from(has_address) + fields.values_mut().map(|value| replace(value, address, jwks)).sum::<usize>()
         }
-        Value::Array(items) => items.iter_mut().map(|value| replace(value, address, published)).sum(),
+        Value::Array(items) => items.iter_mut().map(|value| replace(value, address, jwks)).sum(),
         _ => 0,
     }
 }

@@ -23,12 +23,12 @@ pub trait Validator: Send + Sync {
 }
 
 /// Kinds that others depend on, in the order in which they are created.
-const FIRST: [&[&str]; 2] =
+const EARLY_STAGES: [&[&str]; 2] =
     [&["Namespace", "CustomResourceDefinition"], &["PriorityClass", "RuntimeClass", "StorageClass"]];
 
 /// Kinds that are only dry-run. Creating them would make the server call pods, or refuse other objects because a
 /// controller is missing or depending on timing.
-const TRIED: [&str; 6] = [
+const DRY_RUN_KINDS: [&str; 6] = [
     "APIService",
     "LimitRange",
     "MutatingWebhookConfiguration",
@@ -46,13 +46,13 @@ const AT_ONCE: usize = 64;
 /// # Errors
 /// The server does not answer.
 pub async fn answers(access: &Access, objects: &[Value]) -> Answers {
-    let stage = |object: &Value| FIRST.iter().position(|kinds| kinds.iter().any(|kind| object["kind"] == *kind));
-    let mut all = vec![Ok(Value::Null); objects.len()];
+    let stage = |object: &Value| EARLY_STAGES.iter().position(|kinds| kinds.iter().any(|kind| object["kind"] == *kind));
+    let mut answers_by_index = vec![Ok(Value::Null); objects.len()];
     let mut kinds = discover(access).await?;
     for current in [Some(0), Some(1), None] {
         // Create Services in order: if two ask for the same node port, the same one must be refused in every run.
-        let due = objects.iter().enumerate().filter(|(_, object)| stage(object) == current);
-        let (services, others): (Vec<_>, Vec<_>) = due.partition(|(_, object)| object["kind"] == "Service");
+        let in_stage = objects.iter().enumerate().filter(|(_, object)| stage(object) == current);
+        let (services, others): (Vec<_>, Vec<_>) = in_stage.partition(|(_, object)| object["kind"] == "Service");
         for (objects, at_once) in [(services, 1), (others, AT_ONCE)] {
             let mut requests = Vec::new();
             for (at, object) in objects {
@@ -60,25 +60,26 @@ pub async fn answers(access: &Access, objects: &[Value]) -> Answers {
                 requests.push(async move { Ok::<_, Error>((at, submit(access, kinds, object).await?)) });
             }
             let answers: Vec<_> = futures::stream::iter(requests).buffered(at_once).try_collect().await?;
-            answers.into_iter().for_each(|(at, answer)| all[at] = answer);
+            answers.into_iter().for_each(|(at, answer)| answers_by_index[at] = answer);
         }
         if current == Some(0) {
             kinds = discover(access).await?;
-            for object in assumed(objects) {
+            for object in assumed_objects(objects) {
                 // An invalid name is reported for the objects that use it.
                 let _ = submit(access, &kinds, &object).await?;
             }
         }
     }
-    Ok(all)
+    Ok(answers_by_index)
 }
 
 async fn discover(access: &Access) -> Result<Discovery, Error> {
     access.kinds().await.with_context(|| "cannot discover the API's kinds")
 }
 
-/// The objects that a cluster is expected to have. Manifests that define any RuntimeClass must define all.
-fn assumed(objects: &[Value]) -> Vec<Value> {
+/// The Namespaces and RuntimeClasses that the objects name but do not define, which a cluster is expected to have. If
+/// the objects define any RuntimeClass, no other RuntimeClass is assumed.
+fn assumed_objects(objects: &[Value]) -> Vec<Value> {
     let named =
         |pointer| objects.iter().filter_map(|object| object.pointer(pointer)?.as_str()).collect::<BTreeSet<&str>>();
     let namespace = |name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
@@ -101,24 +102,25 @@ fn assumed(objects: &[Value]) -> Vec<Value> {
 fn for_any_network(service: &Value) -> Value {
     let mut service = service.clone();
     let Some(spec) = service.get_mut("spec").and_then(Value::as_object_mut) else { return service };
-    let names = |spec: &Map<String, Value>, key: &str, is_wanted: fn(&str) -> bool| {
+    let has_value = |spec: &Map<String, Value>, key: &str, is_wanted: fn(&str) -> bool| {
         let values = spec.get(key).map(|value| value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice));
         values.unwrap_or_default().iter().filter_map(Value::as_str).any(is_wanted)
     };
     for key in ["clusterIP", "clusterIPs"] {
-        if names(spec, key, |address| address.parse::<IpAddr>().is_ok()) {
+        if has_value(spec, key, |address| address.parse::<IpAddr>().is_ok()) {
             spec.remove(key);
         }
     }
-    if names(spec, "ipFamilies", |family| family == "IPv6")
-        || names(spec, "ipFamilyPolicy", |policy| policy == "RequireDualStack")
+    if has_value(spec, "ipFamilies", |family| family == "IPv6")
+        || has_value(spec, "ipFamilyPolicy", |policy| policy == "RequireDualStack")
     {
         spec.retain(|key, _| !key.starts_with("ipFamil"));
     }
     service
 }
 
-/// An object as the server stores it, or its reason for refusing it.
+/// Creates an object, and returns it as the server stores it, or the server's reason for refusing it. Returns null if
+/// there is no stored object to show: for a CRD, a duplicate, an encrypted object or an unknown custom kind.
 async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Result<Value, String>, Error> {
     if sops::is_unreadable(object) {
         return Ok(Ok(Value::Null));
@@ -145,8 +147,9 @@ async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Re
         return Ok(define(access, &url, object).await?.map_or(Ok(Value::Null), Err));
     }
     let object = if (version, kind) == ("v1", "Service") { &for_any_network(object) } else { object };
-    match send(access, http::Method::POST, &url, object, TRIED.contains(&kind)).await? {
-        // Pod Security Admission validates and enforces the labels of the built-in namespaces too.
+    match send(access, http::Method::POST, &url, object, DRY_RUN_KINDS.contains(&kind)).await? {
+        // The namespace exists already, as built-in ones do. Update it, so that Pod Security Admission validates and
+        // enforces its labels.
         Err((409, _)) if kind == "Namespace" => {
             let url = format!("{url}/{}", object["metadata"]["name"].as_str().unwrap_or_default());
             Ok(send(access, http::Method::PUT, &url, object, false).await?.map_err(|(_, message)| message))
@@ -156,15 +159,16 @@ async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Re
     }
 }
 
-/// Dry-runs a CRD as written, and then creates it without its conversion webhook.
+/// Dry-runs a CRD as written, and then creates it without its conversion webhook. Returns why the CRD was refused or is
+/// not served, if so.
 async fn define(access: &Access, url: &str, definition: &Value) -> Result<Option<String>, Error> {
     let mut refusal = None;
-    let mut plain = definition.clone();
-    if plain["spec"].is_object() && !plain["spec"]["conversion"].is_null() {
+    let mut without_conversion = definition.clone();
+    if without_conversion["spec"].is_object() && !without_conversion["spec"]["conversion"].is_null() {
         refusal = send(access, http::Method::POST, url, definition, true).await?.err();
-        plain["spec"]["conversion"] = Value::Null;
+        without_conversion["spec"]["conversion"] = Value::Null;
     }
-    Ok(match send(access, http::Method::POST, url, &plain, false).await?.err().or(refusal) {
+    Ok(match send(access, http::Method::POST, url, &without_conversion, false).await?.err().or(refusal) {
         Some((409, _)) => None,
         Some((_, message)) => Some(message),
         None => await_served(access, definition).await.err(),
@@ -198,8 +202,9 @@ mod tests {
     #[test]
     fn a_namespace_of_the_manifests_is_not_replaced_by_an_assumed_one() {
         let pod = |namespace| json!({"kind": "Pod", "metadata": {"namespace": namespace}});
-        let assumed = assumed(&[json!({"kind": "Namespace", "metadata": {"name": "own"}}), pod("own"), pod("other")]);
-        assert_eq!(assumed.iter().map(|object| &object["metadata"]["name"]).collect::<Vec<_>>(), ["other"]);
+        let assumed_objects =
+            assumed_objects(&[json!({"kind": "Namespace", "metadata": {"name": "own"}}), pod("own"), pod("other")]);
+        assert_eq!(assumed_objects.iter().map(|object| &object["metadata"]["name"]).collect::<Vec<_>>(), ["other"]);
     }
 
     #[test]

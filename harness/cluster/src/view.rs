@@ -69,15 +69,15 @@ impl View {
         let (changes, changed) = watch::channel(0);
         let mut watches = JoinSet::new();
         Self {
-            pods: keep(client, &changes, &mut watches),
-            deployments: keep(client, &changes, &mut watches),
-            stateful_sets: keep(client, &changes, &mut watches),
-            daemon_sets: keep(client, &changes, &mut watches),
-            replica_sets: keep(client, &changes, &mut watches),
-            replication_controllers: keep(client, &changes, &mut watches),
-            jobs: keep(client, &changes, &mut watches),
-            pdbs: keep(client, &changes, &mut watches),
-            nodes: keep(client, &changes, &mut watches),
+            pods: watch_into_store(client, &changes, &mut watches),
+            deployments: watch_into_store(client, &changes, &mut watches),
+            stateful_sets: watch_into_store(client, &changes, &mut watches),
+            daemon_sets: watch_into_store(client, &changes, &mut watches),
+            replica_sets: watch_into_store(client, &changes, &mut watches),
+            replication_controllers: watch_into_store(client, &changes, &mut watches),
+            jobs: watch_into_store(client, &changes, &mut watches),
+            pdbs: watch_into_store(client, &changes, &mut watches),
+            nodes: watch_into_store(client, &changes, &mut watches),
             changed,
             _watches: watches,
         }
@@ -233,7 +233,7 @@ impl Backoff for Pauses {
     }
 }
 
-/// Compares what a store shows of a kind with a list of it.
+/// Checks that a store has the same objects and versions as a fresh list from the API.
 async fn compare<K>(client: &Client, store: &Store<K>) -> Result<(), String>
 where
     K: Resource<DynamicType = ()> + Clone + Send + Sync + 'static,
@@ -247,7 +247,7 @@ where
 }
 
 /// Keeps all objects of a kind up to date in a store.
-fn keep<K>(client: &Client, changes: &watch::Sender<u64>, watches: &mut JoinSet<()>) -> Store<K>
+fn watch_into_store<K>(client: &Client, changes: &watch::Sender<u64>, watches: &mut JoinSet<()>) -> Store<K>
 where
     K: Resource<DynamicType = ()> + Clone + DeserializeOwned + Send + Sync + 'static,
 {
@@ -332,7 +332,7 @@ mod tests {
         let watched = Arc::new(AtomicUsize::new(0));
         let (changed, _keep) = watch::channel(0);
         let mut tasks = JoinSet::new();
-        let _store: Store<Pod> = keep(&silent(watched.clone()), &changed, &mut tasks);
+        let _store: Store<Pod> = watch_into_store(&silent(watched.clone()), &changed, &mut tasks);
         tokio::time::sleep(Duration::from_secs(60)).await;
         let times = watched.load(Ordering::SeqCst);
         assert!(times >= 2, "watched {times} times in a minute of silence");

@@ -10,7 +10,7 @@ use x509_parser::pem::parse_x509_pem;
 use x509_parser::time::ASN1Time;
 
 /// Known connection errors: the library's text, its meaning, and a hint, to which the kubeconfig's name is appended.
-const KNOWN: [(&str, &str, &str); 11] = [
+const KNOWN_ERRORS: [(&str, &str, &str); 11] = [
     (
         "Connection refused",
         "nothing is listening there (connection refused)",
@@ -82,7 +82,7 @@ pub fn explain(server: &str, cause: &str, is_html: bool, expired: Option<&str>) 
             "see whether the API servers behind it run and whether it wants a login, or fix the address `server`";
         return Some((cause.to_owned(), hint));
     }
-    let &(_, why, hint) = KNOWN.iter().find(|(says, ..)| cause.contains(says))?;
+    let &(_, why, hint) = KNOWN_ERRORS.iter().find(|(library_text, ..)| cause.contains(library_text))?;
     Some((why.to_owned(), hint))
 }
 
@@ -133,18 +133,22 @@ pub fn no_credentials(error: &AuthError, program: Option<&ExecConfig>) -> Error 
 /// Explains why a kubeconfig cannot be used, with a hint. The file holds secrets, so no part of it is quoted.
 pub fn bad_kubeconfig(path: &Path, error: &KubeconfigError) -> Error {
     let file = path.display().to_string();
-    let bad = |why: &str, hint: &str| Error::input(format!("cannot use the kubeconfig {file}: {why}")).hint(hint);
-    let unusable = |key: &str, why: &dyn std::fmt::Display| {
-        bad(&format!("its `{key}` cannot be used: {why}"), "get a new kubeconfig from the cluster's administrator")
+    let error_with_hint =
+        |why: &str, hint: &str| Error::input(format!("cannot use the kubeconfig {file}: {why}")).hint(hint);
+    let unusable_key = |key: &str, why: &dyn std::fmt::Display| {
+        error_with_hint(
+            &format!("its `{key}` cannot be used: {why}"),
+            "get a new kubeconfig from the cluster's administrator",
+        )
     };
     match error {
         KubeconfigError::ReadConfig(why, _) if why.kind() == ErrorKind::NotFound => {
-            bad("it does not exist", "name another file with --kubeconfig")
+            error_with_hint("it does not exist", "name another file with --kubeconfig")
         }
         KubeconfigError::ReadConfig(why, _) if why.kind() == ErrorKind::InvalidData => {
-            bad("it is not UTF-8 text", "save it as UTF-8, or name another file with --kubeconfig")
+            error_with_hint("it is not UTF-8 text", "save it as UTF-8, or name another file with --kubeconfig")
         }
-        KubeconfigError::ReadConfig(why, _) => bad(&why.to_string(), "name another file with --kubeconfig"),
+        KubeconfigError::ReadConfig(why, _) => error_with_hint(&why.to_string(), "name another file with --kubeconfig"),
         KubeconfigError::Parse(error) => {
             let problem = yaml::problem(&file, error);
             let message = Redactor::default().text(&problem.message);
@@ -152,22 +156,23 @@ pub fn bad_kubeconfig(path: &Path, error: &KubeconfigError) -> Error {
             Error::input(format!("cannot use the kubeconfig {problem}"))
                 .hint("fix the file, or name another file with --kubeconfig")
         }
-        KubeconfigError::MissingClusterUrl => {
-            bad("the cluster of its context has no `server`", "set it to the URL of the API server: https://HOST:PORT")
-        }
+        KubeconfigError::MissingClusterUrl => error_with_hint(
+            "the cluster of its context has no `server`",
+            "set it to the URL of the API server: https://HOST:PORT",
+        ),
         KubeconfigError::ParseClusterUrl(why) => {
-            bad(&format!("its `server` is not a URL: {why}"), "write it as https://HOST:PORT")
+            error_with_hint(&format!("its `server` is not a URL: {why}"), "write it as https://HOST:PORT")
         }
         KubeconfigError::ParseProxyUrl(why) => {
-            bad(&format!("its `proxy-url` is not a URL: {why}"), "write it as http://HOST:PORT")
+            error_with_hint(&format!("its `proxy-url` is not a URL: {why}"), "write it as http://HOST:PORT")
         }
         KubeconfigError::LoadClusterOfContext(name) => {
-            bad(&format!("it has no cluster called `{name}`"), "fix `cluster` in the context")
+            error_with_hint(&format!("it has no cluster called `{name}`"), "fix `cluster` in the context")
         }
-        KubeconfigError::LoadCertificateAuthority(why) => unusable("certificate-authority", why),
-        KubeconfigError::LoadClientCertificate(why) => unusable("client-certificate", why),
-        KubeconfigError::LoadClientKey(why) => unusable("client-key", why),
-        other => bad(&other.to_string(), "check it with: kubectl config view"),
+        KubeconfigError::LoadCertificateAuthority(why) => unusable_key("certificate-authority", why),
+        KubeconfigError::LoadClientCertificate(why) => unusable_key("client-certificate", why),
+        KubeconfigError::LoadClientKey(why) => unusable_key("client-key", why),
+        other => error_with_hint(&other.to_string(), "check it with: kubectl config view"),
     }
 }
 

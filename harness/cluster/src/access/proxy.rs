@@ -10,7 +10,7 @@ use kube::config::Kubeconfig;
 /// # Errors
 /// The proxy's scheme is not supported. The library's own error would show the proxy's password.
 pub fn choose(file: &Kubeconfig, context: Option<&str>, server: &Uri) -> Result<Option<Uri>, Error> {
-    let proxy = stated(file, context).or_else(|| Proxies::from_environment().for_cluster(server));
+    let proxy = proxy_in_kubeconfig(file, context).or_else(|| Proxies::from_environment().for_cluster(server));
     let Some(proxy) = proxy else { return Ok(None) };
     match proxy.scheme_str().unwrap_or_default() {
         "http" | "https" | "socks5" => Ok(Some(proxy)),
@@ -21,7 +21,7 @@ pub fn choose(file: &Kubeconfig, context: Option<&str>, server: &Uri) -> Result<
     }
 }
 
-fn stated(file: &Kubeconfig, context: Option<&str>) -> Option<Uri> {
+fn proxy_in_kubeconfig(file: &Kubeconfig, context: Option<&str>) -> Option<Uri> {
     let name = context.or(file.current_context.as_deref())?;
     let context = file.contexts.iter().find(|context| context.name == name)?.context.as_ref()?;
     let cluster = file.clusters.iter().find(|cluster| cluster.name == context.cluster)?.cluster.as_ref()?;
@@ -31,9 +31,9 @@ fn stated(file: &Kubeconfig, context: Option<&str>) -> Option<Uri> {
 /// What to check if a server does not answer and is reached through a proxy.
 pub fn hint(file: &Kubeconfig, context: Option<&str>, server: &str) -> Option<String> {
     let proxy = choose(file, context, &server.parse().ok()?).ok()??;
-    let other_way = match stated(file, context) {
+    let advice = match proxy_in_kubeconfig(file, context) {
         Some(_) => "`proxy-url` in the kubeconfig names it",
         None => "add the server to NO_PROXY to reach it directly",
     };
-    Some(format!("the request went to the proxy {}, which may be the cause; {other_way}", proxy.host()?))
+    Some(format!("the request went to the proxy {}, which may be the cause; {advice}", proxy.host()?))
 }

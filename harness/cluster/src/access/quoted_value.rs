@@ -2,19 +2,19 @@
 //! before it says what is wrong.
 
 /// The text that precedes the quoted value in a message.
-const MARK: &str = "Invalid value: ";
+const VALUE_PREFIX: &str = "Invalid value: ";
 
 /// Quotations of up to this many bytes are kept: a selector is worth reading.
-const KEPT_UP_TO: usize = 160;
+const MAX_KEPT_BYTES: usize = 160;
 
 /// The message with `…` in place of each long structure that it quotes.
 pub(crate) fn without_long_values(message: &str) -> String {
     let mut shortened = String::new();
     let mut rest = message;
-    while let Some((before, after)) = rest.split_once(MARK) {
-        shortened.extend([before, MARK]);
+    while let Some((before, after)) = rest.split_once(VALUE_PREFIX) {
+        shortened.extend([before, VALUE_PREFIX]);
         rest = after;
-        if let Some(length) = structure_length(after).filter(|length| *length > KEPT_UP_TO) {
+        if let Some(length) = structure_length(after).filter(|length| *length > MAX_KEPT_BYTES) {
             shortened.push('…');
             rest = &after[length..];
         }
@@ -49,7 +49,7 @@ mod tests {
 
     #[test]
     fn only_long_structures_are_left_out() {
-        let long = "x".repeat(KEPT_UP_TO);
+        let long = "x".repeat(MAX_KEPT_BYTES);
         for (value, is_left_out) in [
             (format!(r#"{{"a":["{long}"],"b":"}}: \""}}"#), true),
             (format!(r#"core.PodTemplateSpec{{Name:"{long}", Labels:map[string]string{{"a":"b"}}}}"#), true),

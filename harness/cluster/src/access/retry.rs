@@ -14,7 +14,7 @@ use tower::BoxError;
 use tower::retry::Policy;
 
 /// The maximum number of retries.
-const TIMES: u32 = 5;
+const MAX_RETRIES: u32 = 5;
 
 /// The pause before the first retry; it doubles with each.
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
@@ -44,12 +44,12 @@ impl RetryStats {
 #[derive(Clone, Default)]
 pub struct RetryPolicy {
     pub retry_stats: RetryStats,
-    sent: u32,
+    retries_so_far: u32,
 }
 
 impl RetryPolicy {
     pub fn counting(retry_stats: RetryStats) -> Self {
-        Self { retry_stats, sent: 0 }
+        Self { retry_stats, retries_so_far: 0 }
     }
 }
 
@@ -77,14 +77,21 @@ fn may_be_repeated(method: &Method, path: &str) -> bool {
     !starts_something && [Method::GET, Method::PUT, Method::PATCH, Method::DELETE].contains(method)
 }
 
-/// The delay before a retry; `None` if the request is not retried.
-fn pause(method: &Method, path: &str, reply: Reply, asked: Option<Duration>, sent: u32) -> Option<Duration> {
+/// The delay before a retry; `None` if the request is not retried. `retry_after` is the delay that the server asked
+/// for.
+fn pause(
+    method: &Method,
+    path: &str,
+    reply: Reply,
+    retry_after: Option<Duration>,
+    retries_so_far: u32,
+) -> Option<Duration> {
     counted_as(path, reply)?;
-    let was_not_begun = reply == Reply::Status(429);
-    if sent >= TIMES || !(was_not_begun || may_be_repeated(method, path)) {
+    let was_throttled = reply == Reply::Status(429);
+    if retries_so_far >= MAX_RETRIES || !(was_throttled || may_be_repeated(method, path)) {
         return None;
     }
-    Some(asked.unwrap_or(FIRST_PAUSE * 2_u32.pow(sent)).min(LONGEST_PAUSE))
+    Some(retry_after.unwrap_or(FIRST_PAUSE * 2_u32.pow(retries_so_far)).min(LONGEST_PAUSE))
 }
 
 /// Retries an idempotent operation whose stream broke, with the same limit as for requests.
@@ -95,14 +102,14 @@ pub async fn over_broken_streams<T, F>(retry_stats: &RetryStats, mut run: impl F
 where
     F: Future<Output = Result<T, Interrupted>>,
 {
-    let mut done = 0;
+    let mut retries = 0;
     loop {
         match run().await {
-            Err(Interrupted::StreamBroke(_)) if done < TIMES => retry_stats.count("broken streams"),
+            Err(Interrupted::StreamBroke(_)) if retries < MAX_RETRIES => retry_stats.count("broken streams"),
             reply => return reply.map_err(Interrupted::why),
         }
-        tokio::time::sleep(FIRST_PAUSE * 2_u32.pow(done)).await;
-        done += 1;
+        tokio::time::sleep(FIRST_PAUSE * 2_u32.pow(retries)).await;
+        retries += 1;
     }
 }
 
@@ -147,7 +154,7 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryPolicy {
         request: &mut Request<Body>,
         result: &mut Result<Response<B>, BoxError>,
     ) -> Option<Self::Future> {
-        let (reply, asked) = match result {
+        let (reply, retry_after) = match result {
             Ok(response) => (Reply::Status(StatusCode::as_u16(&response.status())), retry_after_header(response)),
             Err(_) => (Reply::Nothing, None),
         };
@@ -159,8 +166,8 @@ impl<B> Policy<Request<Body>, Response<B>, BoxError> for RetryPolicy {
         if let Some(what) = counted_as(path, reply) {
             self.retry_stats.count(&what);
         }
-        let pause = pause(method, path, reply, asked, self.sent)?;
-        self.sent += 1;
+        let pause = pause(method, path, reply, retry_after, self.retries_so_far)?;
+        self.retries_so_far += 1;
         Some(tokio::time::sleep(pause))
     }
 
@@ -206,18 +213,18 @@ mod tests {
 
     #[test]
     fn backoff_grows_honours_retry_after_and_is_bounded() {
-        let after = |asked, sent| pause(&Method::GET, PODS, Status(429), asked, sent);
+        let after = |retry_after, retries_so_far| pause(&Method::GET, PODS, Status(429), retry_after, retries_so_far);
         assert_eq!(after(None, 0), Some(Duration::from_millis(100)));
         assert_eq!(after(None, 3), Some(Duration::from_millis(800)));
         assert_eq!(after(Some(Duration::from_secs(2)), 0), Some(Duration::from_secs(2)));
         assert_eq!(after(Some(Duration::from_secs(3600)), 0), Some(LONGEST_PAUSE));
-        assert_eq!(after(None, TIMES), None);
+        assert_eq!(after(None, MAX_RETRIES), None);
     }
 
     /// Sends a request to a server that answers with these codes in turn, and then repeats the last one.
     async fn answered(method: Method, codes: &'static [u16]) -> (u16, u32, Option<String>) {
-        let asked = Arc::new(AtomicU32::new(0));
-        let count = asked.clone();
+        let retry_after = Arc::new(AtomicU32::new(0));
+        let count = retry_after.clone();
         let server = tower::service_fn(move |_: Request<Body>| {
             let n = count.fetch_add(1, Ordering::SeqCst) as usize;
             let code = codes[n.min(codes.len() - 1)];
@@ -228,7 +235,7 @@ mod tests {
         let service = ServiceBuilder::new().layer(layer).service(server);
         let request = Request::builder().method(method).uri(PODS).body(Body::from(b"x".to_vec())).unwrap();
         let response = service.oneshot(request).await.unwrap();
-        (response.status().as_u16(), asked.load(Ordering::SeqCst), retry_stats.take_summary())
+        (response.status().as_u16(), retry_after.load(Ordering::SeqCst), retry_stats.take_summary())
     }
 
     /// Runs an operation whose stream breaks `breaks` times. Returns the attempts, the result and the statistics.
@@ -251,7 +258,7 @@ mod tests {
         let refused = Err(Interrupted::Refused("no such pod".to_owned()));
         assert_eq!(over(0, refused).await, (1, Err("no such pod".to_owned()), None));
         let (done, reply, _) = over(100, Ok(1)).await;
-        assert_eq!((done, reply), (1 + TIMES, Err("it broke".to_owned())));
+        assert_eq!((done, reply), (1 + MAX_RETRIES, Err("it broke".to_owned())));
     }
 
     #[tokio::test(start_paused = true)]
@@ -260,6 +267,6 @@ mod tests {
         assert_eq!(answered(Method::GET, &[503, 429, 503, 200]).await, (200, 4, Some(summary)));
         assert_eq!(answered(Method::GET, &[200]).await, (200, 1, None));
         assert_eq!(answered(Method::POST, &[500]).await.1, 1);
-        assert_eq!(answered(Method::GET, &[500]).await.1, 1 + TIMES);
+        assert_eq!(answered(Method::GET, &[500]).await.1, 1 + MAX_RETRIES);
     }
 }

@@ -53,9 +53,9 @@ impl<'a> Proxy<'a> {
     /// There is no free port, or no certificate could be made.
     pub async fn bind(access: &'a Access, run: &'a str, scope: Option<Scope>) -> Result<Self, Error> {
         let doing = || "cannot start the proxy for the API";
-        let pair = tls::self_signed(HOST)?;
-        let public = CertificateDer::from_pem_slice(pair.as_bytes()).with_context(doing)?;
-        let private = PrivateKeyDer::from_pem_slice(pair.as_bytes()).with_context(doing)?;
+        let certificate_and_key = tls::self_signed(HOST)?;
+        let public = CertificateDer::from_pem_slice(certificate_and_key.as_bytes()).with_context(doing)?;
+        let private = PrivateKeyDer::from_pem_slice(certificate_and_key.as_bytes()).with_context(doing)?;
         let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
         let config = config.with_safe_default_protocol_versions().with_context(doing)?;
         let config = config.with_no_client_auth().with_single_cert(vec![public], private).with_context(doing)?;
@@ -65,13 +65,13 @@ impl<'a> Proxy<'a> {
             scope,
             listener: TcpListener::bind((HOST, 0)).await.with_context(doing)?,
             tls: Arc::new(config).into(),
-            certificate: pair.split_inclusive("-----END CERTIFICATE-----").take(1).collect(),
+            certificate: certificate_and_key.split_inclusive("-----END CERTIFICATE-----").take(1).collect(),
             token: format!("{:032x}", rand::random::<u128>()),
             refused: OnceLock::new(),
         })
     }
 
-    /// Gives a program the port of this proxy, and a kubeconfig for it.
+    /// Lets a confined program connect to this proxy's port, and gives the program a kubeconfig for the proxy.
     ///
     /// # Errors
     /// The port is not known, or the kubeconfig cannot be written.
@@ -168,6 +168,8 @@ impl<'a> Proxy<'a> {
         }
     }
 
+    /// Sends the request to the API server with the cluster's credentials. The outer error means that the request's
+    /// body could not be read; the inner error means that the API server could not be reached.
     async fn forward(
         &self,
         mut request: Request<Incoming>,
@@ -180,7 +182,7 @@ impl<'a> Proxy<'a> {
         let request = Request::from_parts(head, Body::from(body.collect().await?.to_bytes()));
         Ok(self.access.client.send(request).await.map(|mut response| {
             if response.status() == StatusCode::SWITCHING_PROTOCOLS {
-                tokio::spawn(join(from_kubectl, hyper::upgrade::on(&mut response)));
+                tokio::spawn(relay_streams(from_kubectl, hyper::upgrade::on(&mut response)));
             }
             response
         }))
@@ -188,7 +190,7 @@ impl<'a> Proxy<'a> {
 }
 
 /// Copies the streams of `exec` in both directions until both ends have closed.
-async fn join(kubectl: OnUpgrade, api: OnUpgrade) {
+async fn relay_streams(kubectl: OnUpgrade, api: OnUpgrade) {
     if let Ok((kubectl, api)) = tokio::try_join!(kubectl, api) {
         let _ = tokio::io::copy_bidirectional(&mut TokioIo::new(kubectl), &mut TokioIo::new(api)).await;
     }

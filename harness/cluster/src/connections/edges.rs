@@ -24,8 +24,8 @@ findings! {
         => format!("the API server denied its request to {request}, as ServiceAccount {account}");
 }
 
-/// Generated names keep at least this much of their workload's name.
-const KEPT_OF_NAME: usize = 50;
+/// A generated pod name starts with its workload's name, or with at least this many characters of that name.
+const MIN_NAME_PREFIX_LENGTH: usize = 50;
 
 /// The objects of a cluster, by their addresses.
 pub(super) struct Live<'a> {
@@ -82,48 +82,52 @@ impl<'a> Live<'a> {
     fn attempt_edge(&self, attempt: &Attempt) -> Option<Edge> {
         let address = attempt.to.ip();
         let port = attempt.to.port();
-        let text = address.to_string();
+        let address_text = address.to_string();
         if let Some((_, owner)) = self.pods.get(&address) {
             let obstacle = self.dropped(attempt, owner, &self.end(address), port);
             return self.edge(attempt.from, owner.clone(), Some(port), obstacle).filter(|_| address != attempt.from);
         }
-        if let Some(service) = self.objects.iter().find(|manifest| manifest.object["spec"]["clusterIP"] == text) {
-            return self.through(service, attempt);
+        if let Some(service) = self.objects.iter().find(|manifest| manifest.object["spec"]["clusterIP"] == address_text)
+        {
+            return self.edge_through_service(service, attempt);
         }
         if self
             .objects
             .iter()
             .flat_map(|manifest| list(&manifest.object, "endpoints"))
-            .any(|endpoint| endpoint["addresses"][0] == text)
+            .any(|endpoint| endpoint["addresses"][0] == address_text)
         {
             let obstacle = self.dropped(attempt, &Peer::api_server(), &self.end(address), port);
             return self.edge(attempt.from, Peer::api_server(), None, obstacle);
         }
-        // Other addresses may be those of pods that are gone.
+        // Any other address may belong to a pod that is gone, so only a blocked DNS query is reported.
         let dns = End { pod: Some(Subject::dns()), address: Some(address) };
         let obstacle = self.dropped(attempt, &Peer::dns(), &dns, port).filter(|_| port == 53)?;
         self.edge(attempt.from, Peer::dns(), Some(port), Some(obstacle))
     }
 
-    fn through(&self, service: &Manifest, attempt: &Attempt) -> Option<Edge> {
+    /// The edge for an attempt to reach a Service's cluster IP. It ends at the workload behind the Service, if there is
+    /// one, and otherwise at the Service.
+    fn edge_through_service(&self, service: &Manifest, attempt: &Attempt) -> Option<Edge> {
         let spec = &service.object["spec"];
         let port = attempt.to.port();
         let peer = Peer::from_manifest(service);
-        let Some(entry) = list(spec, "ports").find(|service_port| service_port["port"] == port) else {
+        let Some(port_entry) = list(spec, "ports").find(|service_port| service_port["port"] == port) else {
             let obstacle = NoSuchPort { service: service.name().to_owned(), port };
             return self.edge(attempt.from, peer, Some(port), Some(obstacle.into()));
         };
-        let behind = self.pods.iter().find_map(|(address, (pod, owner))| {
-            let is_behind = pod.namespace == service.namespace() && service_selects(&spec["selector"], &pod.labels());
-            pod.port(target_port(entry)).filter(|_| is_behind).map(|port| (*address, owner, port))
+        let backend = self.pods.iter().find_map(|(address, (pod, owner))| {
+            let is_backend = pod.namespace == service.namespace() && service_selects(&spec["selector"], &pod.labels());
+            pod.port(target_port(port_entry)).filter(|_| is_backend).map(|port| (*address, owner, port))
         });
-        let Some((address, owner, port)) = behind else {
+        let Some((address, owner, port)) = backend else {
             let port = Some(port).filter(|_| peer != Peer::api_server());
             return self.edge(attempt.from, peer, port, None);
         };
         self.edge(attempt.from, owner.clone(), Some(port), self.dropped(attempt, owner, &self.end(address), port))
     }
 
+    /// The end of a connection at this address, in the form that NetworkPolicies are evaluated against.
     fn end(&self, address: IpAddr) -> End {
         End {
             pod: self.pods.get(&address).map(|(pod, _)| Subject::from_pod(&pod.manifest.object)),
@@ -131,6 +135,7 @@ impl<'a> Live<'a> {
         }
     }
 
+    /// The finding for a failed attempt that the NetworkPolicies deny; `None` for any other attempt.
     fn dropped(&self, attempt: &Attempt, peer: &Peer, to: &End, port: u16) -> Option<Finding> {
         if attempt.has_passed {
             return None;
@@ -141,9 +146,10 @@ impl<'a> Live<'a> {
     }
 }
 
+/// Whether the pod belongs to the workload, judging by its namespace, name and labels.
 fn owns(workload: &Workload<'_>, pod: &Workload<'_>) -> bool {
     workload.namespace == pod.namespace
-        && (pod.name.starts_with(workload.name.get(..KEPT_OF_NAME).unwrap_or(workload.name))
+        && (pod.name.starts_with(workload.name.get(..MIN_NAME_PREFIX_LENGTH).unwrap_or(workload.name))
             || bare_pods::group_of(&pod.manifest.object).is_some_and(|group| group == workload.name))
         && carries(&pod.labels(), &workload.labels())
 }

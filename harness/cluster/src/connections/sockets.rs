@@ -26,15 +26,16 @@ async fn pod_attempts(access: &Access, pod: &Manifest) -> Vec<Attempt> {
     output.map_or_else(|_| vec![], |output| outgoing(&output.stdout))
 }
 
+/// The outgoing connections in the text of `/proc/net/tcp`. A socket on a listening port is an incoming connection.
 fn outgoing(table: &str) -> Vec<Attempt> {
     let sockets = table.lines().filter_map(|line| {
         let mut fields = line.split_whitespace().skip(1);
         Some((address(fields.next()?)?, address(fields.next()?)?, fields.next()?))
     });
     let (listening, others): (Vec<_>, Vec<_>) = sockets.partition(|(.., state)| *state == LISTEN);
-    let opened =
+    let outbound =
         others.into_iter().filter(|(local, ..)| listening.iter().all(|(listener, ..)| listener.port() != local.port()));
-    opened
+    outbound
         .map(|(local, to, state)| Attempt { from: local.ip(), to, is_udp: false, has_passed: state != SYN_SENT })
         .collect()
 }

@@ -10,34 +10,35 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::path::Path;
 
-/// Writes the last `room` bytes of the log of each of the pod's containers, and returns the bytes written. If a log
-/// cannot be read and has not been saved before, the error is written instead. A saved log is never replaced by a
+/// Writes the last `max_bytes` bytes of the log of each of the pod's containers, and returns the bytes written. If a
+/// log cannot be read and has not been saved before, the error is written instead. A saved log is never replaced by a
 /// shorter one, because the log of a terminating pod may already be empty, or belong to its replacement.
-pub async fn keep_logs(access: &Access, pod: &Pod, directory: &Path, redactor: &Redactor, room: usize) -> usize {
+pub async fn keep_logs(access: &Access, pod: &Pod, directory: &Path, redactor: &Redactor, max_bytes: usize) -> usize {
     let namespace = pod.namespace().unwrap_or_default();
     let name = pod.name_any();
-    let mut taken = 0;
+    let mut bytes_written = 0;
     for container in logs::started(pod) {
         let place = ContainerRef { namespace: &namespace, pod: &name, container: &container };
         let file = directory.join(file_name(pod, &container));
+        // Read the whole log of the current instance, not that of the previous one.
         let text = match exec::logs(access, place, false, None).await {
             Ok(text) => text,
             Err(_) if file.exists() => continue,
             Err(why) => format!("no log of {place}: {why}\n"),
         };
         let text = redactor.text(&text);
-        let kept = truncate(&text, room, Keep::End);
+        let kept = truncate(&text, max_bytes, Keep::End);
         if file.metadata().is_ok_and(|saved| saved.len() > kept.len() as u64) {
             continue;
         }
 
         let written = std::fs::create_dir_all(directory).and_then(|()| std::fs::write(&file, kept));
         match written {
-            Ok(()) => taken += kept.len(),
+            Ok(()) => bytes_written += kept.len(),
             Err(error) => tracing::warn!(%error, "cannot write {}", file.display()),
         }
     }
-    taken
+    bytes_written
 }
 
 /// Removes the logs that [`keep_logs`] saved for a pod that was not deleted after all.
@@ -51,8 +52,8 @@ pub fn discard_logs(pod: &Pod, directory: &Path) {
 /// Includes part of the uid, since a StatefulSet's pod has the same name as its predecessor.
 fn file_name(pod: &Pod, container: &str) -> String {
     let uid = pod.uid().unwrap_or_default();
-    let which = uid.split('-').next().unwrap_or_default();
-    format!("{}.{}.{container}.{which}.log", pod.namespace().unwrap_or_default(), pod.name_any())
+    let uid_prefix = uid.split('-').next().unwrap_or_default();
+    format!("{}.{}.{container}.{uid_prefix}.log", pod.namespace().unwrap_or_default(), pod.name_any())
 }
 
 #[cfg(test)]

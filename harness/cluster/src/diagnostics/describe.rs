@@ -43,10 +43,10 @@ fn text<'a>(object: &'a Value, field: &str) -> &'a str {
     object[field].as_str().unwrap_or_default()
 }
 
-/// The conditions that `good` rejects, with their reasons.
-fn conditions(object: &Value, good: impl Fn(&str, &str) -> bool) -> String {
-    let bad = list(object, "/status/conditions").filter(|c| !good(text(c, "type"), text(c, "status")));
-    let lines = bad.map(|c| {
+/// A line for each condition that is unhealthy. `is_healthy` gets the condition's type and status.
+fn conditions(object: &Value, is_healthy: impl Fn(&str, &str) -> bool) -> String {
+    let unhealthy = list(object, "/status/conditions").filter(|c| !is_healthy(text(c, "type"), text(c, "status")));
+    let lines = unhealthy.map(|c| {
         let kind = text(c, "type");
         let status = text(c, "status");
         let reason = text(c, "reason");
@@ -72,8 +72,8 @@ fn node(node: &Value) -> String {
     if !taints.is_empty() {
         let _ = write!(out, ", taints {}", taints.join(" "));
     }
-    let good = |kind: &str, status: &str| if kind == "Ready" { status == "True" } else { status == "False" };
-    format!("{out}\n{}", conditions(node, good))
+    let is_healthy = |kind: &str, status: &str| if kind == "Ready" { status == "True" } else { status == "False" };
+    format!("{out}\n{}", conditions(node, is_healthy))
 }
 
 fn workload(workload: &Value) -> String {
@@ -90,8 +90,8 @@ fn workload(workload: &Value) -> String {
         }
         None => format!("{} active, {} succeeded, {} failed", number("active"), number("succeeded"), number("failed")),
     };
-    let good = |kind: &str, status: &str| (status == "True") != kind.contains("Fail");
-    format!("  {}: {counts}\n{}", name(workload), conditions(workload, good))
+    let is_healthy = |kind: &str, status: &str| (status == "True") != kind.contains("Fail");
+    format!("  {}: {counts}\n{}", name(workload), conditions(workload, is_healthy))
 }
 
 fn pod(pod: &Value) -> String {
@@ -111,9 +111,9 @@ fn pod(pod: &Value) -> String {
     {
         out.extend(list(pod, statuses).map(container));
     }
-    let good = |_: &str, status: &str| status == "True";
+    let is_healthy = |_: &str, status: &str| status == "True";
     if text(status, "phase") != "Succeeded" {
-        out.push_str(&conditions(pod, good));
+        out.push_str(&conditions(pod, is_healthy));
     }
     out
 }

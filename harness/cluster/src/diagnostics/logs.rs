@@ -15,22 +15,23 @@ pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task
             sink.missing(format!("no log of {namespace}/{pod}/{container}"), format!("it never started ({why})"));
         }
     }
-    let mut wanted: Vec<(bool, String, String, Container)> = Vec::new();
+    let mut all_containers: Vec<(bool, String, String, Container)> = Vec::new();
     for pod in pods {
         let place = (pod.namespace().unwrap_or_default(), pod.name_any());
-        wanted.extend(
+        all_containers.extend(
             containers(pod).into_iter().map(|container| (container.ready, place.0.clone(), place.1.clone(), container)),
         );
     }
-    wanted.sort_by_key(|(ready, ..)| *ready);
-    let instances = wanted.into_iter().flat_map(|(_, namespace, pod, container)| {
+    all_containers.sort_by_key(|(ready, ..)| *ready);
+    let instances = all_containers.into_iter().flat_map(|(_, namespace, pod, container)| {
+        // `false` stands for the current instance, and `true` for the previous one, which exists only after a restart.
         let previous = container.restarted.then_some(true);
         [Some(false), previous]
             .into_iter()
             .flatten()
             .map(move |previous| (namespace.clone(), pod.clone(), container.name.clone(), previous))
     });
-    let each = instances.map(|(namespace, pod, container, previous)| {
+    let log_tasks = instances.map(|(namespace, pod, container, previous)| {
         let suffix = if previous { ".previous.log" } else { ".log" };
         let name = format!("logs/{namespace}.{pod}.{container}{suffix}");
         Task::new(name.clone(), async move {
@@ -41,7 +42,7 @@ pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task
             }
         })
     });
-    each.collect()
+    log_tasks.collect()
 }
 
 struct Container {

@@ -89,27 +89,27 @@ pub async fn collect(scope: Scope<'_>, directory: &Path, bounds: Bounds) -> Coll
             sink.missing("the secrets to redact", problem);
         }
         let found = objects::all(scope, &sink).await;
-        // Before anything is written, especially logs: a log may repeat a secret from an object.
+        // Teach the redactor the objects' secrets before anything is written, because a log may repeat such a secret.
         scope.redactor.learn(found.listed.iter().flat_map(|listed| &listed.objects));
         sink.text("summary.txt", &describe::summary(&found), Keep::Beginning);
         sink.text("events.txt", &describe::events(&found), Keep::End);
         let pods: Vec<Pod> = found.by_kind("pods").filter_map(|pod| serde_json::from_value(pod.clone()).ok()).collect();
         let mut tasks = stores::tasks(scope, &pods, &sink);
         tasks.extend(objects::tasks(&found, &sink));
-        tasks.push(Task::new("the cluster's own view", own_view(scope, &found, &sink)));
+        tasks.push(Task::new("the cluster's own view", collect_provider_diagnostics(scope, &found, &sink)));
         tasks.extend(logs::tasks(scope, &pods, &sink));
         tasks.extend(network::tasks(scope, &found, &pods, &sink));
         let names: BTreeSet<String> = tasks.iter().map(|task| task.name.clone()).collect();
         *pending.lock() = names;
-        let mut each = Vec::new();
+        let mut tracked_tasks = Vec::new();
         for Task { name, work } in tasks {
             let pending = &pending;
-            each.push(async move {
+            tracked_tasks.push(async move {
                 work.await;
                 pending.lock().remove(&name);
             });
         }
-        futures::stream::iter(each).buffer_unordered(AT_ONCE).collect::<()>().await;
+        futures::stream::iter(tracked_tasks).buffer_unordered(AT_ONCE).collect::<()>().await;
     };
     if tokio::time::timeout(bounds.within, everything).await.is_err() {
         let unfinished = pending.into_inner();
@@ -124,7 +124,7 @@ pub async fn collect(scope: Scope<'_>, directory: &Path, bounds: Bounds) -> Coll
 }
 
 /// Collects provider-specific diagnostics (the cluster's log and network rules) and the versions.
-async fn own_view(scope: Scope<'_>, found: &Found, sink: &Sink<'_>) {
+async fn collect_provider_diagnostics(scope: Scope<'_>, found: &Found, sink: &Sink<'_>) {
     let diagnostics = scope.cluster.diagnostics().await;
     if let Some(log) = diagnostics.log {
         sink.text("cluster.log", &log, Keep::End);

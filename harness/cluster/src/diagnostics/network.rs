@@ -13,7 +13,7 @@ use std::time::Duration;
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
 /// The maximum number of names that each pod resolves.
-const NAMES: usize = 24;
+const MAX_NAMES: usize = 24;
 
 /// Works with the tools of any small image; missing tools are skipped.
 const SCRIPT: &str = r##"
@@ -42,7 +42,7 @@ pub fn tasks<'a>(scope: Scope<'a>, found: &Found, pods: &[Pod], sink: &'a Sink<'
         }
     }
     let running = pods.iter().filter_map(|pod| Some((pod.namespace()?, pod.name_any(), running_container(pod)?)));
-    let each = running.map(|(namespace, pod, container)| {
+    let pod_tasks = running.map(|(namespace, pod, container)| {
         let name = format!("network/{namespace}.{pod}.txt");
         let names = names.clone();
         Task::new(name.clone(), async move {
@@ -59,7 +59,7 @@ pub fn tasks<'a>(scope: Scope<'a>, found: &Found, pods: &[Pod], sink: &'a Sink<'
             }
         })
     });
-    each.collect()
+    pod_tasks.collect()
 }
 
 /// The DNS names of the API server and every Service, as used from other namespaces.
@@ -70,7 +70,7 @@ fn names(found: &Found) -> Vec<String> {
     };
     std::iter::once("kubernetes.default.svc".to_owned())
         .chain(found.by_kind("services").filter_map(name))
-        .take(NAMES)
+        .take(MAX_NAMES)
         .collect()
 }
 

@@ -49,7 +49,7 @@ pub async fn all(scope: Scope<'_>, sink: &Sink<'_>) -> Found {
             return Found::default();
         }
     };
-    let mut wanted: Vec<(String, ApiResource, Api<DynamicObject>)> = Vec::new();
+    let mut to_list: Vec<(String, ApiResource, Api<DynamicObject>)> = Vec::new();
     for (resource, capabilities) in kinds.groups().flat_map(kube::discovery::ApiGroup::recommended_resources) {
         if !capabilities.supports_operation(verbs::LIST) || UNINTERESTING.contains(&resource.kind.as_str()) {
             continue;
@@ -58,15 +58,15 @@ pub async fn all(scope: Scope<'_>, sink: &Sink<'_>) -> Found {
             Reach::Cluster if resource.kind == "Namespace" => {}
             Reach::Cluster => {
                 let api = Api::all_with(client.clone(), &resource);
-                wanted.push((CLUSTER.to_owned(), resource, api));
+                to_list.push((CLUSTER.to_owned(), resource, api));
             }
-            Reach::Namespaced => wanted.extend(scope.namespaces.iter().map(|namespace| {
+            Reach::Namespaced => to_list.extend(scope.namespaces.iter().map(|namespace| {
                 let api = Api::namespaced_with(client.clone(), namespace, &resource);
                 (namespace.clone(), resource.clone(), api)
             })),
         }
     }
-    let lists = wanted.into_iter().map(async |(place, resource, api)| match api.list(&ListParams::default()).await {
+    let lists = to_list.into_iter().map(async |(place, resource, api)| match api.list(&ListParams::default()).await {
         Ok(list) => {
             let objects = list.items.into_iter().filter_map(|object| serde_json::to_value(object).ok());
             let concerns = |object: &Value| place != CLUSTER || concerns(scope, &resource.kind, object);
@@ -88,16 +88,17 @@ pub async fn all(scope: Scope<'_>, sink: &Sink<'_>) -> Found {
 /// Whether a cluster-scoped object is relevant to the run. On a shared cluster most belong to other users.
 fn concerns(scope: Scope<'_>, kind: &str, object: &Value) -> bool {
     let is_of_run = object["metadata"]["labels"][RUN_LABEL] == scope.run;
-    let claimed_from = object["spec"]["claimRef"]["namespace"].as_str();
-    let is_claimed_by_run = kind == "PersistentVolume" && claimed_from.is_some_and(|of| scope.namespaces.contains(of));
+    let claim_namespace = object["spec"]["claimRef"]["namespace"].as_str();
+    let is_claimed_by_run =
+        kind == "PersistentVolume" && claim_namespace.is_some_and(|namespace| scope.namespaces.contains(namespace));
     !scope.access().is_shared || SHARED_KINDS.contains(&kind) || is_of_run || is_claimed_by_run
 }
 
 /// Writes a file for each kind and place.
 pub fn tasks<'a>(found: &'a Found, sink: &'a Sink<'a>) -> Vec<Task<'a>> {
-    let each = found.listed.iter().map(|listed| {
+    let write_tasks = found.listed.iter().map(|listed| {
         let name = format!("objects/{}.{}.json", listed.place, listed.plural);
         Task::new(name.clone(), async move { sink.objects(&name, &listed.objects) })
     });
-    each.collect()
+    write_tasks.collect()
 }

@@ -58,7 +58,7 @@ pub struct Sink<'a> {
     redactor: &'a Redactor,
     file: usize,
     all: usize,
-    left: Mutex<usize>,
+    bytes_left: Mutex<usize>,
     missing: Mutex<Vec<Missing>>,
 }
 
@@ -66,13 +66,15 @@ impl<'a> Sink<'a> {
     /// # Errors
     /// The directory cannot be created.
     pub fn new(directory: &Path, redactor: &'a Redactor, bounds: Bounds) -> Result<Self, Missing> {
-        let made = ["objects", "logs", "stores", "network"].map(|part| std::fs::create_dir_all(directory.join(part)));
-        made.into_iter()
+        let created =
+            ["objects", "logs", "stores", "network"].map(|part| std::fs::create_dir_all(directory.join(part)));
+        created
+            .into_iter()
             .collect::<Result<(), _>>()
             .map_err(|error| Missing::new(format!("cannot create {}", directory.display()), error))?;
-        let left = Mutex::new(bounds.all);
+        let bytes_left = Mutex::new(bounds.all);
         let missing = Mutex::new(vec![]);
-        Ok(Self { directory: directory.to_owned(), redactor, file: bounds.file, all: bounds.all, left, missing })
+        Ok(Self { directory: directory.to_owned(), redactor, file: bounds.file, all: bounds.all, bytes_left, missing })
     }
 
     /// Records an item that could not be collected.
@@ -85,7 +87,7 @@ impl<'a> Sink<'a> {
         // Redact before truncating: a partial secret would not be recognised.
         let text = self.redactor.text(text);
         let kept = truncate(&text, self.room(), keep);
-        self.took(name, kept.len(), text.len());
+        self.record_written(name, kept.len(), text.len());
         self.write(name, kept);
     }
 
@@ -108,19 +110,21 @@ impl<'a> Sink<'a> {
         if left_out > 0 {
             self.missing(format!("{left_out} of {} in {name}", objects.len()), NO_ROOM);
         }
-        self.took(name, text.len(), text.len());
+        self.record_written(name, text.len(), text.len());
         self.write(name, &text);
     }
 
+    /// How many bytes the next file may have.
     fn room(&self) -> usize {
-        self.file.min(*self.left.lock())
+        self.file.min(*self.bytes_left.lock())
     }
 
-    fn took(&self, name: &str, kept: usize, whole: usize) {
-        let mut left = self.left.lock();
-        *left = left.saturating_sub(kept);
-        if kept < whole {
-            self.missing(format!("{} of {whole} bytes of {name}", whole - kept), NO_ROOM);
+    /// Subtracts the kept bytes from the remaining budget, and records any truncated part of the file as missing.
+    fn record_written(&self, name: &str, kept_bytes: usize, total_bytes: usize) {
+        let mut bytes_left = self.bytes_left.lock();
+        *bytes_left = bytes_left.saturating_sub(kept_bytes);
+        if kept_bytes < total_bytes {
+            self.missing(format!("{} of {total_bytes} bytes of {name}", total_bytes - kept_bytes), NO_ROOM);
         }
     }
 
@@ -135,7 +139,7 @@ impl<'a> Sink<'a> {
 
     /// Returns the result and writes the missing items to `missing.txt`. Removes empty directories.
     pub fn finish(self) -> Collected {
-        let bytes = self.all - self.left.into_inner().min(self.all);
+        let bytes = self.all - self.bytes_left.into_inner().min(self.all);
         let missing = self.missing.into_inner();
         let redacted =
             |missing: &Missing| Missing::new(self.redactor.text(&missing.what), self.redactor.text(&missing.why));

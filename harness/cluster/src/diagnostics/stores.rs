@@ -61,11 +61,11 @@ impl Member<'_> {
         };
         for query in self.store.kind.status {
             match *query {
-                StatusQuery::Cli(words) if self.store.cli.is_empty() => {
-                    answer(words.join(" "), Err("the contract has no `cli` for this store".to_owned()));
+                StatusQuery::Cli(arguments) if self.store.cli.is_empty() => {
+                    answer(arguments.join(" "), Err("the contract has no `cli` for this store".to_owned()));
                     break;
                 }
-                StatusQuery::Cli(words) => answer(words.join(" "), self.query(words).await),
+                StatusQuery::Cli(arguments) => answer(arguments.join(" "), self.query(arguments).await),
                 StatusQuery::Script(title, script) => {
                     answer(title.to_owned(), self.run(&["sh", "-c", script], None).await)
                 }
@@ -84,16 +84,16 @@ impl Member<'_> {
 
     /// The password that the contract names, if the store's `cli` reads one.
     async fn password(&self) -> Result<Option<String>, String> {
-        let Some(named) = &self.store.password else { return Ok(None) };
+        let Some(reference) = &self.store.password else { return Ok(None) };
         if self.store.kind.password_variable.is_none() {
             return Ok(None);
         }
         let api: Api<Secret> = Api::namespaced(self.scope.access().client.clone(), &self.workload.namespace.value);
         let secret = api
-            .get(named.secret.as_str())
+            .get(reference.secret.as_str())
             .await
             .map_err(|error| format!("cannot read its password: {}", error_message(&error)))?;
-        let value = secret.data.and_then(|mut data| data.remove(named.key.as_str()));
+        let value = secret.data.and_then(|mut data| data.remove(reference.key.as_str()));
         Ok(value.map(|value| String::from_utf8_lossy(&value.0).into_owned()))
     }
 

@@ -12,8 +12,9 @@ use gauntlet_programs::{Finder, Release, releases};
 use programs::{Program, Tool};
 use serde_json::Value;
 
-/// Ensures that the programs needed by a system and its objects, and the `tools` of its scenarios, are installed,
-/// installing missing ones unless `no_install` is set. The `real` images bring their own programs.
+/// Ensures that the programs needed by a system, by its objects and by the `tools` of its scenarios are installed.
+/// Missing programs are installed unless `no_install` is set. `real_images` are the images that run as published, and
+/// so need no program of this machine.
 ///
 /// # Errors
 /// A program is missing and may not or cannot be installed. The hint gives the install command.
@@ -21,11 +22,11 @@ pub async fn ensure(
     contract: &Contract,
     objects: &[Value],
     tools: &[Tool],
-    real: &[String],
+    real_images: &[String],
     no_install: bool,
 ) -> Result<(), Error> {
-    ensure_programs(&programs::needed(contract, objects, tools, real), no_install).await?;
-    if programs::use_busybox(objects, real) {
+    ensure_programs(&programs::needed(contract, objects, tools, real_images), no_install).await?;
+    if programs::use_busybox(objects, real_images) {
         ensure_busybox(no_install).await;
     }
     for release in programs::own(contract) {
@@ -79,14 +80,14 @@ pub async fn ensure_busybox(no_install: bool) {
     }
 }
 
-/// Tries to fetch an optional program. `otherwise` describes the consequence of a failure, which reports also mention.
+/// Tries to fetch an optional program. If that is not possible, the user is told the `consequence`.
 ///
 /// # Errors
 /// The download source is slow or busy. That is an error, so that chance does not decide which program a run tests.
-async fn try_to_fetch(release: &Release, otherwise: &str, no_install: bool) -> Result<(), Error> {
+async fn try_to_fetch(release: &Release, consequence: &str, no_install: bool) -> Result<(), Error> {
     match Finder::default().ensure(release, no_install).await {
         Err(error) if error.exit_code() != ExitCode::BadInput => return Err(error),
-        Err(error) if !no_install => notice(format!("{error}\nwithout it {otherwise}")),
+        Err(error) if !no_install => notice(format!("{error}\nwithout it {consequence}")),
         _ => {}
     }
     Ok(())
@@ -95,7 +96,7 @@ async fn try_to_fetch(release: &Release, otherwise: &str, no_install: bool) -> R
 /// Provides commands such as `nslookup` and `nc`, which scripts for the image use and Debian packages separately.
 const BUSYBOX: &str = "busybox-static";
 
-const WRAPPERS: &str = "a snap, or the shim of a version manager, does not count: it does not run confined";
+const WRAPPERS_HINT: &str = "a snap, or the shim of a version manager, does not count: it does not run confined";
 
 /// Ensures that a kustomize renderer is installed. Debian has none that is recent enough.
 ///
@@ -106,7 +107,7 @@ pub async fn ensure_renderer(no_install: bool) -> Result<(), Error> {
         return Ok(());
     }
     let found = Finder::default().without_machine().ensure(&releases::kubectl(), no_install).await;
-    found.map(drop).map_err(|error| error.doing("cannot render kustomizations").hint(WRAPPERS))
+    found.map(drop).map_err(|error| error.doing("cannot render kustomizations").hint(WRAPPERS_HINT))
 }
 
 /// Ensures that Helm is installed.
@@ -118,7 +119,7 @@ pub async fn ensure_helm(no_install: bool) -> Result<(), Error> {
         return Ok(());
     }
     let found = Finder::default().without_machine().ensure(&releases::helm(), no_install).await;
-    found.map(drop).map_err(|error| error.doing("cannot render charts").hint(WRAPPERS))
+    found.map(drop).map_err(|error| error.doing("cannot render charts").hint(WRAPPERS_HINT))
 }
 
 /// Like [`ensure`], for a given list of programs.
@@ -148,7 +149,7 @@ fn announce(package: &str) {
     notice(format!("installing the missing package {package} with apt; --no-install turns this off"));
 }
 
-fn lack(missing: &[Program]) -> String {
+fn missing_message(missing: &[Program]) -> String {
     let names: Vec<&str> = missing.iter().map(|program| program.name).collect();
     format!("this machine lacks {}", names.join(", "))
 }
@@ -161,9 +162,9 @@ pub fn install_command(missing: &[Program]) -> String {
 /// The error if the missing programs may not be installed; `None` if they may.
 fn refusal(missing: &[Program], no_install: bool, is_root: bool) -> Option<Error> {
     match (no_install, is_root) {
-        (true, _) => Some(Error::input(lack(missing)).hint(install_command(missing))),
+        (true, _) => Some(Error::input(missing_message(missing)).hint(install_command(missing))),
         (false, false) => Some(
-            Error::input(format!("{}, and only root can install it", lack(missing)))
+            Error::input(format!("{}, and only root can install it", missing_message(missing)))
                 .hint("run it as root, for example with sudo")
                 .hint(install_command(missing)),
         ),

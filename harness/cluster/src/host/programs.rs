@@ -99,16 +99,16 @@ impl Tool {
     }
 }
 
-/// The programs that every embedded cluster of this user needs. `crun` does the work of `runc`.
+/// The programs that every embedded cluster of this user needs. `runc` is not needed if `crun` is installed.
 pub fn cluster_programs() -> Vec<Program> {
     let is_replaced = |program: &Program| program.name == "runc" && find("runc").is_none() && find("crun").is_some();
-    let of_users = OF_USERS.into_iter().filter(|_| !nix::unistd::geteuid().is_root());
-    CLUSTER.into_iter().filter(|program| !is_replaced(program)).chain(of_users).collect()
+    let non_root_programs = OF_USERS.into_iter().filter(|_| !nix::unistd::geteuid().is_root());
+    CLUSTER.into_iter().filter(|program| !is_replaced(program)).chain(non_root_programs).collect()
 }
 
 /// All programs needed to run the system on an embedded cluster. `objects` are its manifests, as far as they are known,
-/// and `tools` those of the scenarios that will run. The `real` images need nothing.
-pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real: &[String]) -> Vec<Program> {
+/// and `tools` are the tools of the scenarios that will run. `real_images` run as published, and so need no program.
+pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real_images: &[String]) -> Vec<Program> {
     // Without manifests, assume that a monitored store has its usual exporter.
     let kinds = contract.stores.iter().filter(|_| objects.is_empty()).map(|store| &store.kind);
     let images =
@@ -122,7 +122,7 @@ pub fn needed(contract: &Contract, objects: &[Value], tools: &[Tool], real: &[St
     let has_redis = contract.images.iter().any(|image| image.nearest == Some(NearestProgram::RedisForDragonfly));
     let nearest = REDIS.into_iter().filter(|_| has_redis);
     let of_cluster = cluster_programs().into_iter().chain(ingress).chain(monitoring).chain(alerting).chain(nearest);
-    let programs = of_cluster.chain(stores).chain(packaged(objects, real).flat_map(image_programs));
+    let programs = of_cluster.chain(stores).chain(replaced_images(objects, real_images).flat_map(image_programs));
     Vec::from_iter(BTreeSet::from_iter(programs))
 }
 
@@ -132,16 +132,17 @@ fn image_names(objects: &[Value]) -> impl Iterator<Item = &str> {
     names.map(short_name)
 }
 
-/// A deployment's images without the `real` ones.
-fn packaged<'a>(objects: &'a [Value], real: &'a [String]) -> impl Iterator<Item = &'a str> {
-    objects.iter().flat_map(images::names).filter(|name| !real.iter().any(|real| real == name))
+/// The images of a deployment that do not run as published, so that packaged programs may replace them.
+fn replaced_images<'a>(objects: &'a [Value], real_images: &'a [String]) -> impl Iterator<Item = &'a str> {
+    objects.iter().flat_map(images::names).filter(|name| !real_images.iter().any(|image| image == name))
 }
 
 /// Whether containers may use BusyBox commands that this machine lacks. The containers can start without those
 /// commands.
-pub fn use_busybox(objects: &[Value], real: &[String]) -> bool {
-    let of_tools = ["busybox", "alpine", "natsio/nats-box", "registry.k8s.io/e2e-test-images/busybox"];
-    packaged(objects, real).any(|image| of_tools.contains(&short_name(image)) || image.contains("-alpine"))
+pub fn use_busybox(objects: &[Value], real_images: &[String]) -> bool {
+    let busybox_images = ["busybox", "alpine", "natsio/nats-box", "registry.k8s.io/e2e-test-images/busybox"];
+    replaced_images(objects, real_images)
+        .any(|image| busybox_images.contains(&short_name(image)) || image.contains("-alpine"))
 }
 
 /// The packaged programs for an image, the main one first. Empty for an image that only shares the last part of its
@@ -180,7 +181,8 @@ pub async fn packaged_version(image: &str) -> Option<String> {
     gauntlet_programs::version::first(&version(program).await?).map(|version| format!("{name} {version}"))
 }
 
-/// Optional programs that replace stubs if installed: the images' own programs.
+/// The releases of the programs that the contract's images really run, such as Envoy. If such a program is installed,
+/// it runs in place of the image's stub.
 pub fn own(contract: &Contract) -> Vec<Release> {
     let mut releases: Vec<Release> = contract.images.iter().filter_map(own_release).collect();
     releases.dedup_by_key(|release| release.name);
@@ -237,10 +239,10 @@ pub async fn versions(contract: &Contract) -> BTreeMap<String, String> {
     }
     for program in needed(contract, &[], &Tool::ALL, &[]) {
         if let Some(reported) = version(program.name).await {
-            let old = program.newer().filter(|release| !release.is_met_by(&reported));
-            let wanted =
-                old.map_or(String::new(), |release| format!(", older than {}, which was wanted", release.version));
-            versions.insert(program.name.to_owned(), reported + &wanted);
+            let unmet_release = program.newer().filter(|release| !release.is_met_by(&reported));
+            let outdated_note = unmet_release
+                .map_or(String::new(), |release| format!(", older than {}, which was wanted", release.version));
+            versions.insert(program.name.to_owned(), reported + &outdated_note);
         }
     }
     versions
@@ -288,8 +290,8 @@ mod tests {
         assert_eq!(own(&contract)[0].programs, ["envoy"]);
         assert!(needed(&contract, &[], &Tool::ALL, &[]).iter().all(|program| program.name != "envoy"));
         let pulled = with_pulled(contract);
-        let real = pulled.images.iter().filter(|image| image.stub().is_none());
-        assert_eq!(real.map(|image| image.name.as_str()).collect::<Vec<_>>(), ["envoyproxy/envoy"]);
+        let real_images = pulled.images.iter().filter(|image| image.stub().is_none());
+        assert_eq!(real_images.map(|image| image.name.as_str()).collect::<Vec<_>>(), ["envoyproxy/envoy"]);
     }
 
     #[test]

@@ -62,19 +62,20 @@ impl HostCommand<'_> {
         command.args(arguments).current_dir(self.directory).envs(ports.variables());
         command.env("KUBECONFIG", kubeconfig.path()).env("NAMESPACE", self.namespace).env("PATH", path()?);
         command.env("MANIFESTS", &self.manifests);
-        let ended = async { ended(command, within).await.with_context(|| format!("cannot run {program}")) };
+        let ended = async { run_to_end(command, within).await.with_context(|| format!("cannot run {program}")) };
         proxy.serving(ports.serving(ended)).await
     }
 }
 
 /// The caller's `PATH`, and then the directory of the `kubectl` that Gauntlet uses.
 fn path() -> Result<OsString, Error> {
-    let own = std::env::var_os("PATH").unwrap_or_default();
-    let of_kubectl = gauntlet_programs::find("kubectl").and_then(|program| program.parent().map(PathBuf::from));
-    std::env::join_paths(std::env::split_paths(&own).chain(of_kubectl)).with_context(|| "cannot extend PATH")
+    let callers_path = std::env::var_os("PATH").unwrap_or_default();
+    let kubectl_directory = gauntlet_programs::find("kubectl").and_then(|program| program.parent().map(PathBuf::from));
+    std::env::join_paths(std::env::split_paths(&callers_path).chain(kubectl_directory))
+        .with_context(|| "cannot extend PATH")
 }
 
-async fn ended(mut command: Command, within: Duration) -> std::io::Result<Ended> {
+async fn run_to_end(mut command: Command, within: Duration) -> std::io::Result<Ended> {
     let mut watchdog = Command::new("/bin/sh").args(["-c", WATCHDOG]).stdin(Stdio::piped()).process_group(0).spawn()?;
     let group = watchdog.id().ok_or_else(|| std::io::Error::other("its watchdog has ended"))?;
     // Files preserve the output of a command that is killed.
@@ -104,7 +105,7 @@ mod tests {
     async fn a_late_command_keeps_its_output_and_leaves_no_process() {
         let mut command = Command::new("sh");
         command.args(["-c", "sleep 600 & echo $!; wait"]);
-        let Ended { output, is_late } = ended(command, Duration::from_secs(2)).await.unwrap();
+        let Ended { output, is_late } = run_to_end(command, Duration::from_secs(2)).await.unwrap();
         assert!(is_late && !output.success());
         let state = format!("/proc/{}/stat", output.stdout.trim().parse::<u32>().unwrap());
         let is_alive = || std::fs::read_to_string(&state).is_ok_and(|line| !line.contains(") Z "));

@@ -35,10 +35,15 @@ struct ServicePort {
 }
 
 impl<'a> ServicePorts<'a> {
-    /// Listens for each TCP port of the Services in these namespaces, those of the `default` one first.
-    pub async fn bind(access: &'a Access, namespaces: &BTreeSet<String>, default: &str) -> Result<Self, Error> {
+    /// Opens a loopback port for each TCP port of the Services in these namespaces. The Services of `default_namespace`
+    /// come first.
+    pub async fn bind(
+        access: &'a Access,
+        namespaces: &BTreeSet<String>,
+        default_namespace: &str,
+    ) -> Result<Self, Error> {
         let mut ordered = Vec::from_iter(namespaces);
-        ordered.sort_by_key(|namespace| *namespace != default);
+        ordered.sort_by_key(|namespace| *namespace != default_namespace);
         let mut ports = Vec::new();
         for namespace in ordered {
             let services = Api::<Service>::namespaced(access.client.clone(), namespace);
@@ -104,7 +109,7 @@ impl<'a> ServicePorts<'a> {
         let ready: Vec<(&str, u16)> = slices.iter().flat_map(|slice| ready_pods(slice, &port.name)).collect();
         let &(pod, number) = ready.choose(&mut rand::rng())?;
         let target = Port { namespace: &port.namespace, pod, number };
-        let (mut remote, _refusal) = forward::connect(self.access, target).await.ok()?;
+        let (mut remote, _node_error) = forward::connect(self.access, target).await.ok()?;
         tokio::io::copy_bidirectional(&mut local, &mut remote).await.ok().map(drop)
     }
 }

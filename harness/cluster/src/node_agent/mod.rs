@@ -50,10 +50,10 @@ const RENEWS_WITHIN: Duration = Duration::from_secs(6);
 const SEEN_WITHIN: Duration = Duration::from_secs(10);
 
 /// Exec streams can break; requests to agents are safe to retry.
-const TRIES: u32 = 4;
+const MAX_ATTEMPTS: u32 = 4;
 
 /// The pause before the second attempt; it grows by this much with each further attempt.
-const PAUSE: Duration = Duration::from_millis(700);
+const RETRY_PAUSE: Duration = Duration::from_millis(700);
 
 /// The capabilities that node agents provide.
 pub const GIVE: [Capability; 2] = [Capability::CrashContainer, Capability::ShapeNetwork];
@@ -103,15 +103,15 @@ impl NodeAgents {
         apply::apply(access, run, manifest::objects(run, image)).await?;
         let agents = Self::new(access, run);
         let inner = &agents.inner;
-        let wanted = |snapshot: &Snapshot| {
+        let all_agents_run = |snapshot: &Snapshot| {
             let set = snapshot.daemon_sets.iter().find(|set| set.namespace().as_ref() == Some(&inner.namespace));
-            manifest::all_run(set.map(Arc::as_ref).ok_or("they are not seen yet")?).map_err(|lacking| {
+            manifest::all_run(set.map(Arc::as_ref).ok_or("they are not seen yet")?).map_err(|ready_count| {
                 let agent_pods = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&inner.namespace));
                 let errors: Vec<String> = agent_pods.filter_map(|pod| ready::pod_problem(pod)).collect();
-                if errors.is_empty() { lacking } else { format!("{lacking}; {}", errors.join("; ")) }
+                if errors.is_empty() { ready_count } else { format!("{ready_count}; {}", errors.join("; ")) }
             })
         };
-        inner.view.until("the agents on the nodes to run", within, &Logged, wanted).await?;
+        inner.view.until("the agents on the nodes to run", within, &Logged, all_agents_run).await?;
         for answer in inner.request_all(&Request::Renew).await {
             answer?;
         }
@@ -144,7 +144,7 @@ impl NodeAgents {
         });
         let mut renewal = JoinSet::new();
         renewal.spawn(inner.clone().renew());
-        renewal.spawn(inner.clone().follow());
+        renewal.spawn(inner.clone().keep_rules_current());
         Self { inner, _renewal: renewal }
     }
 
@@ -165,7 +165,7 @@ impl NodeAgents {
 #[async_trait]
 impl Containers for NodeAgents {
     async fn crash(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
-        let (node, uid) = self.inner.place_of(namespace, pod).await?;
+        let (node, uid) = self.inner.await_node_and_uid(namespace, pod).await?;
         let target = Container { pod: uid, container: container.to_owned() };
         let key = (namespace.to_owned(), pod.to_owned(), container.to_owned());
         self.inner.kept_down.lock().await.insert(key, (node.clone(), target.clone()));
@@ -173,7 +173,7 @@ impl Containers for NodeAgents {
     }
 
     async fn kill(&self, namespace: &str, pod: &str, uid: &str, down_for: Duration) -> Result<usize, Error> {
-        let (node, _) = self.inner.place_of(namespace, pod).await?;
+        let (node, _) = self.inner.await_node_and_uid(namespace, pod).await?;
         let found = self.inner.view.snapshot().pods.into_iter().find(|pod| pod.uid().as_deref() == Some(uid));
         let found = found.ok_or_else(|| Error::harness(format!("pod {pod} has been replaced")))?;
         let mut crashes = Vec::new();
@@ -207,14 +207,16 @@ impl Containers for NodeAgents {
     async fn release(&self, namespace: &str, pod: &str, container: &str) -> Result<(), Error> {
         let key = (namespace.to_owned(), pod.to_owned(), container.to_owned());
         let mut kept_down = self.inner.kept_down.lock().await;
-        let now = place(&self.inner.view.snapshot(), namespace, pod);
+        let current_pod = place(&self.inner.view.snapshot(), namespace, pod);
         let Some((node, target)) = kept_down.get(&key).cloned() else {
             // An earlier Gauntlet process may have crashed the container.
-            let Some((node, pod)) = now else { return Ok(()) };
+            let Some((node, pod)) = current_pod else { return Ok(()) };
             let target = Container { pod, container: container.to_owned() };
             return self.inner.request(&node, &Request::Release(target)).await.map(drop);
         };
-        if now.is_none_or(|(_, uid)| uid != target.pod) {
+        // The crashed container's pod is gone or replaced. Release the container later, so that it does not start again
+        // before its node has removed the pod.
+        if current_pod.is_none_or(|(_, uid)| uid != target.pod) {
             kept_down.remove(&key);
             tokio::spawn(release_later(Arc::downgrade(&self.inner), node, target, SEEN_WITHIN));
             return Ok(());
@@ -226,7 +228,7 @@ impl Containers for NodeAgents {
     }
 
     async fn is_paused(&self, namespace: &str, pod: &str, container: &str) -> Result<bool, Error> {
-        let (node, pod) = self.inner.place_of(namespace, pod).await?;
+        let (node, pod) = self.inner.await_node_and_uid(namespace, pod).await?;
         let target = Container { pod, container: container.to_owned() };
         match self.inner.request(&node, &Request::Look(target)).await? {
             Response::Processes { running, still } => Ok(running == 0 && still > 0),
@@ -251,7 +253,7 @@ impl Traffic for NodeAgents {
     async fn restore(&self, id: &str) -> Result<(), Error> {
         let mut active = self.inner.active.lock().await;
         let request = restore(id);
-        let Some(known) = active.get(id) else {
+        let Some(active_fault) = active.get(id) else {
             // An earlier Gauntlet process may have injected the fault.
             return self
                 .inner
@@ -261,19 +263,19 @@ impl Traffic for NodeAgents {
                 .collect::<Result<Vec<Response>, Error>>()
                 .map(drop);
         };
-        let nodes: Vec<String> = known.sent.keys().cloned().collect();
-        let asked = join_all(nodes.iter().map(|node| self.inner.request(node, &request))).await;
-        let answers = asked.into_iter().collect::<Result<Vec<Response>, Error>>()?;
-        let sent = active.remove(id).map(|known| known.sent).unwrap_or_default();
+        let nodes: Vec<String> = active_fault.sent.keys().cloned().collect();
+        let responses = join_all(nodes.iter().map(|node| self.inner.request(node, &request))).await;
+        let answers = responses.into_iter().collect::<Result<Vec<Response>, Error>>()?;
+        let sent = active.remove(id).map(|active_fault| active_fault.sent).unwrap_or_default();
         let mut confirmed = sent.iter().zip(&answers).filter(|((_, rules), _)| !rules.is_empty());
         confirmed.try_for_each(|((node, _), answer)| was_in_effect(node, answer))
     }
 
     async fn counters(&self, id: &str) -> Result<Counters, Error> {
         let active = self.inner.active.lock().await;
-        let known = active.get(id).ok_or_else(|| Error::harness(format!("there is no fault {id}")))?;
+        let active_fault = active.get(id).ok_or_else(|| Error::harness(format!("there is no fault {id}")))?;
         let mut sum = Counters { seen: 0, dropped: 0, delayed: 0 };
-        for (node, rules) in &known.sent {
+        for (node, rules) in &active_fault.sent {
             if rules.is_empty() {
                 continue;
             }
@@ -289,7 +291,7 @@ impl Traffic for NodeAgents {
     }
 
     async fn dial(&self, namespace: &str, pod: &str, to: SocketAddr, within: Duration) -> Result<DialOutcome, Error> {
-        let (node, pod) = self.inner.place_of(namespace, pod).await?;
+        let (node, pod) = self.inner.await_node_and_uid(namespace, pod).await?;
         let within_ms = u64::try_from(within.as_millis()).unwrap_or(u64::MAX);
         match self.inner.request(&node, &Request::Dial { pod, address: to.to_string(), within_ms }).await? {
             Response::Dialled(dialled) => Ok(dialled),
@@ -300,7 +302,7 @@ impl Traffic for NodeAgents {
 
 impl Inner {
     /// Node and UID of a pod.
-    async fn place_of(&self, namespace: &str, name: &str) -> Result<(String, String), Error> {
+    async fn await_node_and_uid(&self, namespace: &str, name: &str) -> Result<(String, String), Error> {
         let what = format!("{namespace}/{name} to be on a node");
         let on_a_node = |now: &Snapshot| place(now, namespace, name).ok_or_else(|| "no node has such a pod".to_owned());
         self.view.until(&what, SEEN_WITHIN, &Logged, on_a_node).await
@@ -324,18 +326,18 @@ impl Inner {
     async fn request(&self, node: &str, request: &(impl Serialize + Sync)) -> Result<Response, Error> {
         let doing = || format!("cannot ask the agent on {node}");
         let text = serde_json::to_string(request).with_context(doing)?;
-        let mut last = Error::harness(format!("{}: none runs there", doing()));
-        for n in 0..TRIES {
+        let mut last_error = Error::harness(format!("{}: none runs there", doing()));
+        for attempt in 0..MAX_ATTEMPTS {
             // An agent that has just been started may not listen yet.
-            tokio::time::sleep(PAUSE * n).await;
+            tokio::time::sleep(RETRY_PAUSE * attempt).await;
             let Some(pod) = self.agents().remove(node) else { break };
             match self.request_once(&pod, &text).await {
                 Ok(Response::Failed(why)) => return Err(Error::harness(format!("the agent on {node}: {why}"))),
                 Ok(answer) => return Ok(answer),
-                Err(error) => last = error.doing(doing()),
+                Err(error) => last_error = error.doing(doing()),
             }
         }
-        Err(last)
+        Err(last_error)
     }
 
     async fn request_once(&self, pod: &str, request: &str) -> Result<Response, Error> {
@@ -368,7 +370,7 @@ impl Inner {
             tokio::time::sleep(RENEW_EVERY).await;
             let Ok(request) = serde_json::to_string(&Request::Renew) else { return };
             let agents = self.agents();
-            let asked = agents.iter().map(async |(node, pod)| {
+            let responses = agents.iter().map(async |(node, pod)| {
                 // No retry: the next renewal follows soon.
                 match tokio::time::timeout(RENEWS_WITHIN, self.request_once(pod, &request)).await {
                     Ok(Ok(_)) => {}
@@ -376,26 +378,26 @@ impl Inner {
                     Err(_) => tracing::warn!(node, "a lease may run out: the agent did not answer in time"),
                 }
             });
-            join_all(asked).await;
+            join_all(responses).await;
         }
     }
 
     /// Keeps the rules up to date, so that a fault also applies to a pod that returns with a new address.
-    async fn follow(self: Arc<Self>) {
+    async fn keep_rules_current(self: Arc<Self>) {
         let mut changes = self.view.changes();
         while changes.changed().await.is_ok() {
             let snapshot = self.view.snapshot();
             let mut active = self.active.lock().await;
-            for (id, known) in active.iter_mut() {
-                let Ok(rules) = rules::by_node(&known.fault, &snapshot) else { continue };
-                if rules == known.sent {
+            for (id, active_fault) in active.iter_mut() {
+                let Ok(rules) = rules::by_node(&active_fault.fault, &snapshot) else { continue };
+                if rules == active_fault.sent {
                     continue;
                 }
                 for node in rules.keys() {
-                    known.sent.entry(node.clone()).or_default();
+                    active_fault.sent.entry(node.clone()).or_default();
                 }
-                match self.send_rules(id, &known.sent, &rules).await {
-                    Ok(()) => known.sent = rules,
+                match self.send_rules(id, &active_fault.sent, &rules).await {
+                    Ok(()) => active_fault.sent = rules,
                     // A pod has an address before it has processes, so this can fail. The next change to the cluster
                     // triggers a retry.
                     Err(error) => tracing::debug!(error = error.message, "a fault is not up to date"),
@@ -411,7 +413,8 @@ fn place(snapshot: &Snapshot, namespace: &str, name: &str) -> Option<(String, St
     pod.spec.as_ref()?.node_name.clone().zip(pod.uid())
 }
 
-/// Releases a crashed container whose pod is deleted. If this program ends first, the agent's lease does that.
+/// Releases a crashed container after a delay. If this process exits first, the node agent releases the container when
+/// its lease expires.
 async fn release_later(agents: Weak<Inner>, node: String, container: Container, after: Duration) {
     tokio::time::sleep(after).await;
     if let Some(agents) = agents.upgrade()

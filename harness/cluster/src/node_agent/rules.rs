@@ -75,8 +75,8 @@ fn drops(fault: &TrafficFault, direction: Direction, peers: &[&str]) -> Vec<Stri
         Direction::Input => "saddr",
         Direction::Output => "daddr",
     };
-    let (six, four): (Vec<&str>, Vec<&str>) = peers.iter().copied().partition(|peer| peer.contains(':'));
-    let families = [("ip", four), ("ip6", six)].into_iter().filter(|(_, peers)| !peers.is_empty());
+    let (ipv6, ipv4): (Vec<&str>, Vec<&str>) = peers.iter().copied().partition(|peer| peer.contains(':'));
+    let families = [("ip", ipv4), ("ip6", ipv6)].into_iter().filter(|(_, peers)| !peers.is_empty());
     let addresses = families.map(|(family, peers)| format!("{family} {side} {{ {} }}", peers.join(", ")));
     addresses.flat_map(|addresses| rules::drops(fault, &addresses)).collect()
 }
@@ -88,8 +88,8 @@ fn party_members(party: &Party, snapshot: &Snapshot) -> Vec<Member> {
             snapshot.pods.iter().map(AsRef::as_ref).filter(named).filter_map(member).collect()
         }
         Party::Node { name: node } => {
-            let here = |pod: &&Pod| pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref()) == Some(node);
-            let pods = snapshot.pods.iter().map(AsRef::as_ref).filter(here).filter_map(member);
+            let is_on_node = |pod: &&Pod| pod.spec.as_ref().and_then(|spec| spec.node_name.as_ref()) == Some(node);
+            let pods = snapshot.pods.iter().map(AsRef::as_ref).filter(is_on_node).filter_map(member);
             let named = snapshot.nodes.iter().filter(|found| found.name_any() == *node);
             pods.chain(named.flat_map(|node| addresses_of(node)).map(Member::Address)).collect()
         }

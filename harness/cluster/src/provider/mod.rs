@@ -207,7 +207,8 @@ pub trait Cluster: Send + Sync {
         false
     }
 
-    /// Whether NetworkPolicies admit a new pod some time after its start, which the option `--ideal` switches off.
+    /// Whether NetworkPolicies start to allow a new pod's traffic only some time after the pod has started. The option
+    /// `--ideal` switches this delay off.
     fn admits_late(&self) -> bool {
         false
     }
@@ -233,11 +234,12 @@ pub trait Cluster: Send + Sync {
         Ok(None)
     }
 
+    /// Clears the record that [`Self::activity`] returns.
     async fn forget_activity(&self) -> Result<(), Error> {
         Ok(())
     }
 
-    /// What has run for images that no manifest names, such as those of an operator's pods.
+    /// What ran for the images that no manifest names, such as the images of pods that an operator created.
     async fn late_images(&self) -> Result<ResolvedImages, Error> {
         Ok(ResolvedImages::new())
     }

@@ -15,23 +15,25 @@ pub async fn discover(access: &Access, nodes: &Nodes) -> BTreeMap<String, String
         classes::<IngressClass>(access, "ingressclass.kubernetes.io/is-default-class"),
         served(access),
     );
-    let takes_pods = nodes.workers.len() + usize::from(nodes.quiet.is_some());
-    let quiet = nodes.quiet.as_ref().map_or("none is reserved".to_owned(), |node| format!("{node} is reserved"));
+    let schedulable_count = nodes.workers.len() + usize::from(nodes.quiet.is_some());
+    let reserved_note =
+        nodes.quiet.as_ref().map_or("none is reserved".to_owned(), |node| format!("{node} is reserved"));
     let mut found: BTreeMap<String, String> = kinds.into_iter().collect();
     found.insert("storage classes".to_owned(), storage);
     found.insert("ingress classes".to_owned(), ingress);
-    found.insert("nodes that take pods".to_owned(), format!("{takes_pods}; {quiet}"));
+    found.insert("nodes that take pods".to_owned(), format!("{schedulable_count}; {reserved_note}"));
     found
 }
 
 /// Names of classes, the default one marked.
-async fn classes<K>(access: &Access, mark: &str) -> String
+async fn classes<K>(access: &Access, default_annotation: &str) -> String
 where
     K: Resource<DynamicType = ()> + Clone + std::fmt::Debug + serde::de::DeserializeOwned,
 {
     match Api::<K>::all(access.client.clone()).list(&ListParams::default()).await {
         Ok(list) => {
-            let is_default = |class: &K| class.annotations().get(mark).is_some_and(|value| value == "true");
+            let is_default =
+                |class: &K| class.annotations().get(default_annotation).is_some_and(|value| value == "true");
             named(list.items.iter().map(|class| ClassEntry { name: class.name_any(), is_default: is_default(class) }))
         }
         Err(error) => format!("query failed: {}", error_message(&error)),

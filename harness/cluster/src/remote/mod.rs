@@ -82,12 +82,12 @@ impl Cluster for RemoteCluster {
 
     fn capabilities(&self) -> BTreeSet<Capability> {
         // Without a reserved node, a drain would evict the clients too.
-        let drains = self.may_drain && self.nodes.quiet.is_some();
-        let by_agents = self.agents.is_some();
+        let can_drain = self.may_drain && self.nodes.quiet.is_some();
+        let has_node_agents = self.agents.is_some();
         let has = [
-            (Capability::DrainNodes, drains),
-            (Capability::CrashContainer, by_agents),
-            (Capability::ShapeNetwork, by_agents),
+            (Capability::DrainNodes, can_drain),
+            (Capability::CrashContainer, has_node_agents),
+            (Capability::ShapeNetwork, has_node_agents),
             (Capability::StopNode, self.backend.node_lifecycle().is_some()),
             (Capability::StopApi, self.backend.api_lifecycle().is_some()),
             (Capability::LoadPods, self.backend.pod_load().is_some()),
@@ -101,7 +101,7 @@ impl Cluster for RemoteCluster {
     }
 
     fn missing_reason(&self, capability: Capability) -> Option<String> {
-        let agents = "it has no node agents; they require --allow-node-faults";
+        let no_agents_reason = "it has no node agents; they require --allow-node-faults";
         if let Some(why) = self.backend.denies(capability) {
             return Some(why);
         }
@@ -110,7 +110,7 @@ impl Cluster for RemoteCluster {
                 Some("nodes may not be drained without --allow-node-faults".to_owned())
             }
             Capability::DrainNodes => Some(self.nodes.too_few()),
-            Capability::CrashContainer | Capability::ShapeNetwork => Some(agents.to_owned()),
+            Capability::CrashContainer | Capability::ShapeNetwork => Some(no_agents_reason.to_owned()),
             Capability::StopNode => Some("this provider cannot stop nodes".to_owned()),
             Capability::LoseUnsynced => Some("its nodes keep unsynced writes when they are stopped".to_owned()),
             Capability::DelayTraffic => Some("node agents cannot delay traffic".to_owned()),

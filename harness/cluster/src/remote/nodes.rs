@@ -16,14 +16,14 @@ impl Nodes {
     /// Why nodes cannot be drained, in words.
     pub fn too_few(&self) -> String {
         format!(
-            "{} of its nodes are schedulable, and {ENOUGH} are needed to reserve one and drain another",
+            "{} of its nodes are schedulable, and {MIN_NODES_TO_RESERVE} are needed to reserve one and drain another",
             self.workers.len()
         )
     }
 }
 
 /// Enough nodes that one can be reserved and another drained.
-const ENOUGH: usize = 3;
+const MIN_NODES_TO_RESERVE: usize = 3;
 
 /// Like [`choose`], for a dedicated cluster: the reserved node is a control plane node that takes no other pods.
 pub fn choose_of_own(nodes: &[Node]) -> Nodes {
@@ -60,15 +60,15 @@ pub fn all_ready(nodes: &[std::sync::Arc<Node>], expected: usize) -> Result<(), 
 pub fn choose(nodes: &[Node]) -> Nodes {
     let mut workers: Vec<String> = nodes.iter().filter(|node| takes_pods(node)).map(ResourceExt::name_any).collect();
     workers.sort();
-    let quiet = if workers.len() >= ENOUGH { workers.pop() } else { None };
+    let quiet = if workers.len() >= MIN_NODES_TO_RESERVE { workers.pop() } else { None };
     Nodes { workers, quiet }
 }
 
 fn takes_pods(node: &Node) -> bool {
     let spec = node.spec.clone().unwrap_or_default();
-    let keeps_off =
+    let repels_pods =
         |taint: &k8s_openapi::api::core::v1::Taint| taint.effect == "NoSchedule" || taint.effect == "NoExecute";
-    is_ready(node) && !spec.unschedulable.unwrap_or(false) && !spec.taints.iter().flatten().any(keeps_off)
+    is_ready(node) && !spec.unschedulable.unwrap_or(false) && !spec.taints.iter().flatten().any(repels_pods)
 }
 
 fn is_ready(node: &Node) -> bool {

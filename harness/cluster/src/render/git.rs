@@ -9,17 +9,17 @@ use gauntlet_core::error::WithContext;
 use std::path::Path;
 
 /// The paths that git needs below its installation prefix, such as `/usr/local`.
-const INSTALLED: [&str; 5] = ["bin/git", "lib", "libexec/git-core", "share/git-core", "ssl/cacert.pem"];
+const INSTALLATION_PATHS: [&str; 5] = ["bin/git", "lib", "libexec/git-core", "share/git-core", "ssl/cacert.pem"];
 
 /// The files of the home directory with git's settings and credentials for HTTPS. SSH finds `~/.ssh` by itself.
-const PERSONAL: [&str; 3] = [".gitconfig", ".git-credentials", ".netrc"];
+const HOME_FILES: [&str; 3] = [".gitconfig", ".git-credentials", ".netrc"];
 
 /// Gives the confined kustomize access to git, if git is installed.
 pub(super) fn with_git(kustomize: Confined) -> Result<Confined, Error> {
     let Some(git) = gauntlet_programs::find("git").and_then(|git| git.canonicalize().ok()) else {
         return Ok(kustomize);
     };
-    for name in PERSONAL {
+    for name in HOME_FILES {
         let allowed = std::env::home_dir().and_then(|home| gauntlet_confinement::resolve(&home.join(name)).ok());
         let linked = allowed.map(|file| std::os::unix::fs::symlink(file, kustomize.home().join(name)));
         linked.transpose().with_context(|| format!("cannot give git {name}"))?;
@@ -27,7 +27,7 @@ pub(super) fn with_git(kustomize: Confined) -> Result<Confined, Error> {
     let directory = git.parent().unwrap_or(Path::new("/"));
     let prefix = directory.parent().unwrap_or(directory);
     Ok(kustomize
-        .executing(INSTALLED.map(|path| prefix.join(path)))
+        .executing(INSTALLATION_PATHS.map(|path| prefix.join(path)))
         .reading(["/dev/urandom".into()])
         .with_variable("PATH", format!("{}:/usr/bin:/bin", directory.display()))
         // Remote bases come from servers, and not from repositories of this machine or from helper programs.

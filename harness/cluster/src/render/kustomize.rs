@@ -22,13 +22,14 @@ pub(super) async fn build(
         _ => ["kubectl", "kustomize", &restrictor],
     };
     let references = References::from_directory(overlay);
-    let plain = if references.has_charts() { None } else { Some(run(command, overlay).await?) };
+    let output_without_helm = if references.has_charts() { None } else { Some(run(command, overlay).await?) };
     // Only kustomize knows whether a remote base has charts.
-    let output =
-        match plain.filter(|output| !String::from_utf8_lossy(&output.stderr).contains("must specify --enable-helm")) {
-            Some(output) => output,
-            None => helm_charts::run(confined(command[0])?, [command[1], command[2]], overlay, api_versions).await?,
-        };
+    let output = match output_without_helm
+        .filter(|output| !String::from_utf8_lossy(&output.stderr).contains("must specify --enable-helm"))
+    {
+        Some(output) => output,
+        None => helm_charts::run(confined(command[0])?, [command[1], command[2]], overlay, api_versions).await?,
+    };
     if !output.status.success() {
         let command = command.join(" ") + if references.has_charts() { " --enable-helm" } else { "" };
         return Err(failure(overlay, &command, &String::from_utf8_lossy(&output.stderr)));
@@ -56,7 +57,7 @@ fn failure(overlay: &Path, command: &str, stderr: &str) -> NotRendered {
     if stderr.contains("external plugins disabled") {
         return Tool::KustomizePlugins.refusal(overlay);
     }
-    if let Some((address, why)) = unfetched(&message(stderr)) {
+    if let Some((address, why)) = fetch_failure(&message(stderr)) {
         return downloads::unavailable(address, why);
     }
     if let Some(path) = denied_in(&message(stderr)) {
@@ -73,12 +74,12 @@ fn message(stderr: &str) -> String {
     let stderr = stderr.trim();
     let quoted = stderr.split_once("err=").and_then(|(_, error)| serde_json::from_str::<String>(error).ok());
     // A multi-line error is enclosed in angle brackets.
-    let several = stderr.split_once("err=<").map(|(_, error)| error.trim_end_matches('>').trim());
-    quoted.as_deref().or(several).unwrap_or(stderr).to_owned()
+    let multi_line = stderr.split_once("err=<").map(|(_, error)| error.trim_end_matches('>').trim());
+    quoted.as_deref().or(multi_line).unwrap_or(stderr).to_owned()
 }
 
 /// Parts of the errors of kustomize's HTTP client and of git, with their meaning.
-const UNFETCHED: [(&str, &str); 11] = [
+const FETCH_ERRORS: [(&str, &str); 11] = [
     ("dial tcp: lookup ", "its host cannot be found"),
     ("Could not resolve host", "its host cannot be found"),
     ("proxyconnect", "the proxy does not answer"),
@@ -93,10 +94,10 @@ const UNFETCHED: [(&str, &str); 11] = [
 ];
 
 /// The address that cannot be fetched, and why.
-fn unfetched(message: &str) -> Option<(&str, &'static str)> {
+fn fetch_failure(message: &str) -> Option<(&str, &'static str)> {
     // Each base is first tried as a file, so only the error of the innermost kustomization counts.
     let innermost = message.rsplit("recursed ").next()?;
-    let (_, why) = UNFETCHED.into_iter().find(|(part, _)| innermost.contains(part))?;
+    let (_, why) = FETCH_ERRORS.into_iter().find(|(part, _)| innermost.contains(part))?;
     Some((innermost.split([' ', '\n', '`', '\'', '"', '\\']).find(|word| is_address(word))?, why))
 }
 
@@ -190,7 +191,7 @@ mod tests {
             (format!("{first}: recursed accumulation of path '/tmp/a': invalid Kustomization"), None),
             ("failed to run 'git fetch file:///a': transport 'file' not allowed".to_owned(), None),
         ] {
-            assert_eq!(unfetched(&message).map(|(address, _)| address), expected, "{message}");
+            assert_eq!(fetch_failure(&message).map(|(address, _)| address), expected, "{message}");
         }
     }
 }

@@ -37,8 +37,8 @@ impl Mirror {
         self.root().join(original.strip_prefix("/").unwrap_or(original))
     }
 
-    /// Links everything in and below a directory that was not copied to its original. Without a load restrictor,
-    /// kustomize then also finds files whose names Gauntlet cannot work out.
+    /// For each entry in and below `directory` that was not copied, creates a link to the original. Without a load
+    /// restrictor, kustomize then also finds files whose names Gauntlet cannot work out.
     ///
     /// # Errors
     /// The directory cannot be read, or a link cannot be created.
@@ -69,7 +69,7 @@ impl Mirror {
     fn add(&self, path: &Path) -> Result<PathBuf, Error> {
         let doing = || format!("cannot copy {}", path.display());
         let resolved = resolve(path)?;
-        self.add_way(path).with_context(doing)?;
+        self.add_ancestors(path).with_context(doing)?;
         if resolved.is_file() && !self.path(&resolved).exists() {
             let mut copy = fs::File::create(self.path(&resolved)).with_context(doing)?;
             io::copy(&mut open(&resolved)?, &mut copy).with_context(doing)?;
@@ -78,7 +78,7 @@ impl Mirror {
     }
 
     /// Creates the directories and links that lead to a path.
-    fn add_way(&self, path: &Path) -> io::Result<()> {
+    fn add_ancestors(&self, path: &Path) -> io::Result<()> {
         let mut resolved = PathBuf::new();
         for component in path.components() {
             let named = resolved.join(component);

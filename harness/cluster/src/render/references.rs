@@ -94,14 +94,16 @@ impl References {
         let Some(file) = kustomization_of(&root) else { return };
         let documents = documents_in(&file);
         self.paths.insert(file);
-        documents.iter().for_each(|own| self.add_content(&root, own));
+        documents.iter().for_each(|kustomization| self.add_content(&root, kustomization));
     }
 
-    fn add_content(&mut self, root: &Path, own: &Value) {
-        self.add_files(root, own, false);
-        list(own, "helmCharts").for_each(|chart| self.add_chart(root, &own["helmGlobals"], chart));
-        entries(own, &BASES).chain(entries(own, &PLUGINS)).for_each(|entry| self.add_base(root, entry));
-        entries(own, &PLUGINS).for_each(|entry| self.add_plugins(root, entry));
+    fn add_content(&mut self, root: &Path, kustomization: &Value) {
+        self.add_files(root, kustomization, false);
+        list(kustomization, "helmCharts").for_each(|chart| self.add_chart(root, &kustomization["helmGlobals"], chart));
+        entries(kustomization, &BASES)
+            .chain(entries(kustomization, &PLUGINS))
+            .for_each(|entry| self.add_base(root, entry));
+        entries(kustomization, &PLUGINS).for_each(|entry| self.add_plugins(root, entry));
     }
 
     fn add_base(&mut self, root: &Path, entry: &str) {
@@ -112,7 +114,8 @@ impl References {
         }
     }
 
-    /// The files of a plugin are relative to the kustomization that uses it.
+    /// Records the files and charts that the built-in plugins of an entry name. Their paths are relative to the
+    /// kustomization that uses the plugin.
     fn add_plugins(&mut self, root: &Path, entry: &str) {
         let configurations = match joined(root, entry).canonicalize() {
             Ok(path) if path.is_file() => documents_in(&path),
@@ -131,12 +134,17 @@ impl References {
 
     /// The configurations of plugins in a kustomization, as they are written.
     fn configurations_in(&self, directory: &Path) -> Vec<Value> {
-        let own = kustomization_of(directory).map(|file| documents_in(&file)).unwrap_or_default();
-        let listed = own.iter().flat_map(|own| entries(own, &BASES)).map(|entry| joined(directory, entry));
+        let kustomizations = kustomization_of(directory).map(|file| documents_in(&file)).unwrap_or_default();
+        let listed = kustomizations
+            .iter()
+            .flat_map(|kustomizations| entries(kustomizations, &BASES))
+            .map(|entry| joined(directory, entry));
         let below = self.paths.iter().filter(|path| path.starts_with(directory)).cloned();
         listed.chain(below).collect::<BTreeSet<PathBuf>>().iter().flat_map(|file| documents_in(file)).collect()
     }
 
+    /// Records the existing files that `value` names at any depth. `is_file` is whether `value` is under one of the
+    /// keys in [`FILES`]; it is false for a whole document.
     fn add_files(&mut self, root: &Path, value: &Value, is_file: bool) {
         match value {
             Value::Array(items) => items.iter().for_each(|item| self.add_files(root, item, is_file)),
@@ -159,20 +167,21 @@ impl References {
         let name = chart["name"].as_str().unwrap_or_default();
         let home = joined(root, globals["chartHome"].as_str().unwrap_or("charts"));
         let version = chart["version"].as_str().map(str::to_owned);
-        let of_version =
+        let versioned_home =
             version.as_ref().map_or_else(|| home.clone(), |version| home.join(format!("{name}-{version}")));
         let mut paths: Vec<PathBuf> =
-            [of_version.join(name), home.join(name)].into_iter().filter(|directory| directory.is_dir()).collect();
+            [versioned_home.join(name), home.join(name)].into_iter().filter(|directory| directory.is_dir()).collect();
         let fetched_from = chart["repo"].as_str().filter(|_| paths.is_empty()).map(str::to_owned);
         let values = entries(chart, &["additionalValuesFiles"]).chain(chart["valuesFile"].as_str());
         paths.extend(values.map(|file| joined(root, file)).filter(|file| file.exists()));
-        self.charts.push(ChartEntry { name: name.to_owned(), version, fetched_from, home: of_version, paths });
+        self.charts.push(ChartEntry { name: name.to_owned(), version, fetched_from, home: versioned_home, paths });
     }
 }
 
 fn entries<'a>(value: &'a Value, keys: &'a [&str]) -> impl Iterator<Item = &'a str> {
-    let own = value.as_object().into_iter().flat_map(|fields| fields.keys()).filter(move |key| is_among(key, keys));
-    own.flat_map(move |key| list(value, key)).filter_map(Value::as_str)
+    let matching_keys =
+        value.as_object().into_iter().flat_map(|fields| fields.keys()).filter(move |key| is_among(key, keys));
+    matching_keys.flat_map(move |key| list(value, key)).filter_map(Value::as_str)
 }
 
 /// Whether `keys` contains the key. Kustomize ignores the case of keys.

@@ -45,11 +45,12 @@ impl Tool {
 
     /// The error for the input at `path`. Its hint has the command that pipes the tool's output in.
     pub fn refusal(&self, path: &Path) -> NotRendered {
-        let is_own =
+        let is_tool_file =
             |file: &PathBuf| Self::from_name(name(file)).as_ref() == Some(self) && name(file) != "jsonnetfile.json";
-        let own = entries(path).into_iter().find(is_own);
-        let file =
-            |usual: &str| quoted(&own.unwrap_or_else(|| if path.is_dir() { path.join(usual) } else { path.into() }));
+        let tool_file = entries(path).into_iter().find(is_tool_file);
+        let file = |default_name: &str| {
+            quoted(&tool_file.unwrap_or_else(|| if path.is_dir() { path.join(default_name) } else { path.into() }))
+        };
         let (tool, command) = match self {
             Self::Helmfile => ("helmfile", format!("helmfile template --include-crds -f {}", file("helmfile.yaml"))),
             Self::Skaffold => {

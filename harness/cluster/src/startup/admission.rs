@@ -19,7 +19,7 @@ use std::time::Duration;
 const EARLY: Duration = Duration::from_secs(5);
 
 /// Exit codes of containers that could not be started, or were terminated by SIGKILL or SIGTERM.
-const NOT_BY_ITSELF: [i32; 3] = [128, 137, 143];
+const EXTERNAL_EXIT_CODES: [i32; 3] = [128, 137, 143];
 
 /// The label that every namespace has.
 const NAMESPACE_NAME: &str = "kubernetes.io/metadata.name";
@@ -44,7 +44,7 @@ pub fn may_be_too_early(problem: &Problem, snapshot: &Snapshot, policies: &[Netw
     gave_up_early(problem, snapshot).is_some_and(|pod| policies.iter().any(|policy| concerns(policy, pod)))
 }
 
-/// The problem's pod, if the problem is that its container failed at once, and not that it has been unready since.
+/// The problem's pod, if the problem is a crash or a failed job, and the container exited right after the pod started.
 pub(super) fn gave_up_early<'a>(problem: &Problem, snapshot: &'a Snapshot) -> Option<&'a Pod> {
     let has_failed = problem.is_crash() || matches!(problem.cause, StartupCause::JobFailed { .. });
     let container = problem.container.as_ref().filter(|_| has_failed)?;
@@ -63,7 +63,7 @@ fn failed_early(pod: &Pod, container: &str) -> bool {
         [&status.state, &status.last_state].into_iter().flatten().filter_map(|state| state.terminated.as_ref());
     ends.next().is_some_and(|end| {
         let after = end.finished_at.as_ref().and_then(|at| Duration::try_from(at.0.duration_since(first_start)).ok());
-        end.exit_code != 0 && !NOT_BY_ITSELF.contains(&end.exit_code) && after.is_some_and(|after| after <= EARLY)
+        end.exit_code != 0 && !EXTERNAL_EXIT_CODES.contains(&end.exit_code) && after.is_some_and(|after| after <= EARLY)
     })
 }
 
@@ -81,19 +81,20 @@ fn started_at(state: &ContainerState) -> Option<Timestamp> {
 /// Whether the policy selects the pod, or lets it reach others by its labels.
 fn concerns(policy: &NetworkPolicy, pod: &Pod) -> bool {
     let Some(spec) = &policy.spec else { return false };
-    let is_in_same = policy.namespace() == pod.namespace();
-    let is_selected = is_in_same && spec.pod_selector.as_ref().is_none_or(|selector| matches(selector, pod.labels()));
+    let is_in_same_namespace = policy.namespace() == pod.namespace();
+    let is_selected =
+        is_in_same_namespace && spec.pod_selector.as_ref().is_none_or(|selector| matches(selector, pod.labels()));
     let mut peers = spec.ingress.iter().flatten().flat_map(|rule| rule.from.iter().flatten());
-    is_selected || peers.any(|peer| is_peer(peer, pod, is_in_same))
+    is_selected || peers.any(|peer| is_peer(peer, pod, is_in_same_namespace))
 }
 
-fn is_peer(peer: &NetworkPolicyPeer, pod: &Pod, is_in_same: bool) -> bool {
+fn is_peer(peer: &NetworkPolicyPeer, pod: &Pod, is_in_same_namespace: bool) -> bool {
     // An IP block applies without waiting for the pod to be known.
     if peer.ip_block.is_some() {
         return false;
     }
     let name = BTreeMap::from([(NAMESPACE_NAME.to_owned(), pod.namespace().unwrap_or_default())]);
-    peer.namespace_selector.as_ref().map_or(is_in_same, |selector| matches(selector, &name))
+    peer.namespace_selector.as_ref().map_or(is_in_same_namespace, |selector| matches(selector, &name))
         && peer.pod_selector.as_ref().is_none_or(|selector| matches(selector, pod.labels()))
 }
 

@@ -33,7 +33,7 @@ const KINDS: [(&str, &str); 11] = [
 pub struct Search {
     run: String,
     /// The UIDs of the objects that existed before the deployment.
-    earlier: BTreeSet<String>,
+    preexisting_uids: BTreeSet<String>,
 }
 
 impl Search {
@@ -43,16 +43,16 @@ impl Search {
     /// # Errors
     /// An API request failed.
     pub async fn new(access: &Access, run: &str, is_reused: bool) -> Result<Self, Error> {
-        let search = Self { run: run.to_owned(), earlier: BTreeSet::new() };
+        let search = Self { run: run.to_owned(), preexisting_uids: BTreeSet::new() };
         let mut live = search.live(access).await?;
         live.retain(|manifest| !is_reused || Workload::started_by(manifest).is_none());
         let uids = live.iter().filter_map(|manifest| manifest.object["metadata"]["uid"].as_str());
-        Ok(Self { earlier: uids.map(str::to_owned).collect(), ..search })
+        Ok(Self { preexisting_uids: uids.map(str::to_owned).collect(), ..search })
     }
 
-    /// What exists besides the `applied` objects, without its status, and with [pods as
-    /// workloads](bare_pods::as_workloads). The namespaces of workloads get the run's label, which timelines and
-    /// diagnostics follow.
+    /// The objects that exist in addition to the `applied` ones, without their status. Bare pods are [grouped into
+    /// workloads](bare_pods::as_workloads). On a dedicated cluster, the namespaces of these workloads get the run's
+    /// label, so that timelines and diagnostics include them.
     ///
     /// # Errors
     /// An API request failed.
@@ -97,18 +97,25 @@ impl Search {
                 let listed = api.list(&ListParams::default().labels(&format!("!{AGENT_LABEL}"))).await;
                 let listed = listed.with_context(|| format!("cannot list {}", resource.plural))?;
                 live.extend(
-                    listed.iter().filter(|object| self.is_candidate(object)).map(|object| manifest(&resource, object)),
+                    listed
+                        .iter()
+                        .filter(|object| self.may_be_from_controller(object))
+                        .map(|object| manifest(&resource, object)),
                 );
             }
         }
         Ok(live)
     }
 
-    /// Controllers may copy the run's label, so Gauntlet's own objects are recognised by their field manager.
-    fn is_candidate(&self, live: &DynamicObject) -> bool {
+    /// Whether an object is new, is not being deleted, and was not applied by Gauntlet. Controllers may copy the run's
+    /// label, so Gauntlet's own objects are recognised by their field manager.
+    fn may_be_from_controller(&self, live: &DynamicObject) -> bool {
         let mut managers = live.managed_fields().iter().filter(|managed| managed.subresource.is_none());
-        let is_own = managers.any(|managed| managed.manager.as_ref().is_some_and(|name| name.starts_with(MANAGER)));
-        !is_own && live.metadata.deletion_timestamp.is_none() && !self.earlier.contains(&live.uid().unwrap_or_default())
+        let is_applied_by_gauntlet =
+            managers.any(|managed| managed.manager.as_ref().is_some_and(|name| name.starts_with(MANAGER)));
+        !is_applied_by_gauntlet
+            && live.metadata.deletion_timestamp.is_none()
+            && !self.preexisting_uids.contains(&live.uid().unwrap_or_default())
     }
 }
 

@@ -27,17 +27,19 @@ impl Creators {
     /// Whether the pod has a token of an account that may create the problem's missing object.
     pub fn include(&self, pod: &Pod, problem: &Problem) -> bool {
         let Some(account) = account_with_token(pod) else { return false };
-        let Some(known) = &self.known else { return account != "default" };
+        let Some(rbac_objects) = &self.known else { return account != "default" };
         let kinds = match &problem.cause {
             // The name comes after the kind.
             StartupCause::MissingObject { object } => vec![object.split(' ').next().unwrap_or_default()],
             // A container lacks a key of one of these.
             _ => vec!["ConfigMap", "Secret"],
         };
-        let manifests = Manifests::new(known);
+        let manifests = Manifests::new(rbac_objects);
         let namespace = pod.namespace().unwrap_or_default();
-        let place = &problem.workload.namespace;
-        kinds.into_iter().any(|kind| rights::may_create(&manifests, (namespace.as_str(), account), kind, place))
+        let target_namespace = &problem.workload.namespace;
+        kinds
+            .into_iter()
+            .any(|kind| rights::may_create(&manifests, (namespace.as_str(), account), kind, target_namespace))
     }
 }
 

@@ -22,18 +22,18 @@ pub async fn met_delays(
 ) -> Vec<Delay> {
     let Some(pod) = &problem.pod else { return vec![] };
     let namespace = &problem.workload.namespace;
-    let mut met = cluster.met_delays(namespace, pod).await;
-    let mut of_others = Vec::new();
+    let mut delays = cluster.met_delays(namespace, pod).await;
+    let mut delays_of_other_pods = Vec::new();
     for other in overtaken(problem, snapshot) {
-        of_others.extend(cluster.met_delays(namespace, &other).await);
+        delays_of_other_pods.extend(cluster.met_delays(namespace, &other).await);
     }
-    let slower = slower_start(&met, of_others);
+    let slower = slower_start(&delays, delays_of_other_pods);
     let is_too_early = may_be_too_early(problem, snapshot, policies);
-    let of_pod = problem.pod_in(snapshot).zip(problem.container.as_deref());
-    let retried_for = of_pod.and_then(|(pod, container)| retried_for(pod, container)).unwrap_or_default();
-    met.retain(|delay| may_cause(delay, &problem.cause, is_too_early, retried_for));
-    met.extend(slower);
-    met
+    let pod_and_container = problem.pod_in(snapshot).zip(problem.container.as_deref());
+    let retried_for = pod_and_container.and_then(|(pod, container)| retried_for(pod, container)).unwrap_or_default();
+    delays.retain(|delay| may_cause(delay, &problem.cause, is_too_early, retried_for));
+    delays.extend(slower);
+    delays
 }
 
 /// Whether a delay may cause this failure. A failure that outlasted the delay has another cause. A stale DNS answer or
@@ -58,7 +58,8 @@ fn retried_for(pod: &Pod, container: &str) -> Option<Duration> {
     Duration::try_from(end.started_at.as_ref()?.0.duration_since(pod.metadata.creation_timestamp.as_ref()?.0)).ok()
 }
 
-/// If the problem's container failed at once, the pods of its namespace that it may have expected to be running.
+/// The pods that started just after the problem's pod, if its container failed at once. The container may have failed
+/// because it expected those pods to be running.
 fn overtaken(problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
     let Some(pod) = gave_up_early(problem, snapshot) else { return vec![] };
     snapshot.pods.iter().filter(|other| overtook(pod, other)).map(|other| other.name_any()).collect()
@@ -74,9 +75,10 @@ fn overtook(pod: &Pod, other: &Pod) -> bool {
 }
 
 /// The longest start delay of other pods, if it exceeds the pod's own.
-fn slower_start(own: &[Delay], of_others: Vec<Delay>) -> Option<Delay> {
-    let own = own.iter().find(|delay| delay.kind == DelayKind::PodStart)?;
-    let slower = of_others.into_iter().filter(|delay| delay.kind == DelayKind::PodStart && delay.us > own.us);
+fn slower_start(pod_delays: &[Delay], delays_of_other_pods: Vec<Delay>) -> Option<Delay> {
+    let pod_delay = pod_delays.iter().find(|delay| delay.kind == DelayKind::PodStart)?;
+    let slower =
+        delays_of_other_pods.into_iter().filter(|delay| delay.kind == DelayKind::PodStart && delay.us > pod_delay.us);
     slower.max_by_key(|delay| delay.us)
 }
 
@@ -133,9 +135,9 @@ mod tests {
     #[test]
     fn only_the_start_delay_of_a_slower_node_is_named() {
         let delay = |kind, us| Delay { kind, of: "db-0".to_owned(), us };
-        let of_others = || vec![delay(PodStart, 600), delay(PodStart, 900), delay(ImagePull, 2000)];
-        assert_eq!(slower_start(&[delay(PodStart, 400)], of_others()), Some(delay(PodStart, 900)));
-        assert_eq!(slower_start(&[delay(PodStart, 900)], of_others()), None);
-        assert_eq!(slower_start(&[], of_others()), None);
+        let delays_of_other_pods = || vec![delay(PodStart, 600), delay(PodStart, 900), delay(ImagePull, 2000)];
+        assert_eq!(slower_start(&[delay(PodStart, 400)], delays_of_other_pods()), Some(delay(PodStart, 900)));
+        assert_eq!(slower_start(&[delay(PodStart, 900)], delays_of_other_pods()), None);
+        assert_eq!(slower_start(&[], delays_of_other_pods()), None);
     }
 }

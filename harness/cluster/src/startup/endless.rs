@@ -10,14 +10,14 @@ const MAY_END: [&str; 12] =
 
 /// The container's command, if it never exits by itself.
 pub(super) fn endless(container: &Container) -> Option<String> {
-    let words = [&container.command, &container.args].into_iter().flatten().flatten();
-    let words: Vec<&str> = words.map(String::as_str).collect();
-    let line = match words[..] {
+    let argv = [&container.command, &container.args].into_iter().flatten().flatten();
+    let argv: Vec<&str> = argv.map(String::as_str).collect();
+    let line = match argv[..] {
         [_, "-c", script] => match endless_loop(script) {
             Some(head) => return Some(head.to_owned()),
             None => script.to_owned(),
         },
-        _ => words.join(" "),
+        _ => argv.join(" "),
     };
     let command = line.trim().trim_start_matches("exec ").trim_start_matches("/bin/");
     ENDLESS.contains(&command).then(|| command.to_owned())

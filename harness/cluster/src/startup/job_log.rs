@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// Words, in lower case, that programs log while they retry a connection.
-const WAITS: [&str; 8] =
+const WAITING_WORDS: [&str; 8] =
     ["waiting", "retry", "refused", "unavailable", "not ready", "not yet", "no response", "timed out"];
 
 /// A job no longer polls once it has not written such a line for this long.
@@ -19,7 +19,7 @@ pub(super) struct JobLog {
     messages: HashSet<String>,
     /// When the job last logged something new.
     pub worked: Option<Instant>,
-    polled: Option<Instant>,
+    last_polled: Option<Instant>,
 }
 
 impl JobLog {
@@ -27,15 +27,15 @@ impl JobLog {
     pub fn read(&mut self, now: Instant, tail: &str) {
         let new = tail.lines().filter(|line| self.lines.insert((*line).to_owned()));
         let new: Vec<String> = new.filter_map(|line| Some(line.split_once(' ')?.1.to_lowercase())).collect();
-        if new.iter().any(|message| WAITS.iter().any(|word| message.contains(word))) {
-            self.polled = Some(now);
+        if new.iter().any(|message| WAITING_WORDS.iter().any(|word| message.contains(word))) {
+            self.last_polled = Some(now);
         } else if new.iter().any(|message| !self.messages.contains(message)) {
-            (self.worked, self.polled) = (Some(now), None);
+            (self.worked, self.last_polled) = (Some(now), None);
         }
         self.messages.extend(new);
     }
 
     pub fn polls(&self, now: Instant) -> bool {
-        self.polled.is_some_and(|polled| now - polled < POLLS_WITHIN)
+        self.last_polled.is_some_and(|last_polled| now - last_polled < POLLS_WITHIN)
     }
 }

@@ -33,8 +33,8 @@ impl AwaitedJobs {
         now: Timestamp,
     ) -> Vec<String> {
         let unmet = unmet_conditions(workloads, snapshot, now);
-        let others: Vec<WorkloadRef> = workloads.iter().filter(|workload| workload.is_serving()).cloned().collect();
-        if !unmet_conditions(&others, snapshot, now).is_empty() {
+        let serving: Vec<WorkloadRef> = workloads.iter().filter(|workload| workload.is_serving()).cloned().collect();
+        if !unmet_conditions(&serving, snapshot, now).is_empty() {
             self.since = None;
             return unmet;
         }
@@ -62,9 +62,9 @@ impl WorkloadRef {
     /// The pod and container in which this workload starts or works, which may be an init container.
     pub fn working(&self, snapshot: &Snapshot) -> Option<(String, String)> {
         let mut pods = self.pods(snapshot).filter(|pod| !self.is_serving() || !is_ready(pod));
-        let initial =
+        let last_running_container =
             |pod: &Pod| Some((pod.name_any(), statuses(pod).filter(|status| is_running(status)).last()?.name.clone()));
-        self.awaited(snapshot).into_iter().next().or_else(|| pods.find_map(|pod| initial(pod)))
+        self.awaited(snapshot).into_iter().next().or_else(|| pods.find_map(|pod| last_running_container(pod)))
     }
 
     /// How long this job has been running; `None` if it is not running.

@@ -82,7 +82,7 @@ const ENDLESS_FOR: Duration = Duration::from_secs(5);
 const DNS_CACHED_FOR: Duration = Duration::from_secs(30);
 
 /// The restart count at which a container has crashed three times.
-const RESTARTS: i32 = 2;
+const CRASH_LOOP_RESTARTS: i32 = 2;
 
 /// Identifies a problem across observations.
 type Key = (WorkloadRef, Option<String>, Option<String>, Discriminant<StartupCause>);
@@ -120,11 +120,12 @@ impl Startup {
         Self { standstill: ProgressTracker::new(is_simulated, within / 2), ..Self::default() }
     }
 
-    /// Declares whether the deployment runs unknown programs, which may be slow to start. They get all of `within`, or
-    /// only the time of a job while another container is crashing.
+    /// Declares whether the deployment runs unknown programs, which may be slow to start. Such programs may use the
+    /// whole startup time. While another container is crashing, they get only as long as a job that shows no sign of
+    /// work.
     #[must_use]
-    pub fn with_unknown_programs(mut self, has_some: bool) -> Self {
-        self.standstill.has_unknown_programs = has_some;
+    pub fn with_unknown_programs(mut self, has_unknown_programs: bool) -> Self {
+        self.standstill.has_unknown_programs = has_unknown_programs;
         self
     }
 
@@ -151,13 +152,13 @@ impl Startup {
         for crash in problems.iter().filter(|problem| crashes_repeatedly(problem, snapshot)) {
             self.standstill.note_crash(crash);
         }
-        let stands = self.stands(now, workloads, snapshot, problems);
+        let startup_state = self.startup_state(now, workloads, snapshot, problems);
         self.since.retain(|key, _| problems.iter().any(|problem| key_of(problem) == *key));
         let mut certain = Vec::new();
         for problem in problems {
             let since = *self.since.entry(key_of(problem)).or_insert(now);
             let may_be_race = problem.is_crash() && self.standstill.starts_in_another_replica(now, problem, snapshot);
-            if !may_be_race && self.is_certain(problem, now - since, stands, snapshot) {
+            if !may_be_race && self.is_certain(problem, now - since, startup_state, snapshot) {
                 certain.push(problem.clone());
             }
         }
@@ -165,10 +166,10 @@ impl Startup {
     }
 
     /// Whether a problem that seemed permanent may still resolve: a program may keep exiting while DNS gives it stale
-    /// answers. Crashes count again once those answers have expired. `met` are the delays that affected the problem's
-    /// pod.
-    pub fn is_tolerated(&mut self, now: Instant, problem: &Problem, met: &[Delay]) -> bool {
-        let mut stale = met.iter().filter(|delay| delay.kind == DelayKind::DnsCache).peekable();
+    /// answers. Crashes count again once those answers have expired. `pod_delays` are the delays that affected the
+    /// problem's pod.
+    pub fn is_tolerated(&mut self, now: Instant, problem: &Problem, pod_delays: &[Delay]) -> bool {
+        let mut stale = pod_delays.iter().filter(|delay| delay.kind == DelayKind::DnsCache).peekable();
         if !matches!(problem.cause, StartupCause::CrashLoop { .. }) || stale.peek().is_none() {
             return false;
         }
@@ -191,7 +192,8 @@ impl Startup {
         jobs.filter(|job| self.standstill.has_stalled(now, job, snapshot)).cloned().collect()
     }
 
-    fn stands(
+    /// Whether the deployment as a whole still makes progress, waits for a crashed container to retry, or stands still.
+    fn startup_state(
         &self,
         now: Instant,
         workloads: &[WorkloadRef],
@@ -242,34 +244,43 @@ impl Startup {
         }
         let (serving, jobs): (Vec<WorkloadRef>, Vec<WorkloadRef>) =
             waiting.iter().copied().cloned().partition(WorkloadRef::is_serving);
-        // The next attempt of a container that crashed decides: see [`Self::permanent_problems`].
-        let may_go_on = jobs.iter().any(|job| !self.standstill.has_stalled(now, job, snapshot))
+        // Whether a crashed container recovers is decided by its next attempt, in [`Self::permanent_problems`].
+        let may_still_progress = jobs.iter().any(|job| !self.standstill.has_stalled(now, job, snapshot))
             || problems(workloads, snapshot, existing).iter().any(Problem::is_crash);
-        let delay = pods().map(|pod| first_answer_after(pod)).max().unwrap_or_default();
+        let delay = pods().map(|pod| longest_probe_delay(pod)).max().unwrap_or_default();
         let starts_at_once = self.is_simulated() && !self.standstill.has_unknown_programs;
-        match starts_at_once && !may_go_on && now - since >= STILL_FOR + delay {
+        match starts_at_once && !may_still_progress && now - since >= STILL_FOR + delay {
             true => unready(&serving, snapshot, existing, &[], now - begun),
             false => vec![],
         }
     }
 
-    fn is_certain(&self, problem: &Problem, lasts: Duration, stands: StartupState, snapshot: &Snapshot) -> bool {
+    /// Whether a problem that has existed for `problem_age` will not resolve by itself.
+    fn is_certain(
+        &self,
+        problem: &Problem,
+        problem_age: Duration,
+        startup_state: StartupState,
+        snapshot: &Snapshot,
+    ) -> bool {
         match &problem.cause {
             StartupCause::MissingObject { .. } | StartupCause::ContainerNotCreated { .. } => {
                 let has_creators = snapshot.pods.iter().any(|pod| self.creators.include(pod, problem));
-                lasts >= if has_creators { MISSING_FOR_WITH_CREATORS } else { MISSING_FOR }
+                problem_age >= if has_creators { MISSING_FOR_WITH_CREATORS } else { MISSING_FOR }
             }
             StartupCause::Image { .. } => {
-                self.is_simulated() || problem.cause.has_invalid_image_name() || lasts >= IMAGE_FAILS_FOR
+                self.is_simulated() || problem.cause.has_invalid_image_name() || problem_age >= IMAGE_FAILS_FOR
             }
-            StartupCause::PodsRefused { .. } => lasts >= REFUSED_FOR && stands != StartupState::Starting,
-            StartupCause::VolumeInUse { .. } => lasts >= IN_USE_FOR,
+            StartupCause::PodsRefused { .. } => problem_age >= REFUSED_FOR && startup_state != StartupState::Starting,
+            StartupCause::VolumeInUse { .. } => problem_age >= IN_USE_FOR,
             StartupCause::JobFailed { .. } => true,
             // A program may exit until its dependencies answer: a crash counts only if it started after everything
             // else.
-            StartupCause::CrashLoop { .. } => stands == StartupState::Still && crashes_repeatedly(problem, snapshot),
+            StartupCause::CrashLoop { .. } => {
+                startup_state == StartupState::Still && crashes_repeatedly(problem, snapshot)
+            }
             StartupCause::NotScheduled { .. } => {
-                self.is_simulated() && lasts >= NO_ROOM_FOR && stands != StartupState::Starting
+                self.is_simulated() && problem_age >= NO_ROOM_FOR && startup_state != StartupState::Starting
             }
             // Probes may still succeed before the deadline: see [`Self::stalled_problems`].
             StartupCause::NotReady { .. } => false,
@@ -281,11 +292,11 @@ impl Startup {
 /// because each new pod may be hit by the cluster's delays again.
 fn crashes_repeatedly(problem: &Problem, snapshot: &Snapshot) -> bool {
     let StartupCause::CrashLoop { restarts, .. } = problem.cause else { return false };
-    restarts >= RESTARTS + i32::from(problem.pod_in(snapshot).is_some_and(is_finished))
+    restarts >= CRASH_LOOP_RESTARTS + i32::from(problem.pod_in(snapshot).is_some_and(is_finished))
 }
 
 /// The longest initial delay of the pod's startup and readiness probes.
-fn first_answer_after(pod: &Pod) -> Duration {
+fn longest_probe_delay(pod: &Pod) -> Duration {
     let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
     let probes = containers.flat_map(|container| [&container.startup_probe, &container.readiness_probe]);
     let seconds = probes.flatten().filter_map(|probe| probe.initial_delay_seconds).max().unwrap_or(0);

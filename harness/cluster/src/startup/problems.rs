@@ -157,12 +157,12 @@ impl WorkloadRef {
     /// The `ready` and `wanted` pods, or `None` if the object has not been seen or reconciled. Its status lags behind
     /// its pods, so only existing ready pods count.
     pub fn counts(&self, snapshot: &Snapshot) -> Option<(i32, i32)> {
-        let of_group = self.group_size.map(|size| {
+        let group_counts = self.group_size.map(|size| {
             let staying =
                 self.pods(snapshot).filter(|pod| pod.metadata.deletion_timestamp.is_none() && !is_finished(pod));
             (i32::MAX, size.max(i32::try_from(staying.count()).unwrap_or(i32::MAX)))
         });
-        let (ready, wanted) = of_group.or_else(|| counts(&self.kind, self.place(), snapshot))?;
+        let (ready, wanted) = group_counts.or_else(|| counts(&self.kind, self.place(), snapshot))?;
         let pods = self.pods(snapshot).filter(|pod| is_ready(pod)).count();
         Some((ready.min(i32::try_from(pods).unwrap_or(i32::MAX)), wanted))
     }
@@ -247,14 +247,14 @@ impl WorkloadRef {
             let cause = |object| StartupCause::MissingObject { object };
             return missing.into_iter().map(|object| problem(None, None, cause(object))).collect();
         }
-        let of_pod = pods().flat_map(|pod| {
-            let placing = unscheduled(pod).or_else(|| self.kept_volume(pod, snapshot, existing));
-            let placing = placing.map(|cause| problem(Some(pod), None, cause));
-            let containers = statuses(pod).filter_map(|status| Some((status.name.clone(), stuck(status)?)));
+        let pod_problems = pods().flat_map(|pod| {
+            let placement_problem = unscheduled(pod).or_else(|| self.kept_volume(pod, snapshot, existing));
+            let placement_problem = placement_problem.map(|cause| problem(Some(pod), None, cause));
+            let containers = statuses(pod).filter_map(|status| Some((status.name.clone(), waiting_cause(status)?)));
             let containers = containers.map(|(name, cause)| problem(Some(pod), Some(name), cause));
-            placing.into_iter().chain(containers).collect::<Vec<Problem>>()
+            placement_problem.into_iter().chain(containers).collect::<Vec<Problem>>()
         });
-        refused.into_iter().chain(of_pod).collect()
+        refused.into_iter().chain(pod_problems).collect()
     }
 
     /// The container that failed most recently among the workload's pods.
@@ -319,12 +319,12 @@ impl WorkloadRef {
 
 /// The pod spec of a StatefulSet, without the volumes that its controller replaces: those named like a PVC template.
 pub(super) fn without_claimed_volumes(set: &StatefulSetSpec) -> Option<PodSpec> {
-    let mut pods = set.template.spec.clone()?;
+    let mut pod_spec = set.template.spec.clone()?;
     let is_claimed = |name: &str| set.volume_claim_templates.iter().flatten().any(|pvc| pvc.name_any() == name);
-    if let Some(volumes) = &mut pods.volumes {
+    if let Some(volumes) = &mut pod_spec.volumes {
         volumes.retain(|volume| !is_claimed(&volume.name));
     }
-    Some(pods)
+    Some(pod_spec)
 }
 
 pub(super) fn has_succeeded(pod: &Pod) -> bool {
@@ -333,16 +333,16 @@ pub(super) fn has_succeeded(pod: &Pod) -> bool {
 
 fn unscheduled(pod: &Pod) -> Option<StartupCause> {
     let conditions = pod.status.as_ref()?.conditions.as_ref()?;
-    let refusal = conditions.iter().find(|condition| {
+    let unschedulable = conditions.iter().find(|condition| {
         condition.type_ == "PodScheduled"
             && condition.status == "False"
             && condition.reason.as_deref() == Some("Unschedulable")
     })?;
-    Some(StartupCause::NotScheduled { message: refusal.message.clone().unwrap_or_default() })
+    Some(StartupCause::NotScheduled { message: unschedulable.message.clone().unwrap_or_default() })
 }
 
 /// Why the container is not running, if the node is waiting to retry it.
-fn stuck(status: &ContainerStatus) -> Option<StartupCause> {
+fn waiting_cause(status: &ContainerStatus) -> Option<StartupCause> {
     let waiting = status.state.as_ref()?.waiting.as_ref()?;
     let message = waiting.message.clone().unwrap_or_default();
     let reason = waiting.reason.as_deref()?;

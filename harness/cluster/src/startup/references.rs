@@ -24,7 +24,7 @@ pub struct Existing {
     /// PVCs whose volume can be attached to only one node at a time.
     exclusive: BTreeSet<(String, String)>,
     /// Pods with a Multi-Attach error: their volume was attached to another node.
-    kept_out: BTreeSet<(String, String)>,
+    multi_attach_pods: BTreeSet<(String, String)>,
     /// The provisioner of each storage class.
     provisioners: BTreeMap<String, String>,
     /// The last event message by kind, namespace and name of its object: why the API refuses pods, or why a probe
@@ -62,7 +62,7 @@ impl Existing {
     }
 
     pub(super) fn note_events(&mut self, events: Vec<Event>) {
-        let is_kept_out = |event: &&Event| {
+        let is_multi_attach_error = |event: &&Event| {
             event.reason.as_deref() == Some("FailedAttachVolume")
                 && event.message.as_deref().is_some_and(|message| message.starts_with("Multi-Attach error"))
         };
@@ -70,7 +70,7 @@ impl Existing {
             let object = &event.involved_object;
             (object.namespace.clone().unwrap_or_default(), object.name.clone().unwrap_or_default())
         };
-        self.kept_out.extend(events.iter().filter(is_kept_out).map(place));
+        self.multi_attach_pods.extend(events.iter().filter(is_multi_attach_error).map(place));
         let is_relevant = |event: &Event| match event.reason.as_deref() {
             Some("FailedMount") => event.message.as_deref().is_some_and(|message| message.contains("hostPath")),
             reason => matches!(reason, Some("FailedCreate" | "FailedCreatePodSandBox" | "Unhealthy")),
@@ -131,7 +131,7 @@ impl Existing {
 
     /// Whether the pod had a Multi-Attach error.
     pub(super) fn was_kept_out(&self, namespace: &str, pod: &str) -> bool {
-        self.kept_out.contains(&(namespace.to_owned(), pod.to_owned()))
+        self.multi_attach_pods.contains(&(namespace.to_owned(), pod.to_owned()))
     }
 
     /// Whether every kind that pods refer to could be listed.

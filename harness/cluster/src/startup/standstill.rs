@@ -75,23 +75,23 @@ impl ProgressTracker {
     pub fn observe(&mut self, now: Instant, workloads: &[WorkloadRef], snapshot: &Snapshot) {
         self.begun.get_or_insert(now);
         for workload in workloads {
-            let seen = self.workloads.entry(workload.clone()).or_default();
+            let tracked = self.workloads.entry(workload.clone()).or_default();
             let steps = steps(workload, snapshot);
-            seen.reached.retain(|step, _| steps.contains(step));
+            tracked.reached.retain(|step, _| steps.contains(step));
             for step in steps {
-                seen.reached.entry(step).or_insert(now);
+                tracked.reached.entry(step).or_insert(now);
             }
             for (pod, status) in workload.pods(snapshot).flat_map(|pod| statuses(pod).map(move |status| (pod, status)))
             {
                 let current = (status.restart_count, now);
-                let attempt = seen.attempts.entry((pod.name_any(), status.name.clone())).or_insert(current);
+                let attempt = tracked.attempts.entry((pod.name_any(), status.name.clone())).or_insert(current);
                 if attempt.0 != status.restart_count {
                     *attempt = current;
                 }
             }
             let state: Vec<PodState> = workload.pods(snapshot).map(|pod| pod_state(pod)).collect();
-            if seen.state.as_ref().is_none_or(|(before, _)| *before != state) {
-                seen.state = Some((state, now));
+            if tracked.state.as_ref().is_none_or(|(before, _)| *before != state) {
+                tracked.state = Some((state, now));
             }
         }
     }
@@ -102,31 +102,31 @@ impl ProgressTracker {
 
     /// Takes note that the current attempt of the problem's container has failed, as earlier ones did.
     pub fn note_crash(&mut self, problem: &Problem) {
-        let seen = self.workloads.entry(problem.workload.clone()).or_default();
-        let attempt = problem.pod.clone().zip(problem.container.clone()).and_then(|key| seen.attempts.get(&key));
-        seen.failed_attempt = seen.failed_attempt.max(attempt.map(|(_, begun)| *begun));
+        let tracked = self.workloads.entry(problem.workload.clone()).or_default();
+        let attempt = problem.pod.clone().zip(problem.container.clone()).and_then(|key| tracked.attempts.get(&key));
+        tracked.failed_attempt = tracked.failed_attempt.max(attempt.map(|(_, begun)| *begun));
     }
 
     /// When anything last made progress.
     pub fn progress(&self) -> Option<Instant> {
-        let reached = self.workloads.values().flat_map(|seen| seen.reached.values().copied());
+        let reached = self.workloads.values().flat_map(|tracked| tracked.reached.values().copied());
         reached.chain(self.begun).chain(self.tolerated_until).max()
     }
 
     /// Whether a container of the workload has crashed again in an attempt that began after `moment`.
     pub fn has_failed_after(&self, workload: &WorkloadRef, moment: Option<Instant>) -> bool {
-        self.workloads.get(workload).is_some_and(|seen| seen.failed_attempt > moment)
+        self.workloads.get(workload).is_some_and(|tracked| tracked.failed_attempt > moment)
     }
 
     /// Whether the crashed container is still starting in another replica. Replicas that start together may make each
     /// other fail once, for example when both migrate a database.
     pub fn starts_in_another_replica(&self, now: Instant, crash: &Problem, snapshot: &Snapshot) -> bool {
-        let Some((seen, container)) = self.workloads.get(&crash.workload).zip(crash.container.as_ref()) else {
+        let Some((tracked, container)) = self.workloads.get(&crash.workload).zip(crash.container.as_ref()) else {
             return false;
         };
         let mut others = crash.workload.pods(snapshot).filter(|pod| Some(pod.name_any()) != crash.pod);
         others.any(|pod| {
-            let attempt = seen.attempts.get(&(pod.name_any(), container.clone()));
+            let attempt = tracked.attempts.get(&(pod.name_any(), container.clone()));
             statuses(pod).any(|status| status.name == *container && is_running(status) && !status.ready)
                 && attempt.is_some_and(|(_, begun)| now - *begun < STILL_FOR)
         })
@@ -134,25 +134,32 @@ impl ProgressTracker {
 
     /// When the workload last changed, or its log showed work.
     pub fn last_change(&self, workload: &WorkloadRef, snapshot: &Snapshot) -> Option<Instant> {
-        let seen = self.workloads.get(workload)?;
+        let tracked = self.workloads.get(workload)?;
         let may_work =
             workload.endless_command(snapshot).is_none() && (self.has_unknown_programs || !workload.is_serving());
-        let worked = seen.log.worked.filter(|_| may_work);
-        seen.state.as_ref().map(|(_, since)| *since).max(worked)
+        let worked = tracked.log.worked.filter(|_| may_work);
+        tracked.state.as_ref().map(|(_, since)| *since).max(worked)
     }
 
     /// Whether a starting workload has shown no progress for too long. On a real cluster, images and programs may be
     /// slow to start, so only a running job can stall there.
     pub fn has_stalled(&self, now: Instant, workload: &WorkloadRef, snapshot: &Snapshot) -> bool {
-        let quiet = self.last_change(workload, snapshot).max(self.progress()).map_or(Duration::ZERO, |at| now - at);
-        let polls = self.workloads.get(workload).is_some_and(|seen| seen.log.polls(now));
+        let quiet_for = self.last_change(workload, snapshot).max(self.progress()).map_or(Duration::ZERO, |at| now - at);
+        let polls = self.workloads.get(workload).is_some_and(|tracked| tracked.log.polls(now));
         let only_waits = polls || workload.endless_command(snapshot).is_some();
-        let within = if only_waits { STILL_FOR } else { self.job_quiet_for.max(STILL_FOR) };
+        let allowed_quiet_time = if only_waits { STILL_FOR } else { self.job_quiet_for.max(STILL_FOR) };
         if workload.is_serving() {
-            let probed = workload.pods(snapshot).map(|pod| ready_within(pod)).max().unwrap_or(STILL_FOR);
-            return self.is_simulated && quiet >= if self.has_unknown_programs { probed.max(within) } else { probed };
+            let probe_allowance = workload.pods(snapshot).map(|pod| ready_within(pod)).max().unwrap_or(STILL_FOR);
+            return self.is_simulated
+                && quiet_for
+                    >= if self.has_unknown_programs {
+                        probe_allowance.max(allowed_quiet_time)
+                    } else {
+                        probe_allowance
+                    };
         }
-        (self.is_simulated || workload.pods(snapshot).any(|pod| statuses(pod).any(is_running))) && quiet >= within
+        (self.is_simulated || workload.pods(snapshot).any(|pod| statuses(pod).any(is_running)))
+            && quiet_for >= allowed_quiet_time
     }
 }
 
@@ -166,9 +173,11 @@ fn steps(workload: &WorkloadRef, snapshot: &Snapshot) -> HashSet<Step> {
             let has_completed = |status: &&ContainerStatus| {
                 status.state.as_ref().and_then(|state| state.terminated.as_ref()).is_some_and(|end| end.exit_code == 0)
             };
-            let initial = pod.status.iter().flat_map(|status| status.init_container_statuses.iter().flatten());
+            let init_statuses = pod.status.iter().flat_map(|status| status.init_container_statuses.iter().flatten());
             steps.extend(
-                initial.filter(has_completed).map(|status| Step::Initialized(pod.name_any(), status.name.clone())),
+                init_statuses
+                    .filter(has_completed)
+                    .map(|status| Step::Initialized(pod.name_any(), status.name.clone())),
             );
         }
     }
@@ -192,9 +201,9 @@ pub(super) fn ready_within(pod: &Pod) -> Duration {
         u64::try_from(probe.initial_delay_seconds.unwrap_or(0).saturating_add(failures)).unwrap_or(0)
     };
     let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
-    let of_probes = containers.map(|container| {
+    let probe_seconds = containers.map(|container| {
         let probes = [&container.startup_probe, &container.readiness_probe];
         probes.into_iter().flatten().map(seconds).sum::<u64>()
     });
-    Duration::from_secs(of_probes.max().unwrap_or(0)).max(STILL_FOR)
+    Duration::from_secs(probe_seconds.max().unwrap_or(0)).max(STILL_FOR)
 }

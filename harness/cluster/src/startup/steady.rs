@@ -16,12 +16,12 @@ const RUNS_FOR: Duration = Duration::from_secs(5);
 /// the times that the cluster reports.
 pub fn unmet_conditions(workloads: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp) -> Vec<String> {
     let unready = workloads.iter().filter(|workload| workload.is_unready(snapshot));
-    let lacks: Vec<String> = unready.map(|workload| lacking_workload(workload, snapshot)).collect();
-    if !lacks.is_empty() {
-        return lacks;
+    let unready_descriptions: Vec<String> = unready.map(|workload| describe_unready(workload, snapshot)).collect();
+    if !unready_descriptions.is_empty() {
+        return unready_descriptions;
     }
-    let staying = workloads.iter().filter(|workload| workload.is_serving() || workload.is_undecided(snapshot));
-    staying.flat_map(|workload| workload.pods(snapshot)).filter_map(|pod| just_started(pod, now)).collect()
+    let long_running = workloads.iter().filter(|workload| workload.is_serving() || workload.is_undecided(snapshot));
+    long_running.flat_map(|workload| workload.pods(snapshot)).filter_map(|pod| just_started(pod, now)).collect()
 }
 
 /// Names a container without a readiness probe that has run for too short a time to say anything.
@@ -38,8 +38,8 @@ fn just_started(pod: &Pod, now: Timestamp) -> Option<String> {
     Some(format!("{}: {} has just started and has no readiness probe", pod.name_any(), young.name))
 }
 
-/// Describes the progress of an unready workload. Its replica count is checked against the promise in the manifest.
-fn lacking_workload(workload: &WorkloadRef, snapshot: &Snapshot) -> String {
+/// Describes an unready workload: how many of its pods are ready, and why the others are not.
+fn describe_unready(workload: &WorkloadRef, snapshot: &Snapshot) -> String {
     let name = format!("{} {}", workload.kind.to_lowercase(), workload.name);
     let awaited = workload.awaited_containers(snapshot).into_iter().map(|container| format!("{container} still runs"));
     let mut problems: Vec<String> = awaited.collect();

@@ -15,18 +15,18 @@ const REVISION: &str = "pod-template-hash";
 impl WorkloadRef {
     /// Why the pod does not get its volume, if a ready pod of the same workload is using that volume.
     pub(super) fn kept_volume(&self, pod: &Pod, snapshot: &Snapshot, existing: &Existing) -> Option<StartupCause> {
-        // The Multi-Attach event remains after the pod has got its volume.
+        // The Multi-Attach event remains after the pod has got its volume, so ignore it once a container has started.
         let has_begun = statuses(pod).any(|status| {
             status.state.as_ref().is_some_and(|state| state.running.is_some() || state.terminated.is_some())
         });
         if has_begun || !existing.was_kept_out(&self.namespace, &pod.name_any()) {
             return None;
         }
-        let mut wanted = pvcs_of(pod);
-        wanted.retain(|pvc| existing.is_exclusive(&self.namespace, pvc));
+        let mut exclusive_pvcs = pvcs_of(pod);
+        exclusive_pvcs.retain(|pvc| existing.is_exclusive(&self.namespace, pvc));
         let mut others = self.pods(snapshot).filter(|other| is_ready(other) && node(other) != node(pod));
         let (pvc, other) = others.find_map(|other| {
-            let pvc = pvcs_of(other).into_iter().find(|pvc| wanted.contains(pvc))?;
+            let pvc = pvcs_of(other).into_iter().find(|pvc| exclusive_pvcs.contains(pvc))?;
             Some((pvc, other))
         })?;
         let is_update = self.kind == "Deployment" && other.labels().get(REVISION) != pod.labels().get(REVISION);

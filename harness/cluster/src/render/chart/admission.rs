@@ -58,7 +58,7 @@ pub(super) async fn admitted(
                 }
                 return Err(refused("which exists already and is not this run's"));
             }
-            if !hooks::is_hook(&object) && found.is_some_and(|found| is_handed_over(&found, &chart.name)) {
+            if !hooks::is_hook(&object) && found.is_some_and(|found| needs_handover(&found, &chart.name)) {
                 let owner = json!({"metadata": {"labels": {"app.kubernetes.io/managed-by": "Helm"},
                     "annotations": {RELEASE_NAME: chart.name, "meta.helm.sh/release-namespace": chart.namespace()}}});
                 let patched = api.patch(name, &PatchParams::default(), &Patch::Merge(owner)).await;
@@ -70,9 +70,10 @@ pub(super) async fn admitted(
     Ok(admitted)
 }
 
-/// Whether an existing object conflicts with a release only because Gauntlet applied it, or because Gauntlet names
-/// releases after their charts.
-fn is_handed_over(found: &DynamicObject, release: &str) -> bool {
+/// Whether an existing object has to be annotated as part of this release, so that Helm does not refuse it. That is so
+/// if Gauntlet applied the object itself, or if the object belongs to a release of another name, which can happen
+/// because Gauntlet names releases after their charts.
+fn needs_handover(found: &DynamicObject, release: &str) -> bool {
     match found.annotations().get(RELEASE_NAME) {
         Some(owner) => owner != release,
         None => found.managed_fields().iter().any(|fields| fields.manager.as_deref() == Some(MANAGER)),

@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use tokio::sync::Mutex;
 
 /// The maximum nesting of dependencies in other directories, which guards against cycles.
-const DEPTH: u8 = 8;
+const MAX_DEPTH: u8 = 8;
 
 /// The directory with the links to a chart, below Helm's own.
 const LINKED: &str = "chart";
@@ -36,7 +36,7 @@ pub(super) async fn load(chart: &Path, settings: &Settings) -> Result<Vec<u8>, N
     let archive = if remote.repository.is_some() || is_remote(chart) {
         remote.pulled().await
     } else if chart.is_dir() {
-        packed(chart, DEPTH).await
+        packed(chart, MAX_DEPTH).await
     } else {
         bytes_of(chart).map_err(NotRendered::from)
     };
@@ -44,6 +44,7 @@ pub(super) async fn load(chart: &Path, settings: &Settings) -> Result<Vec<u8>, N
     archive
 }
 
+/// Packs a chart's directory. If Helm reports missing dependencies, fetches them and packs the chart again.
 fn packed(chart: &Path, depth: u8) -> BoxFuture<'_, Result<Vec<u8>, NotRendered>> {
     Box::pin(async move {
         let chart = &resolve(chart)?;
@@ -57,7 +58,7 @@ fn packed(chart: &Path, depth: u8) -> BoxFuture<'_, Result<Vec<u8>, NotRendered>
         let Some((_, names)) = error.message.split_once("missing in charts/ directory: ").filter(|_| depth > 0) else {
             return Err(error.into());
         };
-        let missing = wanted(&metadata(&helm, &linked).await?, &lock(chart)?, names);
+        let missing = locked_dependencies(&metadata(&helm, &linked).await?, &lock(chart)?, names);
         for (index, dependency) in missing.into_iter().enumerate() {
             let doing = format!("its dependency {}", dependency["name"].as_str().unwrap_or_default());
             let archive = fetched(chart, dependency, depth).await.map_err(|error| error.doing(doing))?;
@@ -107,9 +108,10 @@ fn lock(chart: &Path) -> Result<Value, Error> {
     yaml::parse(&file.display().to_string(), &text_of(&file)?).map_err(|error| Error::input(error.to_string()))
 }
 
-/// The dependencies with these comma-separated names, each once, in the versions that the lock has for them.
-fn wanted(metadata: &Value, lock: &Value, names: &str) -> Vec<Value> {
-    let mut wanted = Vec::new();
+/// The dependencies with these comma-separated names, without duplicates. Each has the version from the lock file, or
+/// else its declared version.
+fn locked_dependencies(metadata: &Value, lock: &Value, names: &str) -> Vec<Value> {
+    let mut locked_dependencies = Vec::new();
     for declared in list(metadata, "dependencies")
         .filter(|dependency| names.split(',').any(|name| dependency["name"] == name.trim()))
     {
@@ -117,11 +119,11 @@ fn wanted(metadata: &Value, lock: &Value, names: &str) -> Vec<Value> {
             .find(|dependency| dependency["name"] == declared["name"])
             .unwrap_or(declared)["version"];
         let dependency = json!({"name": declared["name"], "repository": declared["repository"], "version": version});
-        if !wanted.contains(&dependency) {
-            wanted.push(dependency);
+        if !locked_dependencies.contains(&dependency) {
+            locked_dependencies.push(dependency);
         }
     }
-    wanted
+    locked_dependencies
 }
 
 /// The archive of a dependency.
@@ -149,6 +151,9 @@ mod tests {
             [dependency("db", "1.x"), dependency("db", "1.x"), dependency("cache", "2.x"), dependency("web", "3.x")];
         let metadata = json!({"dependencies": listed});
         let lock = json!({"dependencies": [dependency("db", "1.2.0")]});
-        assert_eq!(wanted(&metadata, &lock, "db, db, cache"), [dependency("db", "1.2.0"), dependency("cache", "2.x")]);
+        assert_eq!(
+            locked_dependencies(&metadata, &lock, "db, db, cache"),
+            [dependency("db", "1.2.0"), dependency("cache", "2.x")]
+        );
     }
 }

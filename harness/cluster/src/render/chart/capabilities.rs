@@ -64,13 +64,13 @@ async fn lacking<'a>(access: &Access, api_versions: &'a [String]) -> Result<Lack
         return Ok(lacking);
     }
     let kinds = access.kinds().await.with_context(|| "cannot discover the API's kinds")?;
-    for given in api_versions {
-        let [group, version, kind] = parts(given);
+    for api_version in api_versions {
+        let [group, version, kind] = parts(api_version);
         let served = kinds.get(group).map(|group| group.versioned_resources(version)).unwrap_or_default();
         if served.iter().any(|(resource, _)| kind.is_empty() || resource.kind == kind) {
             continue;
         }
-        let error = Error::input(format!("--api-versions: `helm install` asks the cluster, which lacks {given}"));
+        let error = Error::input(format!("--api-versions: `helm install` asks the cluster, which lacks {api_version}"));
         if is_of_kubernetes(group) {
             return Err(error.hint("choose a version of Kubernetes that has it, with --kubernetes"));
         }

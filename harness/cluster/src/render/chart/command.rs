@@ -25,7 +25,7 @@ const WITH_PIPES: &str = r#"exec "$0" "$@" 3<&0 4>&1 </dev/null >/dev/null"#;
 const RELAY: &str = r"cat >&4 && printf '\000' >&4 && cat <&3";
 
 /// Parts of Helm's errors that are about the cluster or the user's permissions, and say nothing about the chart.
-const NOT_OF_CHART: [&str; 5] = [
+const CLUSTER_ERRORS: [&str; 5] = [
     "cluster unreachable",
     NOT_FORWARDED,
     "is forbidden: User \"",
@@ -87,7 +87,7 @@ impl Helm<'_> {
         let shell = proxy.admit(Confined::new("sh")?.executing([program.clone()]).with_downloads())?;
         let mut command = shell.command()?;
         command.args(["-c", WITH_PIPES]).arg(program);
-        self.complete(&mut command, &shell)?;
+        self.add_arguments(&mut command, &shell)?;
         proxy.serving(self.communicate(command)).await
     }
 
@@ -95,13 +95,14 @@ impl Helm<'_> {
         let doing = || format!("cannot run helm {}", self.step);
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().with_context(doing)?;
-        let (from, to) = child.stdout.take().zip(child.stdin.take()).ok_or_else(|| Error::harness(doing()))?;
+        let (from_plugin, to_plugin) =
+            child.stdout.take().zip(child.stdin.take()).ok_or_else(|| Error::harness(doing()))?;
         let ended = async { child.wait_with_output().await.with_context(doing) };
-        let (rendered, output) = tokio::try_join!(self.post_render(from, to), ended)?;
+        let (rendered, output) = tokio::try_join!(self.post_render(from_plugin, to_plugin), ended)?;
         let message = without_long_values(&message(&output.stderr));
         match output.status.code() {
             Some(0) => Ok(rendered),
-            Some(1) if !NOT_OF_CHART.iter().any(|part| message.contains(part)) => {
+            Some(1) if !CLUSTER_ERRORS.iter().any(|part| message.contains(part)) => {
                 Ok(Ended { failure: Some(message), ..rendered })
             }
             _ => Err(Error::harness(format!("{} ({}): {message}", doing(), output.status))),
@@ -109,7 +110,7 @@ impl Helm<'_> {
     }
 
     /// Adds Helm's arguments, and writes the files that they name.
-    fn complete(&self, command: &mut Command, helm: &Confined) -> Result<(), Error> {
+    fn add_arguments(&self, command: &mut Command, helm: &Confined) -> Result<(), Error> {
         command.env("HELM_PLUGINS", helm.directory().join("plugins")).arg(self.step.to_string());
         command.arg(format!("--timeout={}s", self.timeout.as_secs()));
         if matches!(self.step, Step::Install | Step::Upgrade) {
@@ -132,12 +133,13 @@ impl Helm<'_> {
         Ok(())
     }
 
-    /// Answers the plugin, if Helm starts it. Helm refuses an empty answer.
-    async fn post_render(&self, from: ChildStdout, mut to: ChildStdin) -> Result<Ended, Error> {
+    /// Reads the rendered manifests from the plugin, if Helm starts it, and sends back the changed objects. The answer
+    /// always begins with `---`, because Helm refuses an empty answer.
+    async fn post_render(&self, from_plugin: ChildStdout, mut to_plugin: ChildStdin) -> Result<Ended, Error> {
         let mut text = Vec::new();
         let doing = || "cannot exchange manifests with helm";
-        let mut from = BufReader::new(from.take(TEXT_MIB << 20));
-        from.read_until(0, &mut text).await.with_context(doing)?;
+        let mut from_plugin = BufReader::new(from_plugin.take(TEXT_MIB << 20));
+        from_plugin.read_until(0, &mut text).await.with_context(doing)?;
         match text.pop() {
             None => return Ok(Ended::default()),
             Some(0) => {}
@@ -149,7 +151,7 @@ impl Helm<'_> {
         let unchanged = self.chart.placed(objects);
         let objects = admitted(self.access, self.run, self.chart, (self.change)(unchanged.clone())).await?;
         let answer: Vec<String> = objects.iter().map(|object| document(object.clone(), self.run)).collect();
-        to.write_all(format!("---\n{}", answer.join("---\n")).as_bytes()).await.with_context(doing)?;
+        to_plugin.write_all(format!("---\n{}", answer.join("---\n")).as_bytes()).await.with_context(doing)?;
         Ok(Ended { objects, unchanged, failure: None })
     }
 }

@@ -34,8 +34,8 @@ pub(super) fn helm_for(url: &str) -> Result<Confined, Error> {
 
 /// Lets Helm read the indexes that `helm repo update` has fetched.
 pub(super) fn with_indexes(helm: Confined) -> Confined {
-    let usual = || Some(helm_directory("HELM_CACHE_HOME", "XDG_CACHE_HOME", ".cache")?.join("repository"));
-    match path_in("HELM_REPOSITORY_CACHE").or_else(usual) {
+    let default_directory = || Some(helm_directory("HELM_CACHE_HOME", "XDG_CACHE_HOME", ".cache")?.join("repository"));
+    match path_in("HELM_REPOSITORY_CACHE").or_else(default_directory) {
         Some(directory) => helm.reading([directory.clone()]).with_variable("HELM_REPOSITORY_CACHE", directory),
         None => helm,
     }
@@ -63,9 +63,9 @@ fn registry_settings(registry: &str) -> Option<Value> {
     let is_docker_hub = ["docker.io", "registry-1.docker.io"].contains(&registry);
     let server = if is_docker_hub { "https://index.docker.io/v1/" } else { registry };
     let file = path_in("HELM_REGISTRY_CONFIG").or_else(|| Some(settings_directory()?.join("registry/config.json")));
-    let of_helm =
+    let helm_credential =
         file.and_then(|file| docker_credential::get_credential_from_reader(File::open(file).ok()?, server).ok());
-    let entry = match of_helm.or_else(|| docker_credential::get_credential(server).ok())? {
+    let entry = match helm_credential.or_else(|| docker_credential::get_credential(server).ok())? {
         DockerCredential::IdentityToken(token) => json!({"identitytoken": token}),
         DockerCredential::UsernamePassword(user, password) => {
             json!({"auth": BASE64.encode(format!("{user}:{password}"))})
@@ -78,9 +78,9 @@ fn settings_directory() -> Option<PathBuf> {
     helm_directory("HELM_CONFIG_HOME", "XDG_CONFIG_HOME", ".config")
 }
 
-fn helm_directory(own_variable: &str, general_variable: &str, below_home: &str) -> Option<PathBuf> {
-    let general = || path_in(general_variable).or_else(|| Some(path_in("HOME")?.join(below_home)));
-    path_in(own_variable).or_else(|| Some(general()?.join("helm")))
+fn helm_directory(helm_variable: &str, xdg_variable: &str, below_home: &str) -> Option<PathBuf> {
+    let xdg_directory = || path_in(xdg_variable).or_else(|| Some(path_in("HOME")?.join(below_home)));
+    path_in(helm_variable).or_else(|| Some(xdg_directory()?.join("helm")))
 }
 
 fn path_in(variable: &str) -> Option<PathBuf> {

@@ -24,12 +24,12 @@ pub(in crate::render) struct Discovery {
 }
 
 impl Discovery {
-    /// The APIs of a version of Kubernetes, by default that of embedded clusters, and the `given` ones.
-    pub fn new(version: Option<&str>, given: &[String]) -> Self {
+    /// The APIs of a Kubernetes version, plus `extra_apis`. The default version is that of embedded clusters.
+    pub fn new(version: Option<&str>, extra_apis: &[String]) -> Self {
         let version =
             version.map_or_else(|| Kubernetes::default().to_string(), |text| text.trim_start_matches('v').to_owned());
         let minor = version.split(['.', '-', '+']).nth(1).and_then(|minor| minor.parse().ok()).unwrap_or(u32::MAX);
-        let apis = built_in_kinds::served_by(minor).map(str::to_owned).chain(given.iter().cloned()).collect();
+        let apis = built_in_kinds::served_by(minor).map(str::to_owned).chain(extra_apis.iter().cloned()).collect();
         Self { version, minor, apis }
     }
 

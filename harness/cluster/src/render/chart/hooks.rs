@@ -7,35 +7,36 @@ pub const HOOK: &str = "helm.sh/hook";
 
 const DELETE_POLICY: &str = "helm.sh/hook-delete-policy";
 
-fn words<'a>(object: &'a Value, annotation: &str) -> Vec<&'a str> {
+fn annotation_values<'a>(object: &'a Value, annotation: &str) -> Vec<&'a str> {
     let text = object["metadata"]["annotations"][annotation].as_str();
     text.into_iter().flat_map(|text| text.split(',')).map(str::trim).collect()
 }
 
 pub fn is_hook(object: &Value) -> bool {
-    !words(object, HOOK).is_empty()
+    !annotation_values(object, HOOK).is_empty()
 }
 
 /// Whether `helm install` creates the object.
 pub fn is_installed(object: &Value) -> bool {
-    !is_hook(object) || words(object, HOOK).iter().any(|event| ["pre-install", "post-install"].contains(event))
+    !is_hook(object)
+        || annotation_values(object, HOOK).iter().any(|event| ["pre-install", "post-install"].contains(event))
 }
 
 /// Whether `helm test` creates the object.
 pub fn is_test(object: &Value) -> bool {
-    words(object, HOOK).iter().any(|event| ["test", "test-success"].contains(event))
+    annotation_values(object, HOOK).iter().any(|event| ["test", "test-success"].contains(event))
 }
 
 /// Whether the object is a hook that has finished or been deleted by the time Helm succeeds.
 pub fn is_transient(object: &Value) -> bool {
     let ends = object["kind"] == "Job" || object["kind"] == "Pod";
-    is_hook(object) && (ends || words(object, DELETE_POLICY).contains(&"hook-succeeded"))
+    is_hook(object) && (ends || annotation_values(object, DELETE_POLICY).contains(&"hook-succeeded"))
 }
 
 /// Keeps Helm from deleting a failed hook together with its log. The delete policy is renamed to one that Helm ignores,
 /// because removing it would make Helm's default apply.
 pub(super) fn keep_if_failed(object: &mut Value) {
-    let policies = words(object, DELETE_POLICY);
+    let policies = annotation_values(object, DELETE_POLICY);
     if policies.contains(&"hook-failed") {
         object["metadata"]["annotations"][DELETE_POLICY] = policies.join(",").replace("hook-failed", "kept").into();
     }

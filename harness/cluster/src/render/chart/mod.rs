@@ -133,7 +133,8 @@ impl Package {
             .collect()
     }
 
-    /// The last arguments of a command that renders. The files that they name are written into Helm's directory.
+    /// The final arguments of a Helm command that renders the chart. Also writes the values files and the archive that
+    /// the arguments name into Helm's directory.
     fn arguments(&self, helm: &Confined) -> Result<Vec<OsString>, Error> {
         let mut arguments: Vec<OsString> = vec!["--namespace".into(), self.namespace().into()];
         for (index, values) in self.values.iter().enumerate() {
@@ -166,7 +167,8 @@ impl Package {
         written(&log, |file| helm.read(&Path::new("out").join(file)))
     }
 
-    /// Records the objects of the documents, and removes from the documents those that are not installed.
+    /// Divides the objects of the documents into `definitions`, `objects` and `later_hooks`. Then removes from the
+    /// documents the hooks that `helm install` does not create.
     fn sort(&mut self, documents: &mut [Document]) {
         let selected_objects = |is_template: bool| -> Vec<Value> {
             documents
@@ -251,10 +253,10 @@ pub async fn render(chart: &Path, settings: &Settings, namespace: Option<&str>) 
         ..Package::default()
     };
     let mut documents = documents(&shown, &package.template(settings).await.map_err(failed)?)?;
-    let own_apis = defined_apis(&documents);
-    if !own_apis.is_empty() {
+    let crd_apis = defined_apis(&documents);
+    if !crd_apis.is_empty() {
         // Helm installs `crds/` before it renders the templates, which then see those kinds.
-        let settings = Settings { api_versions: [&settings.api_versions[..], &own_apis].concat(), ..settings.clone() };
+        let settings = Settings { api_versions: [&settings.api_versions[..], &crd_apis].concat(), ..settings.clone() };
         documents = self::documents(&shown, &package.template(&settings).await.map_err(failed)?)?;
     }
     let mut documents = post_renderers::changed_documents(documents, &package.post_renderers).await?;
@@ -277,11 +279,11 @@ fn defined_apis(documents: &[Document]) -> Vec<String> {
 }
 
 async fn release_name(chart: &Path, archive: &[u8], settings: &Settings) -> Result<String, Error> {
-    let written = || {
+    let name_in_chart_file = || {
         let text = text_of(&chart.join(CHART)).ok().filter(|_| settings.repository.is_none())?;
         yaml::parse::<Value>(CHART, &text).ok()?["name"].as_str().map(str::to_owned)
     };
-    if let Some(name) = settings.release_name.clone().or_else(written) {
+    if let Some(name) = settings.release_name.clone().or_else(name_in_chart_file) {
         return Ok(name);
     }
     let helm = Confined::new("helm")?;

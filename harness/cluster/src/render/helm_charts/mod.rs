@@ -41,13 +41,15 @@ pub(super) async fn run(
     let options = [verb, restrictor, "--enable-helm", "--helm-command"].map(OsString::from);
     let ended = kustomize.output(options.into_iter().chain([script.into(), copy.into()])).await?;
     let output = ended.map_err(|limit| NotRendered::Exceeded { overlay: overlay.to_owned(), limit })?;
-    let shown = |text: &[u8]| String::from_utf8_lossy(text).trim().replace(&mirror.root().display().to_string(), "");
-    let note = |name: &str| kustomize.read(Path::new(name)).ok().map(|text| shown(&text));
-    let error = note("refusal").or_else(|| note("error")).map(|text| chart::message(text.as_bytes()));
-    match (error, note("unavailable")) {
+    let with_original_paths =
+        |text: &[u8]| String::from_utf8_lossy(text).trim().replace(&mirror.root().display().to_string(), "");
+    // `helm.sh` reports why Helm failed by writing files with the names below.
+    let read_note = |name: &str| kustomize.read(Path::new(name)).ok().map(|text| with_original_paths(&text));
+    let error = read_note("refusal").or_else(|| read_note("error")).map(|text| chart::message(text.as_bytes()));
+    match (error, read_note("unavailable")) {
         (Some(why), Some(chart)) => Err(downloads::unavailable(&format!("the chart `{chart}`"), &why)),
         (Some(why), None) => Err(failed(Error::input(why)).into()),
-        (None, _) => Ok(Output { stderr: shown(&output.stderr).into_bytes(), ..output }),
+        (None, _) => Ok(Output { stderr: with_original_paths(&output.stderr).into_bytes(), ..output }),
     }
 }
 
