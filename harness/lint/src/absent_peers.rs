@@ -19,7 +19,7 @@ findings! {
         => format!("{client} sends traffic to it, but the NetworkPolicies of its pods deny all ingress");
 }
 
-const NAME: &str = "kubernetes.io/metadata.name";
+const NAMESPACE_NAME_LABEL: &str = "kubernetes.io/metadata.name";
 
 /// Reports a policy whose peers match no pod. This is a warning, since other manifests may define the peers. It is an
 /// error if the peers' labels are a misspelling of labels in these manifests.
@@ -29,8 +29,8 @@ pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(Buil
     }
     let spec = &policy.object["spec"];
     let selected = lint.selected(policy.namespace(), &spec["podSelector"]);
-    let void = list(spec, "ingress").filter(|rule| is_void(lint, policy.namespace(), rule));
-    let problems = void.filter_map(|rule| {
+    let dead_rules = list(spec, "ingress").filter(|rule| matches_no_pod(lint, policy.namespace(), rule));
+    let problems = dead_rules.filter_map(|rule| {
         let closed: Vec<Problem> = selected.iter().filter_map(|pods| closed_by(lint, rule, pods)).collect();
         // A namespace-wide rule, such as one for monitoring, is not at fault if a few pods lack a rule of their own.
         let is_cause = is_specific(&spec["podSelector"]) || closed.len() == selected.len();
@@ -55,16 +55,17 @@ pub(super) fn isolated(lint: &Lint<'_, '_>, service: &Manifest) -> Vec<(BuiltInC
 /// Reports a port of the pods that stays closed because `rule` admits nobody. If other rules work, a rule for an
 /// additional port is usually meant for an optional client.
 fn closed_by<'a>(lint: &Lint<'a, '_>, rule: &Value, pods: &Pods<'a>) -> Option<Problem> {
-    let mut others = lint.ingress_rules(pods)?;
-    others.retain(|other| !is_void(lint, pods.namespace, other));
+    let mut working_rules = lint.ingress_rules(pods)?;
+    working_rules.retain(|other| !matches_no_pod(lint, pods.namespace, other));
     let ports = served_ports(lint, pods);
-    let is_closed =
-        |port: &u64| admits(rule, pods, *port, "TCP") && !others.iter().any(|other| admits(other, pods, *port, "TCP"));
+    let is_closed = |port: &u64| {
+        admits(rule, pods, *port, "TCP") && !working_rules.iter().any(|other| admits(other, pods, *port, "TCP"))
+    };
     let port = ports.iter().copied().find(is_closed);
     let is_typo = list(rule, "from").any(|peer| has_typing_error(lint, peer));
     let matters = port.is_some_and(|port| is_typo || ports.first() == Some(&port));
-    (matters || others.is_empty()).then(|| {
-        let peers: Vec<String> = list(rule, "from").map(described).collect();
+    (matters || working_rules.is_empty()).then(|| {
+        let peers: Vec<String> = list(rule, "from").map(describe_peer).collect();
         let workload = format!("{} {}", pods.manifest.kind(), pods.manifest.name());
         let problem = Problem::new(peers.join(" "), AdmitsNobody { workload, port, peers });
         problem.error_if(is_typo && matters).caused_by(pods.closed_port(port))
@@ -73,43 +74,49 @@ fn closed_by<'a>(lint: &Lint<'a, '_>, rule: &Value, pods: &Pods<'a>) -> Option<P
 
 /// The TCP ports to which Services send, and then those that containers declare.
 fn served_ports<'a>(lint: &Lint<'a, '_>, pods: &Pods<'a>) -> Vec<u64> {
-    let sent = lint.service_ports(pods).into_iter().filter(|port| is_tcp(port));
+    let service_ports = lint.service_ports(pods).into_iter().filter(|port| is_tcp(port));
     let declared = pods.declared_ports().filter(|port| is_tcp(port)).map(|port| &port["containerPort"]);
-    sent.map(target_port).chain(declared).filter_map(|port| pods.port(port)).collect()
+    service_ports.map(target_port).chain(declared).filter_map(|port| pods.port(port)).collect()
 }
 
-fn is_void(lint: &Lint<'_, '_>, namespace: &str, rule: &Value) -> bool {
-    list(rule, "from").next().is_some() && list(rule, "from").all(|peer| is_absent(lint, namespace, peer))
+/// Whether an ingress rule lists peers, and all of them are absent.
+fn matches_no_pod(lint: &Lint<'_, '_>, namespace: &str, rule: &Value) -> bool {
+    list(rule, "from").next().is_some() && list(rule, "from").all(|peer| is_absent_peer(lint, namespace, peer))
 }
 
-/// Whether a peer selects pods in a namespace of these manifests, and that namespace has no such pods.
-fn is_absent(lint: &Lint<'_, '_>, own: &str, peer: &Value) -> bool {
+/// Whether a peer selects pods that do not exist: its namespace is in these manifests but has no such pods, or its
+/// namespace is a misspelling of one in these manifests.
+fn is_absent_peer(lint: &Lint<'_, '_>, policy_namespace: &str, peer: &Value) -> bool {
     let selector = &peer["podSelector"];
-    let elsewhere = &peer["namespaceSelector"];
-    let namespace = if elsewhere.is_null() { Some(own) } else { elsewhere["matchLabels"][NAME].as_str() };
+    let namespace_selector = &peer["namespaceSelector"];
+    let namespace = if namespace_selector.is_null() {
+        Some(policy_namespace)
+    } else {
+        namespace_selector["matchLabels"][NAMESPACE_NAME_LABEL].as_str()
+    };
     let Some(namespace) = namespace else { return false };
     if lint.pods.iter().all(|pods| pods.namespace != namespace) {
         return lint.pods.iter().any(|pods| is_misspelt(namespace, pods.namespace));
     }
     // A label such as `db-client: "true"` is for clients that come later.
-    let is_offer =
+    let is_opt_in_label =
         selector["matchLabels"].as_object().is_some_and(|labels| labels.values().any(|value| value == "true"));
-    let may_come = || {
-        is_offer
+    let may_be_created_later = || {
+        is_opt_in_label
             || lint.is_of_operators(selector)
             || lint.is_set_by_pods(namespace, selector)
             || lint.creator(Wanted::selected(namespace, selector)).is_some()
     };
     is_specific(selector)
         && lint.selected(namespace, selector).is_empty()
-        && (has_typing_error(lint, peer) || !may_come())
+        && (has_typing_error(lint, peer) || !may_be_created_later())
 }
 
 fn has_typing_error(lint: &Lint<'_, '_>, peer: &Value) -> bool {
     lint.pods.iter().any(|pods| nearly_selects(&peer["podSelector"], &pods.labels))
 }
 
-fn described(peer: &Value) -> String {
+fn describe_peer(peer: &Value) -> String {
     let parts = [&peer["podSelector"], &peer["namespaceSelector"]].into_iter().flat_map(|selector| {
         let labels = selector["matchLabels"].as_object().into_iter().flatten();
         let labels = labels.map(|(key, value)| format!("{key}={}", value.as_str().unwrap_or_default()));

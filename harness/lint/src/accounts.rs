@@ -16,8 +16,8 @@ findings! {
 }
 
 pub(super) fn unused(lint: &Lint<'_, '_>, account: &Manifest) -> Vec<(BuiltInCheck, Problem)> {
-    let bindings = |name| rights::bindings(lint.manifests, account.namespace(), name).len();
-    if !lint.is_unused(&account.object["metadata"]) || bindings(account.name()) <= bindings("default") {
+    let binding_count = |name| rights::bindings(lint.manifests, account.namespace(), name).len();
+    if !lint.is_unused(&account.object["metadata"]) || binding_count(account.name()) <= binding_count("default") {
         return vec![];
     }
     // A long-lived token is for a client outside of the cluster.
@@ -27,13 +27,14 @@ pub(super) fn unused(lint: &Lint<'_, '_>, account: &Manifest) -> Vec<(BuiltInChe
     if lint.manifests.by_kind("Secret").any(is_account_token) {
         return vec![];
     }
-    let is_meant = |workload: &&Workload<'_>| {
+    let is_intended_user = |workload: &&Workload<'_>| {
         (workload.namespace, service_account(workload.spec())) == (account.namespace(), "default")
             && is_named_after(workload.name, account.name())
             && workload.spec()["automountServiceAccountToken"] != false
     };
-    let meant = lint.manifests.workloads.iter().filter(is_meant).min_by_key(|workload| workload.name.len());
-    let workload = meant.map(|workload| format!("{} {}", workload.kind, workload.name));
+    let intended_user =
+        lint.manifests.workloads.iter().filter(is_intended_user).min_by_key(|workload| workload.name.len());
+    let workload = intended_user.map(|workload| format!("{} {}", workload.kind, workload.name));
     Vec::from_iter(workload.map(|workload| (REFERS, Problem::warning(workload.clone(), AccountNotUsed { workload }))))
 }
 

@@ -9,29 +9,30 @@ use regex::{Regex, escape};
 impl<'a> Lint<'a, '_> {
     /// A `serviceName` whose Service is missing. Many charts do this; it is an error only if the manifests use the
     /// pods' DNS names.
-    pub(super) fn governing_service(&self, set: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
-        let governing = set.object["spec"]["serviceName"]
+    pub(super) fn governing_service(&self, stateful_set: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
+        let governing = stateful_set.object["spec"]["serviceName"]
             .as_str()
-            .filter(|name| !name.is_empty() && !self.manifests.has("Service", set.namespace(), name));
-        let Some((governing, workload)) = governing.zip(Workload::from_manifest(set)) else { return vec![] };
+            .filter(|name| !name.is_empty() && !self.manifests.has("Service", stateful_set.namespace(), name));
+        let Some((governing, workload)) = governing.zip(Workload::from_manifest(stateful_set)) else { return vec![] };
         let services = self.manifests.services(&workload).map(Manifest::name).chain([governing]);
-        let Some(names) = names_of_pods(set.name(), &services.collect::<Vec<&str>>()) else { return vec![] };
-        let used = self.manifests.all.iter().filter(|manifest| manifest.namespace() == set.namespace());
+        let Some(pod_name_pattern) = names_of_pods(stateful_set.name(), &services.collect::<Vec<&str>>()) else {
+            return vec![];
+        };
+        let used = self.manifests.all.iter().filter(|manifest| manifest.namespace() == stateful_set.namespace());
         let mut texts = used.map(|manifest| manifest.object.to_string().replace("\\n", "\n"));
-        let used = texts.find_map(|text| Some(names.captures(&text)?[1].to_owned()));
-        let missing = |name: String| self.missing(set, Reference::PodName(name), "Service", governing);
+        let used = texts.find_map(|text| Some(pod_name_pattern.captures(&text)?[1].to_owned()));
+        let missing = |name: String| self.missing(stateful_set, Reference::PodName(name), "Service", governing);
         used.map(|name| (REFERS, missing(name))).into_iter().collect()
     }
 }
 
-/// Finds names of a StatefulSet's pods within these Services, written out or with the variable that holds
-/// the pod's own name.
+/// A pattern for the DNS names of a StatefulSet's pods within these Services, such as `db-0.db` or `$(POD_NAME).db`.
 fn names_of_pods(set: &str, services: &[&str]) -> Option<Regex> {
-    const OWN: &str = r"\$[({]?(?:HOSTNAME|POD_NAME|hostname)[)}]?";
+    const POD_NAME_VARIABLE: &str = r"\$[({]?(?:HOSTNAME|POD_NAME|hostname)[)}]?";
     let services: Vec<String> = services.iter().map(|name| escape(name)).collect();
     let set = escape(set);
     let services = services.join("|");
-    Regex::new(&format!(r"(?:^|[^\w.-])((?:{set}-\d+|{OWN})\.(?:{services}))(?:[^\w-]|$)")).ok()
+    Regex::new(&format!(r"(?:^|[^\w.-])((?:{set}-\d+|{POD_NAME_VARIABLE})\.(?:{services}))(?:[^\w-]|$)")).ok()
 }
 
 #[cfg(test)]

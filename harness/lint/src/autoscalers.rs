@@ -49,15 +49,17 @@ impl<'a> Lint<'a, '_> {
                 || self.missing(scaler, Reference::Scaling, kind, name).error_if(self.is_unscaled(scaler, name));
             return is_missing.then(|| (REFERS, missing())).into_iter().collect();
         };
-        let mut found: Vec<(BuiltInCheck, Problem)> = self.rival(scaler, workload).into_iter().collect();
-        // Defaults of the namespace fill in what containers leave out.
+        let mut found: Vec<(BuiltInCheck, Problem)> =
+            self.conflicting_autoscaler(scaler, workload).into_iter().collect();
+        // A LimitRange may fill in the requests and limits that containers leave out, so skip the checks of those.
         if self.manifests.by_kind("LimitRange").any(|limits| limits.namespace() == namespace) {
             return found;
         }
         found.extend(without_requests(workload, &spec).into_iter().map(|problem| (REFERS, problem)));
         // Other metrics may still trigger a scale-up.
-        let is_other = |metric: &Value| ["external", "object", "pods"].iter().any(|other| !metric[*other].is_null());
-        if !list(&spec, "metrics").any(is_other) {
+        let is_custom_metric =
+            |metric: &Value| ["external", "object", "pods"].iter().any(|other| !metric[*other].is_null());
+        if !list(&spec, "metrics").any(is_custom_metric) {
             found.extend(
                 unreachable(workload, &spec).map(|limited| (SCALES, Problem::new("cpu", AddsNoPods { limited }))),
             );
@@ -68,7 +70,7 @@ impl<'a> Lint<'a, '_> {
     /// Whether the autoscaler's missing target leaves a workload unscaled. The intended workload has a similar name, or
     /// leaves its replica count to an autoscaler.
     fn is_unscaled(&self, scaler: &Manifest, target: &str) -> bool {
-        let is_meant = |workload: &Workload<'a>| {
+        let is_intended_target = |workload: &Workload<'a>| {
             workload.name == scaler.name()
                 || workload.name.contains(target)
                 || is_misspelt(target, workload.name)
@@ -76,18 +78,20 @@ impl<'a> Lint<'a, '_> {
         };
         let scalable = self.running().filter(|workload| ["Deployment", "StatefulSet"].contains(&workload.kind));
         let mut unscaled = scalable.filter(|workload| workload.scaled_from.is_none());
-        unscaled
-            .any(|workload| workload.name == target || (workload.namespace == scaler.namespace() && is_meant(workload)))
+        unscaled.any(|workload| {
+            workload.name == target || (workload.namespace == scaler.namespace() && is_intended_target(workload))
+        })
     }
 
     /// An earlier autoscaler of the same workload. Given a ScaledObject and another autoscaler, KEDA rejects the later
     /// one.
-    fn rival(&self, scaler: &Manifest, workload: &Workload<'a>) -> Option<(BuiltInCheck, Problem)> {
-        let mut before = self.manifests.all.iter().copied().take_while(|other| !std::ptr::eq(*other, scaler));
+    fn conflicting_autoscaler(&self, scaler: &Manifest, workload: &Workload<'a>) -> Option<(BuiltInCheck, Problem)> {
+        let mut earlier_manifests =
+            self.manifests.all.iter().copied().take_while(|other| !std::ptr::eq(*other, scaler));
         let is_rival = |other: &&Manifest| {
             workload.is_scaled_by(other) && !takes_over(scaler, other) && !takes_over(other, scaler)
         };
-        let other = before.find(is_rival)?;
+        let other = earlier_manifests.find(is_rival)?;
         let other = format!("{} {}", other.kind(), other.name());
         let workload = workload.name.to_owned();
         Some((SCALES, Problem::new(other.clone(), TwoAutoscalers { other, workload })))
@@ -102,11 +106,14 @@ impl<'a> Lint<'a, '_> {
         let namespace = scaled.namespace();
         // Like the Secrets that they name, TriggerAuthentications may all come from elsewhere; cluster-wide ones
         // usually do.
-        let are_here = self.manifests.by_kind(AUTHENTICATION).any(|known| known.namespace() == namespace);
-        let named = list(&scaled.object["spec"], "triggers").map(|trigger| &trigger["authenticationRef"]);
-        let named = named.filter(|named| named["kind"].as_str().is_none_or(|kind| kind == AUTHENTICATION));
-        let missing = named.filter_map(|named| named["name"].as_str());
-        let missing = missing.filter(|name| are_here && !self.manifests.has(AUTHENTICATION, namespace, name));
+        let namespace_has_authentications =
+            self.manifests.by_kind(AUTHENTICATION).any(|known| known.namespace() == namespace);
+        let references = list(&scaled.object["spec"], "triggers").map(|trigger| &trigger["authenticationRef"]);
+        let references =
+            references.filter(|reference| reference["kind"].as_str().is_none_or(|kind| kind == AUTHENTICATION));
+        let missing = references.filter_map(|reference| reference["name"].as_str());
+        let missing = missing
+            .filter(|name| namespace_has_authentications && !self.manifests.has(AUTHENTICATION, namespace, name));
         let problem = |name: &str| self.missing(scaled, Reference::Trigger, AUTHENTICATION, name);
         let mut problems: Vec<Problem> = missing.map(problem).collect();
         problems.sort_unstable_by(Problem::order);
@@ -134,29 +141,29 @@ fn unknown_zones(scaled: &Manifest) -> Vec<Problem> {
 /// Whether a ScaledObject adopts this HorizontalPodAutoscaler instead of creating its own.
 fn takes_over(scaled: &Manifest, other: &Manifest) -> bool {
     const TRANSFER: &str = "scaledobject.keda.sh/transfer-hpa-ownership";
-    let own = &scaled.object["spec"]["advanced"]["horizontalPodAutoscalerConfig"]["name"];
-    scaled.object["metadata"]["annotations"][TRANSFER] == "true" && *own == other.name()
+    let adopted_name = &scaled.object["spec"]["advanced"]["horizontalPodAutoscalerConfig"]["name"];
+    scaled.object["metadata"]["annotations"][TRANSFER] == "true" && *adopted_name == other.name()
 }
 
 /// Invalid replica counts of a ScaledObject. For a ScaledJob, KEDA caps the minimum at the maximum.
 fn refused_counts(scaled: &Manifest) -> Option<Finding> {
-    let most = scaling(scaled)?["maxReplicas"].as_u64()?;
+    let max_replicas = scaling(scaled)?["maxReplicas"].as_u64()?;
     let count = |key: &str| scaled.object["spec"][key].as_u64();
-    let least = count("minReplicaCount");
-    if let Some(least) = least.filter(|least| *least > most) {
-        return Some(Finding::from(MinimumAboveMaximum { least, most }));
+    let min_replicas = count("minReplicaCount");
+    if let Some(min_replicas) = min_replicas.filter(|min_replicas| *min_replicas > max_replicas) {
+        return Some(Finding::from(MinimumAboveMaximum { least: min_replicas, most: max_replicas }));
     }
     // If the minimum is explicitly 0, KEDA compares the idle count with 1, the count once a trigger is active.
-    let active = least.map_or(0, |least| least.max(1));
+    let active = min_replicas.map_or(0, |min_replicas| min_replicas.max(1));
     let idle = count("idleReplicaCount").filter(|idle| *idle >= active)?;
-    Some(Finding::from(IdleNotBelowMinimum { idle, least: least.unwrap_or(0) }))
+    Some(Finding::from(IdleNotBelowMinimum { idle, least: min_replicas.unwrap_or(0) }))
 }
 
 /// Resources whose utilization drives scaling, but for which a container has no request.
 fn without_requests(workload: &Workload<'_>, spec: &Value) -> Vec<Problem> {
     let metrics = list(spec, "metrics").map(|metric| &metric["resource"]);
-    let of_use = metrics.filter(|metric| metric["target"]["type"] == "Utilization");
-    let lacking = of_use.filter_map(|metric| {
+    let utilization_metrics = metrics.filter(|metric| metric["target"]["type"] == "Utilization");
+    let lacking = utilization_metrics.filter_map(|metric| {
         let resource = metric["name"].as_str()?;
         let requests_none = |container: &&Value| {
             let amounts = &container["resources"];
@@ -177,16 +184,16 @@ pub fn unreachable(workload: &Workload<'_>, spec: &Value) -> Option<LimitedUse> 
     let mut metrics = list(spec, "metrics").map(|metric| &metric["resource"]);
     let target_utilization =
         metrics.find(|metric| metric["name"] == "cpu")?["target"]["averageUtilization"].as_f64()?;
-    let of_container = |container: &Value| {
+    let limit_and_request = |container: &Value| {
         let limit = amount(&container["resources"]["limits"]["cpu"])?;
         Some((limit, amount(&container["resources"]["requests"]["cpu"]).unwrap_or(limit)))
     };
-    let amounts: Vec<(f64, f64)> = workload.containers().map(of_container).collect::<Option<_>>()?;
+    let amounts: Vec<(f64, f64)> = workload.containers().map(limit_and_request).collect::<Option<_>>()?;
     let (limits, requests) = amounts.iter().fold((0.0, 0.0), |sum, one| (sum.0 + one.0, sum.1 + one.1));
-    let most = limits / requests * 100.0;
+    let max_utilization = limits / requests * 100.0;
     let whole = |percent: f64| percent.round() as u64;
-    (most <= target_utilization * TOLERANCE)
-        .then(|| LimitedUse { percent: whole(most), awaited_percent: whole(target_utilization * TOLERANCE) })
+    (max_utilization <= target_utilization * TOLERANCE)
+        .then(|| LimitedUse { percent: whole(max_utilization), awaited_percent: whole(target_utilization * TOLERANCE) })
 }
 
 /// CPU limits keep pods below their autoscaler's utilization target. Both values are percentages of the requests.

@@ -52,20 +52,22 @@ impl<'a> Lint<'a, '_> {
             mentions(workload.spec(), port) || maps.any(|map| mentions(&map.object["data"], port))
         };
         let workload = selected.first().filter(|_| !selected.iter().any(mentions_port))?;
-        let sent = self.manifests.sent_ports(workload);
-        let own = list(spec, "ports").find(|service_port| *target_port(service_port) == port)?;
+        let targeted_ports = self.manifests.sent_ports(workload);
+        let port_entry = list(spec, "ports").find(|service_port| *target_port(service_port) == port)?;
         let listed = workload.listed_ports();
-        let is_only = listed.len() == 1 && list(spec, "ports").count() == 1;
+        let is_only_port = listed.len() == 1 && list(spec, "ports").count() == 1;
         let is_for_clients = |name: &str| !["health", "metric", "probe", "prom"].iter().any(|word| name.contains(word));
-        let is_meant =
-            |name: &str, number: u16| own["name"] == name || own["port"] == number || (is_only && is_for_clients(name));
-        let (_, declared) =
-            listed.into_iter().find(|(name, number)| is_meant(name, *number) && !sent.contains(number))?;
+        let is_intended_port = |name: &str, number: u16| {
+            port_entry["name"] == name || port_entry["port"] == number || (is_only_port && is_for_clients(name))
+        };
+        let (_, declared) = listed
+            .into_iter()
+            .find(|(name, number)| is_intended_port(name, *number) && !targeted_ports.contains(number))?;
         Some(Problem::warning(port.to_string(), SendsToOtherPort { port, declared }))
     }
 }
 
-fn named(workload: &Workload<'_>) -> String {
+fn kind_and_name(workload: &Workload<'_>) -> String {
     format!("{} {}", workload.kind, workload.name)
 }
 
@@ -77,17 +79,18 @@ fn mentions(value: &Value, port: u16) -> bool {
 /// label belongs to the release of the workload with the same name.
 fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Problem> {
     RELEASE_LABELS.into_iter().find_map(|label| {
-        let labelled = |manifest: &Manifest| manifest.object["metadata"]["labels"][label].as_str().map(str::to_owned);
+        let release_label =
+            |manifest: &Manifest| manifest.object["metadata"]["labels"][label].as_str().map(str::to_owned);
         let release_of = |workload: &Workload<'_>| {
-            labelled(workload.manifest).or_else(|| workload.labels().get(label).map(|value| (*value).to_owned()))
+            release_label(workload.manifest).or_else(|| workload.labels().get(label).map(|value| (*value).to_owned()))
         };
         // On pods alone, `release` often tells a canary from the stable version.
         let same_name = selected.iter().find(|workload| workload.name == service.name() && label == RELEASE_LABELS[0]);
-        let own = labelled(service).or_else(|| release_of(same_name?))?;
-        let releases = || selected.iter().filter_map(|workload| Some((named(workload), release_of(workload)?)));
+        let service_release = release_label(service).or_else(|| release_of(same_name?))?;
+        let releases = || selected.iter().filter_map(|workload| Some((kind_and_name(workload), release_of(workload)?)));
         let (workload, release) = releases()
-            .find(|(_, release)| *release != own)
-            .filter(|_| releases().any(|(_, release)| release == own))?;
+            .find(|(_, release)| *release != service_release)
+            .filter(|_| releases().any(|(_, release)| release == service_release))?;
         Some(Problem::warning(label, SelectsOtherRelease { workload, release, label: label.to_owned() }))
     })
 }
@@ -104,10 +107,10 @@ fn unrelated_workload(selected: &[&Workload<'_>], ports: &[u16]) -> Option<Probl
             .any(|port| ports.contains(&port))
     };
     let server = selected.iter().find(|workload| workload.is_serving() && declares(workload))?;
-    let is_other = |workload: &Workload<'_>| {
+    let runs_other_program = |workload: &Workload<'_>| {
         !workload.is_serving() || !workload.listed_ports().is_empty() || workload.commands() != server.commands()
     };
-    let workload = named(selected.iter().find(|workload| !declares(workload) && is_other(workload))?);
+    let workload = kind_and_name(selected.iter().find(|workload| !declares(workload) && runs_other_program(workload))?);
     Some(Problem::warning(workload.clone(), SelectsUnrelatedWorkload { workload }))
 }
 

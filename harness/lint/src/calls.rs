@@ -18,16 +18,17 @@ use gauntlet_core::matrix::{ConnectionEnd, Effect};
 use serde_json::Value;
 
 impl<'a> Lint<'a, '_> {
+    /// Findings for the calls of all workloads that lead nowhere or are blocked.
     pub(super) fn calls(&self) -> Vec<LintFinding<'a>> {
         let graph = declared::graph(self.manifests);
         let mut found = Vec::new();
         for caller in &self.workloads {
             let peer = Peer::from_manifest(caller.manifest);
             let edges: Vec<&Edge> = graph.edges().iter().filter(|edge| edge.from == peer).collect();
-            let needed = self.failing_at_start(caller);
-            let is_further =
-                |edge: &&&Edge| !needed.iter().any(|other| (&other.to, other.port) == (&edge.to, edge.port));
-            for edge in &needed {
+            let startup_edges = self.failing_at_start(caller);
+            let is_not_needed_at_start =
+                |edge: &&&Edge| !startup_edges.iter().any(|other| (&other.to, other.port) == (&edge.to, edge.port));
+            for edge in &startup_edges {
                 let findings =
                     edge.obstacles.iter().filter_map(|obstacle| self.failed_call(caller, edge, obstacle, true));
                 found.extend(findings.map(|mut finding| {
@@ -35,7 +36,7 @@ impl<'a> Lint<'a, '_> {
                     finding
                 }));
             }
-            for edge in edges.iter().filter(is_further) {
+            for edge in edges.iter().filter(is_not_needed_at_start) {
                 found.extend(edge.obstacles.iter().filter_map(|obstacle| {
                     let is_needed = match edge.to == Peer::dns() {
                         true => edges.iter().any(|edge| edge.setting.is_some()) || self.is_meant_as_client(caller),
@@ -51,22 +52,25 @@ impl<'a> Lint<'a, '_> {
     /// The calls and lookups that a pod needs to start, and that reach no pod.
     fn failing_at_start(&self, caller: &Workload<'a>) -> Vec<Edge> {
         let mut found = Vec::new();
-        let mut resolves = false;
-        let is_reported = !self.waits(caller).is_empty();
-        let counts = |finding: &Finding| finding.is::<CallBlocked>() || (finding.is::<NoServicePort>() && !is_reported);
+        let mut needs_dns = false;
+        let has_wait_finding = !self.waits(caller).is_empty();
+        let is_unreported_failure =
+            |finding: &Finding| finding.is::<CallBlocked>() || (finding.is::<NoServicePort>() && !has_wait_finding);
         for call in self.calls_at_start(caller) {
             let edges = declared::edges(self.manifests, caller, &call);
-            resolves |= !edges.is_empty();
-            if call.port != Some(LOOKUP) && edges.iter().all(|edge| edge.obstacles.iter().any(counts)) {
+            needs_dns |= !edges.is_empty();
+            if call.port != Some(LOOKUP) && edges.iter().all(|edge| edge.obstacles.iter().any(is_unreported_failure)) {
                 found.extend(edges);
             }
         }
-        if resolves {
+        if needs_dns {
             found.extend(declared::blocked_dns(self.manifests, caller));
         }
         found
     }
 
+    /// The finding for one obstacle of a call. It can be an error only if the call `is_needed`. Returns `None` if
+    /// something outside the manifests may remove the obstacle.
     fn failed_call(
         &self,
         caller: &Workload<'a>,
@@ -102,8 +106,8 @@ impl<'a> Lint<'a, '_> {
         Some(LintFinding { breaks, manifest: caller.manifest, problem })
     }
 
-    /// The cause of a blocked call. If the caller's policies have no egress rule at all, every call that they block
-    /// shares one cause.
+    /// The cause of a blocked call: the callee's ingress rules if they deny it, and otherwise the caller's egress
+    /// rules. If the caller's policies have no egress rule at all, every call that they block shares one cause.
     pub(super) fn denied(&self, caller: &Workload<'a>, to: &Peer, port: Option<u16>, rules: String) -> Cause {
         let policies = Policies::from_objects(self.manifests.all.iter().map(|manifest| &manifest.object));
         let refuses = |callee: &Workload<'a>| {
@@ -123,10 +127,10 @@ impl<'a> Lint<'a, '_> {
     fn is_of_other_release(&self, caller: &Workload<'a>, service: &str) -> bool {
         let labels = &caller.manifest.object["metadata"]["labels"];
         let is_of_chart = labels["app.kubernetes.io/managed-by"] == "Helm" || labels["heritage"] == "Helm";
-        let is_alike = |own: &Manifest| own.name().split('-').next() == service.split('-').next();
+        let has_same_prefix = |manifest: &Manifest| manifest.name().split('-').next() == service.split('-').next();
         is_of_chart
             && self.workloads.iter().filter(|workload| workload.is_serving() && workload.kind != "Pod").count() == 1
-            && !self.manifests.by_kind("Service").chain([caller.manifest]).any(is_alike)
+            && !self.manifests.by_kind("Service").chain([caller.manifest]).any(has_same_prefix)
     }
 
     /// Whether the blocked call goes from one member of a store to another, addressed by pod name (`db-0.db`).
@@ -134,13 +138,15 @@ impl<'a> Lint<'a, '_> {
         let callee = self.workloads.iter().filter(|workload| Peer::from_manifest(workload.manifest) == edge.to);
         let mut servers = callee.flat_map(Workload::containers).filter(|container| is_store(container));
         obstacle.read().is_some_and(|blocked: CallBlocked| blocked.call.starts_with(&format!("{}-0.", edge.to.name)))
-            && servers.any(|server| caller.containers().any(|own| program(own) == program(server)))
+            && servers
+                .any(|server| caller.containers().any(|caller_container| program(caller_container) == program(server)))
     }
 
     fn egress_rules(&self, caller: &Workload<'a>) -> Vec<&'a Value> {
         let policies = self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == caller.namespace);
-        let own = policies.map(|policy| &policy.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
-        own.flat_map(|spec| list(spec, "egress")).collect()
+        let selecting_specs =
+            policies.map(|policy| &policy.object["spec"]).filter(|spec| caller.is_selected(&spec["podSelector"]));
+        selecting_specs.flat_map(|spec| list(spec, "egress")).collect()
     }
 
     /// Whether an egress rule of the caller selects another workload's pods. The caller then needs DNS to find their
@@ -192,12 +198,13 @@ pub(super) fn tells_pods_apart(policy: &Manifest) -> bool {
 
 /// Whether an egress rule may allow DNS on a cluster whose DNS pods have unusual labels or an unusual namespace.
 fn may_be_for_dns(rule: &Value) -> bool {
-    let mut elsewhere = list(rule, "to").filter(|peer| !peer["namespaceSelector"].is_null());
+    let mut cross_namespace_peers = list(rule, "to").filter(|peer| !peer["namespaceSelector"].is_null());
     if list(rule, "ports").next().is_none() {
-        return elsewhere.any(|peer| ["kube-system", "dns"].iter().any(|word| peer.to_string().contains(word)));
+        return cross_namespace_peers
+            .any(|peer| ["kube-system", "dns"].iter().any(|word| peer.to_string().contains(word)));
     }
     let is_of_dns = |port: &Value| port["protocol"] == "UDP" && (port["port"] == 53 || port["port"] == 5353);
-    elsewhere.next().is_some() && list(rule, "ports").any(is_of_dns)
+    cross_namespace_peers.next().is_some() && list(rule, "ports").any(is_of_dns)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use super::LintFinding;
 use gauntlet_core::words;
 
 /// The most objects that a message lists.
-const LISTED: usize = 6;
+const MAX_LISTED_OBJECTS: usize = 6;
 
 /// What several problems within one namespace may have in common.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,9 +34,10 @@ pub fn one_per_cause(findings: Vec<LintFinding<'_>>) -> Vec<LintFinding<'_>> {
         }
     }
     kept.sort_by_key(|(at, ..)| *at);
-    kept.into_iter().map(|(_, finding, others)| naming(finding, others)).collect()
+    kept.into_iter().map(|(_, finding, others)| with_affected_objects(finding, others)).collect()
 }
 
+/// Whether `other` repeats `first` or has the same cause, so that it can be merged into `first`.
 fn explains(first: &LintFinding<'_>, other: &LintFinding<'_>) -> bool {
     let is_repeated = std::ptr::eq(first.manifest, other.manifest) && first.problem == other.problem;
     let has_cause = first.problem.cause.is_some() && first.problem.cause == other.problem.cause;
@@ -45,14 +46,14 @@ fn explains(first: &LintFinding<'_>, other: &LintFinding<'_>) -> bool {
         && (other.problem.is_warning || first.breaks == other.breaks)
 }
 
-fn naming(mut finding: LintFinding<'_>, mut others: Vec<String>) -> LintFinding<'_> {
+fn with_affected_objects(mut finding: LintFinding<'_>, mut others: Vec<String>) -> LintFinding<'_> {
     if others.is_empty() {
         return finding;
     }
     let kind = &mut finding.problem.kind;
     kind.values.insert("also".to_owned(), others.clone().into());
-    if others.len() > LISTED {
-        let rest = others.split_off(LISTED);
+    if others.len() > MAX_LISTED_OBJECTS {
+        let rest = others.split_off(MAX_LISTED_OBJECTS);
         others.push(format!("{} more", rest.len()));
     }
     kind.message += &format!("; the same cause affects {}", words::list(&others));

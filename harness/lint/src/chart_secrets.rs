@@ -28,7 +28,7 @@ pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: 
         let is_supplied = |name: &str| {
             manifests.has("Secret", workload.namespace, name)
                 || names_secret(values, name, false)
-                || manifests.all.iter().any(|manifest| requests(manifest, name))
+                || manifests.all.iter().any(|manifest| may_request_secret(manifest, name))
                 || lint.creator(Wanted::named("Secret", workload.namespace, name)).is_some()
         };
         let needed = workload.needs().into_iter().filter(|need| need.kind == "Secret").map(|need| need.name);
@@ -42,7 +42,7 @@ pub fn unrendered_secrets<'a>(manifests: &'a [Manifest], release: &str, values: 
 }
 
 /// Whether an object may ask a controller for the Secret, as a Certificate or an annotated Service does.
-fn requests(manifest: &Manifest, name: &str) -> bool {
+fn may_request_secret(manifest: &Manifest, name: &str) -> bool {
     match is_of_kubernetes(manifest.group()) && manifest.kind() != "Ingress" {
         true => names_secret(&manifest.object["metadata"]["annotations"], name, false),
         false => names_secret(&manifest.object, name, manifest.kind().contains("Secret")),
@@ -50,12 +50,15 @@ fn requests(manifest: &Manifest, name: &str) -> bool {
 }
 
 /// Whether the name, or a template with the same ending, appears under a key that refers to Secrets.
-fn names_secret(value: &Value, name: &str, is_below: bool) -> bool {
-    let is_about = |key: &str| ["secret", "exist"].iter().any(|word| key.to_lowercase().contains(word));
+/// `is_under_secret_key` is whether `value` itself is already under such a key.
+fn names_secret(value: &Value, name: &str, is_under_secret_key: bool) -> bool {
+    let is_secret_key = |key: &str| ["secret", "exist"].iter().any(|word| key.to_lowercase().contains(word));
     match value {
-        Value::Object(fields) => fields.iter().any(|(key, child)| names_secret(child, name, is_below || is_about(key))),
-        Value::Array(items) => items.iter().any(|item| names_secret(item, name, is_below)),
-        Value::String(text) if is_below => {
+        Value::Object(fields) => {
+            fields.iter().any(|(key, child)| names_secret(child, name, is_under_secret_key || is_secret_key(key)))
+        }
+        Value::Array(items) => items.iter().any(|item| names_secret(item, name, is_under_secret_key)),
+        Value::String(text) if is_under_secret_key => {
             text == name || text.rsplit_once("}}").is_some_and(|(_, end)| !end.is_empty() && name.ends_with(end))
         }
         _ => false,

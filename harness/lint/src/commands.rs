@@ -33,7 +33,8 @@ pub(super) const OWN_NAMESPACE: &str =
     ".$(cat /var/run/secrets/kubernetes.io/serviceaccount/namespace).svc.cluster.local";
 
 /// Keywords that may exit a loop, or the script, before the loop's condition holds.
-const ENDS: [&str; 11] = ["break", "exit", "return", "timeout", "kill", "exec", "eval", "trap", "alias", "$((", "++"];
+const LOOP_EXITS: [&str; 11] =
+    ["break", "exit", "return", "timeout", "kill", "exec", "eval", "trap", "alias", "$((", "++"];
 
 /// A host name that a container waits for, with the port if it connects to one.
 #[derive(Debug, PartialEq, Eq)]
@@ -45,20 +46,25 @@ struct Awaited {
 impl<'a> Lint<'a, '_> {
     /// Init containers that wait for a missing Service, or for a port that the Service lacks.
     pub(super) fn waits(&self, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
-        // With these settings a pod may resolve names other than those of Services.
-        let mut resolving = ["dnsConfig", "dnsPolicy", "hostAliases", "hostNetwork"].iter();
-        if resolving.any(|key| !workload.spec()[*key].is_null()) {
+        // With these settings a pod may resolve names other than those of Services, so a missing Service proves
+        // nothing.
+        let mut dns_settings = ["dnsConfig", "dnsPolicy", "hostAliases", "hostNetwork"].iter();
+        if dns_settings.any(|key| !workload.spec()[*key].is_null()) {
             return vec![];
         }
         // A sidecar does not block other containers from starting.
-        let first = list(workload.spec(), "initContainers").filter(|container| container["restartPolicy"] != "Always");
-        let problems = first.flat_map(|container| {
-            let of = container["name"].as_str().unwrap_or_default();
-            awaited(container).into_iter().filter_map(move |awaited| self.never_answers(workload, of, &awaited))
+        let blocking_containers =
+            list(workload.spec(), "initContainers").filter(|container| container["restartPolicy"] != "Always");
+        let problems = blocking_containers.flat_map(|container| {
+            let container_name = container["name"].as_str().unwrap_or_default();
+            awaited(container)
+                .into_iter()
+                .filter_map(move |awaited| self.never_answers(workload, container_name, &awaited))
         });
         problems.map(|problem| (STARTS, problem)).collect()
     }
 
+    /// The problem of an init container that waits for a Service or a port that does not exist.
     fn never_answers(&self, workload: &Workload<'a>, container: &str, awaited: &Awaited) -> Option<Problem> {
         let name = awaited.name.as_str();
         let reference = Reference::InitContainer(container.to_owned());
@@ -75,11 +81,11 @@ impl<'a> Lint<'a, '_> {
 
     /// A zero grace period, or hooks that still sleep when it expires: in-flight requests are dropped.
     pub(super) fn hooks(&self, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
-        let time = workload.spec()["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
+        let grace_seconds = workload.spec()["terminationGracePeriodSeconds"].as_u64().unwrap_or(30);
         if workload.replicas() < 2 || self.manifests.services(workload).next().is_none() {
             return vec![];
         }
-        if time == 0 {
+        if grace_seconds == 0 {
             return vec![(SERVES, Problem::new("", NoGracePeriod))];
         }
         let too_long = workload.containers().filter_map(|container| {
@@ -87,8 +93,8 @@ impl<'a> Lint<'a, '_> {
             let seconds = sleep(&container["lifecycle"]["preStop"])?.seconds;
             let container = container["name"].as_str()?.to_owned();
             let about = container.clone();
-            let kind = Finding::from(LongHook { container, seconds, killed_after_seconds: time });
-            (seconds >= time).then(|| (SERVES, Problem::new(about, kind)))
+            let kind = Finding::from(LongHook { container, seconds, killed_after_seconds: grace_seconds });
+            (seconds >= grace_seconds).then(|| (SERVES, Problem::new(about, kind)))
         });
         too_long.collect()
     }
@@ -102,11 +108,11 @@ fn awaited(container: &Value) -> Vec<Awaited> {
     let variables = list(container, "env").filter_map(literal).collect();
     let script = with_variables(&script.replace(OWN_NAMESPACE, ""), &variables);
     // Options such as `--connect-timeout` limit a single attempt, and do not end the loop.
-    let others = script.replace("-timeout", "");
+    let without_timeout_options = script.replace("-timeout", "");
     // A proxy responds even for names that do not exist.
     let is_proxy =
         |variable: &Value| variable["name"].as_str().is_some_and(|name| name.to_ascii_lowercase().ends_with("_proxy"));
-    if ENDS.iter().any(|end| others.contains(end)) || list(container, "env").any(is_proxy) {
+    if LOOP_EXITS.iter().any(|end| without_timeout_options.contains(end)) || list(container, "env").any(is_proxy) {
         return vec![];
     }
     let tokens = shell::tokens(&script);
@@ -151,9 +157,9 @@ fn address<'a>(operands: &[&'a str]) -> Option<(&'a str, Option<u64>)> {
     Some((address.host, Some(address.port_or_default().unwrap_or(80).into())))
 }
 
-/// The non-option arguments. `plain` lists option letters without a value, `valued` those with one. Returns `None` for
-/// other options, which may change the target.
-fn operands<'a>(arguments: &[&'a str], plain: &str, valued: &str) -> Option<Vec<&'a str>> {
+/// The non-option arguments. `flag_letters` lists option letters without a value, `value_letters` those with one.
+/// Returns `None` for other options, which may change the target.
+fn operands<'a>(arguments: &[&'a str], flag_letters: &str, value_letters: &str) -> Option<Vec<&'a str>> {
     const PLAIN: [&str; 8] =
         ["--fail", "--head", "--insecure", "--location", "--quiet", "--show-error", "--silent", "--spider"];
     const VALUED: [&str; 5] = ["--connect-timeout", "--max-time", "--output", "--timeout", "--tries"];
@@ -169,10 +175,11 @@ fn operands<'a>(arguments: &[&'a str], plain: &str, valued: &str) -> Option<Vec<
                 rest.next()?;
             }
         } else if let Some(letters) = argument.strip_prefix('-') {
-            let mut others = letters.trim_start_matches(|letter: char| plain.contains(letter)).chars();
-            match others.next() {
-                Some(letter) if !valued.contains(letter) => return None,
-                Some(_) if others.next().is_none() => {
+            let mut remaining_letters =
+                letters.trim_start_matches(|letter: char| flag_letters.contains(letter)).chars();
+            match remaining_letters.next() {
+                Some(letter) if !value_letters.contains(letter) => return None,
+                Some(_) if remaining_letters.next().is_none() => {
                     rest.next()?;
                 }
                 _ => {}

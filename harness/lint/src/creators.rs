@@ -48,9 +48,9 @@ impl<'w> Wanted<'w> {
 
     /// Pods that match a selector.
     pub(super) fn selected(namespace: &'w str, selector: &'w Value) -> Self {
-        let equal = selector["matchLabels"].as_object().into_iter().flat_map(|labels| labels.values());
-        let among = list(selector, "matchExpressions").filter(|expression| expression["operator"] == "In");
-        let values = equal.chain(among.flat_map(|expression| list(expression, "values")));
+        let label_values = selector["matchLabels"].as_object().into_iter().flat_map(|labels| labels.values());
+        let in_expressions = list(selector, "matchExpressions").filter(|expression| expression["operator"] == "In");
+        let values = label_values.chain(in_expressions.flat_map(|expression| list(expression, "values")));
         Self { kind: "Pod", namespace, names: values.filter_map(Value::as_str).collect() }
     }
 
@@ -78,6 +78,7 @@ impl<'w> Wanted<'w> {
         }
     }
 
+    /// Whether the role allows creating this object, or a controller that would create it.
     fn is_allowed_by(&self, role: &Manifest) -> bool {
         self.resources().iter().any(|(group, resources)| {
             let resources = [resources, &["*"][..]].concat();
@@ -85,7 +86,8 @@ impl<'w> Wanted<'w> {
         })
     }
 
-    /// Operators name and label their objects after the custom resource or its kind, or as the resource specifies.
+    /// Whether the operator of a custom resource may create this object. Operators name and label their objects after
+    /// the custom resource or its kind, or as the resource specifies.
     fn may_come_from(&self, custom: &Manifest) -> bool {
         if custom::is_passive(custom) {
             return false;
@@ -93,14 +95,16 @@ impl<'w> Wanted<'w> {
         let spec = &custom.object["spec"];
         let kind = custom.kind().to_lowercase();
         // A resource without a namespace may be cluster-scoped.
-        let is_there = custom.stated_namespace().is_none_or(|own| own == self.namespace) || has(spec, self.namespace);
+        let covers_namespace =
+            custom.stated_namespace().is_none_or(|namespace| namespace == self.namespace) || has(spec, self.namespace);
         let is_related = |name: &&str| {
-            let parts = |name: &str| format!("-{}-", name.replace(['.', '_'], "-"));
+            let delimited = |name: &str| format!("-{}-", name.replace(['.', '_'], "-"));
             let is_of_kind = name.contains(&kind) || (!name.is_empty() && kind.starts_with(name));
             let is_stated = has(spec, name) || has(&custom.object["metadata"]["labels"], name);
-            parts(name).contains(&parts(custom.name())) || is_of_kind || is_stated
+            delimited(name).contains(&delimited(custom.name())) || is_of_kind || is_stated
         };
-        is_there && (INSTALLERS.contains(&custom.kind()) || self.names.is_empty() || self.names.iter().any(is_related))
+        covers_namespace
+            && (INSTALLERS.contains(&custom.kind()) || self.names.is_empty() || self.names.iter().any(is_related))
     }
 }
 
@@ -115,7 +119,7 @@ impl<'a> Lint<'a, '_> {
         if SYSTEM_NAMESPACES.contains(&wanted.namespace) {
             return Some(Creator::Cluster { namespace: wanted.namespace.to_owned() });
         }
-        let named = |manifest: &Manifest| format!("{} {}", manifest.kind(), manifest.name());
+        let kind_and_name = |manifest: &Manifest| format!("{} {}", manifest.kind(), manifest.name());
         if let Some(application) = self.unread_supplier(wanted.namespace, &wanted.names) {
             return Some(Creator::Unread { application: application.to_owned() });
         }
@@ -126,10 +130,10 @@ impl<'a> Lint<'a, '_> {
             None => self.without_operator.clone(),
         };
         if let Some(custom) = operated.iter().find(|custom| wanted.may_come_from(custom)) {
-            return Some(Creator::Operator { resource: named(custom) });
+            return Some(Creator::Operator { resource: kind_and_name(custom) });
         }
         let role = self.roles_in(wanted.namespace).into_iter().find(|role| wanted.is_allowed_by(role))?;
-        Some(Creator::Role { role: named(role) })
+        Some(Creator::Role { role: kind_and_name(role) })
     }
 
     /// What may create pods that match the selector of `from`. Returns `None` if the selector is evidently meant for a
@@ -137,11 +141,11 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn creator_of_pods(&self, from: &Manifest, selector: &Value) -> Option<Creator> {
         let wanted = Wanted::selected(from.namespace(), selector);
         let mut workloads = self.manifests.workloads.iter();
-        let is_meant = workloads.any(|workload| {
+        let has_intended_workload = workloads.any(|workload| {
             (workload.namespace, workload.name) == (from.namespace(), from.name())
                 && workload.labels().values().any(|value| wanted.names.contains(value))
         });
-        if is_meant { None } else { self.creator(wanted) }
+        if has_intended_workload { None } else { self.creator(wanted) }
     }
 
     /// Whether the manifests define an account that neither their pods nor their custom resources use.
@@ -155,24 +159,24 @@ impl<'a> Lint<'a, '_> {
 
     /// The roles that service accounts have in a namespace.
     fn roles_in(&self, namespace: &str) -> Vec<&'a Manifest> {
-        let is_program = |subject: &Value| {
+        let is_used_account = |subject: &Value| {
             (subject["kind"] == "ServiceAccount" && !self.is_unused(subject))
                 || subject["name"].as_str().is_some_and(|name| name.starts_with("system:serviceaccount"))
         };
-        let here = self.manifests.by_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
-        // Every cluster has a controller that may create anything, so its ClusterRoleBinding proves nothing. Its custom
-        // resources show what it actually creates.
-        let is_near = |binding: &&Manifest| {
+        let role_bindings = self.manifests.by_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
+        // When a whole cluster is linted, some controller may always create anything, so a ClusterRoleBinding counts
+        // only if one of its subjects is in this namespace.
+        let is_relevant = |binding: &&Manifest| {
             self.unread.is_none() || list(&binding.object, "subjects").any(|subject| subject["namespace"] == namespace)
         };
-        let bindings = here.chain(self.manifests.by_kind("ClusterRoleBinding").filter(is_near));
+        let bindings = role_bindings.chain(self.manifests.by_kind("ClusterRoleBinding").filter(is_relevant));
         let role = |binding: &Manifest| {
-            let bound = &binding.object["roleRef"];
+            let role_ref = &binding.object["roleRef"];
             let is_visible = |role: &Manifest| role.kind() == "ClusterRole" || role.namespace() == namespace;
-            let mut of_kind = self.manifests.by_kind(bound["kind"].as_str()?);
-            of_kind.find(|role| bound["name"] == role.name() && is_visible(role))
+            let mut of_kind = self.manifests.by_kind(role_ref["kind"].as_str()?);
+            of_kind.find(|role| role_ref["name"] == role.name() && is_visible(role))
         };
-        bindings.filter(|binding| list(&binding.object, "subjects").any(is_program)).filter_map(role).collect()
+        bindings.filter(|binding| list(&binding.object, "subjects").any(is_used_account)).filter_map(role).collect()
     }
 }
 

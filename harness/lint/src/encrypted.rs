@@ -10,6 +10,7 @@ findings! {
     EncryptedFields = "encrypted-fields" => "all of it, since SOPS has encrypted more than its values";
 }
 
+/// Lists each encrypted object as unchecked. Drops the findings of objects in which more than the values is encrypted.
 pub(super) fn set_aside<'a>(manifests: &'a [Manifest], mut found: Findings<'a>) -> Findings<'a> {
     for manifest in manifests.iter().filter(|manifest| sops::has_ciphertext(&manifest.object)) {
         let problem = if sops::is_unreadable(&manifest.object) {

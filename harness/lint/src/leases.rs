@@ -53,6 +53,7 @@ pub(super) fn without_rights<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -
     Vec::from_iter(containers.find_map(|container| Some((STARTS, problem(lint, &container, account)?))))
 }
 
+/// The problem of a container that turns on leader election, if its account lacks permissions on Leases.
 fn problem(lint: &Lint<'_, '_>, container: &Container<'_>, account: &str) -> Option<Problem> {
     let settings = settings(container);
     let switch = settings
@@ -68,26 +69,30 @@ fn problem(lint: &Lint<'_, '_>, container: &Container<'_>, account: &str) -> Opt
     if lock.is_some_and(|lock| !lock.contains("lease")) || value(&["kubeconfig"]).is_some() {
         return None;
     }
-    let place = value(&["electionnamespace", "electnamespace", "electresourcenamespace", "leasenamespace"]);
-    let all = bindings(lint, container.workload, account);
-    let reaching: Vec<&Manifest> =
-        all.iter().copied().filter(|binding| reaches(binding, container.workload, place)).collect();
-    let may = |verb: &str, group: &str, resource: &str| {
-        reaching.iter().any(|binding| grants(lint, binding, verb, group, resource))
+    let lease_namespace = value(&["electionnamespace", "electnamespace", "electresourcenamespace", "leasenamespace"]);
+    let account_bindings = bindings(lint, container.workload, account);
+    let applicable_bindings: Vec<&Manifest> = account_bindings
+        .iter()
+        .copied()
+        .filter(|binding| reaches(binding, container.workload, lease_namespace))
+        .collect();
+    let is_allowed = |verb: &str, group: &str, resource: &str| {
+        applicable_bindings.iter().any(|binding| grants(lint, binding, verb, group, resource))
     };
-    let exists = lint.manifests.by_kind("Lease").next().is_some();
-    let needed = ["get", "create", "update"].into_iter().filter(|verb| *verb != "create" || !exists);
+    let lease_exists = lint.manifests.by_kind("Lease").next().is_some();
+    let needed = ["get", "create", "update"].into_iter().filter(|verb| *verb != "create" || !lease_exists);
     let verbs: Vec<String> =
-        needed.filter(|verb| !may(verb, "coordination.k8s.io", "leases")).map(Into::into).collect();
+        needed.filter(|verb| !is_allowed(verb, "coordination.k8s.io", "leases")).map(Into::into).collect();
     if verbs.is_empty() {
         return None;
     }
-    // Older programs lock a ConfigMap or Endpoints instead, and an account without any role may get one elsewhere.
+    // Older programs lock a ConfigMap or Endpoints instead, and an account without any role may get one elsewhere. In
+    // both cases the finding is only a warning.
     let has_other_lock =
-        lock.is_none() && ["configmaps", "endpoints"].iter().any(|resource| may("update", "", resource));
+        lock.is_none() && ["configmaps", "endpoints"].iter().any(|resource| is_allowed("update", "", resource));
     let setting = switch.name.clone();
     let finding = NoRightOnLeases { container: container.name().into(), setting, account: account.into(), verbs };
-    Some(Problem::new(container.name(), finding).error_if(!all.is_empty() && !has_other_lock))
+    Some(Problem::new(container.name(), finding).error_if(!account_bindings.is_empty() && !has_other_lock))
 }
 
 /// The container's settings: `leaderElect` from mounted files, then variables, then options. Later ones override
@@ -100,14 +105,14 @@ fn settings(container: &Container<'_>) -> Vec<Setting> {
     }
     found.extend(container.variables().iter().map(|(name, value)| Setting::new(name, value)));
     let lines = container.arguments().flat_map(str::lines).filter(|line| !line.trim_start().starts_with('#'));
-    let words: Vec<&str> =
+    let argv: Vec<&str> =
         lines.flat_map(str::split_whitespace).map(|word| word.trim_matches(['"', '\'', ';'])).collect();
-    for (at, word) in words.iter().enumerate().filter(|(_, word)| word.starts_with('-')) {
-        let alone = Setting::new(word, "true");
-        found.push(match (word.split_once('='), words.get(at + 1)) {
+    for (at, word) in argv.iter().enumerate().filter(|(_, word)| word.starts_with('-')) {
+        let as_flag = Setting::new(word, "true");
+        found.push(match (word.split_once('='), argv.get(at + 1)) {
             (Some((name, value)), _) => Setting::new(name, value),
-            (None, Some(next)) if !alone.is_switch() || *next == "false" => Setting::new(word, next),
-            _ => alone,
+            (None, Some(next)) if !as_flag.is_switch() || *next == "false" => Setting::new(word, next),
+            _ => as_flag,
         });
     }
     found
@@ -126,14 +131,16 @@ fn bindings<'a>(lint: &Lint<'a, '_>, workload: &Workload<'_>, account: &str) -> 
 }
 
 /// Whether a binding may apply where the Lease is. By default that is the pod's namespace, or `kube-system`.
-fn reaches(binding: &Manifest, workload: &Workload<'_>, place: Option<&str>) -> bool {
+fn reaches(binding: &Manifest, workload: &Workload<'_>, lease_namespace: Option<&str>) -> bool {
     if binding.kind() == "ClusterRoleBinding" {
         return true;
     }
-    match place {
-        Some(place) => {
-            place.contains('$')
-                || binding.stated_namespace().map_or(place != "kube-system", |namespace| namespace == place)
+    match lease_namespace {
+        Some(lease_namespace) => {
+            lease_namespace.contains('$')
+                || binding
+                    .stated_namespace()
+                    .map_or(lease_namespace != "kube-system", |namespace| namespace == lease_namespace)
         }
         None => [workload.namespace, "kube-system"].contains(&binding.namespace()),
     }

@@ -145,6 +145,7 @@ pub struct LintFinding<'a> {
 /// What is wrong with an object.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
+    /// The code, values and message that describe the problem.
     pub kind: Finding,
     /// The affected part of the object: a reference, a container or a field.
     pub about: String,
@@ -184,10 +185,12 @@ impl Problem {
         (&self.kind.message, &self.about).cmp(&(&other.kind.message, &other.about))
     }
 
+    /// Whether the problem is an error that nothing outside the manifests can resolve.
     fn is_certain(&self) -> bool {
         self.is_checked() && !self.is_warning
     }
 
+    /// Whether the problem was not marked as unchecked by [`Self::unless`].
     fn is_checked(&self) -> bool {
         !self.kind.is::<Unchecked>()
     }
@@ -267,7 +270,7 @@ fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[U
     let manifests = &siblings::with_duplicate_names(manifests).scaled_by_keda();
     let lint = Lint { servers: Server::all(manifests, needs_of), unread, ..Lint::new(manifests) };
     let rules = rules();
-    let of_workload = |workload: &Workload<'a>| {
+    let workload_findings = |workload: &Workload<'a>| {
         let mut found = lint.references(workload);
         for rule in &rules {
             let Rule::Workloads(rule) = rule else { continue };
@@ -275,7 +278,7 @@ fn by_rules<'a>(manifests: &Manifests<'a>, needs_of: NeedsOf, unread: Option<&[U
         }
         found
     };
-    let mut all: Vec<LintFinding<'a>> = manifests.workloads.iter().flat_map(of_workload).collect();
+    let mut all: Vec<LintFinding<'a>> = manifests.workloads.iter().flat_map(workload_findings).collect();
     // Pods of CronJobs usually have no labels; only their references are checked.
     let unlabelled = manifests.unusable.iter().map(|(workload, _)| workload);
     all.extend(unlabelled.flat_map(|workload| lint.references(workload)));
@@ -351,7 +354,7 @@ enum Rule<'a, 'm> {
     Objects(&'static str, fn(&Lint<'a, 'm>, &'a Manifest) -> Vec<(BuiltInCheck, Problem)>),
 }
 
-/// Pods that the manifests create.
+/// The pods of one object in the manifests: a pod template, or a bare pod.
 struct Pods<'a> {
     manifest: &'a Manifest,
     namespace: &'a str,
@@ -376,7 +379,7 @@ struct Lint<'a, 'm> {
     /// Everything that runs pods, also without labels.
     workloads: Vec<Workload<'a>>,
     servers: Vec<Server<'m>>,
-    /// The applications of the cluster that could not be read in full. `None` when linting a single application.
+    /// The applications of the cluster whose objects are not all known. `None` when linting a single application.
     unread: Option<&'m [Unread]>,
     secret_sources: Vec<SecretSource<'a>>,
     /// The custom resources whose operator is absent.
@@ -404,8 +407,8 @@ impl<'a, 'm> Lint<'a, 'm> {
         self.workloads.iter().filter(|workload| !is_idle(workload))
     }
 
-    /// A reference to a missing object. `from` looks it up in its own namespace; if `from` specifies none, the object
-    /// may exist in the intended one.
+    /// The problem for a reference of `from` to an object that its namespace lacks. If `from` states no namespace, the
+    /// message names the namespace in which such an object does exist, if any.
     fn missing(&self, from: &Manifest, reference: Reference, kind: &str, name: &str) -> Problem {
         let mut of_that_name = self.manifests.by_kind(kind).filter(|manifest| manifest.name() == name);
         let namespace = of_that_name.find_map(Manifest::stated_namespace).filter(|_| from.stated_namespace().is_none());

@@ -18,7 +18,7 @@ findings! {
         );
 }
 
-/// The labels in which Helm's and Kubernetes' conventions have the version of the chart or the application.
+/// The labels that conventionally hold the version of the chart or the application.
 const VERSION_LABELS: [&str; 3] = ["helm.sh/chart", "chart", "app.kubernetes.io/version"];
 
 /// Reports version labels in selectors and PVC templates, which are immutable. A workload with the version in its name
@@ -26,17 +26,18 @@ const VERSION_LABELS: [&str; 3] = ["helm.sh/chart", "chart", "app.kubernetes.io/
 pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
     let spec = &workload.manifest.object["spec"];
     let pvcs = list(spec, "volumeClaimTemplates").map(|pvc| ("spec.volumeClaimTemplates", &pvc["metadata"]["labels"]));
-    let changes = |value: &str| {
+    let changes_with_release = |value: &str| {
         let version = value.trim_start_matches(|letter: char| !letter.is_ascii_digit());
         version.contains('.') && !workload.name.replace('.', "-").contains(&version.replace('.', "-"))
     };
     let problems = pvcs.chain([("spec.selector", &spec["selector"]["matchLabels"])]).filter_map(|(field, labels)| {
-        let label = VERSION_LABELS.into_iter().find(|label| labels[*label].as_str().is_some_and(changes))?;
+        let label =
+            VERSION_LABELS.into_iter().find(|label| labels[*label].as_str().is_some_and(changes_with_release))?;
         let finding = VersionInImmutableField { field: field.to_owned(), label: label.to_owned() };
         // Unless the label follows the chart's version, its value may have been pinned to avoid this problem.
-        let own = &workload.manifest.object["metadata"]["labels"];
-        let follows_chart =
-            own[label] == labels[label] && (own["app.kubernetes.io/managed-by"] == "Helm" || own["heritage"] == "Helm");
+        let workload_labels = &workload.manifest.object["metadata"]["labels"];
+        let follows_chart = workload_labels[label] == labels[label]
+            && (workload_labels["app.kubernetes.io/managed-by"] == "Helm" || workload_labels["heritage"] == "Helm");
         Some((UPGRADES, Problem::new(field, finding).error_if(follows_chart)))
     });
     let mut problems: Vec<_> = problems.collect();

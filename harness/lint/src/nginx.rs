@@ -76,9 +76,9 @@ pub fn duplicate_paths(ingress: &Manifest, earlier: &Manifest) -> Vec<Problem> {
     if both.iter().any(|ingress| is_canary(ingress) || !is_for_nginx(ingress)) || class(ingress) != class(earlier) {
         return vec![];
     }
-    let own = routes(ingress);
-    let theirs = routes(earlier);
-    let shared = own.intersection(&theirs);
+    let own_routes = routes(ingress);
+    let earlier_routes = routes(earlier);
+    let shared = own_routes.intersection(&earlier_routes);
     let name = format!("{}/{}", earlier.namespace(), earlier.name());
     let problem = |(host, path): &(&str, &str)| {
         let address = format!("{host}{path}");

@@ -17,15 +17,18 @@ findings! {
 }
 
 /// Parts of the names of StorageClasses whose volumes are directories.
-const DIRECTORIES: [&str; 3] = ["local", "hostpath", "nfs"];
+const DIRECTORY_CLASSES: [&str; 3] = ["local", "hostpath", "nfs"];
 
 pub(super) fn unwritable<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
-    let of_pods = &workload.spec()["securityContext"];
-    if !of_pods["fsGroup"].is_null() {
+    let pod_security = &workload.spec()["securityContext"];
+    if !pod_security["fsGroup"].is_null() {
         return vec![];
     }
     let user_of = |container: &Value| {
-        container["securityContext"]["runAsUser"].as_u64().or(of_pods["runAsUser"].as_u64()).filter(|user| *user != 0)
+        container["securityContext"]["runAsUser"]
+            .as_u64()
+            .or(pod_security["runAsUser"].as_u64())
+            .filter(|user| *user != 0)
     };
     let problem = |volume: &str| {
         let is_written = |mount: &Value| mount["name"] == volume && mount["readOnly"] != true;
@@ -55,9 +58,10 @@ fn new_disks<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<&'a str> {
 fn is_new_disk(pvc: &Value) -> bool {
     let class = pvc["storageClassName"].as_str();
     let is_directory =
-        class.is_some_and(|class| class.is_empty() || DIRECTORIES.iter().any(|word| class.contains(word)));
-    let exists = ["volumeName", "selector", "dataSource", "dataSourceRef"].iter().any(|key| !pvc[*key].is_null());
-    !is_directory && !exists && list(pvc, "accessModes").all(|mode| mode != "ReadWriteMany")
+        class.is_some_and(|class| class.is_empty() || DIRECTORY_CLASSES.iter().any(|word| class.contains(word)));
+    let has_existing_data =
+        ["volumeName", "selector", "dataSource", "dataSourceRef"].iter().any(|key| !pvc[*key].is_null());
+    !is_directory && !has_existing_data && list(pvc, "accessModes").all(|mode| mode != "ReadWriteMany")
 }
 
 #[cfg(test)]

@@ -35,11 +35,14 @@ impl<'a> Lint<'a, '_> {
         }
         let workloads: Vec<&Workload<'a>> = self.manifests.selected(namespace, &spec["selector"]).collect();
         // If an autoscaler can scale to zero, a blocked drain completes once it does.
-        let is_steady = workloads.iter().all(|workload| workload.scaled_from != Some(0));
+        let never_scales_to_zero = workloads.iter().all(|workload| workload.scaled_from != Some(0));
         // An autoscaler scales up to its minimum immediately, and drains do not evict DaemonSet pods.
-        let evicted = workloads.iter().filter(|workload| is_evicted(workload) && is_steady);
-        let (replicas, least) = evicted.fold((0, 0), |(all, least), workload| {
-            (all + workload.replicas(), least + workload.scaled_from.unwrap_or_else(|| workload.stated_replicas()))
+        let evicted = workloads.iter().filter(|workload| is_evicted(workload) && never_scales_to_zero);
+        let (replicas, min_replicas) = evicted.fold((0, 0), |(total, min_replicas), workload| {
+            (
+                total + workload.replicas(),
+                min_replicas + workload.scaled_from.unwrap_or_else(|| workload.stated_replicas()),
+            )
         });
         let mut found = Vec::new();
         for workload in workloads.iter().filter(|workload| workload.is_serving()) {
@@ -48,8 +51,8 @@ impl<'a> Lint<'a, '_> {
         }
         if replicas > 0 && allows_no_eviction(spec, replicas) {
             found.push((DRAINS, Problem::new("", NoEviction { pods: replicas })));
-        } else if least > 0 && allows_no_eviction(spec, least) {
-            found.push((DRAINS, Problem::new("", NoEvictionAtMinimum { pods: least })));
+        } else if min_replicas > 0 && allows_no_eviction(spec, min_replicas) {
+            found.push((DRAINS, Problem::new("", NoEvictionAtMinimum { pods: min_replicas })));
         }
         found.extend(uncounted(spec, &workloads).map(|problem| (DRAINS, problem)));
         let others = self.manifests.by_kind("PodDisruptionBudget").take_while(|other| !std::ptr::eq(*other, pdb));
@@ -73,30 +76,30 @@ fn is_evicted(workload: &Workload<'_>) -> bool {
     workload.is_serving() && workload.kind != "DaemonSet" && workload.initial_replicas() > 0
 }
 
-/// Why a cluster cannot compute a PDB's expected pod count, and so evicts none: `maxUnavailable` and percentages are
-/// relative to the controllers' desired replicas, which some kinds lack. Completed Job pods remain, unless the manifest
-/// or Helm limits that.
+/// Reports a PDB that blocks all evictions because Kubernetes cannot compute its expected pod count. `maxUnavailable`
+/// and percentages are relative to the desired replicas, which DaemonSets, Jobs and CronJobs lack. Jobs with a TTL and
+/// Helm hooks are exempt, because their pods do not remain.
 fn uncounted(spec: &Value, workloads: &[&Workload<'_>]) -> Option<Problem> {
     const LIMITS: [&str; 2] = ["/spec/ttlSecondsAfterFinished", "/spec/jobTemplate/spec/ttlSecondsAfterFinished"];
-    let has_none = |workload: &&&Workload<'_>| {
+    let has_no_replica_count = |workload: &&&Workload<'_>| {
         ["DaemonSet", "Job", "CronJob"].contains(&workload.kind)
             && LIMITS.iter().all(|limit| workload.manifest.object.pointer(limit).is_none())
             && workload.manifest.object["metadata"]["annotations"]["helm.sh/hook"].is_null()
     };
-    let other = workloads.iter().find(has_none)?;
-    let is_share = spec["minAvailable"].as_str().is_some_and(|least| least.ends_with('%'));
-    ((is_share || !spec["maxUnavailable"].is_null()) && workloads.iter().any(|workload| is_evicted(workload))).then(
-        || {
-            let workload = format!("{} {}", other.kind, other.name);
+    let uncounted_workload = workloads.iter().find(has_no_replica_count)?;
+    let is_percentage = spec["minAvailable"].as_str().is_some_and(|min_available| min_available.ends_with('%'));
+    ((is_percentage || !spec["maxUnavailable"].is_null()) && workloads.iter().any(|workload| is_evicted(workload)))
+        .then(|| {
+            let workload = format!("{} {}", uncounted_workload.kind, uncounted_workload.name);
             Problem::new(workload.clone(), UncountedPods { workload })
-        },
-    )
+        })
 }
 
 /// Whether a PDB allows no eviction at this replica count.
 fn allows_no_eviction(spec: &Value, replicas: u64) -> bool {
     let pods = |value: &Value| pdb::pods(value, replicas).or_else(|| value.as_str()?.parse().ok());
-    pods(&spec["minAvailable"]).is_some_and(|least| least >= replicas) || pods(&spec["maxUnavailable"]) == Some(0)
+    pods(&spec["minAvailable"]).is_some_and(|min_available| min_available >= replicas)
+        || pods(&spec["maxUnavailable"]) == Some(0)
 }
 
 /// Why a known store loses its quorum after all the evictions that its PDBs allow. `None` if it keeps its quorum or has
@@ -111,20 +114,20 @@ fn without_quorum<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>, selected: &[
         Some(found) if found.known != Known::Redis || voter.is_none() => (found.known, program(found.container)),
         _ => (Known::Voting, voter?.needs.program),
     };
-    let is_alike = |other: &Workload<'a>| {
+    let runs_same_store = |other: &Workload<'a>| {
         recognise(manifests, other).is_some_and(|server| server.known == known && program(server.container) == name)
     };
-    let further = selected.iter().filter(|other| {
-        other.name != workload.name && is_alike(other) && other.replicas().min(workload.replicas()) < 3
+    let other_members = selected.iter().filter(|other| {
+        other.name != workload.name && runs_same_store(other) && other.replicas().min(workload.replicas()) < 3
     });
-    let further = further.map(|other| other.replicas()).fold(0, u64::saturating_add);
+    let other_members = other_members.map(|other| other.replicas()).fold(0, u64::saturating_add);
     let replicas = workload.replicas();
-    let members = replicas.saturating_add(further);
-    let (enough, least, because) = quorum(&known, members, name);
-    let floor = pdb::minimum_available(manifests, workload)?;
-    if members < enough || floor.saturating_add(further) >= least {
+    let members = replicas.saturating_add(other_members);
+    let (min_members, quorum_size, because) = quorum(&known, members, name);
+    let min_available = pdb::minimum_available(manifests, workload)?;
+    if members < min_members || min_available.saturating_add(other_members) >= quorum_size {
         return None;
     }
     let workload = workload.name.to_owned();
-    Some(Finding::from(NoQuorum { workload, leaving: replicas - floor, replicas, because }))
+    Some(Finding::from(NoQuorum { workload, leaving: replicas - min_available, replicas, because }))
 }

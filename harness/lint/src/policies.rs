@@ -34,6 +34,7 @@ impl Pods<'_> {
         containers.flat_map(|container| list(container, "ports"))
     }
 
+    /// The cause that all findings about this closed port of these pods share.
     pub(super) fn closed_port(&self, port: Option<u64>) -> Cause {
         Cause::Ingress { workload: self.manifest.name().to_owned(), port }
     }
@@ -53,8 +54,9 @@ impl<'a> Lint<'a, '_> {
         let pods = self.selected(namespace, selector);
         if pods.is_empty() {
             // A policy for a whole namespace is also for the pods that others deploy there.
-            let is_ahead = self.pods.is_empty() || (!is_specific(selector) && policy.stated_namespace().is_some());
-            return self.selects_none(policy, selector).filter(|_| !is_ahead).into_iter().collect();
+            let is_for_future_pods =
+                self.pods.is_empty() || (!is_specific(selector) && policy.stated_namespace().is_some());
+            return self.selects_none(policy, selector).filter(|_| !is_for_future_pods).into_iter().collect();
         }
         let mut problems = self.ports_of_services(policy, &pods);
         problems.extend(self.unknown_ports(policy, &pods));
@@ -63,17 +65,18 @@ impl<'a> Lint<'a, '_> {
 
     /// The ports of the Services in front of these pods.
     pub(super) fn service_ports(&self, pods: &Pods<'a>) -> Vec<&'a Value> {
-        let here = self.manifests.by_kind("Service").filter(|service| service.namespace() == pods.namespace);
-        let own =
-            here.map(|service| &service.object["spec"]).filter(|spec| service_selects(&spec["selector"], &pods.labels));
-        own.flat_map(|spec| list(spec, "ports")).collect()
+        let services = self.manifests.by_kind("Service").filter(|service| service.namespace() == pods.namespace);
+        let selecting_specs = services
+            .map(|service| &service.object["spec"])
+            .filter(|spec| service_selects(&spec["selector"], &pods.labels));
+        selecting_specs.flat_map(|spec| list(spec, "ports")).collect()
     }
 
     /// Service ports that a policy allows instead of the pods' target ports.
     fn ports_of_services(&self, policy: &Manifest, pods: &[&Pods<'a>]) -> Vec<Problem> {
         let rules = list(&policy.object["spec"], "ingress").flat_map(|rule| list(rule, "ports"));
         let admitted: Vec<u64> = rules.filter_map(|port| port["port"].as_u64()).collect();
-        let listed = |port: u64| {
+        let is_declared = |port: u64| {
             let containers = pods.iter().flat_map(|pods| list(pods.spec, "containers"));
             containers
                 .flat_map(|container| list(container, "ports"))
@@ -86,14 +89,16 @@ impl<'a> Lint<'a, '_> {
         });
         let mistaken = services.flat_map(|service| {
             list(&service.object["spec"], "ports").filter_map(|port| {
-                let outside = port["port"].as_u64()?;
-                let inside = pods.iter().find_map(|pods| pods.port(&port["targetPort"]))?;
-                let is_error = outside != inside && admitted.contains(&outside) && !listed(outside);
-                (is_error && listed(inside) && !admitted.contains(&inside)).then(|| {
+                let service_port = port["port"].as_u64()?;
+                let pod_port = pods.iter().find_map(|pods| pods.port(&port["targetPort"]))?;
+                let is_error =
+                    service_port != pod_port && admitted.contains(&service_port) && !is_declared(service_port);
+                (is_error && is_declared(pod_port) && !admitted.contains(&pod_port)).then(|| {
                     let service = service.name().to_owned();
-                    let about = format!("{service} {outside}");
-                    let problem = Problem::new(about, PortOfService { service, port: outside, reached_on: inside });
-                    self.closing(problem, pods, &[port])
+                    let about = format!("{service} {service_port}");
+                    let problem =
+                        Problem::new(about, PortOfService { service, port: service_port, reached_on: pod_port });
+                    self.error_if_blocking(problem, pods, &[port])
                 })
             })
         });
@@ -101,7 +106,7 @@ impl<'a> Lint<'a, '_> {
     }
 
     /// Makes a rule's problem an error if one of these Service ports stays blocked, and a warning otherwise.
-    fn closing(&self, problem: Problem, pods: &[&Pods<'a>], ports: &[&Value]) -> Problem {
+    fn error_if_blocking(&self, problem: Problem, pods: &[&Pods<'a>], ports: &[&Value]) -> Problem {
         let mut pairs = pods.iter().flat_map(|pods| ports.iter().map(move |port| (pods, port)));
         match pairs.find(|(pods, port)| self.blocks_port(pods, port)) {
             Some((pods, port)) => problem.caused_by(pods.closed_port(pods.port(target_port(port)))),
@@ -118,7 +123,7 @@ impl<'a> Lint<'a, '_> {
             let finding = |name: &str| Finding::from(MissingAdmittedPort { port: name.to_owned() });
             let creator = || self.creator_of_pods(policy, &spec["podSelector"]);
             let served = || pods.iter().flat_map(|pods| self.service_ports(pods)).collect::<Vec<&Value>>();
-            let problem = |name: &str| self.closing(Problem::new(name, finding(name)), pods, &served());
+            let problem = |name: &str| self.error_if_blocking(Problem::new(name, finding(name)), pods, &served());
             problems.extend(unknown.map(|name| problem(name).unless(creator())));
         }
         for rule in list(spec, "egress") {
@@ -142,8 +147,12 @@ impl<'a> Lint<'a, '_> {
         let mut creator = None;
         for peer in list(rule, "to") {
             let selector = &peer["podSelector"];
-            let elsewhere = &peer["namespaceSelector"];
-            let namespace = if elsewhere.is_null() { namespace } else { elsewhere["matchLabels"][NAME].as_str()? };
+            let namespace_selector = &peer["namespaceSelector"];
+            let namespace = if namespace_selector.is_null() {
+                namespace
+            } else {
+                namespace_selector["matchLabels"][NAME].as_str()?
+            };
             let pods = self.selected(namespace, selector);
             if pods.is_empty() || !is_specific(selector) {
                 return None;
@@ -165,8 +174,11 @@ impl<'a> Lint<'a, '_> {
         let blocked: Vec<&Value> = list(&service.object["spec"], "ports").filter(is_blocked).collect();
         let policies =
             self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == service.namespace());
-        let mut own = policies.filter(|policy| selects(&policy.object["spec"]["podSelector"], &first.labels));
-        if blocked.is_empty() || own.any(|policy| self.policy(policy).iter().any(|(_, problem)| problem.is_certain())) {
+        let mut selecting_policies =
+            policies.filter(|policy| selects(&policy.object["spec"]["podSelector"], &first.labels));
+        if blocked.is_empty()
+            || selecting_policies.any(|policy| self.policy(policy).iter().any(|(_, problem)| problem.is_certain()))
+        {
             return vec![];
         }
         let cause = |port: &Value| first.closed_port(first.port(target_port(port)));
@@ -175,11 +187,11 @@ impl<'a> Lint<'a, '_> {
             let has_effect = self.service_ports(first).iter().all(is_blocked) || self.client(service, None).is_some();
             return vec![(ANSWERS, problem.error_if(has_effect).caused_by(cause(blocked[0])))];
         }
-        let omitted = |port: &Value| {
+        let port_problem = |port: &Value| {
             let problem = Problem::new(port["port"].to_string(), PortNotAdmitted { port: port["port"].as_u64()? });
             Some((ANSWERS, problem.error_if(self.forwarder(service, Some(port)).is_some()).caused_by(cause(port))))
         };
-        blocked.into_iter().filter_map(omitted).collect()
+        blocked.into_iter().filter_map(port_problem).collect()
     }
 
     /// Why a Service is unreachable: policies allow some ingress to its pods, but none on its target ports.
@@ -201,8 +213,8 @@ impl<'a> Lint<'a, '_> {
         })
     }
 
-    /// Whether policies allow some ingress to the pods, but none on this port. If they allow none at all, policies
-    /// outside the manifests may.
+    /// Whether policies allow some ingress to the pods, but none on this port. Pods without any ingress rule do not
+    /// count as blocked, because a policy outside the manifests may admit their clients.
     fn blocks_port(&self, pods: &Pods<'a>, port: &Value) -> bool {
         self.ingress_rules(pods).is_some_and(|rules| !rules.is_empty()) && self.is_closed(pods, port, &|_| true)
     }
@@ -232,16 +244,16 @@ impl<'a> Lint<'a, '_> {
         list(rule, "from").next().is_none() || !list(rule, "from").all(is_absent)
     }
 
-    /// Whether policies isolate the pods, and no rule accepted by `counts` admits traffic to this Service port's
+    /// Whether policies isolate the pods, and no rule accepted by `is_effective` admits traffic to this Service port's
     /// target.
-    fn is_closed(&self, pods: &Pods<'a>, port: &Value, counts: &dyn Fn(&Value) -> bool) -> bool {
+    fn is_closed(&self, pods: &Pods<'a>, port: &Value, is_effective: &dyn Fn(&Value) -> bool) -> bool {
         let Some(rules) = self.ingress_rules(pods) else {
             return false;
         };
         let Some(number) = pods.port(target_port(port)) else {
             return false;
         };
-        !rules.iter().any(|rule| counts(rule) && admits(rule, pods, number, protocol(port)))
+        !rules.iter().any(|rule| is_effective(rule) && admits(rule, pods, number, protocol(port)))
     }
 
     /// The ingress rules for the pods; `None` if no policy isolates them.
@@ -254,7 +266,7 @@ impl<'a> Lint<'a, '_> {
         }) {
             return None;
         }
-        let is_about = |policy: &&Manifest| {
+        let isolates_pods = |policy: &&Manifest| {
             let spec = &policy.object["spec"];
             let is_of_ingress = spec["policyTypes"]
                 .as_array()
@@ -262,7 +274,7 @@ impl<'a> Lint<'a, '_> {
             let selected = || self.selected(policy.namespace(), &spec["podSelector"]);
             is_of_ingress && selected().iter().any(|workload| std::ptr::eq(*workload, pods))
         };
-        let policies: Vec<&Manifest> = self.manifests.by_kind("NetworkPolicy").filter(is_about).collect();
+        let policies: Vec<&Manifest> = self.manifests.by_kind("NetworkPolicy").filter(isolates_pods).collect();
         // Policies usually do not apply to `hostNetwork` pods.
         let is_isolated = pods.spec["hostNetwork"] != true && !policies.is_empty();
         is_isolated.then(|| policies.iter().flat_map(|policy| list(&policy.object["spec"], "ingress")).collect())
@@ -272,19 +284,19 @@ impl<'a> Lint<'a, '_> {
     /// each other, as Vault's do.
     pub(super) fn is_set_by_pods(&self, namespace: &str, selector: &Value) -> bool {
         const SWITCHES: [&str; 4] = ["true", "false", "yes", "no"];
-        let near = || self.pods.iter().filter(|pods| pods.namespace == namespace);
-        let mut others = selector.clone();
-        if let Some(labels) = others["matchLabels"].as_object_mut() {
-            let known = || near().flat_map(|pods| pods.labels.keys().copied());
+        let pods_in_namespace = || self.pods.iter().filter(|pods| pods.namespace == namespace);
+        let mut reduced_selector = selector.clone();
+        if let Some(labels) = reduced_selector["matchLabels"].as_object_mut() {
+            let known = || pods_in_namespace().flat_map(|pods| pods.labels.keys().copied());
             // Keep a misspelt key in the selector, so that the selector matches nothing.
             labels.retain(|key, value| match known().map(|known| strsim::damerau_levenshtein(known, key)).min() {
                 Some(0) => !SWITCHES.contains(&value.as_str().unwrap_or_default()),
                 distance => distance == Some(1),
             });
         }
-        is_specific(&others)
-            && !self.selected(namespace, &others).is_empty()
-            && near().any(|pods| self.may_change_pods(pods))
+        is_specific(&reduced_selector)
+            && !self.selected(namespace, &reduced_selector).is_empty()
+            && pods_in_namespace().any(|pods| self.may_change_pods(pods))
     }
 
     /// Whether a role of the manifests lets the account of these pods change pods.
@@ -292,12 +304,15 @@ impl<'a> Lint<'a, '_> {
         let account = service_account(pods.spec);
         let bindings = self.manifests.by_kind("RoleBinding").chain(self.manifests.by_kind("ClusterRoleBinding"));
         let is_account = |subject: &Value| subject["kind"] == "ServiceAccount" && subject["name"] == account;
-        let bound = bindings.filter(|binding| list(&binding.object, "subjects").any(is_account));
-        bound.map(|binding| &binding.object["roleRef"]).any(|bound| {
-            let roles =
-                self.manifests.all.iter().filter(|role| bound["kind"] == role.kind() && bound["name"] == role.name());
+        let account_bindings = bindings.filter(|binding| list(&binding.object, "subjects").any(is_account));
+        account_bindings.map(|binding| &binding.object["roleRef"]).any(|role_ref| {
+            let roles = self
+                .manifests
+                .all
+                .iter()
+                .filter(|role| role_ref["kind"] == role.kind() && role_ref["name"] == role.name());
             let mut rules = roles.flat_map(|role| super::rules_for(role, &["*", "patch", "update"], &["*", "pods"]));
-            let is_built_in = ["edit", "admin", "cluster-admin"].iter().any(|name| bound["name"] == *name);
+            let is_built_in = ["edit", "admin", "cluster-admin"].iter().any(|name| role_ref["name"] == *name);
             is_built_in || rules.any(|rule| super::has_any(rule, "apiGroups", &["*", ""]))
         })
     }
@@ -305,24 +320,24 @@ impl<'a> Lint<'a, '_> {
     /// Whether a selector matches database servers by the role label that Patroni sets at run time.
     pub(super) fn is_of_role(&self, namespace: &str, selector: &Value) -> bool {
         const ROLES: [&str; 4] = ["leader", "master", "primary", "replica"];
-        let mut others = selector.clone();
-        let role = others["matchLabels"].as_object_mut().and_then(|labels| labels.remove("role"));
+        let mut selector_without_role = selector.clone();
+        let role = selector_without_role["matchLabels"].as_object_mut().and_then(|labels| labels.remove("role"));
         let is_role = role.as_ref().and_then(Value::as_str).is_some_and(|role| ROLES.contains(&role));
-        let is_labelled = |pods: &&Pods<'_>| {
+        let runs_patroni = |pods: &&Pods<'_>| {
             let spec = pods.spec.to_string();
             ["patroni", "spilo"].iter().any(|program| spec.contains(program))
         };
-        is_role && self.selected(namespace, &others).iter().any(is_labelled)
+        is_role && self.selected(namespace, &selector_without_role).iter().any(runs_patroni)
     }
 
     /// Whether a selector uses labels that operators set: those of a domain that no pod in the manifests uses.
     pub(super) fn is_of_operators(&self, selector: &Value) -> bool {
         const COMMON: &str = "app.kubernetes.io";
-        const OTHERS: [&str; 5] =
+        const OPERATOR_LABELS: [&str; 5] =
             ["app.kubernetes.io/managed-by", "cluster-name", "spark-app-selector", "spark-role", "spilo-role"];
         let known = || self.pods.iter().flat_map(|pods| pods.labels.keys());
         let is_foreign = |key: &str| match key.split_once('/') {
-            _ if OTHERS.contains(&key) => !known().any(|known| *known == key),
+            _ if OPERATOR_LABELS.contains(&key) => !known().any(|known| *known == key),
             Some((COMMON, _)) | None => false,
             Some((domain, _)) => !known().any(|known| known.split('/').next() == Some(domain)),
         };
@@ -339,19 +354,20 @@ pub(super) fn is_specific(selector: &Value) -> bool {
 
 /// Names of ports in a rule that none of these pods has.
 fn unknown_names<'r>(rule: &'r Value, pods: &[&Pods<'_>]) -> Vec<&'r str> {
-    let is_added = |name: &str| INJECTED_PORT_PREFIXES.iter().any(|added| name.starts_with(added));
+    let is_injected = |name: &str| INJECTED_PORT_PREFIXES.iter().any(|prefix| name.starts_with(prefix));
     let unknown = list(rule, "ports")
         .map(|port| &port["port"])
         .filter(|port| pods.iter().all(|workload| workload.port(port).is_none()));
-    unknown.filter_map(Value::as_str).filter(|name| !is_added(name)).collect()
+    unknown.filter_map(Value::as_str).filter(|name| !is_injected(name)).collect()
 }
 
 /// Whether a rule allows any ingress to the pods on a port.
-pub(super) fn admits(rule: &Value, pods: &Pods<'_>, number: u64, wanted: &str) -> bool {
+pub(super) fn admits(rule: &Value, pods: &Pods<'_>, number: u64, wanted_protocol: &str) -> bool {
     let ports: Vec<&Value> = list(rule, "ports").collect();
     let is_wanted_port = |port: &&Value| {
         let range = pods.port(&port["port"]).map(|first| first..=port["endPort"].as_u64().unwrap_or(first));
-        protocol(port) == wanted && (port["port"].is_null() || range.is_some_and(|range| range.contains(&number)))
+        protocol(port) == wanted_protocol
+            && (port["port"].is_null() || range.is_some_and(|range| range.contains(&number)))
     };
     ports.is_empty() || ports.iter().any(is_wanted_port)
 }

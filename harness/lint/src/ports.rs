@@ -23,12 +23,12 @@ pub(super) fn probes(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)> {
             let port = probe["httpGet"]["port"].as_str().or_else(|| probe["tcpSocket"]["port"].as_str());
             let port = port.filter(|name| name.parse::<u16>().is_err());
             if let Some(name) = port.filter(|name| !list(container, "ports").any(|port| port["name"] == **name)) {
-                let of = container["name"].as_str().unwrap_or_default();
+                let container_name = container["name"].as_str().unwrap_or_default();
                 let probe = kind.to_owned();
-                let container = of.to_owned();
+                let container = container_name.to_owned();
                 let port = name.to_owned();
                 let finding = Finding::from(MissingProbedPort { probe, container, port });
-                found.push((STARTS, Problem::new(format!("{of} {kind}"), finding)));
+                found.push((STARTS, Problem::new(format!("{container_name} {kind}"), finding)));
             }
         }
     }
@@ -43,12 +43,12 @@ pub(super) fn hook_ports(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Problem)
             let port = container["lifecycle"][kind]["httpGet"]["port"].as_str();
             let port = port.filter(|name| name.parse::<u16>().is_err());
             if let Some(name) = port.filter(|name| !list(container, "ports").any(|port| port["name"] == **name)) {
-                let of = container["name"].as_str().unwrap_or_default();
+                let container_name = container["name"].as_str().unwrap_or_default();
                 let hook = kind.to_owned();
-                let container = of.to_owned();
+                let container = container_name.to_owned();
                 let port = name.to_owned();
                 let finding = Finding::from(MissingHookPort { hook, container, port });
-                found.push((breaks, Problem::new(format!("{of} {kind}"), finding)));
+                found.push((breaks, Problem::new(format!("{container_name} {kind}"), finding)));
             }
         }
     }

@@ -24,8 +24,8 @@ findings! {
         => format!("it limits {resource} to {allowed}, but container {container} has a limit of {limit}");
 }
 
-/// Sums of fractions are not exact.
-const ROUNDING: f64 = 1.000_001;
+/// Limits are multiplied by this factor before a comparison, because sums of fractions are not exact.
+const ROUNDING_TOLERANCE: f64 = 1.000_001;
 
 const GIBIBYTE: f64 = 1024.0 * 1024.0 * 1024.0;
 
@@ -43,24 +43,24 @@ impl<'a> Lint<'a, '_> {
             let pods = self.pods.iter().filter(|pods| pods.namespace == namespace);
             pods.flat_map(|pods| list(pods.spec, "containers").chain(list(pods.spec, "initContainers")))
         };
-        let lacking = |counted: &String| {
-            let (of, resource) = counted.split_once('.').unwrap_or(("requests", counted));
-            let is_from_contract = |container: &Value| stated(container, of, resource).is_some();
-            let is_counted =
-                !has_defaults && ["cpu", "memory"].contains(&resource) && ["requests", "limits"].contains(&of);
-            let container =
-                containers().find(|container| is_counted && !is_from_contract(container))?["name"].as_str()?;
+        let omitted_resource = |counted: &String| {
+            let (requests_or_limits, resource) = counted.split_once('.').unwrap_or(("requests", counted));
+            let states_amount = |container: &Value| stated(container, requests_or_limits, resource).is_some();
+            let is_counted = !has_defaults
+                && ["cpu", "memory"].contains(&resource)
+                && ["requests", "limits"].contains(&requests_or_limits);
+            let container = containers().find(|container| is_counted && !states_amount(container))?["name"].as_str()?;
             let about = format!("{container} {counted}");
             let counted = counted.clone();
             let container = container.to_owned();
             Some((STARTS, Problem::new(about, UncountedContainer { counted, container })))
         };
         let hard = || spec["hard"].as_object().into_iter().flatten();
-        let exceeded = hard().filter_map(|(counted, most)| {
+        let exceeded = hard().filter_map(|(counted, hard_limit)| {
             let wanted = self.wanted(namespace, counted)?;
-            let most = amount(most)?;
-            let job = self.largest_job(namespace, counted).filter(|_| wanted <= most * ROUNDING);
-            let wanted = wanted + job.map_or(0.0, |(_, more)| more);
+            let hard_limit = amount(hard_limit)?;
+            let job = self.largest_job(namespace, counted).filter(|_| wanted <= hard_limit * ROUNDING_TOLERANCE);
+            let wanted = wanted + job.map_or(0.0, |(_, job_amount)| job_amount);
             let finding = || {
                 Finding::from(ExceededQuota {
                     counted: counted.clone(),
@@ -69,41 +69,47 @@ impl<'a> Lint<'a, '_> {
                     job: job.map(|(name, _)| name.to_owned()),
                 })
             };
-            let exceeded = (wanted > most * ROUNDING).then(|| (STARTS, Problem::new(counted, finding())));
+            let exceeded =
+                (wanted > hard_limit * ROUNDING_TOLERANCE).then(|| (STARTS, Problem::new(counted, finding())));
             exceeded.or_else(|| self.blocked_rollout(namespace, counted, &spec["hard"][counted]))
         });
-        hard().map(|(counted, _)| counted).filter_map(lacking).chain(exceeded).collect()
+        hard().map(|(counted, _)| counted).filter_map(omitted_resource).chain(exceeded).collect()
     }
 
     /// The largest Deployment whose rolling update needs a surge pod for which the quota has no room. Room for one pod
     /// is enough, since concurrent updates then take turns.
-    fn blocked_rollout(&self, namespace: &str, counted: &str, most: &Value) -> Option<(BuiltInCheck, Problem)> {
+    fn blocked_rollout(&self, namespace: &str, counted: &str, hard_limit: &Value) -> Option<(BuiltInCheck, Problem)> {
         let surging =
             self.manifests.workloads.iter().filter(|workload| workload.namespace == namespace && needs_surge(workload));
-        let amounts = surging.filter_map(|workload| Some((workload.name, self.wanted_by_pod(workload, counted)?)));
+        let amounts = surging.filter_map(|workload| Some((workload.name, self.demand_of_pod(workload, counted)?)));
         let (deployment, surge) = amounts.max_by(|one, other| one.1.total_cmp(&other.1))?;
         let wanted = self.wanted(namespace, counted)? + surge;
         let finding = Finding::from(NoRoomForSurge {
             counted: counted.to_owned(),
-            allowed: plain(most),
+            allowed: plain(hard_limit),
             wanted: rounded(wanted),
             deployment: deployment.to_owned(),
         });
-        (wanted > amount(most)? * ROUNDING).then(|| (RESTARTS, Problem::new(counted, finding)))
+        (wanted > amount(hard_limit)? * ROUNDING_TOLERANCE).then(|| (RESTARTS, Problem::new(counted, finding)))
     }
 
     /// The total of a counted resource that the long-running pods of a namespace need.
     fn wanted(&self, namespace: &str, counted: &str) -> Option<f64> {
-        self.wanted_with(namespace, counted, Workload::initial_replicas)
+        self.demand_with_replicas(namespace, counted, Workload::initial_replicas)
     }
 
-    /// As [`Self::wanted`], with so many `replicas` of each workload.
-    fn wanted_with(&self, namespace: &str, counted: &str, replicas: impl Fn(&Workload<'a>) -> u64) -> Option<f64> {
+    /// Like [`Self::wanted`], but `replicas` gives the number of pods of each workload.
+    fn demand_with_replicas(
+        &self,
+        namespace: &str,
+        counted: &str,
+        replicas: impl Fn(&Workload<'a>) -> u64,
+    ) -> Option<f64> {
         let workloads =
             self.manifests.workloads.iter().filter(|workload| workload.namespace == namespace && workload.is_serving());
         // A DaemonSet's pod count depends on the number of nodes.
         let workloads = workloads.filter(|workload| workload.kind != "DaemonSet");
-        workloads.map(|workload| Some(self.wanted_by_pod(workload, counted)? * replicas(workload) as f64)).sum()
+        workloads.map(|workload| Some(self.demand_of_pod(workload, counted)? * replicas(workload) as f64)).sum()
     }
 
     /// The Job or CronJob whose pod needs the most of a counted resource, with that amount. Room for one pod is enough,
@@ -113,24 +119,27 @@ impl<'a> Lint<'a, '_> {
         let jobs = workloads.filter(|workload| {
             workload.namespace == namespace && !workload.is_serving() && runs_beside_services(workload)
         });
-        let amounts = jobs.filter_map(|job| Some((job.name, self.wanted_by_pod(&job, counted)?)));
+        let amounts = jobs.filter_map(|job| Some((job.name, self.demand_of_pod(&job, counted)?)));
         amounts.max_by(|one, other| one.1.total_cmp(&other.1))
     }
 
     /// What one pod of a workload needs of a counted resource, with the defaults of LimitRanges.
-    fn wanted_by_pod(&self, workload: &Workload<'a>, counted: &str) -> Option<f64> {
-        let (of, resource) = counted.split_once('.').unwrap_or(("requests", counted));
+    fn demand_of_pod(&self, workload: &Workload<'a>, counted: &str) -> Option<f64> {
+        let (requests_or_limits, resource) = counted.split_once('.').unwrap_or(("requests", counted));
         let default = || {
             let ranges = self.manifests.by_kind("LimitRange").filter(|range| range.namespace() == workload.namespace);
             let items = ranges.flat_map(|range| list(&range.object["spec"], "limits"));
             // Which of several defaults applies is not defined.
-            items.filter_map(|item| amount(default_of(item, of, resource)?)).min_by(f64::total_cmp)
+            items.filter_map(|item| amount(default_of(item, requests_or_limits, resource)?)).min_by(f64::total_cmp)
         };
-        match (of, resource) {
+        match (requests_or_limits, resource) {
             (_, "pods" | "count/pods") => Some(1.0),
             ("requests" | "limits", "cpu" | "memory") => {
                 let default: Option<f64> = default();
-                workload.containers_and_sidecars().map(|container| stated(container, of, resource).or(default)).sum()
+                workload
+                    .containers_and_sidecars()
+                    .map(|container| stated(container, requests_or_limits, resource).or(default))
+                    .sum()
             }
             _ => None,
         }
@@ -138,28 +147,28 @@ impl<'a> Lint<'a, '_> {
 
     /// Containers whose limits exceed the maximum of a LimitRange.
     pub(super) fn limits(&self, limits: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
-        let most = |resource: &str| {
+        let maximum = |resource: &str| {
             let mut ranges = list(&limits.object["spec"], "limits").filter(|range| range["type"] == "Container");
-            ranges.find_map(|range| Some(&range["max"][resource]).filter(|most| !most.is_null()))
+            ranges.find_map(|range| Some(&range["max"][resource]).filter(|maximum| !maximum.is_null()))
         };
-        let of_container = |container: &'a Value| {
+        let container_problems = |container: &'a Value| {
             ["cpu", "memory"].into_iter().filter_map(move |resource| {
-                let most = most(resource)?;
+                let maximum = maximum(resource)?;
                 let wanted = stated(container, "limits", resource)?;
                 let name = container["name"].as_str()?;
                 let limit = &container["resources"]["limits"][resource];
                 let finding = Finding::from(ExceededLimit {
                     resource: resource.to_owned(),
-                    allowed: plain(most),
+                    allowed: plain(maximum),
                     container: name.to_owned(),
                     limit: plain(limit),
                 });
                 let problem = Problem::new(format!("{name} {resource}"), finding);
-                (wanted > amount(most)? * ROUNDING).then_some((STARTS, problem))
+                (wanted > amount(maximum)? * ROUNDING_TOLERANCE).then_some((STARTS, problem))
             })
         };
         let pods = self.pods.iter().filter(|pods| pods.namespace == limits.namespace());
-        pods.flat_map(|pods| list(pods.spec, "containers")).flat_map(of_container).collect()
+        pods.flat_map(|pods| list(pods.spec, "containers")).flat_map(container_problems).collect()
     }
 }
 
@@ -179,14 +188,14 @@ pub fn room_at_maximum<'a>(manifests: &Manifests<'_>, quota: &'a Manifest) -> Ve
     let lint = Lint::new(manifests);
     let replicas = |workload: &Workload<'_>| {
         let scaler = manifests.all.iter().find(|scaler| workload.is_scaled_by(scaler));
-        let most = scaler.and_then(|scaler| scaling(scaler)?["maxReplicas"].as_u64());
-        most.unwrap_or_else(|| workload.initial_replicas())
+        let max_replicas = scaler.and_then(|scaler| scaling(scaler)?["maxReplicas"].as_u64());
+        max_replicas.unwrap_or_else(|| workload.initial_replicas())
     };
     let has_daemon_set =
         manifests.workloads.iter().any(|workload| workload.namespace == namespace && workload.kind == "DaemonSet");
     let room = |counted: &str, allowed: &Value| {
-        let wanted = lint.wanted_with(namespace, counted, replicas).filter(|_| !has_scopes(spec))?;
-        let fits = wanted <= amount(allowed)? * ROUNDING;
+        let wanted = lint.demand_with_replicas(namespace, counted, replicas).filter(|_| !has_scopes(spec))?;
+        let fits = wanted <= amount(allowed)? * ROUNDING_TOLERANCE;
         let wanted = if counted.ends_with("memory") { rounded(wanted / GIBIBYTE) + "Gi" } else { rounded(wanted) };
         (!(fits && has_daemon_set)).then(|| RoomAtMaximum::Known { fits, wanted, allowed: plain(allowed) })
     };
@@ -221,9 +230,12 @@ fn runs_beside_services(job: &Workload<'_>) -> bool {
 }
 
 /// The request or limit that an item of a LimitRange gives containers without one.
-pub fn default_of<'a>(item: &'a Value, of: &str, resource: &str) -> Option<&'a Value> {
-    let fields: &[&str] =
-        if of == "requests" { &["defaultRequest", "default", "max", "min"] } else { &["default", "max"] };
+pub fn default_of<'a>(item: &'a Value, requests_or_limits: &str, resource: &str) -> Option<&'a Value> {
+    let fields: &[&str] = if requests_or_limits == "requests" {
+        &["defaultRequest", "default", "max", "min"]
+    } else {
+        &["default", "max"]
+    };
     fields.iter().find_map(|field| item[*field].get(resource)).filter(|_| item["type"] == "Container")
 }
 
@@ -236,9 +248,10 @@ fn plain(value: &Value) -> String {
 }
 
 /// A container's request or limit for a resource. A missing request defaults to the limit.
-fn stated(container: &Value, of: &str, resource: &str) -> Option<f64> {
+fn stated(container: &Value, requests_or_limits: &str, resource: &str) -> Option<f64> {
     let amounts = &container["resources"];
-    amount(&amounts[of][resource]).or_else(|| amount(&amounts["limits"][resource]).filter(|_| of == "requests"))
+    amount(&amounts[requests_or_limits][resource])
+        .or_else(|| amount(&amounts["limits"][resource]).filter(|_| requests_or_limits == "requests"))
 }
 
 #[cfg(test)]

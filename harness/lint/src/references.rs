@@ -35,17 +35,21 @@ impl<'a> Lint<'a, '_> {
     pub(super) fn references(&self, workload: &Workload<'a>) -> Vec<LintFinding<'a>> {
         let mut problems = Vec::new();
         let templates = || list(&workload.manifest.object["spec"], "volumeClaimTemplates");
-        let is_made = |name: &str| templates().any(|template| template["metadata"]["name"] == name);
+        let is_from_claim_template = |name: &str| templates().any(|template| template["metadata"]["name"] == name);
         let source = |needed: &RequiredObject<'_>| {
             let mut sources = self.secret_sources.iter().filter(|_| needed.kind == "Secret");
             sources.find(|source| (source.namespace, source.name) == (workload.namespace, needed.name))
         };
         let used = workload.needs().into_iter().chain(sub_path_keys(workload));
-        let of_sources = used.filter_map(|needed| source(&needed).zip(needed.key));
+        let keys_from_sources = used.filter_map(|needed| source(&needed).zip(needed.key));
         problems.extend(
-            of_sources.filter(|(source, key)| source.lacks(key)).map(|(source, key)| not_in_source(source, key)),
+            keys_from_sources.filter(|(source, key)| source.lacks(key)).map(|(source, key)| not_in_source(source, key)),
         );
-        for needed in workload.needs().into_iter().filter(|needed| !is_made(needed.name) && source(needed).is_none()) {
+        for needed in workload
+            .needs()
+            .into_iter()
+            .filter(|needed| !is_from_claim_template(needed.name) && source(needed).is_none())
+        {
             match (self.manifests.find(needed.kind, workload.namespace, needed.name), needed.key) {
                 (Some(found), Some(key)) if !has_key(&found.object, key) => {
                     let object = format!("{} {}", needed.kind, needed.name);
@@ -77,11 +81,11 @@ impl<'a> Lint<'a, '_> {
     /// Warns of a missing Secret if a Secret source, such as an ExternalSecret, has that name (or has it in its
     /// template) but writes a Secret with a different name.
     fn misnamed(&self, namespace: &str, needed: &str) -> Option<Problem> {
-        let mut here = self.secret_sources.iter().filter(|source| source.namespace == namespace);
-        let meant =
-            here.find(|source| source.manifest.name() == needed || source.template["metadata"]["name"] == needed)?;
-        let source = format!("{} {}", meant.manifest.kind(), meant.manifest.name());
-        let finding = OtherSecretName { needed: needed.to_owned(), source, written: meant.name.to_owned() };
+        let mut sources = self.secret_sources.iter().filter(|source| source.namespace == namespace);
+        let intended_source =
+            sources.find(|source| source.manifest.name() == needed || source.template["metadata"]["name"] == needed)?;
+        let source = format!("{} {}", intended_source.manifest.kind(), intended_source.manifest.name());
+        let finding = OtherSecretName { needed: needed.to_owned(), source, written: intended_source.name.to_owned() };
         Some(Problem::warning(format!("Secret {needed}"), finding))
     }
 
@@ -128,8 +132,8 @@ impl<'a> Lint<'a, '_> {
             .manifests
             .by_kind("Role")
             .filter(|role| role.namespace() == binding.namespace() || role.name() == name);
-        let mut meant = roles.chain(self.manifests.by_kind("ClusterRole").filter(|role| role.name() == name));
-        let has_effect = meant.any(|role| !self.is_bound(role))
+        let mut intended_roles = roles.chain(self.manifests.by_kind("ClusterRole").filter(|role| role.name() == name));
+        let has_effect = intended_roles.any(|role| !self.is_bound(role))
             && list(&binding.object, "subjects").any(|subject| !self.is_unused(subject));
         vec![(REFERS, self.missing(binding, Reference::Binding, "Role", name).error_if(has_effect))]
     }

@@ -41,8 +41,8 @@ fn bounds(part: &str, number: impl Fn(&str) -> Option<u32>) -> Option<(u32, u32)
     let (range, step) = part.split_once('/').map_or((part, None), |(range, step)| (range, Some(step)));
     let (from, to) = range.split_once('-').map_or((range, None), |(from, to)| (from, Some(to)));
     let from = number(from)?;
-    let open = if step.is_some() { u32::MAX } else { from };
-    Some((from, to.and_then(number).unwrap_or(open)))
+    let default_end = if step.is_some() { u32::MAX } else { from };
+    Some((from, to.and_then(number).unwrap_or(default_end)))
 }
 
 fn month(text: &str) -> Option<u32> {

@@ -39,9 +39,13 @@ impl<'a> Lint<'a, '_> {
 
     /// The running workloads in the namespace of `from`. If there are none, the workloads that `selector` matches in
     /// other namespaces.
-    fn beside(&self, from: &Manifest, selector: &Value) -> Vec<&Workload<'a>> {
-        let own: Vec<_> = self.running().filter(|workload| workload.namespace == from.namespace()).collect();
-        if own.is_empty() { self.running().filter(|workload| workload.is_selected(selector)).collect() } else { own }
+    fn nearby_workloads(&self, from: &Manifest, selector: &Value) -> Vec<&Workload<'a>> {
+        let in_namespace: Vec<_> = self.running().filter(|workload| workload.namespace == from.namespace()).collect();
+        if in_namespace.is_empty() {
+            self.running().filter(|workload| workload.is_selected(selector)).collect()
+        } else {
+            in_namespace
+        }
     }
 
     /// The objects of a kind that select a workload by this key of their `spec`.
@@ -51,16 +55,18 @@ impl<'a> Lint<'a, '_> {
         specs.filter(|spec| spec[key].is_object() && workload.is_selected(&spec[key])).collect()
     }
 
+    /// The effect of a PDB that selects no pods: a replicated workload has no PDB. `None` if there is no such workload.
     fn without_pdb(&self, pdb: &Manifest, selector: &Value) -> Option<String> {
         let lacks = |workload: &&Workload<'a>| {
             (workload.replicas() > 1 || workload.scaled_from.is_some())
                 && self.selecting("PodDisruptionBudget", "selector", workload).is_empty()
         };
-        let lacking = self.beside(pdb, selector).into_iter().filter(lacks);
-        let workload = lacking.min_by_key(|workload| !is_meant(pdb, selector, workload))?;
+        let lacking = self.nearby_workloads(pdb, selector).into_iter().filter(lacks);
+        let workload = lacking.min_by_key(|workload| !is_intended_target(pdb, selector, workload))?;
         Some(format!("the replicas of {} {} have no PDB", workload.kind, workload.name))
     }
 
+    /// The effect of a Service that selects no pods, if a client or a workload evidently needs the Service.
     fn without_service(&self, service: &Manifest, selector: &Value) -> Option<String> {
         let spec = &service.object["spec"];
         if let Some(client) = self.client(service, None) {
@@ -69,24 +75,26 @@ impl<'a> Lint<'a, '_> {
         let lacks = |workload: &&Workload<'a>| {
             let has_port = list(spec, "ports").any(|port| declares(workload, target_port(port)));
             workload.is_serving()
-                && (is_meant(service, selector, workload)
+                && (is_intended_target(service, selector, workload)
                     || (has_port && self.manifests.services(workload).next().is_none()))
         };
-        if let Some(workload) = self.beside(service, selector).into_iter().find(lacks) {
+        if let Some(workload) = self.nearby_workloads(service, selector).into_iter().find(lacks) {
             return Some(format!("{} {} is left without this Service", workload.kind, workload.name));
         }
         let is_exposed = spec["type"] == "LoadBalancer" || spec["type"] == "NodePort";
         is_exposed.then(|| "it is exposed to clients outside of the cluster".to_owned())
     }
 
+    /// The effect of a NetworkPolicy that selects no pods, if a workload evidently needs its rules.
     fn without_policy(&self, policy: &Manifest, selector: &Value) -> Option<String> {
         let ports = || list(&policy.object["spec"], "ingress").flat_map(|rule| list(rule, "ports"));
         let lacks = |workload: &&Workload<'a>| {
-            let fits = ports().next().is_none() || ports().any(|port| declares(workload, &port["port"]));
-            let is_open = self.selecting("NetworkPolicy", "podSelector", workload).is_empty();
-            is_meant(policy, selector, workload) || (workload.is_serving() && fits && is_open)
+            let has_matching_port = ports().next().is_none() || ports().any(|port| declares(workload, &port["port"]));
+            let has_no_policy = self.selecting("NetworkPolicy", "podSelector", workload).is_empty();
+            is_intended_target(policy, selector, workload)
+                || (workload.is_serving() && has_matching_port && has_no_policy)
         };
-        let workload = self.beside(policy, selector).into_iter().find(lacks)?;
+        let workload = self.nearby_workloads(policy, selector).into_iter().find(lacks)?;
         Some(format!("{} {} is not covered by its rules", workload.kind, workload.name))
     }
 }
@@ -95,7 +103,8 @@ fn declares(workload: &Workload<'_>, port: &Value) -> bool {
     workload.listed_ports().iter().any(|(name, number)| *port == *name || *port == *number)
 }
 
-fn is_meant(from: &Manifest, selector: &Value, workload: &Workload<'_>) -> bool {
+/// Whether `from` was probably written for this workload, judging by their names or by a typing error in the selector.
+fn is_intended_target(from: &Manifest, selector: &Value, workload: &Workload<'_>) -> bool {
     from.name() == workload.name
         || (from.kind() == "Service" && workload.manifest.object["spec"]["serviceName"] == from.name())
         || nearly_selects(selector, &workload.labels())

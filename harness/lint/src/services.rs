@@ -42,9 +42,10 @@ impl<'a> Lint<'a, '_> {
     /// Whether a dead Service port matters: it has a client, or it was meant for a pod port that now gets no traffic.
     fn is_missed(&self, service: &Manifest, port: &Value, pods: &Pods<'a>) -> bool {
         let spec = &service.object["spec"];
-        let sent: Vec<u64> =
+        let targeted_ports: Vec<u64> =
             self.service_ports(pods).iter().filter_map(|service_port| pods.port(target_port(service_port))).collect();
-        // Other clients of a headless Service call the pods' own ports.
+        // A headless Service does not translate ports. If the pods declare the port, direct clients still reach it, and
+        // only routes and webhooks are affected.
         if spec["clusterIP"] == "None" {
             let is_declared =
                 pods.declared_ports().any(|container_port| container_port["containerPort"] == port["port"]);
@@ -53,33 +54,36 @@ impl<'a> Lint<'a, '_> {
             return client.is_some();
         }
         let is_first = std::ptr::eq(port, &spec["ports"][0]);
-        let is_meant = |declared: &Value| {
+        let is_intended_port = |declared: &Value| {
             let names = declared["name"].as_str().zip(port["targetPort"].as_str());
             declared["containerPort"] == port["port"]
-                || names.is_some_and(|(own, target)| port["name"] == own || is_misspelt(target, own))
+                || names.is_some_and(|(declared_name, target)| {
+                    port["name"] == declared_name || is_misspelt(target, declared_name)
+                })
         };
-        let is_unsent = |declared: &&Value| !sent.iter().any(|number| declared["containerPort"] == *number);
-        sent.is_empty()
+        let gets_no_traffic =
+            |declared: &&Value| !targeted_ports.iter().any(|number| declared["containerPort"] == *number);
+        targeted_ports.is_empty()
             || (is_first && service.name() == pods.manifest.name())
-            || pods.declared_ports().filter(is_unsent).any(is_meant)
+            || pods.declared_ports().filter(gets_no_traffic).any(is_intended_port)
             || self.client(service, Some(port)).is_some()
     }
 
     /// Without its Service, a webhook rejects every request that it matches.
     pub(super) fn webhooks(&self, configuration: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
-        let asked = |webhook: &'a Value| {
-            let asked = &webhook["clientConfig"]["service"];
-            let namespace = asked["namespace"].as_str()?;
-            let name = asked["name"].as_str()?;
+        let webhook_problem = |webhook: &'a Value| {
+            let called_service = &webhook["clientConfig"]["service"];
+            let namespace = called_service["namespace"].as_str()?;
+            let name = called_service["name"].as_str()?;
             let service_name = format!("{namespace}/{name}");
             let Some(service) = self.manifests.find("Service", namespace, name) else {
                 return Some(self.missing_service(Reference::Webhook, namespace, name, &service_name));
             };
-            let port = asked["port"].as_u64().unwrap_or(443);
+            let port = called_service["port"].as_u64().unwrap_or(443);
             let has_port = list(&service.object["spec"], "ports").any(|service_port| service_port["port"] == port);
             (!has_port).then(|| missing_port(Reference::Webhook, service_name, port.to_string()))
         };
-        let mut problems: Vec<Problem> = list(&configuration.object, "webhooks").filter_map(asked).collect();
+        let mut problems: Vec<Problem> = list(&configuration.object, "webhooks").filter_map(webhook_problem).collect();
         problems.dedup();
         problems.into_iter().map(|problem| (REFERS, problem)).collect()
     }
@@ -129,8 +133,9 @@ impl<'a> Lint<'a, '_> {
             });
         };
         let spec = &service.object["spec"];
-        let is_bare = spec["selector"].is_null() && spec["type"] != "ExternalName" && !self.has_endpoints(service);
-        let bare = is_bare.then(|| {
+        let lacks_endpoints =
+            spec["selector"].is_null() && spec["type"] != "ExternalName" && !self.has_endpoints(service);
+        let no_endpoints_problem = lacks_endpoints.then(|| {
             let creator = |kind| self.creator(Wanted::named(kind, namespace, name));
             let problem = Problem::new(name, NoEndpoints { service: name.to_owned() });
             problem.unless(creator("Endpoints").or_else(|| creator("EndpointSlice")))
@@ -139,8 +144,8 @@ impl<'a> Lint<'a, '_> {
             Some(name) => known["name"] == name,
             None => known["port"] == port["number"],
         };
-        if list(spec, "ports").any(is_wanted_port) || bare.as_ref().is_some_and(Problem::is_certain) {
-            return bare;
+        if list(spec, "ports").any(is_wanted_port) || no_endpoints_problem.as_ref().is_some_and(Problem::is_certain) {
+            return no_endpoints_problem;
         }
         let port = port["name"].as_str().map_or_else(|| port["number"].to_string(), str::to_owned);
         Some(missing_port(Reference::Route, name.to_owned(), port))

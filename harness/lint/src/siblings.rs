@@ -30,10 +30,10 @@ impl Unread {
     /// An application of which only these documents are known: its declaration, and the files that could be read.
     pub fn from_documents(application: &str, namespace: Option<&str>, documents: &[Value]) -> Self {
         let addresses = documents.iter().flat_map(|document| list(document, "resources")).filter_map(Value::as_str);
-        let of_bases =
+        let base_url_parts =
             addresses.filter(|address| address.contains([':', '?'])).flat_map(|address| address.split(['/', '?', '.']));
         let declared = documents.first().and_then(|document| document["metadata"]["name"].as_str());
-        let stems = application.rsplit('/').take(1).chain(declared).chain(of_bases);
+        let stems = application.rsplit('/').take(1).chain(declared).chain(base_url_parts);
         let mut unread = Self {
             application: application.to_owned(),
             namespace: namespace.map(str::to_owned),
@@ -54,7 +54,7 @@ impl Unread {
         unread
     }
 
-    /// An object that a setting may change in a way that is not known.
+    /// An object that a setting may change in unknown ways, for example by substituting a variable.
     pub fn from_object(application: &str, manifest: &Manifest) -> Self {
         let namespace = Some(manifest.namespace()).filter(|namespace| !namespace.contains('$'));
         let known = Self::from_documents(manifest.name(), namespace, &[]);
@@ -64,6 +64,7 @@ impl Unread {
         Self { application: application.to_owned(), mentioned, has_any_name: manifest.name().contains('$'), ..known }
     }
 
+    /// Collects stems and mentioned strings from `value`, which is found under `key`.
     fn learn(&mut self, key: &str, value: &Value) {
         self.has_any_name &= !CHARTS.contains(&key);
         match value {
@@ -76,6 +77,7 @@ impl Unread {
         }
     }
 
+    /// Whether one of the stems is a hyphen-separated part of `name`.
     fn has_stem(&self, name: &str) -> bool {
         self.stems.iter().any(|stem| format!("-{name}-").contains(&format!("-{stem}-")))
     }
@@ -84,8 +86,11 @@ impl Unread {
     /// empty, any object counts.
     fn may_have(&self, namespace: &str, names: &[&str]) -> bool {
         let is_related = names.iter().any(|name| self.has_stem(name) || self.mentioned.contains(*name));
-        let is_home = self.namespace.as_ref().map_or_else(|| self.has_stem(namespace), |own| own == namespace);
-        match is_home {
+        let is_own_namespace = self
+            .namespace
+            .as_ref()
+            .map_or_else(|| self.has_stem(namespace), |own_namespace| own_namespace == namespace);
+        match is_own_namespace {
             true => is_related || self.has_any_name || names.is_empty(),
             false => is_related && (self.namespace.is_none() || self.mentioned.contains(namespace)),
         }
@@ -93,7 +98,7 @@ impl Unread {
 }
 
 impl Lint<'_, '_> {
-    /// The unread application that most likely has an object with one of these names or values of labels.
+    /// The name of the [`Unread`] application that most likely has an object with one of these names or label values.
     pub(super) fn unread_supplier(&self, namespace: &str, names: &[&str]) -> Option<&str> {
         // If no pods are known in the namespace, its routes and PDBs must be for an unread application.
         let required = if self.pods.iter().any(|pods| pods.namespace == namespace) { names } else { &[] };
@@ -117,9 +122,12 @@ pub(super) fn with_duplicate_names<'a>(manifests: &Manifests<'a>) -> Manifests<'
     let mut workloads = manifests.workloads.clone();
     let mut unusable = Vec::new();
     for (workload, why) in manifests.unusable.iter().cloned() {
-        let taken: Vec<&str> =
+        let namespaces_with_name: Vec<&str> =
             workloads.iter().filter(|other| other.name == workload.name).map(|other| other.namespace).collect();
-        match taken.is_empty() || taken.contains(&workload.namespace) || workload.labels().is_empty() {
+        match namespaces_with_name.is_empty()
+            || namespaces_with_name.contains(&workload.namespace)
+            || workload.labels().is_empty()
+        {
             true => unusable.push((workload, why)),
             false => workloads.push(workload),
         }

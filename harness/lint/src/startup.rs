@@ -34,6 +34,7 @@ const CLIENTS: [&str; 18] = [
 ];
 
 impl<'a> Lint<'a, '_> {
+    /// The addresses that a workload's commands and probes must reach before its pods can become ready.
     pub(super) fn calls_at_start(&self, workload: &Workload<'a>) -> Vec<Mention> {
         let mut found = Vec::new();
         for container in workload.all_containers() {
@@ -42,11 +43,11 @@ impl<'a> Lint<'a, '_> {
             if variables.keys().any(|name| name.to_lowercase().ends_with("_proxy")) {
                 continue;
             }
-            let is_first = !workload.containers_and_sidecars().any(|other| std::ptr::eq(other, container));
-            let own = [("command", container, is_first || !workload.is_serving())];
+            let is_init_container = !workload.containers_and_sidecars().any(|other| std::ptr::eq(other, container));
+            let main_command = [("command", container, is_init_container || !workload.is_serving())];
             let probes = PROBES.map(|probe| (probe, &container[probe]["exec"], true));
-            for (place, source, must_succeed) in own.into_iter().chain(probes) {
-                let commands = required(source, &variables, must_succeed);
+            for (place, source, must_succeed) in main_command.into_iter().chain(probes) {
+                let commands = required_commands(source, &variables, must_succeed);
                 found.extend(commands.iter().filter_map(|command| target(command, &variables)).map(|(host, port)| {
                     Mention {
                         host,
@@ -62,21 +63,22 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// The commands on which the `command` and `args` of `source` depend, each as its words.
-fn required(source: &Value, variables: &BTreeMap<String, String>, must_succeed: bool) -> Vec<Vec<String>> {
-    let words: Vec<&str> = arguments(source).collect();
-    let Some(script) = shell::script(&words) else {
-        let command = words.iter().map(|word| with_variables(word, variables)).collect();
+/// The commands that have to succeed for the `command` and `args` of `source` to get through, each as an argv.
+/// `must_succeed` is whether the exit code of `source` matters, as for an init container or a probe.
+fn required_commands(source: &Value, variables: &BTreeMap<String, String>, must_succeed: bool) -> Vec<Vec<String>> {
+    let argv: Vec<&str> = arguments(source).collect();
+    let Some(script) = shell::script(&argv) else {
+        let command = argv.iter().map(|word| with_variables(word, variables)).collect();
         return Vec::from_iter(must_succeed.then_some(command));
     };
-    let is_strict = script.contains("set -e") || words.iter().any(|word| word.starts_with("-e"));
+    let is_strict = script.contains("set -e") || argv.iter().any(|word| word.starts_with("-e"));
     let script = with_variables(&script.replace(OWN_NAMESPACE, ""), variables).replace("|| exit 1", "&& exit 1");
     let tokens = shell::tokens(&script);
     let may_give_up = ["break", "exit 0", "return"].iter().any(|end| script.contains(end));
     let mut found = if may_give_up { vec![] } else { shell::awaited(&tokens) };
     // A pipe or an alternative hides a failure.
     if !script.contains('|') && !script.contains("set +e") {
-        let statements = decisive(&tokens, must_succeed, is_strict);
+        let statements = decisive_statements(&tokens, must_succeed, is_strict);
         found.extend(
             statements.into_iter().flat_map(|statement| statement.split(|token| *token == Token::Joint)).map(words_of),
         );
@@ -85,7 +87,7 @@ fn required(source: &Value, variables: &BTreeMap<String, String>, must_succeed: 
 }
 
 /// The statements whose failure makes the script fail. With `is_strict` the shell ends at the first failure.
-fn decisive(tokens: &[Token], must_succeed: bool, is_strict: bool) -> Vec<&[Token]> {
+fn decisive_statements(tokens: &[Token], must_succeed: bool, is_strict: bool) -> Vec<&[Token]> {
     const COMPOUND: [&str; 7] = ["if", "for", "while", "until", "case", "{", "function"];
     let all: Vec<&[Token]> =
         tokens.split(|token| *token == Token::End).filter(|statement| !statement.is_empty()).collect();
@@ -120,16 +122,17 @@ fn target(command: &[String], variables: &BTreeMap<String, String>) -> Option<(S
     let words: Vec<&str> = words.flat_map(|word| word.splitn(if word.starts_with('-') { 2 } else { 1 }, '=')).collect();
     let (program, arguments) = words.split_first()?;
     let program = program.rsplit('/').next().filter(|name| CLIENTS.iter().any(|client| name.starts_with(client)))?;
-    let after = |options: &[&str]| arguments.windows(2).find(|pair| options.contains(&pair[0])).map(|pair| pair[1]);
+    let option_value =
+        |options: &[&str]| arguments.windows(2).find(|pair| options.contains(&pair[0])).map(|pair| pair[1]);
     let addresses = || arguments.iter().filter_map(|argument| Address::parse(argument));
-    let written =
+    let explicit_address =
         addresses().find(Address::has_known_scheme).or_else(|| addresses().rfind(|address| address.port.is_some()));
-    let of_libpq =
+    let libpq_host =
         variables.get("PGHOST").map(String::as_str).filter(|_| program.starts_with("pg_") || program == "psql");
-    let (host, port) = if let Some(address) = written {
+    let (host, port) = if let Some(address) = explicit_address {
         (address.host, address.port_or_default())
-    } else if let Some(host) = after(&["-h", "--host"]).or(of_libpq) {
-        (host, after(&["-p", "-P", "--port"]).and_then(|port| port.parse().ok()))
+    } else if let Some(host) = option_value(&["-h", "--host"]).or(libpq_host) {
+        (host, option_value(&["-p", "-P", "--port"]).and_then(|port| port.parse().ok()))
     } else if program.starts_with("nc") {
         let pair = arguments.windows(2).find(|pair| !pair[0].starts_with('-') && is_number(pair[1]))?;
         (pair[0], pair[1].parse().ok())

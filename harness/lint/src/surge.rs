@@ -28,10 +28,10 @@ pub(super) fn without_place<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) ->
         exclusions(lint.manifests, workload).into_iter().filter(|exclusion| exclusion.excludes_next_revision);
     Vec::from_iter(rules.find_map(|rule| {
         let (key, place) = if rule.is_by_zone { (ZONE, "zone") } else { (HOSTNAME, "node") };
-        let named = named_places(workload.spec(), key);
-        let is_full = rule.places >= named.unwrap_or(MIN_NODES);
+        let accepted_places = named_places(workload.spec(), key);
+        let is_full = rule.places >= accepted_places.unwrap_or(MIN_NODES);
         let finding = NoPlaceForSurge { place: place.to_owned(), places: rule.places };
-        is_full.then(|| (RESTARTS, Problem::new(place, finding).error_if(named.is_some())))
+        is_full.then(|| (RESTARTS, Problem::new(place, finding).error_if(accepted_places.is_some())))
     }))
 }
 

@@ -73,7 +73,8 @@ fn finding<'a>(definitions: &[&'a Manifest]) -> Option<LintFinding<'a>> {
         differences("", &stored(other), &stored(manifest)).into_iter().map(move |difference| (difference, other))
     };
     let (field, other) = definitions.flat_map(fields).min_by_key(|(field, _)| field.starts_with("metadata."))?;
-    // Helm leaves a definition in `crds/` alone if the cluster has one.
+    // Differences in metadata are only warnings. So are CRDs, because Helm skips a CRD in `crds/` that the cluster
+    // already has.
     let is_warning = field.starts_with("metadata.") || manifest.kind() == "CustomResourceDefinition";
     let other_file = Some(other.file.clone()).filter(|file| *file != manifest.file);
     let problem = Problem::new(field.clone(), DefinedTwice { field, other_file });
@@ -92,7 +93,8 @@ fn stored(manifest: &Manifest) -> Value {
     object
 }
 
-/// Equal values have different ciphertexts.
+/// Whether SOPS has encrypted the value. Such values cannot be compared, because equal values have different
+/// ciphertexts.
 fn is_ciphertext(value: &Value) -> bool {
     value.as_str().is_some_and(sops::is_encrypted)
 }

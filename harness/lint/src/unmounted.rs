@@ -45,14 +45,15 @@ pub(super) fn unused(lint: &Lint<'_, '_>, pvc: &Manifest) -> Vec<(BuiltInCheck, 
     if lint.manifests.all.iter().any(|manifest| names_pvc(&manifest.object["spec"], pvc.name())) {
         return vec![];
     }
-    let is_meant = |workload: &&Workload<'_>| {
+    let is_intended_user = |workload: &&Workload<'_>| {
         let has_pvcs = list(&workload.manifest.object["spec"], "volumeClaimTemplates").next().is_some()
             || list(workload.spec(), "volumes").any(|volume| volume["persistentVolumeClaim"].is_object());
         let has_matching_name = workload.namespace == pvc.namespace() && is_named_after(pvc.name(), workload.name);
         has_matching_name && workload.is_serving() && !has_pvcs
     };
-    let meant = lint.manifests.workloads.iter().filter(is_meant).max_by_key(|workload| workload.name.len());
-    let workload = meant.map(|workload| format!("{} {}", workload.kind, workload.name));
+    let intended_user =
+        lint.manifests.workloads.iter().filter(is_intended_user).max_by_key(|workload| workload.name.len());
+    let workload = intended_user.map(|workload| format!("{} {}", workload.kind, workload.name));
     Vec::from_iter(workload.map(|workload| (KEEPS_DATA, Problem::warning(workload.clone(), NotUsed { workload }))))
 }
 

@@ -106,11 +106,11 @@ impl<'a> Lint<'a, '_> {
 pub(super) fn stays_on_a_node(workload: &Workload<'_>) -> bool {
     let spec = workload.spec();
     let required = |kind: &str| &spec["affinity"][kind]["requiredDuringSchedulingIgnoredDuringExecution"];
-    let mut of_nodes =
+    let mut node_expressions =
         list(required("nodeAffinity"), "nodeSelectorTerms").flat_map(|term| list(term, "matchExpressions"));
     spec["nodeName"].is_string()
         || spec["nodeSelector"][HOST].is_string()
-        || of_nodes.any(|expression| {
+        || node_expressions.any(|expression| {
             expression["key"] == HOST && expression["operator"] == "In" && list(expression, "values").count() == 1
         })
         || required("podAffinity").as_array().into_iter().flatten().any(|term| term["topologyKey"] == HOST)
@@ -120,17 +120,19 @@ pub(super) fn stays_on_a_node(workload: &Workload<'_>) -> bool {
 pub(super) fn must_spread(workload: &Workload<'_>) -> bool {
     let spec = workload.spec();
     let affinity = &workload.spec()["affinity"];
-    let is_own = |selector: &Value| selector.is_object() && workload.is_selected(selector);
-    let mut apart = list(&affinity["podAntiAffinity"], "requiredDuringSchedulingIgnoredDuringExecution");
-    if apart.any(|term| term["topologyKey"] == HOST && is_own(&term["labelSelector"])) {
+    let selects_own_pods = |selector: &Value| selector.is_object() && workload.is_selected(selector);
+    let mut anti_affinity_terms = list(&affinity["podAntiAffinity"], "requiredDuringSchedulingIgnoredDuringExecution");
+    if anti_affinity_terms.any(|term| term["topologyKey"] == HOST && selects_own_pods(&term["labelSelector"])) {
         return true;
     }
-    // Only nodes that the pods accept are counted, and that may be a single one.
+    // A spread constraint counts only the nodes that the pods accept, which may be a single node. So it separates the
+    // pods for certain only if they accept any node.
     let takes_any_node = spec["nodeSelector"].is_null() && affinity["nodeAffinity"].is_null();
     let is_strict = |spread: &Value| spread["whenUnsatisfiable"] == "DoNotSchedule" && spread["maxSkew"] == 1;
     takes_any_node
-        && list(spec, "topologySpreadConstraints")
-            .any(|spread| spread["topologyKey"] == HOST && is_strict(spread) && is_own(&spread["labelSelector"]))
+        && list(spec, "topologySpreadConstraints").any(|spread| {
+            spread["topologyKey"] == HOST && is_strict(spread) && selects_own_pods(&spread["labelSelector"])
+        })
 }
 
 /// Whether a PVC can be mounted on one node only. Pre-provisioned volumes may be network file systems, which all

@@ -39,22 +39,25 @@ pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInC
     }
     let problem = |server: &Server<'_>| {
         let spec = server.container.spec;
-        let is_plain = spec["command"].is_null() && spec["image"].as_str().is_some_and(known_images::is_official);
-        let is_certain = is_plain && location(server)?.0 != Storage::Node;
+        let runs_official_entrypoint =
+            spec["command"].is_null() && spec["image"].as_str().is_some_and(known_images::is_official);
+        let is_certain = runs_official_entrypoint && location(server)?.0 != Storage::Node;
         Some((KEEPS_DATA, Problem::new(server.container.name(), sharing(lint, server)?).error_if(is_certain)))
     };
     lint.servers.iter().filter(|server| server.runs_in(workload)).filter_map(problem).collect()
 }
 
+/// The finding if another server can use this server's directory: that of another workload, another replica, or the new
+/// pod of an update.
 fn sharing(lint: &Lint<'_, '_>, server: &Server<'_>) -> Option<Finding> {
     let workload = server.container.workload;
-    let own = location(server)?;
-    let is_local = own.0 == Storage::Node;
+    let own_location = location(server)?;
+    let is_local = own_location.0 == Storage::Node;
     let program = server.needs.program.to_owned();
     let directory = server.needs.directory.clone()?;
     let earlier = lint.servers.iter().take_while(|server| !server.runs_in(workload));
-    let mut alike = earlier.filter(|server| !is_local && server.needs.program == program);
-    if let Some(other) = alike.find(|server| location(server).is_some_and(|place| place == own)) {
+    let mut same_program = earlier.filter(|server| !is_local && server.needs.program == program);
+    if let Some(other) = same_program.find(|server| location(server).is_some_and(|place| place == own_location)) {
         let other = other.container.workload;
         return Some(DirectoryShared { program, directory, with: format!("{} {}", other.kind, other.name) }.into());
     }
@@ -68,17 +71,19 @@ fn sharing(lint: &Lint<'_, '_>, server: &Server<'_>) -> Option<Finding> {
     (workload.rollout_limits(1)?.surge > 0).then(|| DirectoryInUpdate { program, directory }.into())
 }
 
-/// Where a server's directory is; `None` if no second pod can have it.
+/// The storage and the path of a server's data directory; `None` if no second pod can write to that directory.
 fn location<'m>(server: &Server<'m>) -> Option<(Storage<'m>, PathBuf)> {
     let workload = server.container.workload;
     let directory = Path::new(server.needs.directory.as_ref()?);
     let mounts = list(server.container.spec, "volumeMounts");
-    let above = mounts.filter_map(|mount| Some((mount, directory.strip_prefix(mount["mountPath"].as_str()?).ok()?)));
-    let (mount, below) = above.min_by_key(|(_, below)| below.components().count())?;
+    let enclosing_mounts =
+        mounts.filter_map(|mount| Some((mount, directory.strip_prefix(mount["mountPath"].as_str()?).ok()?)));
+    let (mount, relative_path) =
+        enclosing_mounts.min_by_key(|(_, relative_path)| relative_path.components().count())?;
     let mut templates = list(&workload.manifest.object["spec"], "volumeClaimTemplates");
-    let is_own =
+    let is_per_pod =
         mount["subPathExpr"].is_string() || templates.any(|template| template["metadata"]["name"] == mount["name"]);
-    if is_own || mount["readOnly"] == true {
+    if is_per_pod || mount["readOnly"] == true {
         return None;
     }
     let volume = list(workload.spec(), "volumes").find(|volume| volume["name"] == mount["name"])?;
@@ -92,5 +97,5 @@ fn location<'m>(server: &Server<'m>) -> Option<(Storage<'m>, PathBuf)> {
     } else {
         (Storage::Node, volume["hostPath"]["path"].as_str()?)
     };
-    Some((storage, Path::new(root).join(mount["subPath"].as_str().unwrap_or_default()).join(below)))
+    Some((storage, Path::new(root).join(mount["subPath"].as_str().unwrap_or_default()).join(relative_path)))
 }

@@ -17,8 +17,11 @@ findings! {
 }
 
 pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInCheck, Problem)> {
-    let own: Vec<&Server<'_>> = lint.servers.iter().filter(|server| server.runs_in(workload)).collect();
-    if own.is_empty() || lint.has_other_policies() || lint.manifests.by_kind("NetworkPolicy").any(tells_pods_apart) {
+    let own_servers: Vec<&Server<'_>> = lint.servers.iter().filter(|server| server.runs_in(workload)).collect();
+    if own_servers.is_empty()
+        || lint.has_other_policies()
+        || lint.manifests.by_kind("NetworkPolicy").any(tells_pods_apart)
+    {
         return vec![];
     }
     let policies = Policies::from_objects(lint.manifests.all.iter().map(|manifest| &manifest.object));
@@ -27,7 +30,7 @@ pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltIn
     for callee in &lint.servers {
         let to = callee.container.workload;
         for &port in &callee.needs.peer_ports {
-            if let Some(caller) = own.iter().find(|caller| calls(caller, callee, port))
+            if let Some(caller) = own_servers.iter().find(|caller| calls(caller, callee, port))
                 && let Some(by) = policies.denial(&from, &End::from_workload(to), port, Protocol::Tcp)
             {
                 let program = caller.needs.program.to_owned();
@@ -42,6 +45,8 @@ pub fn blocked<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltIn
     problems
 }
 
+/// Whether `caller` connects to `callee` on this port, as a replica of the same workload or because it follows
+/// `callee`.
 fn calls(caller: &Server<'_>, callee: &Server<'_>, port: u16) -> bool {
     let from = caller.container.workload;
     if callee.runs_in(from) && from.replicas() < 2 {
@@ -49,13 +54,15 @@ fn calls(caller: &Server<'_>, callee: &Server<'_>, port: u16) -> bool {
     }
     let follows = |(host, called): &(String, u16)| {
         let names = address::service_names(host, from.namespace);
-        let is_named = |service: &Manifest| {
+        let is_followed_service = |service: &Manifest| {
             let mut names =
                 names.iter().filter(|name| (name.service, name.namespace) == (service.name(), service.namespace()));
-            let set = callee.container.workload.name;
-            names.any(|address| address.pod.is_none_or(|pod| pod.rsplit_once('-').is_some_and(|(name, _)| name == set)))
+            let callee_workload = callee.container.workload.name;
+            names.any(|address| {
+                address.pod.is_none_or(|pod| pod.rsplit_once('-').is_some_and(|(name, _)| name == callee_workload))
+            })
         };
-        *called == port && callee.container.manifests.services(callee.container.workload).any(is_named)
+        *called == port && callee.container.manifests.services(callee.container.workload).any(is_followed_service)
     };
     let is_sibling = std::ptr::eq(caller.container.spec, callee.container.spec);
     (is_sibling && caller.needs.siblings != Siblings::Unrelated) || caller.needs.follows.as_ref().is_some_and(follows)
