@@ -21,7 +21,7 @@ const SERVERS: [(&[&str], &str, u16); 6] = [
 ];
 
 /// The most pods of one StatefulSet that a certificate names one by one.
-const NAMED_PODS: u64 = 16;
+const MAX_NAMED_PODS: u64 = 16;
 
 /// The form of a generated password. It has 32 characters, the limit of MySQL's replication.
 pub const PASSWORD: SecretValue = SecretValue::RandomHex(16);
@@ -72,16 +72,17 @@ pub fn form(manifests: &Manifests<'_>, (namespace, secret): (&str, &str), key: &
 /// returns the host name of the server on a port.
 fn literal(name: &str, host: &dyn Fn(u16) -> String) -> Option<String> {
     let words = words(name);
-    let is_named = |known: &[&str]| words.iter().any(|word| known.iter().any(|known| word.starts_with(known)));
-    let server = SERVERS.iter().find(|(known, ..)| is_named(known));
+    let name_mentions =
+        |keywords: &[&str]| words.iter().any(|word| keywords.iter().any(|keywords| word.starts_with(keywords)));
+    let server = SERVERS.iter().find(|(keywords, ..)| name_mentions(keywords));
     let (scheme, port) = server.map_or(("http", 80), |(_, scheme, port)| (*scheme, *port));
-    // As in PGUSER.
+    // The prefix `pg` is dropped, so that `PGUSER` is treated like `USER`.
     Some(match words.last()?.trim_start_matches("pg") {
         "db" | "database" if scheme == "redis" => "0".to_owned(),
         "user" | "username" | "superuser" | "login" | "role" | "owner" | "name" | "db" | "database" | "dbname"
         | "dbuser" | "schema" | "bucket" => NAME.to_owned(),
-        "url" | "endpoint" if is_named(&["s3", "aws"]) => "https://s3.example.com".to_owned(),
-        "host" | "hostname" if is_named(&["s3"]) => "s3.example.com".to_owned(),
+        "url" | "endpoint" if name_mentions(&["s3", "aws"]) => "https://s3.example.com".to_owned(),
+        "host" | "hostname" if name_mentions(&["s3"]) => "s3.example.com".to_owned(),
         "port" => port.to_string(),
         "host" | "hostname" | "server" => host(port),
         "addr" | "address" => format!("{}:{port}", host(port)),
@@ -119,13 +120,15 @@ pub fn dns_names(manifests: &Manifests<'_>, namespace: &str) -> BTreeSet<String>
     let mut hosts: Vec<String> =
         services.flat_map(|service| [service.name().to_owned(), format!("*.{}", service.name())]).collect();
     let mut names = BTreeSet::from(["localhost".to_owned(), "127.0.0.1".to_owned()]);
-    for set in
+    for stateful_set in
         manifests.workloads.iter().filter(|workload| workload.kind == "StatefulSet" && workload.namespace == namespace)
     {
-        let service = set.manifest.object["spec"]["serviceName"].as_str().filter(|name| !name.is_empty());
+        let service = stateful_set.manifest.object["spec"]["serviceName"].as_str().filter(|name| !name.is_empty());
         hosts.extend(service.map(|service| format!("*.{service}")));
-        // OpenSSL and rustls accept no wildcard before a single label.
-        for pod in (0..set.replicas().min(NAMED_PODS)).map(|ordinal| format!("{}-{ordinal}", set.name)) {
+        // OpenSSL and rustls do not accept a wildcard before a single label, as in `*.db`, so list each pod by name.
+        for pod in
+            (0..stateful_set.replicas().min(MAX_NAMED_PODS)).map(|ordinal| format!("{}-{ordinal}", stateful_set.name))
+        {
             names.extend(service.map(|service| format!("{pod}.{service}")));
             names.insert(pod);
         }

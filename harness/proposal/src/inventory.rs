@@ -11,16 +11,21 @@ use gauntlet_core::problem::Problem;
 use gauntlet_core::yaml::Document;
 use serde_json::{Value, json};
 
-const SCALED: &str = "The autoscaler's minimum replica count.";
+const SCALED_COMMENT: &str = "The autoscaler's minimum replica count.";
 
-/// The workload's entry, with enough for scenarios to find its pods. If `is_reached` is set or the workload is a store,
-/// the entry also says how to connect to them.
-pub fn row<'a>(workload: &Workload<'a>, manifests: &Manifests<'a>, is_reached: bool, sections: &[Section]) -> Row {
+/// The workload's entry, with enough for scenarios to find its pods. If `needs_connection_fields` is set or the
+/// workload is a store, the entry also has its ports and its Service.
+pub fn row<'a>(
+    workload: &Workload<'a>,
+    manifests: &Manifests<'a>,
+    needs_connection_fields: bool,
+    sections: &[Section],
+) -> Row {
     let server = candidate(manifests, workload, sections).map(|store| Value::from(store.inferred.container));
     let store =
         server.as_ref().or_else(|| stores::recognise(manifests, workload).map(|found| &found.container["name"]));
-    let row = named(workload, store);
-    if is_reached || store.is_some() { reached(row, workload, manifests) } else { row }
+    let row = basic_row(workload, store);
+    if needs_connection_fields || store.is_some() { with_connection_fields(row, workload, manifests) } else { row }
 }
 
 /// The entry of a workload that exists in the cluster but not in the manifests.
@@ -34,23 +39,23 @@ pub fn unlisted_entry<'a>(
 ) -> Result<WorkloadEntry, Box<Problem>> {
     // A contract cannot have the kind `Pod`, so a bare pod's entry is parsed as a StatefulSet.
     let is_pod = workload.kind == "Pod";
-    let mut written = row(workload, manifests, true, sections).into_value();
-    written["kind"] = if is_pod { "StatefulSet" } else { workload.kind }.into();
-    let text = written.to_string();
+    let mut entry_json = row(workload, manifests, true, sections).into_value();
+    entry_json["kind"] = if is_pod { "StatefulSet" } else { workload.kind }.into();
+    let text = entry_json.to_string();
     let entry: WorkloadEntry = Document::parse(workload.name, &text)?.read()?;
     let kind = if is_pod { WorkloadKind::Pod } else { entry.kind };
     Ok(WorkloadEntry { kind, labels: manifests.stable_labels(workload), is_unlisted: true, ..entry })
 }
 
 /// The basic fields of an entry. `store` is the name of the container that runs a store, if any.
-fn named(workload: &Workload<'_>, store: Option<&Value>) -> Row {
+fn basic_row(workload: &Workload<'_>, store: Option<&Value>) -> Row {
     let main = store.unwrap_or(&workload.spec()["containers"][0]["name"]);
     // By default, commands in a store's pod run in the container named after the workload.
     let names_container = workload.containers().nth(1).is_some() || store.is_some_and(|name| name != workload.name);
     let replicas = workload.replicas();
     let is_scaled = workload.replicas() != workload.stated_replicas();
     Row::new(workload.manifest.origin())
-        .with_question(is_scaled.then_some(SCALED))
+        .with_question(is_scaled.then_some(SCALED_COMMENT))
         .with("name", workload.name)
         .with("kind", workload.kind)
         .with("namespace", workload.namespace)
@@ -59,7 +64,7 @@ fn named(workload: &Workload<'_>, store: Option<&Value>) -> Row {
         .with("replicas", (replicas != 1).then_some(replicas))
 }
 
-fn reached<'a>(row: Row, workload: &Workload<'a>, manifests: &Manifests<'a>) -> Row {
+fn with_connection_fields<'a>(row: Row, workload: &Workload<'a>, manifests: &Manifests<'a>) -> Row {
     let ports = manifests.ports(workload).into_iter().map(|(name, port)| json!({"name": name, "port": port}));
     let ports: Vec<Value> = ports.collect();
     row.with("ports", if ports.is_empty() { Value::Null } else { ports.into() })

@@ -151,11 +151,11 @@ Backups found. Each is tested once its restore is described: its store, the file
 
 /// Whether a comment line of a proposal is only advice about unconfirmed entries.
 pub fn is_advice(line: &str) -> bool {
-    let words = |text: &str| text.split_whitespace().filter(|word| *word != "#").collect::<Vec<&str>>().join(" ");
-    let line = words(line);
+    let normalized = |text: &str| text.split_whitespace().filter(|word| *word != "#").collect::<Vec<&str>>().join(" ");
+    let line = normalized(line);
     // A shorter line may be the user's own text.
     let is_sentence = line.split(' ').count() > 2;
-    is_sentence && [HEAD, OBJECTIVES].iter().any(|advice| words(advice).contains(&line))
+    is_sentence && [HEAD, OBJECTIVES].iter().any(|advice| normalized(advice).contains(&line))
 }
 
 fn head(source: Source<'_>) -> String {
@@ -185,16 +185,16 @@ fn workload_rows<'a>(manifests: &Manifests<'a>, has_network: bool, sections: &[S
 }
 
 /// Keywords that identify backups, in job names or in their commands.
-const NAMES: [&str; 3] = ["backup", "snapshot", "dump"];
-const COMMANDS: [&str; 6] = ["pg_dump", "pg_basebackup", "mysqldump", "mongodump", "--rdb", "snapshot save"];
+const BACKUP_NAMES: [&str; 3] = ["backup", "snapshot", "dump"];
+const BACKUP_COMMANDS: [&str; 6] = ["pg_dump", "pg_basebackup", "mysqldump", "mongodump", "--rdb", "snapshot save"];
 
 /// Backup entries, all commented out: a backup proves nothing without a restore procedure, which cannot be inferred.
 fn backups(manifests: &Manifests<'_>) -> Vec<Row> {
     let is_backup = |workload: &&Workload<'_>| {
         let commands = workload.commands();
         workload.kind == "CronJob"
-            && (NAMES.iter().any(|word| workload.name.contains(word))
-                || COMMANDS.iter().any(|word| commands.contains(word)))
+            && (BACKUP_NAMES.iter().any(|word| workload.name.contains(word))
+                || BACKUP_COMMANDS.iter().any(|word| commands.contains(word)))
     };
     let row = |workload: &Workload<'_>| {
         let pvc = workload.needs().into_iter().find(|needed| needed.kind == "PersistentVolumeClaim");

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-const KEYS_UNKNOWN: &str =
+const UNKNOWN_KEYS_COMMENT: &str =
     "The keys of this Secret are unknown. Add them, or move it to `certificates` if it is a TLS Secret.";
 
 /// The image of PostgreSQL does not start without this variable.
@@ -23,20 +23,20 @@ type NamespacedName<'a> = (&'a str, &'a str);
 /// Objects, each with the first workload that uses it and the referenced keys.
 type Uses<'a> = BTreeMap<NamespacedName<'a>, (String, BTreeSet<&'a str>)>;
 
-/// Writes the prerequisites. `definitions` is the file that defines third-party kinds; `further` are Secrets that
-/// clients need.
-pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&str>, further: Vec<Row>) {
+/// Writes the prerequisites. `definitions` is the file that defines third-party kinds; `client_secrets` are Secrets
+/// that clients need.
+pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&str>, client_secrets: Vec<Row>) {
     let namespaces: Vec<&str> = manifests.namespaces().into_iter().collect();
     let _ = writeln!(text, "\nprerequisites:\n  namespaces: {}", flow(&json!(namespaces)));
     for (namespace, manifest) in manifests.foreign_namespaces() {
         let origin = one_line(&manifest.origin());
-        let whose = match EVERYWHERE.contains(&namespace) {
+        let explanation = match EVERYWHERE.contains(&namespace) {
             true => "which every cluster has: no action is needed",
             false => {
                 "which appears to be externally owned: a run creates it, and refuses an existing cluster that has it"
             }
         };
-        let _ = writeln!(text, "  # {origin} is for the namespace {namespace}, {whose}.");
+        let _ = writeln!(text, "  # {origin} is for the namespace {namespace}, {explanation}.");
     }
     if let Some(path) = definitions {
         let row = Row::new("").with("path", path).with("from", "the add-on that defines these kinds in a real cluster");
@@ -44,7 +44,7 @@ pub fn write(text: &mut Draft, manifests: &Manifests<'_>, definitions: Option<&s
             "Third-party kinds: their objects are accepted without validation, and no controller acts on them.";
         section(text, "  ", "crds", comment, &[row]);
     }
-    let secrets: Vec<Row> = secrets(manifests).into_iter().chain(further).collect();
+    let secrets: Vec<Row> = secrets(manifests).into_iter().chain(client_secrets).collect();
     section(
         text,
         "  ",
@@ -140,7 +140,7 @@ fn missing<'a>(manifests: &Manifests<'a>, kind: &str) -> Uses<'a> {
     used
 }
 
-/// The objects of a kind that pods need, also the pods of workloads that a contract cannot name.
+/// The objects of a kind that pods need. This includes the pods of workloads that a contract cannot list.
 fn used<'a>(manifests: &Manifests<'a>, kind: &str) -> Uses<'a> {
     let mut used = Uses::new();
     let all = manifests
@@ -164,7 +164,7 @@ fn secret(
 ) -> Row {
     let values: BTreeMap<&str, Value> =
         keys.into_iter().map(|key| (key, generated::value(manifests, (namespace, name), key))).collect();
-    let unknown = values.is_empty().then_some(KEYS_UNKNOWN);
+    let unknown = values.is_empty().then_some(UNKNOWN_KEYS_COMMENT);
     let row = Row::new(from).with_question(unknown).with("name", name).with("namespace", namespace);
     row.with("values", json!(values))
 }
@@ -176,8 +176,8 @@ fn pvc(((namespace, name), (from, _)): (NamespacedName<'_>, (String, BTreeSet<&s
 fn missing_accounts<'a>(manifests: &Manifests<'a>) -> Vec<(&'a str, &'a str, String)> {
     let account = |workload: &Workload<'a>| {
         let name = Some(service_account(workload.spec())).filter(|name| *name != "default")?;
-        let is_there = manifests.has("ServiceAccount", workload.namespace, name);
-        (!is_there).then(|| (workload.namespace, name, workload.manifest.origin()))
+        let exists = manifests.has("ServiceAccount", workload.namespace, name);
+        (!exists).then(|| (workload.namespace, name, workload.manifest.origin()))
     };
     manifests.workloads.iter().filter_map(account).collect()
 }

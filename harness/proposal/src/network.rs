@@ -94,11 +94,16 @@ impl Proposed {
         let is_for_all = labels(selector).is_null() && list(selector, "matchExpressions").next().is_none();
         let all_pods = is_for_all.then(|| self.peers.name(policy, policy.namespace(), Value::Null));
         let all_pods = all_pods.as_deref();
-        let says = |kind: &str| list(spec, "policyTypes").any(|known| known == kind);
+        let has_policy_type = |kind: &str| list(spec, "policyTypes").any(|known| known == kind);
         let has_no_types = spec["policyTypes"].is_null();
         for (direction, applies, rules, peers) in [
-            (Direction::Ingress, has_no_types || says("Ingress"), "ingress", "from"),
-            (Direction::Egress, says("Egress") || (has_no_types && !spec["egress"].is_null()), "egress", "to"),
+            (Direction::Ingress, has_no_types || has_policy_type("Ingress"), "ingress", "from"),
+            (
+                Direction::Egress,
+                has_policy_type("Egress") || (has_no_types && !spec["egress"].is_null()),
+                "egress",
+                "to",
+            ),
         ] {
             if !applies {
                 continue;
@@ -125,8 +130,8 @@ impl Proposed {
         }
     }
 
-    /// The rows of a rule for these parties. Names of ports are those of the destination,
-    /// so destinations may need rows of their own.
+    /// Adds the rows of a rule for these parties. A port name may mean a different number at each destination, so
+    /// destinations may need separate rows. `unclear` is the part of the rule that was not understood, if any.
     fn rows<'a>(
         &mut self,
         manifests: &Manifests<'a>,
@@ -134,13 +139,13 @@ impl Proposed {
         parties: Vec<Party<'_, 'a>>,
         unclear: Option<&str>,
     ) {
-        let here = || {
+        let selected_parties = || {
             let workloads = rule.selected.iter().map(|workload| Party::Workload(workload));
             workloads.chain(rule.all_pods.map(named))
         };
         let (from, to): (Vec<Party<'_, 'a>>, Vec<Party<'_, 'a>>) = match rule.direction {
-            Direction::Ingress => (parties, here().collect()),
-            Direction::Egress => (here().collect(), parties),
+            Direction::Ingress => (parties, selected_parties().collect()),
+            Direction::Egress => (selected_parties().collect(), parties),
         };
         let from: Vec<String> = from.iter().map(Party::name).collect();
         let mut by_ports: BTreeMap<Ports, Vec<String>> = BTreeMap::new();
@@ -148,8 +153,8 @@ impl Proposed {
             let Some(rule_ports) = self.rule_ports(manifests, rule, party) else { continue };
             if !rule_ports.unclear.is_empty() {
                 let why = rule_ports.unclear.join(", ");
-                let every = Ports::default();
-                self.row(rule, (&from, &[party.name()]), &every, Some(&why));
+                let all_ports = Ports::default();
+                self.row(rule, (&from, &[party.name()]), &all_ports, Some(&why));
             }
             if rule_ports.unclear.is_empty() || !rule_ports.ports.numbers.is_empty() {
                 by_ports.entry(rule_ports.ports).or_default().push(party.name());
@@ -200,8 +205,8 @@ impl Proposed {
         to: &Party<'_, '_>,
     ) -> Option<RulePorts> {
         let mut rule_ports = RulePorts::default();
-        let asked: Vec<&Value> = list(rule.rule, "ports").collect();
-        for port in &asked {
+        let listed_ports: Vec<&Value> = list(rule.rule, "ports").collect();
+        for port in &listed_ports {
             let parties::MatchedPorts { numbers, is_complete: is_clear } = to.ports(manifests, port);
             let what = || format!("port {} of {}", flow(port), to.name());
             if !numbers.is_empty() {
@@ -215,8 +220,9 @@ impl Proposed {
                 rule_ports.unclear.push(what());
             }
         }
-        let is_something = asked.is_empty() || !rule_ports.ports.numbers.is_empty() || !rule_ports.unclear.is_empty();
-        is_something.then_some(rule_ports)
+        let has_any_port =
+            listed_ports.is_empty() || !rule_ports.ports.numbers.is_empty() || !rule_ports.unclear.is_empty();
+        has_any_port.then_some(rule_ports)
     }
 
     /// The table, for a person to confirm row by row.

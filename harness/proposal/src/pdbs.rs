@@ -12,8 +12,9 @@ pub fn quorums(manifests: &Manifests<'_>) -> Vec<Row> {
 }
 
 fn quorum(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<Row> {
-    let floor = minimum_available(manifests, workload).filter(|floor| (1..workload.replicas()).contains(floor))?;
+    let min_available = minimum_available(manifests, workload)
+        .filter(|min_available| (1..workload.replicas()).contains(min_available))?;
     let is_unclear = matches!(stores::recognise(manifests, workload)?.known, Known::Unclear(_));
-    let row = Row::new(workload.manifest.origin()).with("workload", workload.name).with("minReady", floor);
+    let row = Row::new(workload.manifest.origin()).with("workload", workload.name).with("minReady", min_available);
     is_unclear.then(|| row.with("because", "its PDB requires this many").with("promise", DRAIN))
 }

@@ -49,7 +49,7 @@ pub struct Row {
     fields: Vec<(&'static str, Value)>,
     /// A comment for the reviewer of the entry.
     question: Option<&'static str>,
-    /// Why the entry is commented out.
+    /// Why the entry is commented out; `None` if it is active.
     off: Option<String>,
 }
 
@@ -95,19 +95,20 @@ impl Row {
     fn in_few_lines(&self, indent: &str) -> String {
         let mut text = String::new();
         let mut line = format!("{indent}- {{");
-        for (place, (key, value)) in self.fields.iter().enumerate() {
-            let is_last = place + 1 == self.fields.len();
+        for (index, (key, value)) in self.fields.iter().enumerate() {
+            let is_last = index + 1 == self.fields.len();
             let field = format!("{key}: {}{}", flow(value), if is_last { "}" } else { "," });
-            if place > 0 && *key != "unconfirmed" && line.len() + 1 + field.len() > WIDTH {
+            if index > 0 && *key != "unconfirmed" && line.len() + 1 + field.len() > WIDTH {
                 let _ = writeln!(text, "{line}");
                 line = format!("{indent}  ");
             }
-            let gap = if place == 0 { "" } else { " " };
+            let gap = if index == 0 { "" } else { " " };
             let _ = write!(line, "{gap}{field}");
         }
         text + &line
     }
 
+    /// Whether the entry is active, that is, not commented out.
     pub fn is_on(&self) -> bool {
         self.off.is_none()
     }

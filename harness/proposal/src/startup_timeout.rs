@@ -4,35 +4,35 @@ use gauntlet_core::manifests::Manifests;
 use gauntlet_core::manifests::workload::Workload;
 use serde_json::Value;
 
-/// In seconds. Scenarios have deadlines of twenty minutes.
+/// The bounds of the timeout. The maximum stays below the twenty minutes that a scenario may take.
 const MIN_SECONDS: u64 = 300;
 const MAX_SECONDS: u64 = 900;
 
 /// Seconds allowed per pod on top of probe delays: for the old pod's termination, volumes and the image pull.
-const FOR_EACH_POD: u64 = 45;
+const SECONDS_PER_POD: u64 = 45;
 
 /// The steady state timeout, in seconds.
-pub fn steady_within(known: &Manifests<'_>) -> u64 {
-    let longest = known.workloads.iter().filter(|workload| workload.is_serving()).map(|workload| {
+pub fn steady_within(manifests: &Manifests<'_>) -> u64 {
+    let longest = manifests.workloads.iter().filter(|workload| workload.is_serving()).map(|workload| {
         // Pods of a StatefulSet are replaced one by one, and those of a Deployment by quarters.
-        let turns = if workload.kind == "StatefulSet" { workload.replicas() } else { workload.replicas().min(4) };
-        turns.saturating_mul(until_available(workload).saturating_add(FOR_EACH_POD))
+        let batches = if workload.kind == "StatefulSet" { workload.replicas() } else { workload.replicas().min(4) };
+        batches.saturating_mul(until_available(workload).saturating_add(SECONDS_PER_POD))
     });
     longest.max().unwrap_or(0).clamp(MIN_SECONDS, MAX_SECONDS)
 }
 
 /// Seconds until a pod counts as available, if its programs respond immediately.
 fn until_available(workload: &Workload<'_>) -> u64 {
-    let of_probe = |probe: &Value| {
+    let probe_seconds = |probe: &Value| {
         let number = |key: &str, default: u64| probe[key].as_u64().unwrap_or(default).min(MAX_SECONDS);
         let waits = number("initialDelaySeconds", 0) + number("periodSeconds", 10) * number("successThreshold", 1);
         if probe.is_null() { 0 } else { waits }
     };
     let probed = workload
         .containers()
-        .map(|container| of_probe(&container["startupProbe"]) + of_probe(&container["readinessProbe"]));
-    let settled = workload.manifest.object["spec"]["minReadySeconds"].as_u64().unwrap_or(0);
-    probed.max().unwrap_or(0).saturating_add(settled)
+        .map(|container| probe_seconds(&container["startupProbe"]) + probe_seconds(&container["readinessProbe"]));
+    let min_ready_seconds = workload.manifest.object["spec"]["minReadySeconds"].as_u64().unwrap_or(0);
+    probed.max().unwrap_or(0).saturating_add(min_ready_seconds)
 }
 
 #[cfg(test)]

@@ -51,29 +51,30 @@ pub fn propose(manifests: &Manifests<'_>, sections: &[Section]) -> Proposed {
 fn servers(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &[Section]) -> Vec<Candidate> {
     let has_members = matches!(workload.kind, "Deployment" | "StatefulSet" | "Pod") && workload.initial_replicas() > 0;
     let containers = Container::all(manifests, workload).filter(|_| has_members).enumerate();
-    let candidates = containers.flat_map(|(place, container)| {
+    let candidates = containers.flat_map(|(index, container)| {
         let found = sections.iter().flat_map(move |section| (section.recognise)(&container));
         found.filter(move |store| {
-            place == 0 || store.inferred.is_manager || !store.inferred.is_cache || !store.endpoints.is_empty()
+            index == 0 || store.inferred.is_manager || !store.inferred.is_cache || !store.endpoints.is_empty()
         })
     });
     candidates.collect()
 }
 
-/// The store that a workload most likely is.
+/// The store that a workload most likely runs. It is only a candidate until a run has confirmed it on a cluster.
 pub fn candidate(manifests: &Manifests<'_>, workload: &Workload<'_>, sections: &[Section]) -> Option<Candidate> {
     let with_data = servers(manifests, workload, sections).into_iter().filter(|store| !store.inferred.is_manager);
     with_data.min_by_key(|store| (!store.inferred.is_named, store.inferred.is_cache))
 }
 
-/// Replaces the stores of a contract with the candidates and managers found in the manifests, each with the default
-/// objectives for staying available. They are not validated here: a run confirms them on its cluster.
+/// Replaces the stores of a contract with those that the manifests suggest, each with the default objectives for
+/// staying available. This includes managers: servers without data that choose the primary, such as Redis Sentinel. The
+/// stores are not validated here: a run confirms them on its cluster.
 ///
 /// # Errors
 /// A kind of store does not accept its own candidate.
 pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections: &[Section]) -> Result<(), Problems> {
     let mut rows = Vec::new();
-    let mut signs = Vec::new();
+    let mut inferences = Vec::new();
     contract.objectives.failover.clear();
     contract.objectives.consensus.clear();
     for workload in &manifests.workloads {
@@ -86,13 +87,13 @@ pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections
                 add_default_objective(contract, workload.name, redundancy)?;
             }
             rows.push(row);
-            signs.push(Inferred { obstacle: candidate.obstacle, ..candidate.inferred });
+            inferences.push(Inferred { obstacle: candidate.obstacle, ..candidate.inferred });
         }
     }
     let text = json!({"stores": rows}).to_string();
     let document = yaml::Document::parse(INFERRED, &text).map_err(|problem| Problems(vec![*problem]))?;
     contract.stores = document.read_list("stores").map_err(|problem| Problems(vec![*problem]))?;
-    contract.stores.iter_mut().zip(signs).for_each(|(store, inferred)| store.inferred = Some(inferred));
+    contract.stores.iter_mut().zip(inferences).for_each(|(store, inferred)| store.inferred = Some(inferred));
     for section in sections.iter().filter(|section| section.key == "stores") {
         (section.read)(&document, contract).map_err(|problem| Problems(vec![*problem]))?;
     }
@@ -107,39 +108,39 @@ pub fn add_default_objective(contract: &mut Contract, store: &str, redundancy: &
     let (Redundancy::Failover(limits) | Redundancy::Consensus(limits)) = redundancy;
     let named = [("store", json!(store)), ("promise", json!(built_in_check::SERVES.id))];
     let text = limits.iter().cloned().chain(named).collect::<Value>().to_string();
-    let only = |problem: Box<Problem>| Problems(vec![*problem]);
-    let document = yaml::Document::parse(INFERRED, &text).map_err(only)?;
+    let into_problems = |problem: Box<Problem>| Problems(vec![*problem]);
+    let document = yaml::Document::parse(INFERRED, &text).map_err(into_problems)?;
     let objectives = &mut contract.objectives;
     match redundancy {
         Redundancy::Failover(_) => {
-            objectives.failover.push(Failover { is_inferred: true, ..document.read().map_err(only)? })
+            objectives.failover.push(Failover { is_inferred: true, ..document.read().map_err(into_problems)? })
         }
-        Redundancy::Consensus(_) => objectives.consensus.push(document.read().map_err(only)?),
+        Redundancy::Consensus(_) => objectives.consensus.push(document.read().map_err(into_problems)?),
     }
     Ok(())
 }
 
 /// Contract endpoints for the Services of stores whose protocol clients support.
 pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
-    let mut asked = Vec::new();
+    let mut entries = Vec::new();
     for workload in manifests.workloads.iter().filter(|workload| workload.is_serving()) {
         let uses_tls = Settings::from_workload(manifests, workload).has("tls");
         for container in workload.containers() {
             let Some((scheme, port)) = stores::protocol(container).filter(|_| !uses_tls) else { continue };
             let service_endpoints = |service: &Manifest| {
                 let mut ports = list(&service.object["spec"], "ports");
-                let outside =
-                    ports.find(|service_port| workload.port(target_port(service_port)) == Some(port))?["port"]
-                        .as_u64()?;
+                let service_port_number = ports
+                    .find(|service_port| workload.port(target_port(service_port)) == Some(port))?["port"]
+                    .as_u64()?;
                 let is_unique =
                     manifests.by_kind("Service").filter(|other| other.name() == service.name()).count() == 1;
-                let url = format!("{scheme}://{}.{}.svc:{outside}", service.name(), service.namespace());
+                let url = format!("{scheme}://{}.{}.svc:{service_port_number}", service.name(), service.namespace());
                 is_unique.then(|| json!({"url": url}))
             };
-            asked.extend(manifests.services(workload).filter_map(service_endpoints));
+            entries.extend(manifests.services(workload).filter_map(service_endpoints));
         }
     }
-    asked
+    entries
 }
 
 /// Namespaces and names of the Services whose pods are servers of a known store. Clients of such stores retry by
@@ -182,24 +183,25 @@ pub fn remove_replaced(contract: &mut Contract, manifests: &Manifests<'_>) {
 impl Proposed {
     fn quorum(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, found: &Found<'_>) {
         let replicas = workload.replicas();
-        let (enough, least, because) = quorum(&found.known, replicas, program(found.container));
-        if replicas < enough {
+        let (min_members, quorum_size, because) = quorum(&found.known, replicas, program(found.container));
+        if replicas < min_members {
             return;
         }
         let row = Row::new(workload.manifest.origin())
             .with("workload", workload.name)
-            .with("minReady", least)
+            .with("minReady", quorum_size)
             .with("because", because)
             .with("promise", DRAIN);
-        let low = pdb::minimum_available(manifests, workload).filter(|floor| *floor < least);
+        let too_low_minimum =
+            pdb::minimum_available(manifests, workload).filter(|min_available| *min_available < quorum_size);
         let unclear = match &found.known {
             Known::Unclear(why) => Some(why.clone()),
             _ => None,
         };
         self.quorums.push(row.off_if(unclear.or_else(|| {
-            low.map(|floor| {
+            too_low_minimum.map(|min_available| {
                 format!(
-                    "a PodDisruptionBudget allows its ready pods to drop to {floor}, so either the PDB or this \
+                    "a PodDisruptionBudget allows its ready pods to drop to {min_available}, so either the PDB or this \
                      quorum is wrong"
                 )
             })
@@ -209,7 +211,8 @@ impl Proposed {
     fn store(&mut self, manifests: &Manifests<'_>, workload: &Workload<'_>, candidate: &Candidate) {
         let name = workload.name;
         let row = entry(workload, candidate);
-        let password = candidate.password.as_ref().map(|given| password(manifests, workload, given)).transpose();
+        let password =
+            candidate.password.as_ref().map(|configured| password(manifests, workload, configured)).transpose();
         let (password, secret) = match (omission(candidate), password) {
             (Some(why), _) | (_, Err(why)) => return self.stores.push(row.off(why)),
             (None, Ok(password)) => password.unzip(),
@@ -264,23 +267,23 @@ fn omission(candidate: &Candidate) -> Option<String> {
         (inferred.is_cache && candidate.redundancy.is_none(), "it has no PVC, so its data is lost with its pod"),
         (!is_on_port, "its Service has another port than its pods"),
     ];
-    let own = reasons.into_iter().find_map(|(applies, why)| applies.then(|| why.to_owned()));
-    candidate.obstacle.clone().or_else(|| candidate.doubt.clone()).or(own)
+    let first_reason = reasons.into_iter().find_map(|(applies, why)| applies.then(|| why.to_owned()));
+    candidate.obstacle.clone().or_else(|| candidate.doubt.clone()).or(first_reason)
 }
 
 /// The `password` of an entry, and a Secret to create for it if the manifests do not keep it in one.
 fn password(
     manifests: &Manifests<'_>,
     workload: &Workload<'_>,
-    given: &ConfigValue,
+    configured: &ConfigValue,
 ) -> Result<(Value, Option<Row>), String> {
     let sources = secret_source::sources(manifests);
-    let is_given = |name: &str| {
+    let is_in_manifests = |name: &str| {
         manifests.has("Secret", workload.namespace, name)
             || sources.iter().any(|source| (source.namespace, source.name) == (workload.namespace, name))
     };
-    match (&given.source, &given.text) {
-        (Source::Secret { name, key }, _) if is_given(name) => {
+    match (&configured.source, &configured.text) {
+        (Source::Secret { name, key }, _) if is_in_manifests(name) => {
             Ok((json!({"secret": name, "key": key, "inManifests": true}), None))
         }
         (Source::Secret { name, key }, _)

@@ -41,7 +41,7 @@ const SERVERS: [&str; 12] = [
 ];
 
 /// A remark that lists the behaviour that stubs leave untested, if there is any.
-pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
+pub fn undecided(manifests: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
     let is_replaced = |container: &Value| {
         let name = image::without_tag(container["image"].as_str().unwrap_or_default());
         images
@@ -53,34 +53,34 @@ pub fn undecided(known: &Manifests<'_>, images: &[Image]) -> Option<Finding> {
         let has_matching_stub = |workload: &&Workload<'_>| {
             workload.containers().any(|container| is_replaced(container) && is_wanted(workload, container))
         };
-        known
+        manifests
             .workloads
             .iter()
             .filter(has_matching_stub)
             .map(|workload| workload.name.to_owned())
             .collect::<Vec<String>>()
     };
-    let by_command =
+    let has_exec_probe =
         |_: &Workload<'_>, container: &Value| PROBES.iter().any(|probe| !container[probe]["exec"].is_null());
     // Stubs emulate only the initial sleep of a `preStop` hook.
     let only_waits = |hook: &Value| !hook["sleep"].is_null() || hook::sleep(hook).is_some_and(|sleep| sleep.is_all);
-    let hooked = |_: &Workload<'_>, container: &Value| {
-        let [first, last] = ["postStart", "preStop"].map(|at| &container["lifecycle"][at]);
-        !first.is_null() || (!last.is_null() && !only_waits(last))
+    let has_unemulated_hook = |_: &Workload<'_>, container: &Value| {
+        let [post_start, pre_stop] = ["postStart", "preStop"].map(|at| &container["lifecycle"][at]);
+        !post_start.is_null() || (!pre_stop.is_null() && !only_waits(pre_stop))
     };
-    // Stubs keep serving briefly after SIGTERM.
-    let unwarned = |workload: &Workload<'_>, container: &Value| {
-        let answers = list(container, "ports").next().is_some() || workload.containers().count() == 1;
-        let is_served = known.services(workload).next().is_some();
-        workload.replicas() > 1 && is_served && answers && container["lifecycle"]["preStop"].is_null()
+    // Stubs keep serving briefly after SIGTERM, which hides whether the real program would need a `preStop` hook.
+    let lacks_pre_stop = |workload: &Workload<'_>, container: &Value| {
+        let takes_requests = list(container, "ports").next().is_some() || workload.containers().count() == 1;
+        let is_served = manifests.services(workload).next().is_some();
+        workload.replicas() > 1 && is_served && takes_requests && container["lifecycle"]["preStop"].is_null()
     };
     let lists = [
         workloads_where(&|workload, _| !workload.is_serving()),
-        workloads_where(&by_command),
-        workloads_where(&hooked),
-        workloads_where(&unwarned),
+        workloads_where(&has_exec_probe),
+        workloads_where(&has_unemulated_hook),
+        workloads_where(&lacks_pre_stop),
     ];
-    let all_jobs = known.workloads.iter().filter(|workload| !workload.is_serving());
+    let all_jobs = manifests.workloads.iter().filter(|workload| !workload.is_serving());
     let sidecars: Vec<JobSidecar> = all_jobs.flat_map(|job| awaited_servers(job, &is_replaced)).collect();
     let is_any = lists.iter().any(|workloads| !workloads.is_empty()) || !sidecars.is_empty();
     let [jobs, with_exec_probes, with_hooks, without_pre_stop] = lists;

@@ -18,7 +18,7 @@ findings! {
 }
 
 /// The keys of the built-in types: <https://kubernetes.io/docs/concepts/configuration/secret/#secret-types>.
-const TYPES: [(&str, &[&str]); 5] = [
+const SECRET_TYPES: [(&str, &[&str]); 5] = [
     ("kubernetes.io/basic-auth", &["username", "password"]),
     ("kubernetes.io/dockercfg", &[".dockercfg"]),
     ("kubernetes.io/dockerconfigjson", &[".dockerconfigjson"]),
@@ -26,32 +26,33 @@ const TYPES: [(&str, &[&str]); 5] = [
     ("kubernetes.io/tls", &["tls.crt", "tls.key"]),
 ];
 
+/// Replaces each source of a Secret by a generated Secret, and the ciphertext in other objects by placeholder values.
 pub(super) fn add(
     model: &mut Model,
-    written: OverlayContract<'_>,
-    known: &Manifests<'_>,
+    user_contract: OverlayContract<'_>,
+    manifests: &Manifests<'_>,
     is_simulated: bool,
 ) -> Result<(), Problems> {
-    let contract = written.contract;
+    let contract = user_contract.contract;
     let relies_on_cluster =
         !is_simulated && contract.origin.lists_prerequisites && contract.prerequisites.crds.is_empty();
-    let is_served = |source: &SecretSource<'_>| {
-        source.is_self_contained(known)
-            || (relies_on_cluster && known.undefined().any(|custom| std::ptr::eq(custom, source.manifest)))
+    let is_resolved_on_cluster = |source: &SecretSource<'_>| {
+        source.is_self_contained(manifests)
+            || (relies_on_cluster && manifests.undefined().any(|custom| std::ptr::eq(custom, source.manifest)))
     };
-    let mut sources = secret_source::sources(known);
-    sources.retain(|source| dns::is_label(source.namespace) && !is_served(source));
-    sources.iter_mut().filter(|source| !source.is_complete).for_each(|source| add_used_keys(known, source));
-    let values = values(known, &sources);
-    let mut objects = Vec::new();
+    let mut sources = secret_source::sources(manifests);
+    sources.retain(|source| dns::is_label(source.namespace) && !is_resolved_on_cluster(source));
+    sources.iter_mut().filter(|source| !source.is_complete).for_each(|source| add_used_keys(manifests, source));
+    let values = values(manifests, &sources);
+    let mut generated_objects = Vec::new();
     for mut source in sources {
         for manifest in source.merged.iter().chain([&source.manifest]) {
             model.left_out.extend(model.objects.extract_if(.., |object| *object == manifest.object));
         }
         let secret_type = secret_type(&source);
-        if without_listed_keys(written, &mut source) {
-            objects.push(format!("Secret {}/{} ({})", source.namespace, source.name, source.tool()));
-            add_certificate(&mut model.contract.prerequisites, written, known, &mut source)?;
+        if without_listed_keys(user_contract, &mut source) {
+            generated_objects.push(format!("Secret {}/{} ({})", source.namespace, source.name, source.tool()));
+            add_certificate(&mut model.contract.prerequisites, user_contract, manifests, &mut source)?;
         }
         model.contract.prerequisites.sourced.push(secret(source, secret_type, &values));
     }
@@ -59,15 +60,15 @@ pub(super) fn add(
         *object = sops::with_values(object, &generated::setting);
         let [kind, name] =
             [&object["kind"], &object["metadata"]["name"]].map(|field| field.as_str().unwrap_or_default());
-        objects.push(format!("{kind} {name} (SOPS)"));
+        generated_objects.push(format!("{kind} {name} (SOPS)"));
     }
     model.contract.add_namespaces_of(&model.left_out);
-    model.remarks.extend((!objects.is_empty()).then(|| HiddenValues { objects }.into()));
+    model.remarks.extend((!generated_objects.is_empty()).then(|| HiddenValues { objects: generated_objects }.into()));
     Ok(())
 }
 
 fn keys_of_type(source: &SecretSource<'_>) -> Option<&'static [&'static str]> {
-    TYPES.into_iter().find(|(name, _)| source.template["type"] == *name).map(|(_, keys)| keys)
+    SECRET_TYPES.into_iter().find(|(name, _)| source.template["type"] == *name).map(|(_, keys)| keys)
 }
 
 /// The stated type, if the API accepts it with these keys.
@@ -80,20 +81,20 @@ fn secret_type(source: &SecretSource<'_>) -> String {
 }
 
 /// Adds the keys that pods or the Secret's type need, for a source that does not list all of its keys.
-fn add_used_keys(known: &Manifests<'_>, source: &mut SecretSource<'_>) {
-    let named = needs::secret_keys(known, (source.namespace, source.name));
+fn add_used_keys(manifests: &Manifests<'_>, source: &mut SecretSource<'_>) {
+    let named = needs::secret_keys(manifests, (source.namespace, source.name));
     let named = named.iter().chain(keys_of_type(source).unwrap_or_default()).map(|key| (*key).to_owned());
-    for key in named.chain(files_read(known, source.namespace, source.name)) {
+    for key in named.chain(files_read(manifests, source.namespace, source.name)) {
         let value = vec![source.hidden(&key)];
         source.keys.entry(key).or_insert(value);
     }
 }
 
 /// Removes the keys whose values the contract gives. Returns whether anything is left to generate.
-fn without_listed_keys(written: OverlayContract<'_>, source: &mut SecretSource<'_>) -> bool {
+fn without_listed_keys(user_contract: OverlayContract<'_>, source: &mut SecretSource<'_>) -> bool {
     let place = (source.namespace, source.name);
-    let secrets = written.secrets().filter(|secret| (secret.namespace.as_str(), secret.name.as_str()) == place);
-    let certificates = written
+    let secrets = user_contract.secrets().filter(|secret| (secret.namespace.as_str(), secret.name.as_str()) == place);
+    let certificates = user_contract
         .certificates()
         .filter(|certificate| (certificate.namespace.as_str(), certificate.secret.as_str()) == place);
     let mut listed: Vec<&str> = secrets.flat_map(|secret| secret.values.keys()).map(String::as_str).collect();
@@ -107,11 +108,12 @@ fn is_hidden(parts: &[Part]) -> bool {
     parts.iter().any(|part| matches!(part, Part::Hidden(_)))
 }
 
-/// Moves the keys for TLS to a certificate, if one of them is hidden. A Secret without known keys may be for TLS too.
+/// If one of the source's TLS keys has a hidden value, removes these keys from the source and generates a certificate
+/// for them instead. A Secret without known keys also gets a certificate, since it may be for TLS.
 fn add_certificate(
     prerequisites: &mut Prerequisites,
-    written: OverlayContract<'_>,
-    known: &Manifests<'_>,
+    user_contract: OverlayContract<'_>,
+    manifests: &Manifests<'_>,
     source: &mut SecretSource<'_>,
 ) -> Result<(), Problems> {
     let aliases: BTreeMap<String, TlsKey> = tls_keys(source.keys.keys());
@@ -119,8 +121,8 @@ fn add_certificate(
         return Ok(());
     }
     source.keys.retain(|key, _| !aliases.contains_key(key));
-    let entry = certificate(known, source.namespace, source.name);
-    let mut parsed = read(written, &[source.namespace].into(), "certificates", vec![entry])?;
+    let entry = certificate(manifests, source.namespace, source.name);
+    let mut parsed = read(user_contract, &[source.namespace].into(), "certificates", vec![entry])?;
     for mut certificate in parsed.certificates {
         certificate.keys.retain(|key| !source.is_complete || aliases.contains_key(key.name()));
         certificate.aliases.clone_from(&aliases);
@@ -134,7 +136,7 @@ fn add_certificate(
 }
 
 /// Chooses one form for each hidden value, even if several Secrets share the value. A password fits most uses.
-fn values(known: &Manifests<'_>, sources: &[SecretSource<'_>]) -> BTreeMap<Hidden, SecretValue> {
+fn values(manifests: &Manifests<'_>, sources: &[SecretSource<'_>]) -> BTreeMap<Hidden, SecretValue> {
     let mut values = BTreeMap::new();
     for source in sources {
         for (key, parts) in &source.keys {
@@ -142,7 +144,7 @@ fn values(known: &Manifests<'_>, sources: &[SecretSource<'_>]) -> BTreeMap<Hidde
                 let Part::Hidden(hidden) = part else { continue };
                 let remote = if hidden.name.is_empty() { &hidden.place } else { &hidden.name };
                 let name = if parts.len() == 1 { key } else { remote };
-                let form = generated::form(known, (source.namespace, source.name), name);
+                let form = generated::form(manifests, (source.namespace, source.name), name);
                 let chosen = values.entry(hidden.clone()).or_insert(generated::TOKEN);
                 if *chosen == generated::TOKEN || form == generated::PASSWORD {
                     *chosen = form;

@@ -53,39 +53,45 @@ impl Model {
     /// # Errors
     /// The manifests contain a name that is invalid in a contract.
     pub fn new(
-        written: OverlayContract<'_>,
+        user_contract: OverlayContract<'_>,
         manifests: &[Manifest],
         is_simulated: bool,
         sections: &[Section],
     ) -> Result<Self, Problems> {
-        let known = Manifests::new(manifests);
+        let indexed_manifests = Manifests::new(manifests);
         let objects = manifests.iter().map(|manifest| manifest.object.clone()).collect();
         // A contract may rely on the operators that a real cluster has.
-        let absent_operators = match is_simulated || !written.contract.origin.lists_prerequisites {
-            true => AbsentOperators::new(written, &known),
+        let absent_operators = match is_simulated || !user_contract.contract.origin.lists_prerequisites {
+            true => AbsentOperators::new(user_contract, &indexed_manifests),
             false => AbsentOperators::default(),
         };
-        let mut model =
-            Self { contract: written.contract.clone(), objects, left_out: vec![], absent_operators, remarks: vec![] };
-        if !written.contract.origin.lists_prerequisites {
-            supplied::add(&mut model, written, &known, is_simulated)?;
+        let mut model = Self {
+            contract: user_contract.contract.clone(),
+            objects,
+            left_out: vec![],
+            absent_operators,
+            remarks: vec![],
+        };
+        if !user_contract.contract.origin.lists_prerequisites {
+            supplied::add(&mut model, user_contract, &indexed_manifests, is_simulated)?;
         }
-        hidden::add(&mut model, written, &known, is_simulated)?;
+        hidden::add(&mut model, user_contract, &indexed_manifests, is_simulated)?;
         model.remarks.extend(model.absent_operators.remark());
-        observed::add(&mut model, written, &known, sections)?;
-        stores::add(&mut model, written, &known, sections)?;
-        replaced::add(&mut model, &known);
+        observed::add(&mut model, user_contract, &indexed_manifests, sections)?;
+        stores::add(&mut model, user_contract, &indexed_manifests, sections)?;
+        replaced::add(&mut model, &indexed_manifests);
         let origin = &mut model.contract.origin;
         let applied = Manifest::rendered(&model.objects);
         origin.has_operators = !custom::active(&applied, origin.lists_prerequisites).is_empty()
-            || (!origin.lists_prerequisites && !controllers::find(&known).is_empty());
+            || (!origin.lists_prerequisites && !controllers::find(&indexed_manifests).is_empty());
         Ok(model)
     }
 }
 
-/// Reads and validates entries that follow from the manifests of an overlay, like those of a file.
-fn parse(written: OverlayContract<'_>, mut entries: Value) -> Result<Contract, Problems> {
-    let path = written.overlay.path.as_str();
-    entries["overlays"][written.overlay_name]["path"] = path.into();
+/// Parses and validates entries that were inferred from the manifests of an overlay, as if they came from a contract
+/// file.
+fn parse(user_contract: OverlayContract<'_>, mut entries: Value) -> Result<Contract, Problems> {
+    let path = user_contract.overlay.path.as_str();
+    entries["overlays"][user_contract.overlay_name]["path"] = path.into();
     Contract::parse(path, &entries.to_string())
 }

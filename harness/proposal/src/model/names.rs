@@ -161,11 +161,18 @@ impl<'a> Names<'a> {
         Some(self.problem(name, message, Some(hint)))
     }
 
-    /// A workload that is not in the manifests may have any property.
-    fn check_property(&self, name: &Ref, lack: &str, has: impl Fn(&Workload<'a>) -> bool) -> Option<Problem> {
+    /// Reports a workload that lacks a property. A workload that is not in the manifests is not reported, since it may
+    /// have any property.
+    fn check_property(
+        &self,
+        name: &Ref,
+        complaint: &str,
+        has_property: impl Fn(&Workload<'a>) -> bool,
+    ) -> Option<Problem> {
         let mut named = self.manifests.workloads.iter().filter(|workload| workload.name == name.value).peekable();
         named.peek()?;
-        (!named.any(has)).then(|| self.problem(name, format!("the workload `{}` {lack}", name.value), None))
+        (!named.any(has_property))
+            .then(|| self.problem(name, format!("the workload `{}` {complaint}", name.value), None))
     }
 
     /// Checks that a Secret and its key exist. Without a `namespace`, the Secret may be in any namespace.
@@ -192,7 +199,7 @@ impl<'a> Names<'a> {
 
     /// The Secrets of the manifests and those that a run creates.
     fn secrets(&self) -> Vec<Secret<'a>> {
-        let given = self.manifests.by_kind("Secret").map(|secret| {
+        let from_manifests = self.manifests.by_kind("Secret").map(|secret| {
             let values = ["data", "stringData"].into_iter().filter_map(|field| secret.object[field].as_object());
             let keys = values.flat_map(|values| values.keys()).map(String::as_str).collect();
             Secret { namespace: secret.namespace(), name: secret.name(), keys }
@@ -212,7 +219,7 @@ impl<'a> Names<'a> {
             name: &secret.name,
             keys: secret.values.keys().map(String::as_str).collect(),
         });
-        given.chain(created).chain(certificates).chain(sourced).collect()
+        from_manifests.chain(created).chain(certificates).chain(sourced).collect()
     }
 
     fn services(&self, host: &str) -> Vec<&'a Manifest> {

@@ -20,61 +20,61 @@ findings! {
 
 pub(super) fn add(
     model: &mut Model,
-    written: OverlayContract<'_>,
-    known: &Manifests<'_>,
+    user_contract: OverlayContract<'_>,
+    manifests: &Manifests<'_>,
     sections: &[Section],
 ) -> Result<(), Problems> {
-    let observed = parse(written, entries(known, sections))?;
+    let inferred = parse(user_contract, entries(manifests, sections))?;
     let contract = &mut model.contract;
-    contract.has_pdbs = known.by_kind("PodDisruptionBudget").next().is_some();
-    contract.has_autoscalers = known.by_kind("HorizontalPodAutoscaler").any(|scaler| can_scale(scaler, known));
-    contract.has_policies = known.by_kind("NetworkPolicy").any(|policy| policy.group() == "networking.k8s.io");
+    contract.has_pdbs = manifests.by_kind("PodDisruptionBudget").next().is_some();
+    contract.has_autoscalers = manifests.by_kind("HorizontalPodAutoscaler").any(|scaler| can_scale(scaler, manifests));
+    contract.has_policies = manifests.by_kind("NetworkPolicy").any(|policy| policy.group() == "networking.k8s.io");
     if !contract.origin.limits_startup {
-        contract.steady_state.within = observed.steady_state.within;
+        contract.steady_state.within = inferred.steady_state.within;
     }
-    for workload in observed.workloads {
-        add_workload(contract, written, workload);
+    for workload in inferred.workloads {
+        add_workload(contract, user_contract, workload);
     }
-    let has_ingress = |name: &str| written.ingresses().any(|ingress| ingress.name.value == name);
-    contract.ingresses.extend(observed.ingresses.into_iter().filter(|ingress| !has_ingress(&ingress.name)));
-    for endpoint in observed.endpoints {
-        if !written.endpoints().any(|other| other.is_of_service() && other.service() == endpoint.service()) {
+    let has_ingress = |name: &str| user_contract.ingresses().any(|ingress| ingress.name.value == name);
+    contract.ingresses.extend(inferred.ingresses.into_iter().filter(|ingress| !has_ingress(&ingress.name)));
+    for endpoint in inferred.endpoints {
+        if !user_contract.endpoints().any(|other| other.is_of_service() && other.service() == endpoint.service()) {
             contract.endpoints.push(Serving { is_inferred: true, ..endpoint });
         }
     }
-    stores::remove_replaced(contract, known);
-    model.remarks.extend(without_replicas(written, known));
+    stores::remove_replaced(contract, manifests);
+    model.remarks.extend(without_replicas(user_contract, manifests));
     Ok(())
 }
 
-fn entries(known: &Manifests<'_>, sections: &[Section]) -> Value {
+fn entries(manifests: &Manifests<'_>, sections: &[Section]) -> Value {
     // Workloads with zero replicas have no pods to check.
-    let started = known.workloads.iter().filter(|workload| workload.initial_replicas() > 0);
-    let workloads = started.map(|workload| inventory::row(workload, known, true, sections).into_value());
-    let ingresses = known.by_kind("Ingress").map(|ingress| json!({"name": ingress.name(), "routes": []}));
+    let started = manifests.workloads.iter().filter(|workload| workload.initial_replicas() > 0);
+    let workloads = started.map(|workload| inventory::row(workload, manifests, true, sections).into_value());
+    let ingresses = manifests.by_kind("Ingress").map(|ingress| json!({"name": ingress.name(), "routes": []}));
     json!({
-        "workloads": workloads.chain(unlabelled_cron_jobs(known)).collect::<Value>(),
+        "workloads": workloads.chain(unlabelled_cron_jobs(manifests)).collect::<Value>(),
         "ingresses": ingresses.collect::<Value>(),
-        "endpoints": stores::endpoints(known),
-        "steadyState": {"within": format!("{}s", startup_timeout::steady_within(known))},
+        "endpoints": stores::endpoints(manifests),
+        "steadyState": {"within": format!("{}s", startup_timeout::steady_within(manifests))},
     })
 }
 
-fn add_workload(contract: &mut Contract, written: OverlayContract<'_>, observed: WorkloadEntry) {
-    if written.workload(&observed.name).is_none() {
-        contract.workloads.push(WorkloadEntry { is_unlisted: true, ..observed });
+fn add_workload(contract: &mut Contract, user_contract: OverlayContract<'_>, inferred: WorkloadEntry) {
+    if user_contract.workload(&inferred.name).is_none() {
+        contract.workloads.push(WorkloadEntry { is_unlisted: true, ..inferred });
         return;
     }
-    for listed in contract.workloads.iter_mut().filter(|listed| listed.name.value == observed.name.value) {
-        listed.inferred_replicas = observed.replicas;
+    for listed in contract.workloads.iter_mut().filter(|listed| listed.name.value == inferred.name.value) {
+        listed.inferred_replicas = inferred.replicas;
     }
 }
 
-fn without_replicas(written: OverlayContract<'_>, known: &Manifests<'_>) -> Option<Finding> {
-    let idle = known
+fn without_replicas(user_contract: OverlayContract<'_>, manifests: &Manifests<'_>) -> Option<Finding> {
+    let idle = manifests
         .workloads
         .iter()
-        .filter(|workload| workload.initial_replicas() == 0 && written.workload(workload.name).is_none());
+        .filter(|workload| workload.initial_replicas() == 0 && user_contract.workload(workload.name).is_none());
     let names: BTreeSet<String> = idle.map(|workload| workload.name.to_owned()).collect();
     (!names.is_empty()).then(|| NoReplicas { workloads: names.into_iter().collect() }.into())
 }
@@ -95,7 +95,7 @@ fn unlabelled_cron_jobs(manifests: &Manifests<'_>) -> Vec<Value> {
 /// Whether an autoscaler has valid bounds, and targets a workload of the manifests that has replicas.
 fn can_scale(scaler: &Manifest, manifests: &Manifests<'_>) -> bool {
     let spec = &scaler.object["spec"];
-    let least = spec["minReplicas"].as_u64().unwrap_or(1);
-    spec["maxReplicas"].as_u64().is_some_and(|most| least <= most)
+    let min_replicas = spec["minReplicas"].as_u64().unwrap_or(1);
+    spec["maxReplicas"].as_u64().is_some_and(|max_replicas| min_replicas <= max_replicas)
         && manifests.workloads.iter().any(|workload| workload.initial_replicas() > 0 && workload.is_scaled_by(scaler))
 }

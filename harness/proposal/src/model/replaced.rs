@@ -11,12 +11,14 @@ findings! {
         => "not tested: whether the ipBlocks of NetworkPolicies include the addresses of the replaced hosts";
 }
 
-pub(super) fn add(model: &mut Model, known: &Manifests<'_>) {
-    for found in replacement::services(known) {
-        let service = format!("{}/{}", found.namespace(), found.name());
-        model.remarks.push(HostsReplaced { service, hosts: replacement::hosts(&found.object) }.into());
+/// Adds the NetworkPolicies for Services that answer in place of external hosts, and remarks on what is then not
+/// tested.
+pub(super) fn add(model: &mut Model, manifests: &Manifests<'_>) {
+    for replacement_service in replacement::services(manifests) {
+        let service = format!("{}/{}", replacement_service.namespace(), replacement_service.name());
+        model.remarks.push(HostsReplaced { service, hosts: replacement::hosts(&replacement_service.object) }.into());
     }
-    let policies = replacement::policies(known);
+    let policies = replacement::policies(manifests);
     model.remarks.extend((!policies.is_empty()).then(|| BlocksNotTested.into()));
     model.objects.extend(policies);
 }

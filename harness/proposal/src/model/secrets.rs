@@ -15,10 +15,11 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Signs the certificates of a run.
 const AUTHORITY: &str = "gauntlet";
 
-/// The prerequisites for these `missing` Secrets, which are entries of a contract with the keys that pods refer to.
+/// Generates the values and certificates of the `missing` Secrets. Each is given as a contract entry with the keys that
+/// pods refer to.
 pub(super) fn generate(
-    written: OverlayContract<'_>,
-    known: &Manifests<'_>,
+    user_contract: OverlayContract<'_>,
+    manifests: &Manifests<'_>,
     namespaces: &BTreeSet<&str>,
     missing: &[Value],
 ) -> Result<Prerequisites, Problems> {
@@ -28,51 +29,51 @@ pub(super) fn generate(
     for secret in missing {
         let [namespace, name] = ["namespace", "name"].map(|field| secret[field].as_str().unwrap_or_default());
         let mut values = secret["values"].as_object().cloned().unwrap_or_default();
-        let is_unknown = values.is_empty();
-        for key in files_read(known, namespace, name) {
-            values.entry(key.clone()).or_insert_with(|| generated::value(known, (namespace, name), &key));
+        let has_unknown_keys = values.is_empty();
+        for key in files_read(manifests, namespace, name) {
+            values.entry(key.clone()).or_insert_with(|| generated::value(manifests, (namespace, name), &key));
         }
-        let parts = tls_keys(values.keys());
-        values.retain(|key, _| !parts.contains_key(key));
-        if is_unknown || !parts.is_empty() {
-            certificates.push(certificate(known, namespace, name));
-            aliases.push(parts);
+        let tls_parts = tls_keys(values.keys());
+        values.retain(|key, _| !tls_parts.contains_key(key));
+        if has_unknown_keys || !tls_parts.is_empty() {
+            certificates.push(certificate(manifests, namespace, name));
+            aliases.push(tls_parts);
         }
         if !values.is_empty() {
             secrets.push(json!({"name": name, "namespace": namespace, "values": values}));
         }
     }
     // Unlike in a contract, a Secret may appear in both lists here, so each list is validated separately.
-    let mut all = read(written, namespaces, "certificates", certificates)?;
-    all.secrets = read(written, namespaces, "secrets", secrets)?.secrets;
-    all.certificates.iter_mut().zip(aliases).for_each(|(certificate, aliases)| certificate.aliases = aliases);
-    Ok(all)
+    let mut prerequisites = read(user_contract, namespaces, "certificates", certificates)?;
+    prerequisites.secrets = read(user_contract, namespaces, "secrets", secrets)?.secrets;
+    prerequisites.certificates.iter_mut().zip(aliases).for_each(|(certificate, aliases)| certificate.aliases = aliases);
+    Ok(prerequisites)
 }
 
-/// The prerequisites that have these entries under `key`, and the authority.
+/// Parses `entries` as the list `key` of a contract's prerequisites, together with the certificate authority.
 pub(super) fn read(
-    written: OverlayContract<'_>,
+    user_contract: OverlayContract<'_>,
     namespaces: &BTreeSet<&str>,
     key: &str,
     entries: Vec<Value>,
 ) -> Result<Prerequisites, Problems> {
     let authorities = json!([{"name": AUTHORITY, "commonName": "Gauntlet"}]);
     let prerequisites = json!({"namespaces": namespaces, "authorities": authorities, key: entries});
-    Ok(parse(written, json!({"prerequisites": prerequisites}))?.prerequisites)
+    Ok(parse(user_contract, json!({"prerequisites": prerequisites}))?.prerequisites)
 }
 
 /// A certificate for every Service and pod of its namespace, and for the hosts that present it. Servers may read a user
 /// name from the certificate, so it also has the names that cert-manager would give it.
-pub(super) fn certificate(known: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
-    let requests = known.by_kind("Certificate").filter(|request| request.namespace() == namespace);
+pub(super) fn certificate(manifests: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
+    let requests = manifests.by_kind("Certificate").filter(|request| request.namespace() == namespace);
     let request = requests
         .map(|request| &request.object["spec"])
         .find(|spec| spec["secretName"] == secret)
         .unwrap_or(&Value::Null);
-    let mut names = generated::dns_names(known, namespace);
-    let entries = known.by_kind("Ingress").flat_map(|ingress| list(&ingress.object["spec"], "tls"));
+    let mut names = generated::dns_names(manifests, namespace);
+    let entries = manifests.by_kind("Ingress").flat_map(|ingress| list(&ingress.object["spec"], "tls"));
     let hosts = entries.filter(|entry| entry["secretName"] == secret).flat_map(|entry| list(entry, "hosts"));
-    let listeners = known.by_kind("Gateway").flat_map(|gateway| list(&gateway.object["spec"], "listeners"));
+    let listeners = manifests.by_kind("Gateway").flat_map(|gateway| list(&gateway.object["spec"], "listeners"));
     let listeners = listeners
         .filter(|listener| list(&listener["tls"], "certificateRefs").any(|reference| reference["name"] == secret));
     let hosts = hosts.chain(listeners.map(|listener| &listener["hostname"]));
@@ -105,21 +106,21 @@ fn tls_key(name: &str) -> Option<TlsKey> {
     }
 }
 
-/// The files of a Secret that is mounted whole: those of a `subPath`, and those that settings name, as far as their
-/// contents can be generated.
-pub(super) fn files_read(known: &Manifests<'_>, namespace: &str, secret: &str) -> BTreeSet<String> {
+/// The keys that containers read as files from a Secret that is mounted without `items`: those that a `subPath` names,
+/// and those that settings name and whose contents can be generated.
+pub(super) fn files_read(manifests: &Manifests<'_>, namespace: &str, secret: &str) -> BTreeSet<String> {
     let is_whole = |source: &Value, field: &str| source[field] == secret && source["items"][0].is_null();
     let mut files = BTreeSet::new();
-    for workload in declared::workloads(known).iter().filter(|workload| workload.namespace == namespace) {
+    for workload in declared::workloads(manifests).iter().filter(|workload| workload.namespace == namespace) {
         for spec in workload.all_containers() {
-            let container = Container { manifests: known, workload, spec };
+            let container = Container { manifests, workload, spec };
             for mount in list(spec, "volumeMounts") {
                 let volume = list(workload.spec(), "volumes").find(|volume| volume["name"] == mount["name"]);
                 let volume = volume.unwrap_or(&Value::Null);
                 if is_whole(&volume["secret"], "secretName")
                     || list(&volume["projected"], "sources").any(|source| is_whole(&source["secret"], "name"))
                 {
-                    files.extend(named_below(&container, mount));
+                    files.extend(files_named_below_mount(&container, mount));
                 }
             }
         }
@@ -129,15 +130,15 @@ pub(super) fn files_read(known: &Manifests<'_>, namespace: &str, secret: &str) -
 }
 
 /// The files of a mount that the container reads and no object of the manifests has.
-fn named_below(container: &Container<'_>, mount: &Value) -> Vec<String> {
+fn files_named_below_mount(container: &Container<'_>, mount: &Value) -> Vec<String> {
     let name = |text: &str| {
         text.chars().take_while(|character| character.is_ascii_alphanumeric() || "._-".contains(*character)).collect()
     };
     let files = container.files();
     let is_missing = |path: &str| files.iter().all(|(known, _)| known != path);
     let path = mount["mountPath"].as_str().unwrap_or_default().trim_end_matches('/');
-    if let Some(only) = mount["subPath"].as_str().filter(|path| !path.is_empty()) {
-        return Vec::from_iter(is_missing(path).then(|| name(only)));
+    if let Some(sub_path) = mount["subPath"].as_str().filter(|path| !path.is_empty()) {
+        return Vec::from_iter(is_missing(path).then(|| name(sub_path)));
     }
     let directory = format!("{path}/");
     let mut texts: Vec<String> = container.arguments().map(str::to_owned).collect();
@@ -171,8 +172,8 @@ mod tests {
         ]);
         let empty = Contract::empty("shop", "live", "deploy").unwrap();
         let missing = [json!({"name": "db", "namespace": "default"})];
-        let written = empty.for_overlay(None).unwrap();
-        let generated = generate(written, &Manifests::new(&all), &["default"].into(), &missing).unwrap();
+        let user_contract = empty.for_overlay(None).unwrap();
+        let generated = generate(user_contract, &Manifests::new(&all), &["default"].into(), &missing).unwrap();
         let certificate = &generated.certificates[0];
         let aliases: Vec<_> = certificate.aliases.iter().map(|(key, part)| (key.as_str(), part.name())).collect();
         assert_eq!(aliases, [("root.crt", "ca.crt"), ("server-key.pem", "tls.key"), ("server.pem", "tls.crt")]);

@@ -24,25 +24,25 @@ findings! {
 
 pub(super) fn add(
     model: &mut Model,
-    written: OverlayContract<'_>,
-    known: &Manifests<'_>,
+    user_contract: OverlayContract<'_>,
+    manifests: &Manifests<'_>,
     is_simulated: bool,
 ) -> Result<(), Problems> {
-    let secrets: Vec<Value> = needs::secrets(known).into_iter().map(Row::into_value).collect();
-    let sources = secret_source::sources(known);
+    let secrets: Vec<Value> = needs::secrets(manifests).into_iter().map(Row::into_value).collect();
+    let sources = secret_source::sources(manifests);
     let is_source = |manifest: &Manifest| sources.iter().any(|source| std::ptr::eq(source.manifest, manifest));
-    let left_out: Vec<&Manifest> = known.undefined().filter(|manifest| !is_source(manifest)).collect();
+    let left_out: Vec<&Manifest> = manifests.undefined().filter(|manifest| !is_source(manifest)).collect();
     model.remarks.extend(incomplete(secret_names(&secrets), &left_out));
-    let mut namespaces = known.namespaces();
-    namespaces.extend(known.foreign_namespaces().into_keys());
-    namespaces.extend(written.contract.prerequisites.namespaces.iter().map(|name| name.as_str()));
-    model.contract.prerequisites = generate(written, known, &namespaces, &secrets)?;
+    let mut namespaces = manifests.namespaces();
+    namespaces.extend(manifests.foreign_namespaces().into_keys());
+    namespaces.extend(user_contract.contract.prerequisites.namespaces.iter().map(|name| name.as_str()));
+    model.contract.prerequisites = generate(user_contract, manifests, &namespaces, &secrets)?;
     model.left_out = left_out.into_iter().map(|manifest| manifest.object.clone()).collect();
     model.objects.retain(|object| !model.left_out.contains(object));
     if is_simulated {
-        add_classes(model, ClassKind::Storage, &missing_classes(known), storage_class);
-        add_classes(model, ClassKind::Priority, &missing_priorities(known), priority_class);
-        add_classes(model, ClassKind::Runtime, &missing_runtimes(known), runtime_class);
+        add_classes(model, ClassKind::Storage, &missing_classes(manifests), storage_class);
+        add_classes(model, ClassKind::Priority, &missing_priorities(manifests), priority_class);
+        add_classes(model, ClassKind::Runtime, &missing_runtimes(manifests), runtime_class);
     }
     Ok(())
 }
@@ -70,12 +70,12 @@ fn missing_classes<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
 /// PriorityClasses that pods name and that the cluster is expected to provide. Two are built into Kubernetes.
 fn missing_priorities<'a>(manifests: &Manifests<'a>) -> BTreeSet<&'a str> {
     let named = manifests.workloads.iter().filter_map(|workload| workload.spec()["priorityClassName"].as_str());
-    let is_there = |name: &str| {
+    let exists = |name: &str| {
         name.is_empty()
             || name.starts_with("system-")
             || manifests.by_kind("PriorityClass").any(|class| class.name() == name)
     };
-    named.filter(|name| !is_there(name)).collect()
+    named.filter(|name| !exists(name)).collect()
 }
 
 /// RuntimeClasses that pods name and that the cluster is expected to provide. Manifests that define any must define

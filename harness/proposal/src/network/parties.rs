@@ -40,9 +40,14 @@ impl Party<'_, '_> {
                 }
             }
             (Self::Workload(workload), Some(last)) => {
-                let among = |number: &u16| first.is_some_and(|first| (first..=last).contains(number));
+                let is_in_range = |number: &u16| first.is_some_and(|first| (first..=last).contains(number));
                 MatchedPorts {
-                    numbers: manifests.ports(workload).into_iter().map(|(_, number)| number).filter(among).collect(),
+                    numbers: manifests
+                        .ports(workload)
+                        .into_iter()
+                        .map(|(_, number)| number)
+                        .filter(is_in_range)
+                        .collect(),
                     is_complete: false,
                 }
             }
@@ -84,6 +89,7 @@ impl Proposed {
         (parties.into_values().collect(), unclear)
     }
 
+    /// The parties that one peer of a rule stands for; `None` if the peer is not understood.
     fn party<'m, 'a>(
         &mut self,
         manifests: &'m Manifests<'a>,
@@ -94,26 +100,27 @@ impl Proposed {
         if let Some(block) = peer["ipBlock"]["cidr"].as_str() {
             return addresses(block, &peer["ipBlock"]["except"]);
         }
-        let pods = &peer["podSelector"];
-        let spaces = &peer["namespaceSelector"];
-        if !spaces.is_null() && is_dns {
+        let pod_selector = &peer["podSelector"];
+        let namespace_selector = &peer["namespaceSelector"];
+        if !namespace_selector.is_null() && is_dns {
             return Some(vec![named("dns")]);
         }
-        let is_every_namespace = spaces.as_object().is_some_and(serde_json::Map::is_empty);
-        if is_every_namespace && pods.is_null() {
+        let is_every_namespace = namespace_selector.as_object().is_some_and(serde_json::Map::is_empty);
+        if is_every_namespace && pod_selector.is_null() {
             return Some(vec![named("anywhere")]);
         }
-        let space = if spaces.is_null() { policy.namespace() } else { namespace_meant(spaces)? };
-        let labels = peers::labels(pods);
-        let has_more = list(pods, "matchExpressions").next().is_some();
-        let found: Vec<Party<'m, 'a>> = manifests.selected(space, pods).map(Party::Workload).collect();
-        if found.is_empty() && has_more {
+        let namespace =
+            if namespace_selector.is_null() { policy.namespace() } else { namespace_meant(namespace_selector)? };
+        let labels = peers::labels(pod_selector);
+        let has_expressions = list(pod_selector, "matchExpressions").next().is_some();
+        let found: Vec<Party<'m, 'a>> = manifests.selected(namespace, pod_selector).map(Party::Workload).collect();
+        if found.is_empty() && has_expressions {
             return None;
         }
         // A whole namespace may have more pods than its known workloads.
-        let others = (found.is_empty() || (labels.is_null() && !has_more))
-            .then(|| Party::Named(self.peers.name(policy, space, labels)));
-        Some(found.into_iter().chain(others).collect())
+        let unknown_pods = (found.is_empty() || (labels.is_null() && !has_expressions))
+            .then(|| Party::Named(self.peers.name(policy, namespace, labels)));
+        Some(found.into_iter().chain(unknown_pods).collect())
     }
 }
 
@@ -135,8 +142,8 @@ fn addresses<'m, 'a>(block: &str, except: &Value) -> Option<Vec<Party<'m, 'a>>> 
     let Some(except) = except.as_array().filter(|except| !except.is_empty()) else {
         return Some(vec![named("anywhere")]);
     };
-    let spares_metadata = except.iter().filter_map(Value::as_str).any(|block| block.starts_with(METADATA_ADDRESSES));
-    let parties = if spares_metadata { vec!["outside"] } else { vec!["outside", METADATA] };
+    let excludes_metadata = except.iter().filter_map(Value::as_str).any(|block| block.starts_with(METADATA_ADDRESSES));
+    let parties = if excludes_metadata { vec!["outside"] } else { vec!["outside", METADATA] };
     Some(parties.into_iter().map(named).collect())
 }
 

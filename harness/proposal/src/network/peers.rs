@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 /// The peers that policies refer to, each with a unique name.
 #[derive(Default)]
 pub struct Peers {
-    taken: BTreeSet<String>,
+    taken_names: BTreeSet<String>,
     known: Vec<Peer>,
 }
 
@@ -24,12 +24,12 @@ struct Peer {
 }
 
 /// Longer names are truncated to leave room for a numeric suffix.
-const LONGEST: usize = 58;
+const MAX_NAME_LENGTH: usize = 58;
 
 impl Peers {
     /// An empty set whose names will not collide with these workloads.
     pub fn beside<'n>(workloads: impl Iterator<Item = &'n str>) -> Self {
-        Self { taken: workloads.chain(BUILTIN_PEERS).map(str::to_owned).collect(), known: vec![] }
+        Self { taken_names: workloads.chain(BUILTIN_PEERS).map(str::to_owned).collect(), known: vec![] }
     }
 
     /// The name of pods with these labels in a namespace.
@@ -40,8 +40,8 @@ impl Peers {
         }
         let label = labels.as_object().and_then(|labels| labels.values().next()).and_then(Value::as_str);
         let wanted = label.map_or_else(|| format!("pods-of-{namespace}"), |label| format!("{namespace}-{label}"));
-        let name = self.free(&wanted);
-        self.taken.insert(name.clone());
+        let name = self.unused_name(&wanted);
+        self.taken_names.insert(name.clone());
         let namespace = namespace.to_owned();
         let from = policy.origin();
         self.known.push(Peer { name: name.clone(), namespace, labels, from });
@@ -49,12 +49,12 @@ impl Peers {
     }
 
     /// The wanted name as a DNS label, with a numeric suffix if it is taken.
-    fn free(&self, wanted: &str) -> String {
+    fn unused_name(&self, wanted: &str) -> String {
         let wanted = dns::label_of(wanted).unwrap_or_else(|| "peer".to_owned());
-        let short = wanted.get(..LONGEST).unwrap_or(&wanted).trim_end_matches('-');
+        let short = wanted.get(..MAX_NAME_LENGTH).unwrap_or(&wanted).trim_end_matches('-');
         let mut name = wanted.clone();
         for number in 2.. {
-            if !self.taken.contains(&name) {
+            if !self.taken_names.contains(&name) {
                 break;
             }
             name = format!("{short}-{number}");

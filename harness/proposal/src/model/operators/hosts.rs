@@ -23,9 +23,11 @@ pub(super) fn in_settings(
         texts.extend(container.files().into_iter().filter_map(|(_, file)| file.text));
     }
     for used in workload.secrets() {
-        let own = sources.iter().filter(|source| (source.namespace, source.name) == (workload.namespace, used.name));
-        for (key, parts) in
-            own.flat_map(|source| &source.keys).filter(|(key, _)| used.key.is_none_or(|wanted| wanted == *key))
+        let matching_sources =
+            sources.iter().filter(|source| (source.namespace, source.name) == (workload.namespace, used.name));
+        for (key, parts) in matching_sources
+            .flat_map(|source| &source.keys)
+            .filter(|(key, _)| used.key.is_none_or(|wanted| wanted == *key))
         {
             let plain = parts.iter().map(|part| if let Part::Plain(text) = part { text.as_str() } else { "_" });
             texts.push(format!("{key}={}", String::from_iter(plain)));
@@ -35,6 +37,7 @@ pub(super) fn in_settings(
     lines.filter(|line| !line.trim_start().starts_with('#')).flat_map(in_line).collect()
 }
 
+/// The words of a line that look like hosts: they have a port or a qualified name, or follow a word such as `host`.
 fn in_line(line: &str) -> Vec<String> {
     let words = address::words(line).flat_map(|word| word.split('='));
     let words: Vec<&str> = words.filter(|word| !["", ":"].contains(word)).collect();

@@ -53,29 +53,32 @@ pub struct AbsentOperators {
     /// Empty if there are no such resources.
     manifests: Vec<Manifest>,
     dependents: Dependents,
-    /// The hosts in the settings of workloads.
+    /// Each workload, paired with each host that its settings name.
     calls: Vec<(Peer, Peer)>,
 }
 
 impl AbsentOperators {
-    pub(super) fn new(written: OverlayContract<'_>, known: &Manifests<'_>) -> Self {
+    pub(super) fn new(user_contract: OverlayContract<'_>, known: &Manifests<'_>) -> Self {
         // Gauntlet itself runs the pods of a contract's Rollouts.
-        let is_run = |manifest: &Manifest| {
-            written.contract.origin.lists_prerequisites && pod_template::spec_path(&manifest.object).is_some()
+        let is_run_by_gauntlet = |manifest: &Manifest| {
+            user_contract.contract.origin.lists_prerequisites && pod_template::spec_path(&manifest.object).is_some()
         };
-        let resources =
-            absent::resources(known).into_iter().filter(|resource| !is_run(resource)).filter_map(Resource::new);
+        let resources = absent::resources(known)
+            .into_iter()
+            .filter(|resource| !is_run_by_gauntlet(resource))
+            .filter_map(Resource::new);
         let mut absent = Self { resources: resources.collect(), ..Self::default() };
         if absent.is_empty() {
             return absent;
         }
         absent.manifests = known.all.iter().copied().cloned().collect();
         let sources = secret_source::sources(known);
-        let mut given: BTreeSet<[&str; 3]> =
+        let mut defined_objects: BTreeSet<[&str; 3]> =
             sources.iter().map(|source| ["Secret", source.namespace, source.name]).collect();
-        given.extend(known.all.iter().map(|manifest| [manifest.kind(), manifest.namespace(), manifest.name()]));
-        let requests = known.by_kind("Certificate");
-        given.extend(requests.filter_map(|request| {
+        defined_objects
+            .extend(known.all.iter().map(|manifest| [manifest.kind(), manifest.namespace(), manifest.name()]));
+        let certificates = known.by_kind("Certificate");
+        defined_objects.extend(certificates.filter_map(|request| {
             Some(["Secret", request.namespace(), request.object["spec"]["secretName"].as_str()?])
         }));
         for workload in declared::workloads(known) {
@@ -83,7 +86,8 @@ impl AbsentOperators {
             let hosts = hosts::in_settings(known, &sources, &workload);
             absent.calls.extend(hosts.iter().map(|host| (peer.clone(), Peer::host(host))));
             let used = used_objects(&workload).into_iter();
-            let mut missing = used.filter(|(kind, name)| !given.contains(&[*kind, workload.namespace, *name]));
+            let mut missing =
+                used.filter(|(kind, name)| !defined_objects.contains(&[*kind, workload.namespace, *name]));
             let reason = missing.find_map(|(kind, name)| {
                 Some(absent.creator(kind, workload.namespace, name)?.needed_by(&peer, format!("{kind} {name}")))
             });
@@ -112,20 +116,21 @@ impl AbsentOperators {
         let known = Manifests::new(&self.manifests);
         let calls = self.calls.iter().map(|(from, to)| (from, to));
         let mut dependents = self.dependents.clone();
-        let mut between = Vec::new();
+        let mut dependencies = Vec::new();
         for (from, to) in calls.chain(graph.edges().iter().map(|edge| (&edge.from, &edge.to))) {
-            between.push((from, to.clone()));
+            dependencies.push((from, to.clone()));
             for name in services(&known, from, to) {
                 let behind = behind(&known, name);
                 if let Some(resource) = self.server(&known, name).filter(|_| behind.is_empty()) {
                     let reason = resource.needed_by(from, format!("Service {}", name.service));
                     dependents.entry(from.clone()).or_insert(reason);
                 }
-                between.extend(behind.into_iter().map(|callee| (from, callee)));
+                dependencies.extend(behind.into_iter().map(|callee| (from, callee)));
             }
         }
+        // A workload that calls a dependent is a dependent too. Repeat until no workload is added.
         while let Some((from, to)) =
-            between.iter().find(|(from, to)| dependents.contains_key(to) && !dependents.contains_key(*from))
+            dependencies.iter().find(|(from, to)| dependents.contains_key(to) && !dependents.contains_key(*from))
         {
             let reason = OperatorAbsent { workload: from.to_string(), needs: to.to_string(), ..dependents[to].clone() };
             dependents.insert((*from).clone(), reason);
@@ -147,14 +152,19 @@ impl AbsentOperators {
         self.resources.iter().find(|resource| resource.may_yield(kind, namespace, name))
     }
 
-    /// The resource whose operator creates a Service, or what a Service of the manifests leads to.
+    /// The custom resource whose operator would create this Service or, if the manifests define the Service, its pods
+    /// or the target of its `externalName`.
     fn server(&self, known: &Manifests<'_>, name: ServiceName<'_>) -> Option<&Resource> {
-        let of_name = |name: ServiceName<'_>| self.creator("Service", name.namespace, name.service);
-        let Some(service) = known.by_kind("Service").find(|service| is(service, name)) else { return of_name(name) };
+        let creator_of_service = |name: ServiceName<'_>| self.creator("Service", name.namespace, name.service);
+        let Some(service) = known.by_kind("Service").find(|service| has_service_name(service, name)) else {
+            return creator_of_service(name);
+        };
         let spec = &service.object["spec"];
         if let Some(host) = spec["externalName"].as_str().filter(|host| address::is_qualified(host)) {
             let names = address::service_names(host, name.namespace).into_iter();
-            return names.filter(|name| !known.has("Service", name.namespace, name.service)).find_map(of_name);
+            return names
+                .filter(|name| !known.has("Service", name.namespace, name.service))
+                .find_map(creator_of_service);
         }
         let mut labels = spec["selector"].as_object()?.values();
         labels.find_map(|value| self.creator("Pod", name.namespace, value.as_str()?))
@@ -188,10 +198,10 @@ fn services<'a>(known: &Manifests<'_>, from: &'a Peer, to: &'a Peer) -> Vec<Serv
 
 fn behind(known: &Manifests<'_>, name: ServiceName<'_>) -> Vec<Peer> {
     let workloads = declared::workloads(known).into_iter();
-    let selected = workloads.filter(|workload| known.services(workload).any(|service| is(service, name)));
+    let selected = workloads.filter(|workload| known.services(workload).any(|service| has_service_name(service, name)));
     selected.map(|workload| Peer::from_manifest(workload.manifest)).collect()
 }
 
-fn is(service: &Manifest, name: ServiceName<'_>) -> bool {
+fn has_service_name(service: &Manifest, name: ServiceName<'_>) -> bool {
     (service.namespace(), service.name()) == (name.namespace, name.service)
 }

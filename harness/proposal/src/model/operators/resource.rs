@@ -8,7 +8,7 @@ use gauntlet_core::manifests::{Manifest, custom};
 use serde_json::Value;
 
 /// Endings of kinds that configure or install other objects, and are often named after an application.
-const OF_OTHERS: [&str; 14] = [
+const CONFIGURING_KINDS: [&str; 14] = [
     "Alert",
     "Application",
     "Backup",
@@ -35,7 +35,7 @@ impl Resource {
     /// Returns `None` for a resource that yields nothing that pods use.
     pub fn new(manifest: &Manifest) -> Option<Self> {
         let has_pods = Place::find(&manifest.object, &[Place::Controller]).is_some();
-        let is_setting = OF_OTHERS.iter().any(|ending| manifest.kind().ends_with(ending))
+        let is_setting = CONFIGURING_KINDS.iter().any(|ending| manifest.kind().ends_with(ending))
             || TARGETS.iter().any(|field| !manifest.object["spec"][*field].is_null());
         (!custom::is_passive(manifest) && (has_pods || !is_setting)).then(|| Self(manifest.clone()))
     }
@@ -43,16 +43,17 @@ impl Resource {
     /// Whether the operator may create this object. For a `Pod`, `name` is the value of one of its labels.
     pub fn may_yield(&self, kind: &str, namespace: &str, name: &str) -> bool {
         let Self(custom) = self;
-        let words = |name: &str| format!("-{}-", name.replace(['.', '_'], "-"));
-        let is_named = words(name).contains(&words(custom.name())) || states(&custom.object["spec"], "", name);
+        let delimited = |name: &str| format!("-{}-", name.replace(['.', '_'], "-"));
+        let matches_name =
+            delimited(name).contains(&delimited(custom.name())) || has_name_field(&custom.object["spec"], "", name);
         let is_related = match kind {
             "CSIDriver" => name.split('.').next() == custom.group().split('.').next(),
-            _ if custom.kind().contains("Secret") => kind == "Secret" && is_named,
-            "Service" => is_named || name.starts_with(&format!("{}-", custom.kind().to_lowercase())),
-            _ => is_named,
+            _ if custom.kind().contains("Secret") => kind == "Secret" && matches_name,
+            "Service" => matches_name || name.starts_with(&format!("{}-", custom.kind().to_lowercase())),
+            _ => matches_name,
         };
         // A resource without a namespace may be cluster-scoped.
-        is_related && custom.stated_namespace().is_none_or(|own| own == namespace)
+        is_related && custom.stated_namespace().is_none_or(|resource_namespace| resource_namespace == namespace)
     }
 
     pub fn needed_by(&self, workload: &Peer, needs: String) -> OperatorAbsent {
@@ -62,13 +63,14 @@ impl Resource {
     }
 }
 
-/// Whether a field for the name of an object has this name. A `key` beside it shows that the object is only read.
-fn states(value: &Value, field: &str, name: &str) -> bool {
+/// Whether a field that names an object, such as `secretName`, has the value `name` at any depth. Mappings with a `key`
+/// are skipped: they refer to an object that the operator reads and does not create.
+fn has_name_field(value: &Value, field: &str, name: &str) -> bool {
     const ENDINGS: [&str; 4] = ["name", "secret", "service", "configmap"];
     match value {
-        Value::Array(items) => items.iter().any(|item| states(item, field, name)),
+        Value::Array(items) => items.iter().any(|item| has_name_field(item, field, name)),
         Value::Object(fields) => {
-            !fields.contains_key("key") && fields.iter().any(|(key, child)| states(child, key, name))
+            !fields.contains_key("key") && fields.iter().any(|(key, child)| has_name_field(child, key, name))
         }
         text => *text == *name && ENDINGS.iter().any(|ending| field.to_lowercase().ends_with(ending)),
     }
