@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// Something that a store holds. Names, ids and values are as the store has them.
+/// Something that a store holds. Names, ids and values are quoted from the store unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Item {
@@ -52,7 +52,7 @@ pub enum Item {
 }
 
 impl Item {
-    /// Names an item of a dataset, in a sentence that already mentions keys.
+    /// Names an item of a dataset, for a sentence that already says that the items are keys.
     pub fn in_dataset(&self) -> String {
         match self {
             Self::Key { key } => key.clone(),

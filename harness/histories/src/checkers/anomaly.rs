@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "anomaly", rename_all = "kebab-case")]
 pub enum Anomaly {
-    /// Acknowledged at `acked_us` (wall clock), but missing afterwards. `what` names the write, `found` the value read
-    /// instead.
+    /// Acknowledged at `acked_us` (wall clock), but missing afterwards. `what` names the write, and `found` is the
+    /// value that was read instead.
     Lost {
         what: Item,
         acked_us: u64,
@@ -67,7 +67,8 @@ pub enum Anomaly {
     /// Started again at `at_us`: after its completion was confirmed, or during an earlier run that no fault had
     /// interrupted.
     RepeatedRun { what: Item, at_us: u64, after_end: bool },
-    /// These operations on a shared record contradict each other. `at_us` is the end of the last one that has a time.
+    /// These operations on a shared record contradict each other. `at_us` is when the last of them ended, not counting
+    /// reads of the final state.
     Contradiction { what: Item, kind: AnomalyKind, proof: Vec<Evidence>, at_us: u64 },
 }
 
@@ -83,7 +84,7 @@ pub struct Evidence {
     pub ended_us: Option<u64>,
 }
 
-/// Anomalies of one kind.
+/// The anomalies of one kind that a checker has found.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Found {
     pub anomalies: Vec<Anomaly>,
@@ -148,8 +149,8 @@ impl Anomaly {
     }
 
     /// Whether this is the loss of a write that was acknowledged in one of these windows.
-    pub fn is_loss_of(&self, times: &[TimeWindow]) -> bool {
-        matches!(self, Self::Lost { acked_us, .. } if times.iter().any(|time| time.contains(*acked_us)))
+    pub fn is_loss_of(&self, windows: &[TimeWindow]) -> bool {
+        matches!(self, Self::Lost { acked_us, .. } if windows.iter().any(|window| window.contains(*acked_us)))
     }
 
     /// When the anomaly occurred, in wall-clock microseconds, if the history shows it.
@@ -204,7 +205,7 @@ impl Anomalies {
     }
 }
 
-/// Why a history shows too little for a conclusion.
+/// A shortfall is a reason why a history has too little data for a conclusion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "shortfall", rename_all = "kebab-case")]
 pub enum Shortfall {
@@ -263,7 +264,7 @@ pub enum Counted {
 /// The result of a checker that compares reads with acknowledged writes.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Report {
-    /// The acknowledged writes or transfers, if the checker counts them.
+    /// The number of acknowledged writes or transfers, if the checker counts them.
     pub acknowledged: u64,
     /// The number of answered reads that could have shown an anomaly: reads of all accounts, or of data that was
     /// written before the read began.
@@ -273,7 +274,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// Drops the anomalies that lost writes would explain. Reads of a version that nobody wrote are still reported.
+    /// Drops the stale reads, which lost writes would explain. Reads of a version that nobody wrote are still reported.
     pub fn tolerate_losses(&mut self) {
         self.findings.retain(|anomaly| anomaly.kind() != AnomalyKind::StaleRead);
     }
@@ -283,7 +284,7 @@ impl Report {
     }
 }
 
-/// The conclusion from a checker's findings.
+/// The conclusion from a checker's anomalies and shortfalls.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Conclusion {
     /// Enough operations were seen, and no anomaly.

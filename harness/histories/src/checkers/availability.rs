@@ -1,6 +1,6 @@
 //! The longest time without a success, overall and for each group of operations that fail together.
 //!
-//! A gap counts only while a client was trying: a client that made no attempt in it has observed nothing.
+//! A gap counts only while a client was trying: a client that made no attempt during the gap has observed nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -59,14 +59,20 @@ impl Report {
     }
 }
 
-/// Checks the attempts that `select` picks and the gaps that begin between `from_us` and `to_us` (wall clock). Every
-/// group, and the whole, must have at least `needed` successes in that span.
-pub fn check(history: &History, from_us: u64, to_us: u64, needed: u64, select: impl Fn(&Attempt) -> bool) -> Report {
-    let inside = |attempt: &&Attempt| {
+/// Checks the attempts that `select` picks and the gaps that begin between `from_us` and `to_us` (wall clock). Each
+/// group, and all attempts together, must have at least `min_successes` successes in that span.
+pub fn check(
+    history: &History,
+    from_us: u64,
+    to_us: u64,
+    min_successes: u64,
+    select: impl Fn(&Attempt) -> bool,
+) -> Report {
+    let is_selected_and_recent = |attempt: &&Attempt| {
         let end = attempt.completed.map_or(u64::MAX, |at| at.wall_us);
         select(attempt) && end >= from_us
     };
-    let attempts: Vec<&Attempt> = history.attempts.iter().filter(inside).collect();
+    let attempts: Vec<&Attempt> = history.attempts.iter().filter(is_selected_and_recent).collect();
     let mut by_group: BTreeMap<OperationGroup, Vec<&Attempt>> = BTreeMap::new();
     for attempt in &attempts {
         if let Some(group) = &attempt.group {
@@ -77,7 +83,7 @@ pub fn check(history: &History, from_us: u64, to_us: u64, needed: u64, select: i
     report.groups = by_group.into_iter().map(|(name, attempts)| (name, measure(&attempts, from_us, to_us))).collect();
     let groups = report.groups.iter().map(|(name, group)| (Some(name), group));
     let all = std::iter::once((None, &report.overall)).chain(groups);
-    report.insufficient = all.flat_map(|(name, group)| shortfalls(name, group, needed)).collect();
+    report.insufficient = all.flat_map(|(name, group)| shortfalls(name, group, min_successes)).collect();
     report
 }
 
@@ -152,21 +158,22 @@ pub struct Share {
 }
 
 /// The `span_us`-long part of the window with the highest share of failures among the requests begun in it. A part
-/// counts only if it has as many requests as `needed` returns for its number of failures. If no part does, the whole
-/// window is used.
+/// counts only if it has as many requests as `min_requests` returns for its number of failures. If no part does, the
+/// whole window is used.
 pub fn worst_share(
     history: &History,
     window: TimeWindow,
     span_us: u64,
-    needed: impl Fn(u64) -> u64,
+    min_requests: impl Fn(u64) -> u64,
     select: impl Fn(&Attempt) -> bool,
 ) -> Share {
-    let inside = |at: u64| window.from_us <= at && at <= window.to_us;
-    let selected = history.attempts.iter().filter(|attempt| select(attempt) && inside(attempt.invoked.wall_us));
+    let is_in_window = |at: u64| window.from_us <= at && at <= window.to_us;
+    let selected = history.attempts.iter().filter(|attempt| select(attempt) && is_in_window(attempt.invoked.wall_us));
     let mut requests: Vec<(u64, u64)> =
         selected.map(|attempt| (attempt.invoked.wall_us, u64::from(!attempt.is_ok()))).collect();
     requests.sort_unstable();
     let mut worst = Share { failed: requests.iter().map(|(_, failed)| failed).sum(), of: requests.len() as u64 };
+    // Slide a part of length `span_us` over the requests. The part reaches from index `first` to index `last`.
     let mut first = 0;
     let mut failed = 0;
     for (last, (at, is_failed)) in requests.iter().enumerate() {
@@ -176,19 +183,21 @@ pub fn worst_share(
             first += 1;
         }
         let share = Share { failed, of: (last - first + 1) as u64 };
-        let is_whole = at - window.from_us >= span_us && requests.get(last + 1).is_none_or(|(next, _)| next > at);
-        if is_whole && share.of >= needed(failed) && share.failed * worst.of > worst.failed * share.of {
+        // Ignore a part that would begin before the window, or that lacks further requests with the same start time.
+        let covers_full_span =
+            at - window.from_us >= span_us && requests.get(last + 1).is_none_or(|(next, _)| next > at);
+        if covers_full_span && share.of >= min_requests(failed) && share.failed * worst.of > worst.failed * share.of {
             worst = share;
         }
     }
     worst
 }
 
-fn shortfalls(name: Option<&OperationGroup>, group: &Availability, needed: u64) -> Vec<Shortfall> {
+fn shortfalls(name: Option<&OperationGroup>, group: &Availability, min_successes: u64) -> Vec<Shortfall> {
     let mut shortfalls = Vec::new();
-    if group.ok < needed {
+    if group.ok < min_successes {
         let operations = Counted::Successes(name.cloned());
-        shortfalls.push(Shortfall::TooFew { operations, seen: group.ok, needed });
+        shortfalls.push(Shortfall::TooFew { operations, seen: group.ok, needed: min_successes });
     }
     let untried_us = group.longest_gap.untried_us;
     if untried_us > IDLE_US {
@@ -202,21 +211,22 @@ fn shortfalls(name: Option<&OperationGroup>, group: &Availability, needed: u64) 
 const IDLE_US: u64 = 2_000_000;
 
 fn measure(attempts: &[&Attempt], from_us: u64, to_us: u64) -> Availability {
-    let begun_inside = |attempt: &&&Attempt| attempt.invoked.wall_us <= to_us;
-    let inside_with = |outcome| attempts.iter().filter(begun_inside).filter(|a| a.outcome == outcome).count() as u64;
+    let began_before_span_end = |attempt: &&&Attempt| attempt.invoked.wall_us <= to_us;
+    let count_with_outcome =
+        |outcome| attempts.iter().filter(began_before_span_end).filter(|a| a.outcome == outcome).count() as u64;
     let gaps = gaps(attempts, from_us, to_us);
     // Of several equally long gaps, take the first.
     let mut longest_gap = gaps.iter().rev().copied().max_by_key(Gap::length_us).unwrap_or_default();
     longest_gap.untried_us = longest_untried(attempts, &longest_gap);
     Availability {
         ok: gaps.len() as u64 - 1,
-        failed: inside_with(Outcome::Refused) + inside_with(Outcome::Failed),
-        unknown: inside_with(Outcome::Unknown),
+        failed: count_with_outcome(Outcome::Refused) + count_with_outcome(Outcome::Failed),
+        unknown: count_with_outcome(Outcome::Unknown),
         longest_gap,
     }
 }
 
-/// The times before, between and after the successes in the span: one more than there are successes.
+/// The gaps before, between and after the successes in the span. There is one more gap than there are successes.
 fn gaps(attempts: &[&Attempt], from_us: u64, to_us: u64) -> Vec<Gap> {
     let mut successes: Vec<u64> = attempts
         .iter()
@@ -226,11 +236,11 @@ fn gaps(attempts: &[&Attempt], from_us: u64, to_us: u64) -> Vec<Gap> {
         .filter(|at| *at >= from_us)
         .collect();
     successes.sort_unstable();
-    let inside = successes.partition_point(|at| *at <= to_us);
+    let successes_in_span = successes.partition_point(|at| *at <= to_us);
     // A gap that begins in the span lasts until the success that ends it, wherever that is.
-    let end = successes.get(inside).copied().unwrap_or_else(|| last_activity(attempts).max(to_us));
-    let begins = std::iter::once(from_us).chain(successes[..inside].iter().copied());
-    let ends = successes[..inside].iter().copied().chain([end]);
+    let end = successes.get(successes_in_span).copied().unwrap_or_else(|| last_activity(attempts).max(to_us));
+    let begins = std::iter::once(from_us).chain(successes[..successes_in_span].iter().copied());
+    let ends = successes[..successes_in_span].iter().copied().chain([end]);
     begins.zip(ends).map(|(from_us, to_us)| Gap { from_us, to_us, untried_us: 0 }).collect()
 }
 
@@ -239,6 +249,7 @@ fn last_activity(attempts: &[&Attempt]) -> u64 {
     attempts.iter().map(end).max().unwrap_or(0)
 }
 
+/// The longest time within `gap` in which no attempt was in flight, in microseconds.
 fn longest_untried(attempts: &[&Attempt], gap: &Gap) -> u64 {
     let mut under_way: Vec<(u64, u64)> = attempts
         .iter()

@@ -16,11 +16,11 @@ pub struct PodAddress {
     pub since_us: u64,
 }
 
-/// How long after its pod is ready a wrong answer can come from a cache, in microseconds: 30 s, and a slow lookup.
+/// How long a cache can return the old address after the new pod is ready, in microseconds: 30 s, plus a slow lookup.
 const CACHED_AT_MOST_US: u64 = 35_000_000;
 
-/// How soon after the last stale answer a gap ends if that was its cause, in microseconds: clients need time to give up
-/// on the old address.
+/// If stale answers caused a gap, the gap ends within this many microseconds of the last such answer. Clients need time
+/// to give up on the old address.
 const SERVED_WITHIN_US: u64 = 10_000_000;
 
 /// What the stale answers for one DNS name contributed to a gap. Times are in microseconds.
@@ -37,37 +37,44 @@ pub struct Stale<'a> {
 /// The name whose stale answers explain most of `gap`. It must have been stale until shortly before the gap ended.
 /// `pods` must be in chronological order.
 pub fn stalest<'a>(history: &'a History, pods: &[PodAddress], gap: &Gap) -> Option<Stale<'a>> {
-    // For each name and each time that its pod became ready, the last wrong answer.
-    let mut wrong: BTreeMap<&str, BTreeMap<u64, u64>> = BTreeMap::new();
+    // For each name and each time that its pod became ready, the time of the last stale answer.
+    let mut last_stale_answers: BTreeMap<&str, BTreeMap<u64, u64>> = BTreeMap::new();
     for observation in &history.observations {
         let Observation::Lookup { name, addresses, at_us } = observation else { continue };
         let pod = pods.iter().rfind(|pod| Some(pod.pod.as_str()) == name.split('.').next() && pod.since_us <= *at_us);
         let Some(PodAddress { address: Some(address), since_us, .. }) = pod else { continue };
         if !addresses.contains(address) && (gap.from_us..=gap.to_us).contains(at_us) {
-            let last_us = wrong.entry(name).or_default().entry(*since_us).or_default();
+            let last_us = last_stale_answers.entry(name).or_default().entry(*since_us).or_default();
             *last_us = (*last_us).max(*at_us);
         }
     }
-    wrong.iter().filter_map(|(name, periods)| stale(name, periods, gap)).min_by_key(|stale| stale.remaining_us)
+    last_stale_answers
+        .iter()
+        .filter_map(|(name, periods)| stale(name, periods, gap))
+        .min_by_key(|stale| stale.remaining_us)
 }
 
-/// Attributes part of `gap` to stale answers for `name`. `periods` maps the start of each period of wrong answers to
+/// Attributes part of `gap` to stale answers for `name`. `periods` maps the start of each period of stale answers to
 /// its end. `None` if DNS caching does not explain the gap.
 fn stale<'a>(name: &'a str, periods: &BTreeMap<u64, u64>, gap: &Gap) -> Option<Stale<'a>> {
-    let mut us = 0;
-    let mut longest_us = 0;
-    let mut last_us = gap.from_us;
+    let mut stale_us = 0;
+    let mut longest_other_us = 0;
+    let mut previous_end_us = gap.from_us;
     for (ready_us, until_us) in periods {
         if until_us - ready_us > CACHED_AT_MOST_US {
             return None;
         }
-        let from_us = (*ready_us).max(last_us);
-        us += until_us - from_us;
-        longest_us = longest_us.max(from_us - last_us);
-        last_us = *until_us;
+        let from_us = (*ready_us).max(previous_end_us);
+        stale_us += until_us - from_us;
+        longest_other_us = longest_other_us.max(from_us - previous_end_us);
+        previous_end_us = *until_us;
     }
-    let to_reconnect_us = gap.to_us - last_us;
-    (to_reconnect_us <= SERVED_WITHIN_US).then_some(Stale { name, us, remaining_us: longest_us + to_reconnect_us })
+    let to_reconnect_us = gap.to_us - previous_end_us;
+    (to_reconnect_us <= SERVED_WITHIN_US).then_some(Stale {
+        name,
+        us: stale_us,
+        remaining_us: longest_other_us + to_reconnect_us,
+    })
 }
 
 #[cfg(test)]

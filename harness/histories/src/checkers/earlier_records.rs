@@ -8,6 +8,7 @@ use crate::item::Item;
 /// The result of checking the earlier records. The history does not show when a record was damaged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
+    /// The number of earlier records that were read.
     pub read: u64,
     pub lost: Vec<Anomaly>,
     pub wrong: Vec<Anomaly>,
@@ -15,8 +16,8 @@ pub struct Report {
 
 pub fn check(history: &History) -> Report {
     let mut report = Report::default();
-    for seen in &history.observations {
-        let Observation::EarlierRecord { id, value, seen_us, found } = seen else { continue };
+    for observation in &history.observations {
+        let Observation::EarlierRecord { id, value, seen_us, found } = observation else { continue };
         let what = Item::Record { id: id.clone() };
         report.read += 1;
         match found {

@@ -1,7 +1,7 @@
 //! Detects jobs that run more often than necessary, even if they complete only once: a second run repeats side effects.
 //!
 //! A run that a fault interrupted has to be repeated. Without a fault, a job may run again only after the previous run
-//! released it. It must never run again after its completion was confirmed.
+//! has given it back to the queue. A job must never run again after its completion was confirmed.
 
 use super::{Anomaly, TimeWindow};
 use crate::history::{History, JobRun, Observation};
@@ -10,26 +10,26 @@ use gauntlet_findings::Outcome;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// A worker reads the clock before it stores the end of a run. Other workers may learn of that end this much later, if
-/// the store is coming back from a fault.
-const STORED_WITHIN_US: u64 = 2_000_000;
+/// How long after its recorded end time a run may still be storing its completion, if the store is recovering from a
+/// fault. A worker reads the clock before it stores the completion, so other workers learn of the completion later.
+const COMPLETION_STORED_WITHIN_US: u64 = 2_000_000;
 
 /// One anomaly per job that was rerun unnecessarily. Empty for systems that do not report runs.
 ///
-/// `faults` are the wall-clock windows in which faults may have interrupted runs. If it is `None` (unknown), only runs
-/// after a confirmed completion count.
+/// `faults` are the wall-clock windows in which faults may have interrupted runs. `None` means that the windows are
+/// unknown. Then any run may have been interrupted, so only reruns after a confirmed completion are reported.
 pub fn check(history: &History, faults: Option<&[TimeWindow]>) -> Vec<Anomaly> {
     let mut by_job: BTreeMap<&str, &[JobRun]> = BTreeMap::new();
-    for seen in &history.observations {
-        if let Observation::JobState { job, runs, .. } = seen {
+    for observation in &history.observations {
+        if let Observation::JobState { job, runs, .. } = observation {
             by_job.insert(job, runs);
         }
     }
-    let judged = by_job.into_iter().filter_map(|(job, runs)| {
-        let Rerun { at_us, after_end } = first_rerun(runs, faults)?;
+    let anomalies = by_job.into_iter().filter_map(|(job, runs)| {
+        let Rerun { at_us, after_end } = first_unnecessary_rerun(runs, faults)?;
         Some(Anomaly::RepeatedRun { what: Item::Job { id: job.to_owned() }, at_us, after_end })
     });
-    judged.collect()
+    anomalies.collect()
 }
 
 /// An unnecessary run of a job.
@@ -40,32 +40,36 @@ struct Rerun {
 }
 
 /// A job's first unnecessary rerun.
-fn first_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<Rerun> {
+fn first_unnecessary_rerun(runs: &[JobRun], faults: Option<&[TimeWindow]>) -> Option<Rerun> {
     let mut runs = runs.to_vec();
     runs.sort_unstable();
-    let rerun = |(place, later): (usize, &JobRun)| {
-        let at_us = later.began_us;
-        let earlier = &runs[..place];
-        if earlier.iter().any(|run| is_confirmed_before(run, later, faults.unwrap_or_default())) {
+    let as_unnecessary_rerun = |(index, run_to_check): (usize, &JobRun)| {
+        let at_us = run_to_check.began_us;
+        let earlier_runs = &runs[..index];
+        if earlier_runs.iter().any(|run| was_completion_known(run, run_to_check, faults.unwrap_or_default())) {
             return Some(Rerun { at_us, after_end: true });
         }
-        let goes_on = |run: &JobRun| run.given_back_us.is_none_or(|given_back_us| given_back_us > at_us);
+        let still_holds_job = |run: &JobRun| run.given_back_us.is_none_or(|given_back_us| given_back_us > at_us);
+        // A fault between the start of the earlier run and the start of this run may have ended the earlier run.
         let was_interrupted = |run: &JobRun| {
             faults.is_none_or(|faults| faults.iter().any(|fault| fault.from_us <= at_us && run.began_us <= fault.to_us))
         };
-        earlier.iter().any(|run| goes_on(run) && !was_interrupted(run)).then_some(Rerun { at_us, after_end: false })
+        earlier_runs
+            .iter()
+            .any(|run| still_holds_job(run) && !was_interrupted(run))
+            .then_some(Rerun { at_us, after_end: false })
     };
-    runs.iter().enumerate().find_map(rerun)
+    runs.iter().enumerate().find_map(as_unnecessary_rerun)
 }
 
-/// Whether the worker of the `later` run must have known that `run` had completed. A job that a fault has delayed is
-/// redelivered, and the new run may begin while the old run is still storing its completion. That is allowed, unless
-/// the new run completes too.
-fn is_confirmed_before(run: &JobRun, later: &JobRun, faults: &[TimeWindow]) -> bool {
-    let Some(ended_us) = run.ended_us else { return false };
-    let met_fault = faults.iter().any(|fault| fault.from_us <= ended_us && run.began_us <= fault.to_us);
-    let delay_us = if met_fault && later.ended_us.is_none() { STORED_WITHIN_US } else { 0 };
-    ended_us.saturating_add(delay_us) < later.began_us
+/// Whether the worker of `later_run` must have known that `earlier_run` had completed the job. If a fault delays a run,
+/// the job is redelivered, and the later run may begin while the earlier run is still storing its completion. That
+/// overlap is allowed, unless the later run completes the job too.
+fn was_completion_known(earlier_run: &JobRun, later_run: &JobRun, faults: &[TimeWindow]) -> bool {
+    let Some(ended_us) = earlier_run.ended_us else { return false };
+    let overlaps_fault = faults.iter().any(|fault| fault.from_us <= ended_us && earlier_run.began_us <= fault.to_us);
+    let delay_us = if overlaps_fault && later_run.ended_us.is_none() { COMPLETION_STORED_WITHIN_US } else { 0 };
+    ended_us.saturating_add(delay_us) < later_run.began_us
 }
 
 /// Counts the jobs that a fault interrupted, by what happened to them afterwards.
@@ -75,38 +79,39 @@ pub struct InterruptedJobs {
     pub repeated: u64,
     /// Jobs that did not run again, and whose final state reports a failure.
     pub failed: u64,
-    /// Jobs that did not run again, but whose final state reports success.
+    /// Jobs that did not run again, but whose final state reports success: the rest of their work was skipped.
     pub skipped: u64,
     /// Jobs without a final state.
     pub unfinished: u64,
 }
 
 impl InterruptedJobs {
-    /// Adds the jobs of a history, where `done` is the state of a successful job.
-    /// Returns whether the system reports runs.
-    pub fn add_history(&mut self, history: &History, faults: &[TimeWindow], done: &str) -> bool {
+    /// Counts the interrupted jobs of a history, where `done_state` is the state of a successful job. Returns whether
+    /// the system reports runs.
+    pub fn add_history(&mut self, history: &History, faults: &[TimeWindow], done_state: &str) -> bool {
+        // For each job: its last state, whether that state is final, and its runs.
         let mut by_job: BTreeMap<&str, (&str, bool, &[JobRun])> = BTreeMap::new();
-        for seen in &history.observations {
-            if let Observation::JobState { job, state: Some(state), terminal, runs, .. } = seen {
+        for observation in &history.observations {
+            if let Observation::JobState { job, state: Some(state), terminal, runs, .. } = observation {
                 by_job.insert(job.as_str(), (state.as_str(), *terminal, runs.as_slice()));
             }
         }
         for &(state, is_terminal, runs) in by_job.values() {
-            let Some(is_repeated) = is_interruption_repeated(runs, faults) else { continue };
-            match (is_terminal, is_repeated) {
+            let Some(ran_again) = ran_again_after_interruption(runs, faults) else { continue };
+            match (is_terminal, ran_again) {
                 (false, _) => self.unfinished += 1,
                 (true, true) => self.repeated += 1,
-                (true, false) if state.eq_ignore_ascii_case(done) => self.skipped += 1,
+                (true, false) if state.eq_ignore_ascii_case(done_state) => self.skipped += 1,
                 (true, false) => self.failed += 1,
             }
         }
         by_job.values().any(|(_, _, runs)| !runs.is_empty())
     }
 
-    /// A system may give up on some jobs, as its final states allow, but not on all. A job's time-out may pass while
-    /// the workers are down, or after a later kill hit the worker that it was redelivered to; the history shows
-    /// neither. If success is the only final state, every job must be repeated: [`jobs`](super::jobs) reports
-    /// unfinished jobs.
+    /// Passes if some interrupted job ran again, and no job was skipped or is unfinished. The other jobs may have
+    /// failed: a job can time out while the workers are down, or when a second kill hits its new worker, and the
+    /// history shows neither. If all interrupted jobs failed, the outcome is a failure. Unfinished jobs only make this
+    /// outcome inconclusive, since [`jobs`](super::jobs) reports them as anomalies.
     pub fn outcome(&self) -> Outcome {
         if self.skipped > 0 {
             Outcome::Failed
@@ -122,19 +127,21 @@ impl InterruptedJobs {
     }
 }
 
-/// Whether a job ran again after a fault interrupted it; `None` if no fault did. An interrupted run began before the
-/// end of a fault and never closed, and its successor began after the start of that fault.
-fn is_interruption_repeated(runs: &[JobRun], faults: &[TimeWindow]) -> Option<bool> {
+/// Whether a job ran again after a fault interrupted it; `None` if no fault interrupted it. A run counts as interrupted
+/// if it neither completed the job nor gave it back, and a fault was active between its start and the start of the next
+/// run, if there is one.
+fn ran_again_after_interruption(runs: &[JobRun], faults: &[TimeWindow]) -> Option<bool> {
     let mut runs = runs.to_vec();
     runs.sort_unstable();
-    let interrupted = |(place, run): (usize, &JobRun)| {
-        let next = runs.get(place + 1);
-        let is_open = run.given_back_us.is_none() && runs[..=place].iter().all(|earlier| earlier.ended_us.is_none());
-        let is_hit =
+    let ran_again_if_interrupted = |(index, run): (usize, &JobRun)| {
+        let next = runs.get(index + 1);
+        let was_left_unfinished =
+            run.given_back_us.is_none() && runs[..=index].iter().all(|earlier| earlier.ended_us.is_none());
+        let may_have_interrupted =
             |fault: &TimeWindow| run.began_us <= fault.to_us && next.is_none_or(|next| fault.from_us <= next.began_us);
-        (is_open && faults.iter().any(is_hit)).then_some(next.is_some())
+        (was_left_unfinished && faults.iter().any(may_have_interrupted)).then_some(next.is_some())
     };
-    runs.iter().enumerate().find_map(interrupted)
+    runs.iter().enumerate().find_map(ran_again_if_interrupted)
 }
 
 #[cfg(test)]

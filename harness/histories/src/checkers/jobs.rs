@@ -63,16 +63,17 @@ fn is_loss(anomaly: &Anomaly) -> bool {
 
 /// A job's final known state. A later observation replaces an earlier one, but the completion count never decreases.
 #[derive(Default)]
-struct End<'a> {
+struct FinalJobState<'a> {
     state: Option<&'a str>,
     terminal: bool,
+    /// How many times the job completed.
     ends: u32,
     /// When the job first completed.
     ended_us: Option<u64>,
 }
 
-/// Checks every submitted job; at least `needed` must have been accepted.
-pub fn check(history: &History, needed: u64) -> Report {
+/// Checks every submitted job; at least `min_accepted` must have been accepted.
+pub fn check(history: &History, min_accepted: u64) -> Report {
     let mut report = Report::default();
     let accepted = report.accept(history);
     let ends = ends(history);
@@ -86,14 +87,14 @@ pub fn check(history: &History, needed: u64) -> Report {
     if !history.is_complete(&Dump::Jobs) {
         report.insufficient.push(Shortfall::NotReadToEnd { what: Item::JobList });
     }
-    if report.accepted.acked < needed {
+    if report.accepted.acked < min_accepted {
         let seen = report.accepted.acked;
-        report.insufficient.push(Shortfall::TooFew { operations: Counted::Jobs, seen, needed });
+        report.insufficient.push(Shortfall::TooFew { operations: Counted::Jobs, seen, needed: min_accepted });
     }
     report
 }
 
-/// The error of the last refused submission, if most submissions were definitely rejected. Those before the first
+/// The error of the last refused submission, if most submissions were definitely rejected. Submissions before the first
 /// accepted one do not count: the client's pod may not have been admitted yet.
 pub fn refusal(history: &History) -> Option<&str> {
     let first = history.attempts.iter().position(|attempt| attempt.is_ok()).unwrap_or(0);
@@ -102,9 +103,9 @@ pub fn refusal(history: &History) -> Option<&str> {
     refused().next_back().filter(|_| refused().count() * 2 > ended().count())?.error.as_deref()
 }
 
-/// Accepted jobs that ended in a state other than `done`, or later than `within` after acceptance; `None` if there are
-/// none. The time is known only for systems that report runs. [`check`] finds jobs that have not ended.
-pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Finding> {
+/// Accepted jobs that ended in a state other than `done_state`, or later than `within` after acceptance; `None` if
+/// there are none. The time is known only for systems that report runs. [`check`] finds jobs that have not ended.
+pub fn not_done(history: &History, done_state: &str, within: Duration) -> Option<Finding> {
     let accepted = Report::default().accept(history);
     let limit_us = micros(within);
     let mut states = BTreeMap::<String, u64>::new();
@@ -112,7 +113,7 @@ pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Findi
     for (job, end) in ends(history).iter().filter(|(_, end)| end.terminal) {
         let Some(acked_us) = accepted.get(job) else { continue };
         let Some(state) = end.state else { continue };
-        if !state.eq_ignore_ascii_case(done) {
+        if !state.eq_ignore_ascii_case(done_state) {
             *states.entry(state.to_owned()).or_default() += 1;
         } else if end.ended_us.is_some_and(|ended_us| ended_us.saturating_sub(*acked_us) > limit_us) {
             late += 1;
@@ -126,27 +127,27 @@ pub fn not_done(history: &History, done: &str, within: Duration) -> Option<Findi
     }))
 }
 
-/// The states of the `last` accepted jobs, if there are none or more than `may_fail_percent` of them are not `done`. A
-/// job without a state counts as `unknown`. The finding is a [`Shortfall`] if it depends on jobs that
-/// were not looked up.
-pub fn last_not_done(history: &History, done: &str, last: u64, may_fail_percent: u64) -> Option<Finding> {
+/// Checks the last `sample_size` accepted jobs. Returns a finding with their states if no job was accepted, or if more
+/// than `may_fail_percent` of them are not in `done_state`. A job without a state counts as `unknown`. The finding is a
+/// [`Shortfall`] if it depends on jobs that were not looked up.
+pub fn last_not_done(history: &History, done_state: &str, sample_size: u64, may_fail_percent: u64) -> Option<Finding> {
     let mut accepted: Vec<(&str, u64)> = Report::default().accept(history).into_iter().collect();
     accepted.sort_by_key(|(_, acked_us)| Reverse(*acked_us));
-    accepted.truncate(usize::try_from(last).unwrap_or(usize::MAX));
+    accepted.truncate(usize::try_from(sample_size).unwrap_or(usize::MAX));
     let ends = ends(history);
     let mut states = BTreeMap::<String, u64>::new();
-    let seen = accepted.iter().map(|(job, _)| ends.get(job).and_then(|end| end.state).unwrap_or("unknown"));
-    for state in seen.filter(|state| !state.eq_ignore_ascii_case(done)) {
+    let last_states = accepted.iter().map(|(job, _)| ends.get(job).and_then(|end| end.state).unwrap_or("unknown"));
+    for state in last_states.filter(|state| !state.eq_ignore_ascii_case(done_state)) {
         *states.entry(state.to_owned()).or_default() += 1;
     }
     let of = accepted.len() as u64;
     let is_too_many = |jobs: u64| of == 0 || jobs * 100 > of * may_fail_percent;
-    let unread: Vec<&str> = accepted.iter().map(|(job, _)| *job).filter(|job| !ends.contains_key(job)).collect();
+    let not_looked_up: Vec<&str> = accepted.iter().map(|(job, _)| *job).filter(|job| !ends.contains_key(job)).collect();
     let not_done: u64 = states.values().sum();
-    if is_too_many(not_done.saturating_sub(unread.len() as u64)) {
+    if is_too_many(not_done.saturating_sub(not_looked_up.len() as u64)) {
         return Some(Finding::from(JobsNotDone { of, states, late: 0, limit_us: 0 }));
     }
-    let job = unread.first().filter(|_| is_too_many(not_done))?;
+    let job = not_looked_up.first().filter(|_| is_too_many(not_done))?;
     Some(Finding::from(Shortfall::NotLookedUp { job: (*job).to_owned() }))
 }
 
@@ -157,10 +158,11 @@ pub fn final_states(history: &History) -> Vec<(u64, &str)> {
     ended.filter_map(|(job, end)| Some((*accepted.get(job)?, end.state?))).collect()
 }
 
-fn ends(history: &History) -> BTreeMap<&str, End<'_>> {
-    let mut by_job: BTreeMap<&str, End<'_>> = BTreeMap::new();
-    for seen in &history.observations {
-        if let Observation::JobState { job, state, terminal, ends, runs } = seen {
+/// The final known state of each job, by job id.
+fn ends(history: &History) -> BTreeMap<&str, FinalJobState<'_>> {
+    let mut by_job: BTreeMap<&str, FinalJobState<'_>> = BTreeMap::new();
+    for observation in &history.observations {
+        if let Observation::JobState { job, state, terminal, ends, runs } = observation {
             let end = by_job.entry(job).or_default();
             end.state = state.as_deref();
             end.terminal = *terminal;
@@ -176,13 +178,13 @@ impl Report {
     /// is a duplicate.
     fn accept<'a>(&mut self, history: &'a History) -> BTreeMap<&'a str, u64> {
         let mut accepted = BTreeMap::new();
-        let mut handed_out: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+        let mut submissions_by_job_id: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
         for attempt in &history.attempts {
             let Operation::JobSubmit { name } = &attempt.op else { continue };
             match (attempt.outcome, &attempt.reply) {
                 (Outcome::Ok, Some(Reply::JobSubmit { job })) => {
                     accepted.entry(job.as_str()).or_insert(attempt.completed.unwrap_or_default().wall_us);
-                    handed_out.entry(job).or_default().insert(name);
+                    submissions_by_job_id.entry(job).or_default().insert(name);
                 }
                 (Outcome::Ok, _) => {
                     self.unknown += 1;
@@ -193,14 +195,14 @@ impl Report {
             }
         }
         self.accepted.acked = accepted.len() as u64;
-        for (job, names) in handed_out.iter().filter(|(_, names)| names.len() > 1) {
+        for (job, names) in submissions_by_job_id.iter().filter(|(_, names)| names.len() > 1) {
             let what = Item::SharedJobId { id: (*job).to_owned() };
             self.findings.push(Anomaly::Duplicate { what, times: names.len() as u32 });
         }
         accepted
     }
 
-    fn judge(&mut self, job: &str, acked_us: u64, end: &End<'_>) {
+    fn judge(&mut self, job: &str, acked_us: u64, end: &FinalJobState<'_>) {
         let what = Item::Job { id: job.to_owned() };
         match end.state {
             None => {
@@ -219,7 +221,7 @@ impl Report {
 
     /// A job whose id no client received may stem from a submission with unknown outcome. If there are more such jobs
     /// than such submissions, they are phantoms.
-    fn judge_unacknowledged(&mut self, accepted: &BTreeMap<&str, u64>, ends: &BTreeMap<&str, End<'_>>) {
+    fn judge_unacknowledged(&mut self, accepted: &BTreeMap<&str, u64>, ends: &BTreeMap<&str, FinalJobState<'_>>) {
         let unacknowledged: Vec<_> =
             ends.iter().filter(|(job, end)| !accepted.contains_key(*job) && end.state.is_some()).collect();
         if unacknowledged.len() as u64 > self.unknown {

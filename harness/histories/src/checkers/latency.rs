@@ -6,8 +6,8 @@ use crate::history::{Attempt, History};
 /// The latencies of all requests that match `select` and began in the window, in microseconds, ascending. An abandoned
 /// request counts with the time its client waited, because the slowest requests are never answered.
 pub fn sorted_micros(history: &History, window: TimeWindow, select: impl Fn(&Attempt) -> bool) -> Vec<u64> {
-    let begun = |attempt: &&Attempt| (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
-    let requests = history.attempts.iter().filter(begun).filter(|attempt| select(attempt));
+    let began_in_window = |attempt: &&Attempt| (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us);
+    let requests = history.attempts.iter().filter(began_in_window).filter(|attempt| select(attempt));
     let mut times: Vec<u64> = requests
         .filter_map(|attempt| Some(attempt.completed?.mono_us.saturating_sub(attempt.invoked.mono_us)))
         .collect();

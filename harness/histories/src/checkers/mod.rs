@@ -15,7 +15,7 @@
 //! - [`latency`]: request latencies.
 //!
 //! Three rules apply to all checkers. An operation with unknown outcome may or may not have taken effect. A history
-//! with too little data is `Insufficient`, never clean. A finding counts even if the rest of the history is
+//! with too little data is `Insufficient`, never clean. An anomaly counts even if the rest of the history is
 //! insufficient.
 
 mod anomaly;

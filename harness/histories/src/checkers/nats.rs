@@ -21,9 +21,9 @@ pub struct Report {
 impl Report {
     /// Excludes lost messages that were acknowledged in one of these windows: they count neither as lost nor as
     /// acknowledged.
-    pub fn tolerate(&mut self, times: &[TimeWindow]) {
+    pub fn tolerate(&mut self, windows: &[TimeWindow]) {
         let before = self.findings.len();
-        self.findings.retain(|anomaly| !anomaly.is_loss_of(times));
+        self.findings.retain(|anomaly| !anomaly.is_loss_of(windows));
         self.published.leave_out((before - self.findings.len()) as u64);
     }
 
@@ -32,25 +32,25 @@ impl Report {
     }
 }
 
-/// Checks every publish to `stream`; at least `needed` must have been acknowledged.
-pub fn check(history: &History, stream: &str, needed: u64) -> Report {
+/// Checks every publish to `stream`; at least `min_acknowledged` must have been acknowledged.
+pub fn check(history: &History, stream: &str, min_acknowledged: u64) -> Report {
     let mut report = Report::default();
     let publishes = publishes(history, stream);
     report.published.acked = publishes.iter().filter(|(_, attempt)| attempt.is_ok()).count() as u64;
     let complete = history.is_complete(&Dump::Stream { stream: stream.to_owned() });
     let stored = stored(history, stream);
     let clock = Clock::new(history);
-    let replaced = replaced(&clock, &publishes, &stored);
-    report.judge_lost(&publishes, |msg_id| !stored.contains_key(msg_id) && (complete || replaced.contains(msg_id)));
+    let overwritten = overwritten_messages(&clock, &publishes, &stored);
+    report.judge_lost(&publishes, |msg_id| !stored.contains_key(msg_id) && (complete || overwritten.contains(msg_id)));
     if !complete {
         report.insufficient.push(Shortfall::NotReadToEnd { what: Item::Stream { name: stream.to_owned() } });
     }
     report.judge_stored(&publishes, &stored);
     report.judge_sequences(&publishes, &stored);
     report.judge_order(&clock, &publishes, &stored);
-    if report.published.acked < needed {
+    if report.published.acked < min_acknowledged {
         let seen = report.published.acked;
-        report.insufficient.push(Shortfall::TooFew { operations: Counted::Publishes, seen, needed });
+        report.insufficient.push(Shortfall::TooFew { operations: Counted::Publishes, seen, needed: min_acknowledged });
     }
     report
 }
@@ -60,20 +60,20 @@ pub fn check(history: &History, stream: &str, needed: u64) -> Report {
 /// and its acknowledgement was lost with the server.
 pub fn acked_without_quorum(history: &History, stream: &str, without_quorum: &[TimeWindow]) -> Vec<Anomaly> {
     let publishes = publishes(history, stream);
-    let mut begun: BTreeMap<&str, u64> = BTreeMap::new();
+    let mut first_attempt_us: BTreeMap<&str, u64> = BTreeMap::new();
     for (msg_id, attempt) in publishes.iter().filter(|(_, attempt)| !attempt.outcome.is_without_effect()) {
-        let first = begun.entry(msg_id).or_insert(attempt.invoked.wall_us);
+        let first = first_attempt_us.entry(msg_id).or_insert(attempt.invoked.wall_us);
         *first = (*first).min(attempt.invoked.wall_us);
     }
-    let finding = |(msg_id, attempt): &(&str, &Attempt)| {
+    let anomaly = |(msg_id, attempt): &(&str, &Attempt)| {
         let at_us = attempt.completed?.wall_us;
         let is_within = |span: &&TimeWindow| span.from_us <= attempt.invoked.wall_us && at_us <= span.to_us;
         let span = without_quorum.iter().find(is_within)?;
         let is_earlier_duplicate =
-            sequence(attempt).is_none() && begun.get(msg_id).is_some_and(|first| *first < span.from_us);
+            sequence(attempt).is_none() && first_attempt_us.get(msg_id).is_some_and(|first| *first < span.from_us);
         (attempt.is_ok() && !is_earlier_duplicate).then(|| Anomaly::AckedWithoutQuorum { what: message(msg_id), at_us })
     };
-    publishes.iter().filter_map(finding).collect()
+    publishes.iter().filter_map(anomaly).collect()
 }
 
 fn message(msg_id: &str) -> Item {
@@ -85,7 +85,7 @@ fn publishes<'a>(history: &'a History, stream: &str) -> Vec<(&'a str, &'a Attemp
         .attempts
         .iter()
         .filter_map(|attempt| match &attempt.op {
-            Operation::Publish { stream: of, msg_id, .. } if of == stream => Some((msg_id.as_str(), attempt)),
+            Operation::Publish { stream: name, msg_id, .. } if name == stream => Some((msg_id.as_str(), attempt)),
             _ => None,
         })
         .collect()
@@ -95,9 +95,9 @@ fn publishes<'a>(history: &'a History, stream: &str) -> Vec<(&'a str, &'a Attemp
 /// not stored twice.
 fn stored<'a>(history: &'a History, stream: &str) -> BTreeMap<&'a str, Vec<u64>> {
     let mut stored: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
-    for seen in &history.observations {
-        if let Observation::Message { stream: of, sequence, msg_id } = seen
-            && of == stream
+    for observation in &history.observations {
+        if let Observation::Message { stream: name, sequence, msg_id } = observation
+            && name == stream
         {
             stored.entry(msg_id).or_default().push(*sequence);
         }
@@ -111,7 +111,7 @@ fn stored<'a>(history: &'a History, stream: &str) -> BTreeMap<&'a str, Vec<u64>>
 
 /// The messages whose sequence number was later assigned to another message. This proves a loss even without a complete
 /// dump.
-fn replaced<'a>(
+fn overwritten_messages<'a>(
     clock: &Clock<'_>,
     publishes: &[(&'a str, &Attempt)],
     stored: &BTreeMap<&'a str, Vec<u64>>,
@@ -119,8 +119,11 @@ fn replaced<'a>(
     let mut in_order = publishes.to_vec();
     in_order.sort_by_key(|(_, attempt)| clock.succeeded(attempt));
     let acknowledged = || in_order.iter().filter_map(|(msg_id, attempt)| Some((sequence(attempt)?, *msg_id)));
-    let last_owners: HashMap<u64, &str> = acknowledged().chain(positions(stored)).collect();
-    acknowledged().filter(|(sequence, msg_id)| last_owners[sequence] != *msg_id).map(|(_, msg_id)| msg_id).collect()
+    let last_message_by_sequence: HashMap<u64, &str> = acknowledged().chain(positions(stored)).collect();
+    acknowledged()
+        .filter(|(sequence, msg_id)| last_message_by_sequence[sequence] != *msg_id)
+        .map(|(_, msg_id)| msg_id)
+        .collect()
 }
 
 /// Each sequence of the dump with its message.
@@ -130,9 +133,9 @@ fn positions<'a>(stored: &BTreeMap<&'a str, Vec<u64>>) -> impl Iterator<Item = (
 
 impl Report {
     fn judge_lost(&mut self, publishes: &[(&str, &Attempt)], is_gone: impl Fn(&str) -> bool) {
-        let mut judged = HashSet::new();
+        let mut reported = HashSet::new();
         for (msg_id, attempt) in publishes.iter().filter(|(_, attempt)| attempt.is_ok()) {
-            if is_gone(msg_id) && judged.insert(*msg_id) {
+            if is_gone(msg_id) && reported.insert(*msg_id) {
                 self.published.lost += 1;
                 let acked_us = attempt.completed.unwrap_or_default().wall_us;
                 self.findings.push(Anomaly::Lost { what: message(msg_id), acked_us, found: None });
@@ -171,9 +174,9 @@ impl Report {
                 self.findings.push(Anomaly::Moved { what: message(msg_id), acknowledged, found: sequences[0] });
             }
         }
-        let mut owners = HashMap::new();
+        let mut message_by_sequence = HashMap::new();
         for (sequence, msg_id) in positions(stored) {
-            if let Some(other) = owners.insert(sequence, msg_id) {
+            if let Some(other) = message_by_sequence.insert(sequence, msg_id) {
                 let position = Item::Sequence { sequence };
                 self.findings.push(Anomaly::SharedPosition {
                     position,
@@ -185,14 +188,15 @@ impl Report {
     }
 
     /// Checks that the stream's order agrees with real time. A message was stored during the publish that was
-    /// acknowledged with its sequence. If there is no such publish, it may have been stored at any time after its first
-    /// publish that was not refused.
+    /// acknowledged with its sequence. If there is no such publish, the message may have been stored at any time after
+    /// its first publish that was not refused.
     fn judge_order(&mut self, clock: &Clock<'_>, publishes: &[(&str, &Attempt)], stored: &BTreeMap<&str, Vec<u64>>) {
-        let mut possible = publishes.to_vec();
-        possible.retain(|(_, attempt)| !attempt.outcome.is_without_effect());
-        possible.sort_by_key(|(msg_id, attempt)| (*msg_id, sequence(attempt).is_none(), clock.began(attempt)));
-        possible.dedup_by_key(|(msg_id, _)| *msg_id);
-        let placed = possible.into_iter().filter_map(|(name, attempt)| {
+        let mut possible_sources = publishes.to_vec();
+        possible_sources.retain(|(_, attempt)| !attempt.outcome.is_without_effect());
+        // Keep one publish per message: the one that got a sequence, or else the earliest.
+        possible_sources.sort_by_key(|(msg_id, attempt)| (*msg_id, sequence(attempt).is_none(), clock.began(attempt)));
+        possible_sources.dedup_by_key(|(msg_id, _)| *msg_id);
+        let placed = possible_sources.into_iter().filter_map(|(name, attempt)| {
             // A message that is stored twice has no single position, so skip it.
             let [position] = stored.get(name)?[..] else { return None };
             let not_after_us = sequence(attempt).and(clock.succeeded(attempt));

@@ -39,27 +39,32 @@ impl Report {
     }
 }
 
-/// Checks the consumer; at least `needed` acknowledgements must have been confirmed. Confirmations and floors reported
-/// in the `tolerated` windows may be rolled back.
-pub fn check(history: &History, stream: &str, consumer: &str, needed: u64, tolerated: &[TimeWindow]) -> Report {
-    let mine = |op: &Operation| match op {
+/// Checks the consumer; at least `min_confirmed` acknowledgements must have been confirmed. Confirmations and floors
+/// reported in the `tolerated` windows may be rolled back.
+pub fn check(history: &History, stream: &str, consumer: &str, min_confirmed: u64, tolerated: &[TimeWindow]) -> Report {
+    let is_of_consumer = |op: &Operation| match op {
         Operation::Ack { stream: s, consumer: c, .. } | Operation::Floor { stream: s, consumer: c } => {
             s == stream && c == consumer
         }
         _ => false,
     };
-    let attempts: Vec<&Attempt> = history.attempts.iter().filter(|attempt| mine(&attempt.op)).collect();
-    let given: Vec<(u64, &Attempt)> = attempts.iter().filter_map(|a| Some((sequence(a)?, *a))).collect();
+    let attempts: Vec<&Attempt> = history.attempts.iter().filter(|attempt| is_of_consumer(&attempt.op)).collect();
+    // Each delivery causes one attempt to acknowledge it, so these attempts also stand for the deliveries.
+    let acks: Vec<(u64, &Attempt)> = attempts.iter().filter_map(|a| Some((sequence(a)?, *a))).collect();
     let clock = Clock::new(history);
-    let confirmed = confirmed(&clock, &given, tolerated);
+    let confirmed = confirmed(&clock, &acks, tolerated);
     let mut report = Report { confirmed: confirmed.len() as u64, ..Report::default() };
-    report.judge_redelivered(&clock, &given, &confirmed);
+    report.judge_redelivered(&clock, &acks, &confirmed);
     let last = history.observations.iter().rev().find_map(|seen| final_floor(seen, stream, consumer));
-    report.judge_floors(&floors(&clock, &attempts), &prefixes(&given, &confirmed), tolerated, last);
-    report.judge_undelivered(history, stream, consumer, &given);
-    if report.confirmed < needed {
+    report.judge_floors(&floors(&clock, &attempts), &prefixes(&acks, &confirmed), tolerated, last);
+    report.judge_undelivered(history, stream, consumer, &acks);
+    if report.confirmed < min_confirmed {
         let seen = report.confirmed;
-        report.insufficient.push(Shortfall::TooFew { operations: Counted::Acknowledgements, seen, needed });
+        report.insufficient.push(Shortfall::TooFew {
+            operations: Counted::Acknowledgements,
+            seen,
+            needed: min_confirmed,
+        });
     }
     report
 }
@@ -81,9 +86,9 @@ struct Confirmed {
 }
 
 /// When the acknowledgement of each message was confirmed.
-fn confirmed(clock: &Clock<'_>, given: &[(u64, &Attempt)], tolerated: &[TimeWindow]) -> BTreeMap<u64, Confirmed> {
+fn confirmed(clock: &Clock<'_>, acks: &[(u64, &Attempt)], tolerated: &[TimeWindow]) -> BTreeMap<u64, Confirmed> {
     let mut times: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
-    for (sequence, attempt) in given {
+    for (sequence, attempt) in acks {
         if let Some(at_us) = clock.succeeded(attempt) {
             times.entry(*sequence).or_default().push(at_us);
         }
@@ -100,27 +105,27 @@ fn is_tolerated(at_us: u64, tolerated: &[TimeWindow]) -> bool {
     tolerated.iter().any(|span| span.from_us <= at_us && at_us <= span.to_us)
 }
 
-/// `(time, sequence)` pairs: from `time` on, every delivered message up to `sequence` was confirmed. The list stops at
-/// the first delivered message that was never confirmed. A tolerated confirmation whose message was never redelivered
-/// counts once a later message was confirmed after it, outside the tolerated windows: until then, a server that has not
-/// yet replicated it may report the floor.
-fn prefixes(given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> Vec<(u64, u64)> {
+/// The lower bounds of the ack floor, as `(time, sequence)` pairs: from `time` on, every delivered message up to
+/// `sequence` was confirmed. The list stops at the first delivered message that was never confirmed. A confirmation in
+/// a tolerated window may not be replicated yet, so another server may report a lower floor. It therefore counts only
+/// if its message was never redelivered, and only once a later message is confirmed outside the tolerated windows.
+fn prefixes(acks: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> Vec<(u64, u64)> {
     let mut deliveries: BTreeMap<u64, u64> = BTreeMap::new();
-    for (sequence, _) in given {
+    for (sequence, _) in acks {
         *deliveries.entry(*sequence).or_default() += 1;
     }
-    let mut since = 0;
+    let mut all_confirmed_us = 0;
     let mut tolerated_us = None;
     let mut prefixes = Vec::new();
-    for (sequence, times) in deliveries {
+    for (sequence, delivery_count) in deliveries {
         match confirmed.get(&sequence) {
             Some(Confirmed { binding_us: Some(at), .. }) => {
-                since = since.max(*at);
+                all_confirmed_us = all_confirmed_us.max(*at);
                 if Some(*at) > tolerated_us {
-                    prefixes.push((since, sequence));
+                    prefixes.push((all_confirmed_us, sequence));
                 }
             }
-            Some(Confirmed { binding_us: None, first_us }) if times == 1 => {
+            Some(Confirmed { binding_us: None, first_us }) if delivery_count == 1 => {
                 tolerated_us = tolerated_us.max(Some(*first_us))
             }
             _ => break,
@@ -130,15 +135,10 @@ fn prefixes(given: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> 
 }
 
 impl Report {
-    fn judge_redelivered(
-        &mut self,
-        clock: &Clock<'_>,
-        given: &[(u64, &Attempt)],
-        confirmed: &BTreeMap<u64, Confirmed>,
-    ) {
+    fn judge_redelivered(&mut self, clock: &Clock<'_>, acks: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) {
         let mut reported = BTreeSet::new();
         let mut forgotten = BTreeSet::new();
-        for (sequence, attempt) in given {
+        for (sequence, attempt) in acks {
             let at_us = clock.began(attempt);
             let Some(confirmed) = confirmed.get(sequence).filter(|confirmed| confirmed.first_us < at_us) else {
                 continue;
@@ -153,23 +153,35 @@ impl Report {
     }
 
     /// A floor must not stay below what was confirmed before it was queried, nor below a previously reported floor.
-    /// `last` is the floor after the final drain.
-    fn judge_floors(&mut self, floors: &[Floor], prefixes: &[(u64, u64)], tolerated: &[TimeWindow], last: Option<u64>) {
+    /// `final_floor` is the floor after the final drain.
+    fn judge_floors(
+        &mut self,
+        floors: &[Floor],
+        prefixes: &[(u64, u64)],
+        tolerated: &[TimeWindow],
+        final_floor: Option<u64>,
+    ) {
         for (index, answer) in floors.iter().enumerate() {
-            let known = prefixes[..prefixes.partition_point(|(since, _)| *since < answer.asked_us)].last();
-            let counts = |earlier: &&Floor| {
+            let confirmed_prefix = prefixes
+                [..prefixes.partition_point(|(all_confirmed_us, _)| *all_confirmed_us < answer.asked_us)]
+                .last();
+            let is_binding_earlier_report = |earlier: &&Floor| {
                 earlier.answered_us < answer.asked_us && !is_tolerated(earlier.answered_us, tolerated)
             };
-            let reported = floors[..index].iter().filter(counts).map(|earlier| earlier.floor);
-            let before = reported.chain(known.map(|(_, up_to)| *up_to)).max().unwrap_or(0);
-            if answer.floor < before && stays_below(before, answer, &floors[index + 1..], last) {
-                self.floors.push(Anomaly::FloorWentBack { before, now: answer.floor, at_us: answer.answered_us });
+            let reported = floors[..index].iter().filter(is_binding_earlier_report).map(|earlier| earlier.floor);
+            let required_floor = reported.chain(confirmed_prefix.map(|(_, up_to)| *up_to)).max().unwrap_or(0);
+            if answer.floor < required_floor && stays_below(required_floor, answer, &floors[index + 1..], final_floor) {
+                self.floors.push(Anomaly::FloorWentBack {
+                    before: required_floor,
+                    now: answer.floor,
+                    at_us: answer.answered_us,
+                });
             }
         }
     }
 
-    fn judge_undelivered(&mut self, history: &History, stream: &str, consumer: &str, given: &[(u64, &Attempt)]) {
-        let end = history.observations.iter().rev().find_map(|seen| match seen {
+    fn judge_undelivered(&mut self, history: &History, stream: &str, consumer: &str, acks: &[(u64, &Attempt)]) {
+        let end = history.observations.iter().rev().find_map(|observation| match observation {
             Observation::Consumer { stream: s, consumer: c, undelivered, unacknowledged, .. }
                 if s == stream && c == consumer =>
             {
@@ -184,9 +196,10 @@ impl Report {
         if !history.is_complete(&Dump::Stream { stream: stream.to_owned() }) {
             self.insufficient.push(Shortfall::NotReadToEnd { what: Item::Stream { name: stream.to_owned() } });
         }
-        let given: BTreeSet<u64> = given.iter().map(|(sequence, _)| *sequence).collect();
-        let stored: BTreeSet<u64> = history.observations.iter().filter_map(|seen| stored(seen, stream)).collect();
-        for sequence in stored.difference(&given) {
+        let acks: BTreeSet<u64> = acks.iter().map(|(sequence, _)| *sequence).collect();
+        let stored: BTreeSet<u64> =
+            history.observations.iter().filter_map(|observation| stored(observation, stream)).collect();
+        for sequence in stored.difference(&acks) {
             self.findings.push(Anomaly::Undelivered { what: Item::MessageAt { sequence: *sequence } });
         }
         if self.findings.is_empty() && undelivered + unacknowledged > 0 {
@@ -216,26 +229,26 @@ fn floors(clock: &Clock<'_>, attempts: &[&Attempt]) -> Vec<Floor> {
     floors
 }
 
-/// Whether a floor below `before` never rose to it again.
+/// Whether a floor below `required_floor` never rose to it again.
 ///
-/// A low floor that rises again was a stale answer, however long it lasted: a leader that was frozen reports its old
+/// A low floor that rises again was a stale answer, however long it lasted: a leader that was paused reports its old
 /// state until it learns of its successor. If the acknowledgements were really lost, the floor rises only through
 /// redeliveries, which are anomalies of their own.
-fn stays_below(before: u64, low: &Floor, later: &[Floor], last: Option<u64>) -> bool {
-    let caught_up = later.iter().any(|answer| answer.asked_us >= low.answered_us && answer.floor >= before);
-    !caught_up && last.is_some_and(|last| last < before)
+fn stays_below(required_floor: u64, low: &Floor, later: &[Floor], final_floor: Option<u64>) -> bool {
+    let caught_up = later.iter().any(|answer| answer.asked_us >= low.answered_us && answer.floor >= required_floor);
+    !caught_up && final_floor.is_some_and(|final_floor| final_floor < required_floor)
 }
 
 /// A consumer's floor after all messages were delivered and acknowledged.
-fn final_floor(seen: &Observation, stream: &str, consumer: &str) -> Option<u64> {
-    match seen {
+fn final_floor(observation: &Observation, stream: &str, consumer: &str) -> Option<u64> {
+    match observation {
         Observation::Consumer { stream: s, consumer: c, floor, .. } if s == stream && c == consumer => Some(*floor),
         _ => None,
     }
 }
 
-fn stored(seen: &Observation, stream: &str) -> Option<u64> {
-    match seen {
+fn stored(observation: &Observation, stream: &str) -> Option<u64> {
+    match observation {
         Observation::Message { stream: of, sequence, .. } if of == stream => Some(*sequence),
         _ => None,
     }

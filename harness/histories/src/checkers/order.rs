@@ -54,17 +54,17 @@ pub(super) struct Placed<'a> {
 /// latest-starting write before it.
 pub(super) fn inversions(mut writes: Vec<Placed<'_>>) -> Vec<(&str, &str)> {
     writes.sort_by_key(|write| (write.position, write.not_before_us));
-    let mut found = Vec::new();
-    let mut begun_last: Option<&Placed<'_>> = None;
+    let mut pairs = Vec::new();
+    let mut latest_starting: Option<&Placed<'_>> = None;
     for write in &writes {
-        if let Some(last) = begun_last
+        if let Some(last) = latest_starting
             && write.not_after_us.is_some_and(|at_us| at_us < last.not_before_us)
         {
-            found.push((write.name, last.name));
+            pairs.push((write.name, last.name));
         }
-        if begun_last.is_none_or(|last| last.not_before_us < write.not_before_us) {
-            begun_last = Some(write);
+        if latest_starting.is_none_or(|last| last.not_before_us < write.not_before_us) {
+            latest_starting = Some(write);
         }
     }
-    found
+    pairs
 }

@@ -35,37 +35,40 @@ impl Report {
     }
 }
 
-/// What was seen of one value.
+/// What the reads and the list returned for one value.
 #[derive(Default)]
 struct ValueHistory<'a> {
     /// The answered reads, with what each found.
     reads: Vec<(&'a Attempt, Option<&'a str>)>,
     /// The result of the final read, if it was answered.
-    last: Option<Option<&'a str>>,
+    final_read: Option<Option<&'a str>>,
+    /// How many records with this value the API lists.
     listed: u32,
 }
 
-/// Checks every write; at least `needed` must be acknowledged and read. With `only_final_state`, a record may be
-/// missing before the end. It may never have another value.
-pub fn check(history: &History, needed: u64, only_final_state: bool) -> Report {
+/// Checks every write; at least `min_operations` must be acknowledged and read. With `only_final_state`, a record may
+/// be missing before the end. A record with another value is an anomaly in either case.
+pub fn check(history: &History, min_operations: u64, only_final_state: bool) -> Report {
     let mut report = Report::default();
     let clock = Clock::new(history);
     let mut by_value = seen(history);
-    let mut unread = 0;
-    let mut unlisted = 0;
+    let mut not_read_back = 0;
+    let mut not_listed = 0;
     for write in &history.attempts {
         let Operation::WriteRecord { id, value } = &write.op else { continue };
         let id = if let Some(Reply::WriteRecord { id }) = &write.reply { id } else { id };
         let mut seen = by_value.remove(value.as_str()).unwrap_or_default();
+        // A read that found nothing counts only if it began after the write was acknowledged.
         seen.reads.retain(|(read, found)| found.is_some() || (!only_final_state && clock.precedes(write, read)));
         report.judge(write, Item::Record { id: id.clone() }, value, &seen);
-        unread += u64::from(write.is_ok() && seen.last.is_none());
-        unlisted += u64::from(write.is_ok() && seen.last == Some(Some(value)) && seen.listed == 0);
+        not_read_back += u64::from(write.is_ok() && seen.final_read.is_none());
+        not_listed += u64::from(write.is_ok() && seen.final_read == Some(Some(value)) && seen.listed == 0);
     }
-    report.require(history, needed, unread, unlisted);
+    report.require(history, min_operations, not_read_back, not_listed);
     report
 }
 
+/// The history of each value that was read or listed.
 fn seen(history: &History) -> HashMap<&str, ValueHistory<'_>> {
     let mut by_value: HashMap<&str, ValueHistory<'_>> = HashMap::new();
     for read in &history.attempts {
@@ -77,7 +80,9 @@ fn seen(history: &History) -> HashMap<&str, ValueHistory<'_>> {
     }
     for observation in &history.observations {
         match observation {
-            Observation::Value { key, value, .. } => by_value.entry(key).or_default().last = Some(value.as_deref()),
+            Observation::Value { key, value, .. } => {
+                by_value.entry(key).or_default().final_read = Some(value.as_deref())
+            }
             Observation::Listed { value, times } => by_value.entry(value).or_default().listed = *times,
             _ => {}
         }
@@ -86,12 +91,15 @@ fn seen(history: &History) -> HashMap<&str, ValueHistory<'_>> {
 }
 
 impl Report {
-    fn judge(&mut self, write: &Attempt, what: Item, value: &str, seen: &ValueHistory<'_>) {
+    fn judge(&mut self, write: &Attempt, what: Item, value: &str, value_history: &ValueHistory<'_>) {
         self.written += 1;
-        if seen.listed > 1 {
-            self.duplicated.add(write.ended_us(), Anomaly::Duplicate { what: what.clone(), times: seen.listed });
+        if value_history.listed > 1 {
+            self.duplicated
+                .add(write.ended_us(), Anomaly::Duplicate { what: what.clone(), times: value_history.listed });
         }
-        if write.outcome.is_without_effect() && (seen.listed > 0 || seen.last == Some(Some(value))) {
+        if write.outcome.is_without_effect()
+            && (value_history.listed > 0 || value_history.final_read == Some(Some(value)))
+        {
             let found = Item::Value { value: value.to_owned() };
             self.wrong.add(write.ended_us(), Anomaly::Phantom { what: what.clone(), found, refused: true });
         }
@@ -100,13 +108,13 @@ impl Report {
         }
         self.acknowledged += 1;
         let acked_us = write.completed.unwrap_or_default().wall_us;
-        let mut texts = seen.reads.iter().map(|(_, found)| *found).chain(seen.last).flatten();
+        let mut texts = value_history.reads.iter().map(|(_, found)| *found).chain(value_history.final_read).flatten();
         if let Some(found) = texts.find(|found| *found != value) {
             let written = value.to_owned();
             let found = found.to_owned();
             self.wrong.add(write.ended_us(), Anomaly::WrongValue { what: what.clone(), written, found });
         }
-        match (seen.last, seen.reads.iter().find(|(_, found)| found.is_none())) {
+        match (value_history.final_read, value_history.reads.iter().find(|(_, found)| found.is_none())) {
             (Some(None), _) => self.lost.add(write.ended_us(), Anomaly::Lost { what, acked_us, found: None }),
             (_, Some((read, _))) => {
                 let at_us = read.invoked.wall_us;
@@ -119,22 +127,27 @@ impl Report {
         }
     }
 
-    fn require(&mut self, history: &History, needed: u64, unread: u64, unlisted: u64) {
+    /// Adds a shortfall for each kind of operation or read-back of which the history has too little.
+    fn require(&mut self, history: &History, min_operations: u64, not_read_back: u64, not_listed: u64) {
         let not_read = |name: &str| Shortfall::NotReadToEnd { what: Item::Store { name: name.to_owned() } };
         let reads =
             history.attempts.iter().filter(|attempt| matches!(attempt.reply, Some(Reply::ReadRecord { .. }))).count();
         for (operations, seen) in [(Counted::Writes, self.acknowledged), (Counted::Reads, reads as u64)] {
-            self.insufficient.extend((seen < needed).then_some(Shortfall::TooFew { operations, seen, needed }));
+            self.insufficient.extend((seen < min_operations).then_some(Shortfall::TooFew {
+                operations,
+                seen,
+                needed: min_operations,
+            }));
         }
-        if unread > 0 {
-            self.insufficient.push(Shortfall::NotReadBack { count: unread });
+        if not_read_back > 0 {
+            self.insufficient.push(Shortfall::NotReadBack { count: not_read_back });
         } else if !history.is_complete(&Dump::Values) {
             self.insufficient.push(not_read("the records"));
         }
         if !history.is_complete(&Dump::List) {
             self.insufficient_list.push(not_read("the list"));
-        } else if unlisted > 0 {
-            self.insufficient_list.push(Shortfall::NotListed { count: unlisted });
+        } else if not_listed > 0 {
+            self.insufficient_list.push(Shortfall::NotListed { count: not_listed });
         }
     }
 }
@@ -146,12 +159,12 @@ mod tests {
     use crate::history::Outcome;
 
     /// One write of `v`, one read, the final read and the list.
-    fn one(outcome: Outcome, read: Option<&str>, last: Option<&str>, times: u32) -> History {
+    fn one(outcome: Outcome, read: Option<&str>, final_read: Option<&str>, times: u32) -> History {
         let reply = (outcome == Outcome::Ok).then(|| Reply::WriteRecord { id: "7".into() });
         let write = attempt(Operation::WriteRecord { id: "a".into(), value: "v".into() }, 0, Some(5), outcome, reply);
         let found = Some(Reply::ReadRecord { found: read.map(str::to_owned) });
         let read = attempt(Operation::ReadRecord { value: "v".into() }, 9, Some(12), Outcome::Ok, found);
-        let mut history = history(vec![write, read], vec![value("v", last)], Dump::Values);
+        let mut history = history(vec![write, read], vec![value("v", final_read)], Dump::Values);
         let listed = Observation::Listed { value: "v".into(), times };
         history.observations.extend([listed, Observation::DumpComplete { dump: Dump::List, count: 1 }]);
         history
@@ -165,7 +178,7 @@ mod tests {
     fn lost_stale_wrong_and_duplicated_records_are_distinguished() {
         let v = Some("v");
         let w = Some("w");
-        for (outcome, read, last, listed, expected) in [
+        for (outcome, read, final_read, listed, expected) in [
             (Outcome::Ok, v, v, 1, [0, 0, 0, 0]),
             (Outcome::Ok, v, None, 0, [1, 0, 0, 0]),
             (Outcome::Ok, None, None, 0, [1, 0, 0, 0]),
@@ -180,8 +193,8 @@ mod tests {
             (Outcome::Failed, None, v, 0, [0, 0, 1, 0]),
             (Outcome::Failed, None, None, 1, [0, 0, 1, 0]),
         ] {
-            let report = check(&one(outcome, read, last, listed), 0, false);
-            assert_eq!(counts(&report), expected, "{outcome:?} {read:?} {last:?} {listed}");
+            let report = check(&one(outcome, read, final_read, listed), 0, false);
+            assert_eq!(counts(&report), expected, "{outcome:?} {read:?} {final_read:?} {listed}");
         }
     }
 

@@ -2,7 +2,8 @@
 //!
 //! Each register has one writer with increasing versions, and a late write never lowers the version. So a read must see
 //! the highest version that was acknowledged or read before it began, or a later one whose write has begun. A write in
-//! flight or with unknown outcome may or may not be visible, but once it was read it stays.
+//! flight or with unknown outcome may or may not be visible, but once a read has returned it, later reads must not
+//! return an older version.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +12,10 @@ use super::order::Clock;
 use crate::history::{Attempt, History, Operation, Reply};
 use crate::item::Item;
 
-/// The highest version that was known at each time, in chronological order.
-struct Highest(Vec<(u64, u64)>);
+/// The highest version that was known at each time, as `(time, version)` pairs in chronological order.
+struct HighestVersions(Vec<(u64, u64)>);
 
-impl Highest {
+impl HighestVersions {
     fn new<'a>(clock: &Clock<'_>, versions: impl Iterator<Item = (&'a Attempt, u64)>) -> Self {
         let timed = versions.filter_map(|(attempt, version)| Some((clock.succeeded(attempt)?, version)));
         let mut known: Vec<(u64, u64)> = timed.collect();
@@ -57,10 +58,11 @@ impl Register<'_> {
 
     fn judge(&self, clock: &Clock<'_>, what: &Item, report: &mut Report) {
         let writes = self.writes.iter().flat_map(|(version, writes)| writes.iter().map(|write| (*write, *version)));
-        let acknowledged = Highest::new(clock, writes);
+        let acknowledged = HighestVersions::new(clock, writes);
         let reads = self.reads.iter().filter_map(|(read, version)| Some((*read, (*version)?)));
-        let explained = reads.filter(|(read, version)| self.unwritten(clock, what, read, *version).is_none());
-        let seen = Highest::new(clock, explained);
+        let reads_of_written_versions =
+            reads.filter(|(read, version)| self.unwritten(clock, what, read, *version).is_none());
+        let already_read = HighestVersions::new(clock, reads_of_written_versions);
         for &(read, found) in &self.reads {
             let began_us = clock.began(read);
             let at_us = read.ended_us();
@@ -70,22 +72,26 @@ impl Register<'_> {
                 report.findings.push(anomaly);
             } else if let Some(confirmed) = acknowledged.before(began_us).filter(is_newer) {
                 report.findings.push(Anomaly::StaleRead { what: what.clone(), confirmed, found, at_us });
-            } else if let Some(before) = seen.before(began_us).filter(is_newer) {
+            } else if let Some(before) = already_read.before(began_us).filter(is_newer) {
                 report.findings.push(Anomaly::ReadWentBack { what: what.clone(), before, found, at_us: Some(at_us) });
             }
         }
     }
 }
 
-/// Checks every read of a register. Fewer than `needed` reads after an acknowledged write are insufficient.
-pub fn check(history: &History, needed: u64) -> Report {
+/// Checks every read of a register. Fewer than `min_reads` reads after an acknowledged write are insufficient.
+pub fn check(history: &History, min_reads: u64) -> Report {
     let clock = Clock::new(history);
     let mut report = Report::default();
     for (name, register) in registers(history) {
         register.judge(&clock, &Item::Register { name: name.to_owned() }, &mut report);
     }
-    if report.reads < needed {
-        report.insufficient.push(Shortfall::TooFew { operations: Counted::Reads, seen: report.reads, needed });
+    if report.reads < min_reads {
+        report.insufficient.push(Shortfall::TooFew {
+            operations: Counted::Reads,
+            seen: report.reads,
+            needed: min_reads,
+        });
     }
     report
 }

@@ -11,8 +11,8 @@ use super::order::{Clock, Placed, inversions};
 use crate::history::{Attempt, History, Observation, Operation, Reply};
 use crate::item::Item;
 
-/// Checks every key that was written. Fewer than `needed` reads after an acknowledged write are insufficient.
-pub fn check(history: &History, needed: u64) -> Report {
+/// Checks every key that was written. Fewer than `min_reads` reads after an acknowledged write are insufficient.
+pub fn check(history: &History, min_reads: u64) -> Report {
     let clock = Clock::new(history);
     let mut report = Report::default();
     let mut placed = Vec::new();
@@ -25,13 +25,18 @@ pub fn check(history: &History, needed: u64) -> Report {
             .or_else(|| key.changed(&clock, first_observation, revision))
         {
             Some(anomaly) => report.findings.push(anomaly),
+            // The key is lost, which `writes` reports. Its revision may have been reused, so do not order it.
             None if key.last == Some(None) => {}
             None => placed.push(key.placed(&clock, first_observation, revision)),
         }
     }
     report.findings.extend(out_of_order(placed));
-    if report.reads < needed {
-        report.insufficient.push(Shortfall::TooFew { operations: Counted::Reads, seen: report.reads, needed });
+    if report.reads < min_reads {
+        report.insufficient.push(Shortfall::TooFew {
+            operations: Counted::Reads,
+            seen: report.reads,
+            needed: min_reads,
+        });
     }
     report
 }
@@ -42,7 +47,7 @@ struct Key<'a> {
     write: &'a Attempt,
     /// The answered reads, with the revision that each found.
     reads: Vec<(&'a Attempt, Option<u64>)>,
-    /// The key's revision in the final dump, if it was read there.
+    /// The key's revision in the final dump, if it was read there. `Some(None)` means that the key was missing.
     last: Option<Option<u64>>,
 }
 
@@ -76,8 +81,8 @@ impl<'a> Key<'a> {
     }
 
     /// Reports a key that was also seen with another revision, or went missing after it was first observed.
-    fn changed(&self, clock: &Clock<'_>, first_observation: Option<&Attempt>, first: u64) -> Option<Anomaly> {
-        let revision = self.acknowledged().unwrap_or(first);
+    fn changed(&self, clock: &Clock<'_>, first_observation: Option<&Attempt>, first_revision: u64) -> Option<Anomaly> {
+        let revision = self.acknowledged().unwrap_or(first_revision);
         let is_later =
             |read: &Attempt| first_observation.is_some_and(|first_observation| clock.precedes(first_observation, read));
         let reads = self.reads.iter().filter(|(read, found)| found.is_some() || is_later(read));
@@ -139,8 +144,8 @@ fn keys(history: &History) -> BTreeMap<&str, Key<'_>> {
             key.reads.push((read, revision));
         }
     }
-    for seen in &history.observations {
-        if let Observation::Value { key, value, revision } = seen
+    for observation in &history.observations {
+        if let Observation::Value { key, value, revision } = observation
             && value.is_some() == revision.is_some()
             && let Some(key) = keys.get_mut(key.as_str())
         {

@@ -118,8 +118,9 @@ pub fn anomalies_among(all: u64, things: &str, anomalies: &Anomalies) -> String 
     }
 }
 
-fn verb(kind: AnomalyKind, found: u64) -> &'static str {
-    match (kind, found) {
+/// The predicate for `number` anomalies of this kind, in the singular or the plural.
+fn verb(kind: AnomalyKind, number: u64) -> &'static str {
+    match (kind, number) {
         (AnomalyKind::Lost, 1) => "was lost",
         (AnomalyKind::Lost, _) => "were lost",
         (AnomalyKind::NotEnded, _) => "never ended",

@@ -44,15 +44,15 @@ pub struct Report {
 impl Report {
     /// Excludes lost writes that were acknowledged in one of these windows: they count neither as lost nor as
     /// acknowledged.
-    pub fn tolerate(&mut self, times: &[TimeWindow]) {
+    pub fn tolerate(&mut self, windows: &[TimeWindow]) {
         for (tally, lost) in [(&mut self.plain, &mut self.lost_plain), (&mut self.waited, &mut self.lost_waited)] {
             let before = lost.len();
-            lost.retain(|anomaly| !anomaly.is_loss_of(times));
+            lost.retain(|anomaly| !anomaly.is_loss_of(windows));
             tally.leave_out((before - lost.len()) as u64);
         }
     }
 
-    /// The conclusion where no write may be lost.
+    /// The conclusion for a store that may lose no write at all.
     pub fn conclude(&self) -> Conclusion {
         Conclusion::new(&[self.lost_waited.as_slice(), &self.phantoms, &self.lost_plain].concat(), &self.insufficient)
     }
@@ -89,6 +89,7 @@ fn write_arguments(operation: &Operation) -> Option<(&str, &str, Option<u32>)> {
 struct Write<'a> {
     attempt: &'a Attempt,
     value: &'a str,
+    /// Whether as many replicas confirmed the write as its `WAIT` asked for.
     confirmed: bool,
 }
 
@@ -113,8 +114,8 @@ fn confirmed(attempt: &Attempt, wait: Option<u32>) -> bool {
 /// The last value seen of every key that was read.
 fn read_back(history: &History) -> HashMap<&str, Option<String>> {
     let mut values = HashMap::new();
-    for seen in &history.observations {
-        if let Observation::Value { key, value, .. } = seen {
+    for observation in &history.observations {
+        if let Observation::Value { key, value, .. } = observation {
             values.insert(key.as_str(), value.clone());
         }
     }
@@ -148,52 +149,53 @@ impl Report {
     /// The key may hold any value that no acknowledged write definitely replaced. An acknowledged write is lost if the
     /// key is missing, or if the value found was definitely written before it.
     fn judge_key(&mut self, clock: &Clock<'_>, key: &str, writes: &[Write<'_>], found: Option<&str>) {
-        let of_value = || writes.iter().filter(|write| Some(write.value) == found).map(|write| write.attempt);
-        let sources = || of_value().filter(|source| !source.outcome.is_without_effect());
+        let writes_of_found_value =
+            || writes.iter().filter(|write| Some(write.value) == found).map(|write| write.attempt);
+        let sources = || writes_of_found_value().filter(|source| !source.outcome.is_without_effect());
         if let Some(value) = found
             && sources().next().is_none()
         {
             let what = Item::Key { key: key.to_owned() };
             let found = Item::Value { value: value.to_owned() };
-            self.phantoms.push(Anomaly::Phantom { what, found, refused: of_value().next().is_some() });
+            self.phantoms.push(Anomaly::Phantom { what, found, refused: writes_of_found_value().next().is_some() });
             return;
         }
         for write in writes.iter().filter(|write| write.attempt.is_ok()) {
             if sources().all(|source| clock.precedes(source, write.attempt)) {
-                self.lose(key, write, found);
+                self.add_lost_write(key, write, found);
             }
         }
     }
 
-    fn lose(&mut self, key: &str, write: &Write<'_>, found: Option<&str>) {
-        let finding = Anomaly::Lost {
+    fn add_lost_write(&mut self, key: &str, write: &Write<'_>, found: Option<&str>) {
+        let anomaly = Anomaly::Lost {
             what: Item::Write { key: key.to_owned(), value: write.value.to_owned() },
             acked_us: write.attempt.completed.unwrap_or_default().wall_us,
             found: found.map(|value| Item::Value { value: value.to_owned() }),
         };
         if write.confirmed {
             self.waited.lost += 1;
-            self.lost_waited.push(finding);
+            self.lost_waited.push(anomaly);
         } else {
             self.plain.lost += 1;
-            self.lost_plain.push(finding);
+            self.lost_plain.push(anomaly);
         }
     }
 
     fn require(&mut self, needs: Needs, history: &History) {
         let counts = [self.plain.acked, self.waited.acked];
         let unread = self.unread;
-        let mut lacks = |shortfall| self.insufficient.push(shortfall);
+        let mut add_shortfall = |shortfall| self.insufficient.push(shortfall);
         if !history.is_complete(&Dump::Values) {
-            lacks(Shortfall::NotReadToEnd { what: Item::Store { name: "the store".into() } });
+            add_shortfall(Shortfall::NotReadToEnd { what: Item::Store { name: "the store".into() } });
         }
         if unread > 0 {
-            lacks(Shortfall::NotReadBack { count: unread });
+            add_shortfall(Shortfall::NotReadBack { count: unread });
         }
         let needed = [(Counted::Writes, needs.plain), (Counted::ReplicatedWrites, needs.waited)];
         for (seen, (operations, needed)) in counts.into_iter().zip(needed) {
             if seen < needed {
-                lacks(Shortfall::TooFew { operations, seen, needed });
+                add_shortfall(Shortfall::TooFew { operations, seen, needed });
             }
         }
     }

@@ -16,7 +16,7 @@ pub enum OperationGroup {
     Consumer(String),
     /// Queries for that consumer's ack floor.
     ConsumerFloor(String),
-    /// All operations on one service or store.
+    /// All operations on one Service or store.
     Service(String),
 }
 
@@ -65,8 +65,8 @@ impl OperationGroup {
 
 impl fmt::Display for OperationGroup {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (word, name) = self.prefix_and_name();
-        write!(f, "{word}:{name}")
+        let (prefix, name) = self.prefix_and_name();
+        write!(f, "{prefix}:{name}")
     }
 }
 
@@ -80,7 +80,7 @@ impl TryFrom<String> for OperationGroup {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        match text.split_once(':').map(|(word, name)| (word, name.to_owned())) {
+        match text.split_once(':').map(|(prefix, name)| (prefix, name.to_owned())) {
             Some(("shard", name)) => Ok(Self::Shard(name)),
             Some(("stream", name)) => Ok(Self::Stream(name)),
             Some(("consumer", name)) => Ok(Self::Consumer(name)),

@@ -76,21 +76,26 @@ impl History {
     /// Whether the last attempt at a dump completed, and every observation that it announced is present.
     pub fn is_complete(&self, dump: &Dump) -> bool {
         let mut announced = None;
-        for seen in &self.observations {
-            match seen {
-                Observation::DumpComplete { dump: of, count } if of == dump => announced = Some(*count),
-                Observation::DumpFailed { dump: of, .. } if of == dump => announced = None,
+        for observation in &self.observations {
+            match observation {
+                Observation::DumpComplete { dump: observed_dump, count } if observed_dump == dump => {
+                    announced = Some(*count)
+                }
+                Observation::DumpFailed { dump: observed_dump, .. } if observed_dump == dump => announced = None,
                 _ => {}
             }
         }
-        let arrived = self.observations.iter().filter(|seen| seen.dump().as_ref() == Some(dump)).count() as u64;
+        let arrived =
+            self.observations.iter().filter(|observation| observation.dump().as_ref() == Some(dump)).count() as u64;
         announced.is_some_and(|count| arrived >= count)
     }
 
-    /// The highest sequence that a stream acknowledged; 0 where it acknowledged nothing.
+    /// The highest sequence that a stream acknowledged; 0 if it acknowledged nothing.
     pub fn last_acknowledged(&self, stream: &str) -> u64 {
         let sequence = |attempt: &Attempt| match (&attempt.op, &attempt.reply) {
-            (Operation::Publish { stream: to, .. }, Some(Reply::Publish { sequence, .. })) if to == stream => {
+            (Operation::Publish { stream: target_stream, .. }, Some(Reply::Publish { sequence, .. }))
+                if target_stream == stream =>
+            {
                 Some(*sequence)
             }
             _ => None,
@@ -102,6 +107,7 @@ impl History {
 #[derive(Default)]
 struct Builder {
     history: History,
+    /// The index in `history.attempts` of each operation, by client and operation id.
     positions: HashMap<(String, u64), usize>,
     completed: HashSet<usize>,
 }

@@ -4,8 +4,8 @@ use super::group::OperationGroup;
 use super::step::Step;
 use serde::{Deserialize, Serialize};
 
-/// When something happened, in microseconds: on the client's monotonic clock (comparable within one client only) and
-/// on the wall clock (Unix epoch; comparable between clients as far as their clocks agree).
+/// When something happened, in microseconds: on the client's monotonic clock (comparable within one client only) and on
+/// the wall clock (Unix epoch; comparable between clients to the extent that their clocks agree).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Stamp {
     pub mono_us: u64,
@@ -181,17 +181,17 @@ pub struct JobRun {
     /// When the system confirmed to this run that the job was complete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ended_us: Option<u64>,
-    /// When the run released the job for another run.
+    /// When the run gave the job back to the queue, so that another run could take it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub given_back_us: Option<u64>,
 }
 
-/// Something read back after the fact.
+/// A result that is not part of an operation: state that a client read back, or a DNS lookup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Observation {
-    /// The value of a key, or `None` if it does not exist. `revision` is that of its last write,
-    /// where the store has any.
+    /// The value of a key, or `None` if it does not exist. `revision` is the revision of the key's last write, if the
+    /// store has revisions.
     Value {
         key: String,
         value: Option<String>,
@@ -209,7 +209,7 @@ pub enum Observation {
     Message { stream: String, sequence: u64, msg_id: String },
     /// A durable consumer's final state: its ack floor, and its counts of undelivered and unacknowledged messages.
     Consumer { stream: String, consumer: String, floor: u64, undelivered: u64, unacknowledged: u64 },
-    /// A job's state as the system reports it; `None` where the system does not know the job. `ends` counts the
+    /// A job's state as the system reports it; `None` if the system does not know the job. `ends` counts the
     /// transitions into a final state that were seen. `runs` are those that the system reports; many systems report
     /// none.
     JobState {
@@ -246,7 +246,7 @@ impl Observation {
     }
 }
 
-/// Which part of the final state a dump covers.
+/// A dump is a client's complete read of one part of the final state. This type says which part.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "of", rename_all = "snake_case")]
 pub enum Dump {

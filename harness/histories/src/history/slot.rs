@@ -4,7 +4,7 @@
 /// How many slots a Redis Cluster has.
 pub const SLOTS: u16 = 16_384;
 
-/// The slot of a key. Only the text between the first `{` and the next `}` counts where it is not empty.
+/// The slot of a key. If there is text between the first `{` and the next `}`, only that text is hashed.
 pub fn slot_of(key: &str) -> u16 {
     crc16(hash_tag(key).as_bytes()) % SLOTS
 }

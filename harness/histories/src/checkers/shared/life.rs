@@ -7,7 +7,8 @@ use crate::checkers::anomaly::Evidence;
 use crate::checkers::order::Clock;
 use crate::history::{History, Observation, Operation, Reply, Step};
 
-/// The artificial time, after all real operations, from which the reads of the final state are numbered.
+/// The artificial time, after all real operations, at which the reads of the final state begin. Each such read gets the
+/// next microsecond.
 const END_US: u64 = u64::MAX / 2;
 
 /// An answered read, or a change that may have taken effect. Times are those of the [`Clock`].
@@ -37,7 +38,8 @@ impl Event<'_> {
         change.step.value().is_some_and(|value| self.found.contains(value))
     }
 
-    /// Whether this change cannot have taken effect after the delete.
+    /// Whether this change cannot have taken effect after the delete: it ended earlier, or it is a conditional write,
+    /// which needs an existing record.
     fn is_erased_by(&self, delete: &Self) -> bool {
         self.precedes(delete) || matches!(self.step, Step::Replace { .. })
     }
@@ -64,39 +66,41 @@ pub struct RecordHistory<'a> {
     pub refused: Vec<&'a String>,
 }
 
-/// The shared records of a history, by their names.
-/// An operation that was under way at a `tolerated` time counts as unanswered.
+/// The shared records of a history, by their names. An operation that overlaps a `tolerated` window counts as
+/// unanswered.
 pub fn lives<'a>(history: &'a History, tolerated: &[TimeWindow]) -> BTreeMap<&'a str, RecordHistory<'a>> {
     let clock = Clock::new(history);
     let mut lives: BTreeMap<&str, RecordHistory<'_>> = BTreeMap::new();
     for attempt in &history.attempts {
         let Operation::Shared { record, step } = &attempt.op else { continue };
-        let life = lives.entry(record).or_default();
+        let record_history = lives.entry(record).or_default();
         let under_way = TimeWindow { from_us: attempt.invoked.wall_us, to_us: attempt.ended_us() };
-        let counts = !tolerated.iter().any(|window| window.overlaps(under_way));
+        let is_outside_tolerated = !tolerated.iter().any(|window| window.overlaps(under_way));
         let event = Event {
             step,
             found: &[],
             began_us: clock.began(attempt),
-            ended_us: clock.succeeded(attempt).filter(|_| counts),
+            ended_us: clock.succeeded(attempt).filter(|_| is_outside_tolerated),
             wall_us: attempt.ended_us(),
         };
         if let Some(Reply::WriteRecord { id }) = &attempt.reply {
-            life.id = Some(id);
+            record_history.id = Some(id);
         }
         match &attempt.reply {
-            Some(Reply::Values { values }) if counts => life.reads.push(Event { found: values, ..event }),
+            Some(Reply::Values { values }) if is_outside_tolerated => {
+                record_history.reads.push(Event { found: values, ..event })
+            }
             _ if *step == Step::Read => {}
             // A "not found" reply does not prove that the change had no effect: the server may have applied it, and
             // missed the record only on a retry or while building the response.
-            Some(Reply::Gone) => life.changes.push(Event { ended_us: None, ..event }),
-            Some(Reply::Conflict) => life.refused.extend(step.value()),
-            _ if attempt.outcome.is_without_effect() => life.refused.extend(step.value()),
-            _ => life.changes.push(event),
+            Some(Reply::Gone) => record_history.changes.push(Event { ended_us: None, ..event }),
+            Some(Reply::Conflict) => record_history.refused.extend(step.value()),
+            _ if attempt.outcome.is_without_effect() => record_history.refused.extend(step.value()),
+            _ => record_history.changes.push(event),
         }
     }
-    for (seen, at_us) in history.observations.iter().zip(END_US..) {
-        let Observation::Shared { record, values } = seen else { continue };
+    for (observation, at_us) in history.observations.iter().zip(END_US..) {
+        let Observation::Shared { record, values } = observation else { continue };
         let read = Event { step: &Step::Read, found: values, began_us: at_us, ended_us: Some(at_us), wall_us: 0 };
         lives.entry(record).or_default().reads.push(read);
     }
@@ -130,8 +134,8 @@ impl<'a> RecordHistory<'a> {
         missed.filter(|_| self.unwritten(read).is_none())
     }
 
-    /// Whether the read shows the change, or another one that may have followed and undone it.
-    /// An unconditional update beside a delete may create the record again, without its earlier values.
+    /// Whether the read shows the change, or another one that may have followed and undone it. An unconditional update
+    /// that is concurrent with a delete may create the record again, without its earlier values.
     fn reflects(&self, read: &Event<'a>, change: &Event<'a>) -> bool {
         let may_undo = |other: &Event<'a>| match other.step {
             Step::Delete => !self.changes.iter().any(|source| read.shows(source) && source.is_erased_by(other)),
@@ -146,7 +150,7 @@ impl<'a> RecordHistory<'a> {
     /// Finds two conditional writes that both replaced the same value. For a write that was not acknowledged, also
     /// returns the read that shows it took effect.
     pub fn rivals(&self) -> Option<Vec<Event<'a>>> {
-        let mut winners: BTreeMap<&String, Vec<Event<'a>>> = BTreeMap::new();
+        let mut proof_by_previous_value: BTreeMap<&String, Vec<Event<'a>>> = BTreeMap::new();
         for change in &self.changes {
             let Step::Replace { previous, .. } = change.step else { continue };
             let proof = match self.reads.iter().find(|read| read.shows(change)) {
@@ -154,7 +158,7 @@ impl<'a> RecordHistory<'a> {
                 Some(read) => vec![*change, *read],
                 None => continue,
             };
-            if let Some(other) = winners.insert(previous, proof.clone()) {
+            if let Some(other) = proof_by_previous_value.insert(previous, proof.clone()) {
                 return Some([other, proof].concat());
             }
         }

@@ -1,8 +1,8 @@
 //! Checks whether the operations on one record are linearizable: whether they can have happened one after the other,
 //! each between its start and its end.
 //!
-//! The search is exact. It branches only on changes, of which a record has at most four: a read that fits can
-//! always be taken at once.
+//! The search is exact. It branches only on changes, of which a record has at most four: a read that matches the
+//! current state can always be ordered next.
 
 use std::collections::BTreeSet;
 
@@ -14,35 +14,38 @@ type State<'a> = BTreeSet<&'a String>;
 
 /// `None` if the record's history is linearizable. Otherwise returns its changes, and the reads that are needed to show
 /// the violation.
-pub fn violation<'a>(life: &RecordHistory<'a>) -> Option<Vec<Event<'a>>> {
-    let mut proof = [life.changes.as_slice(), &life.reads].concat();
+pub fn violation<'a>(record_history: &RecordHistory<'a>) -> Option<Vec<Event<'a>>> {
+    let mut proof = [record_history.changes.as_slice(), &record_history.reads].concat();
     if has_order(&State::new(), proof.clone()) {
         return None;
     }
-    for place in (life.changes.len()..proof.len()).rev() {
-        let read = proof.remove(place);
+    // Shrink the proof: drop each read without which the violation remains.
+    for index in (record_history.changes.len()..proof.len()).rev() {
+        let read = proof.remove(index);
         if has_order(&State::new(), proof.clone()) {
-            proof.insert(place, read);
+            proof.insert(index, read);
         }
     }
     Some(proof)
 }
 
-fn has_order<'a>(state: &State<'a>, mut left: Vec<Event<'a>>) -> bool {
-    let fits = |event: &Event<'a>| *event.step == Step::Read && State::from_iter(event.found) == *state;
-    while let Some(place) = left.iter().position(|event| may_be_next(event, &left) && fits(event)) {
-        left.remove(place);
+/// Whether the `remaining` events can follow `state` in some order. Changes with an unknown outcome may be left out.
+fn has_order<'a>(state: &State<'a>, mut remaining: Vec<Event<'a>>) -> bool {
+    let is_matching_read = |event: &Event<'a>| *event.step == Step::Read && State::from_iter(event.found) == *state;
+    while let Some(index) = remaining.iter().position(|event| may_be_next(event, &remaining) && is_matching_read(event))
+    {
+        remaining.remove(index);
     }
-    let leads_on = |place| {
-        let mut rest = left.clone();
-        after(state, rest.remove(place).step).is_some_and(|state| has_order(&state, rest))
+    let leads_to_order = |index| {
+        let mut rest = remaining.clone();
+        after(state, rest.remove(index).step).is_some_and(|state| has_order(&state, rest))
     };
-    left.iter().all(|event| event.ended_us.is_none())
-        || (0..left.len()).filter(|place| may_be_next(&left[*place], &left)).any(leads_on)
+    remaining.iter().all(|event| event.ended_us.is_none())
+        || (0..remaining.len()).filter(|index| may_be_next(&remaining[*index], &remaining)).any(leads_to_order)
 }
 
-fn may_be_next(event: &Event<'_>, left: &[Event<'_>]) -> bool {
-    !left.iter().any(|other| other.precedes(event))
+fn may_be_next(event: &Event<'_>, remaining: &[Event<'_>]) -> bool {
+    !remaining.iter().any(|other| other.precedes(event))
 }
 
 /// The state after `step`; `None` unless the step is a change that can take effect in `state`.

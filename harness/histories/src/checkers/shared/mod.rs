@@ -1,8 +1,8 @@
 //! Checks records that are updated and deleted, also by several workers at once.
 //!
 //! A read has to show every change that was acknowledged before it began, or one that may have followed that change.
-//! Concurrent overwrites may end in either order. Clients wait with their reads for as long as a change may take to
-//! become visible, so no delay is allowed for here.
+//! Concurrent overwrites may end in either order. Clients delay their reads until a change has to be visible, so this
+//! checker allows no further delay.
 //!
 //! - `life`: the operations on one record, and what a read has missed
 //! - `linear`: the search for an order of them all
@@ -18,7 +18,7 @@ use crate::history::{History, Step};
 use crate::item::Item;
 use life::{Event, RecordHistory, lives};
 
-/// What is demanded of reads.
+/// The consistency that reads must have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Consistency {
     /// Only the final state has to show every change.
@@ -54,15 +54,18 @@ pub fn check(history: &History, consistency: Consistency) -> Report {
 /// Like [`check`], for a store that may lose changes and serve stale reads during the `tolerated` windows.
 pub fn check_outside(history: &History, consistency: Consistency, tolerated: &[TimeWindow]) -> Report {
     let mut report = Report::default();
-    let mut unread = 0;
-    for (name, life) in lives(history, tolerated).iter().filter(|(_, life)| is_created(life)) {
+    let mut not_read_back = 0;
+    for (name, record_history) in
+        lives(history, tolerated).iter().filter(|(_, record_history)| is_created(record_history))
+    {
         report.created += 1;
-        report.updated += u64::from(life.has_acknowledged(Step::is_cumulative) && !life.may_be_deleted());
-        report.deleted += u64::from(life.has_acknowledged(|step| *step == Step::Delete));
-        unread += u64::from(life.final_read().is_none());
-        report.judge(&Item::Record { id: life.id.unwrap_or(name).to_owned() }, life, consistency);
+        report.updated +=
+            u64::from(record_history.has_acknowledged(Step::is_cumulative) && !record_history.may_be_deleted());
+        report.deleted += u64::from(record_history.has_acknowledged(|step| *step == Step::Delete));
+        not_read_back += u64::from(record_history.final_read().is_none());
+        report.judge(&Item::Record { id: record_history.id.unwrap_or(name).to_owned() }, record_history, consistency);
     }
-    report.insufficient.extend((unread > 0).then_some(Shortfall::NotReadBack { count: unread }));
+    report.insufficient.extend((not_read_back > 0).then_some(Shortfall::NotReadBack { count: not_read_back }));
     report
 }
 
@@ -78,19 +81,23 @@ pub struct Unsettled {
 
 /// The records that a client has to read in the end, or to read again.
 pub fn unsettled(history: &History) -> Vec<Unsettled> {
-    let is_open = |life: &RecordHistory<'_>| life.final_read().is_none_or(|read| life.missed(read).is_some());
-    let open = lives(history, &[]).into_iter().filter(|(_, life)| is_created(life) && is_open(life));
-    let described = open.map(|(name, life)| Unsettled {
+    let is_unsettled = |record_history: &RecordHistory<'_>| {
+        record_history.final_read().is_none_or(|read| record_history.missed(read).is_some())
+    };
+    let unsettled_records = lives(history, &[])
+        .into_iter()
+        .filter(|(_, record_history)| is_created(record_history) && is_unsettled(record_history));
+    let records = unsettled_records.map(|(name, record_history)| Unsettled {
         record: name.to_owned(),
-        id: life.id.unwrap_or(name).to_owned(),
-        is_read: life.final_read().is_some(),
-        may_be_deleted: life.may_be_deleted(),
+        id: record_history.id.unwrap_or(name).to_owned(),
+        is_read: record_history.final_read().is_some(),
+        may_be_deleted: record_history.may_be_deleted(),
     });
-    described.collect()
+    records.collect()
 }
 
-fn is_created(life: &RecordHistory<'_>) -> bool {
-    life.has_acknowledged(|step| matches!(step, Step::Create { .. }))
+fn is_created(record_history: &RecordHistory<'_>) -> bool {
+    record_history.has_acknowledged(|step| matches!(step, Step::Create { .. }))
 }
 
 impl Report {
@@ -100,44 +107,52 @@ impl Report {
         all.map(|found| found.anomalies.as_slice()).concat()
     }
 
-    fn judge(&mut self, what: &Item, life: &RecordHistory<'_>, consistency: Consistency) {
-        if let Some((read, value)) = life.reads.iter().find_map(|read| Some((read, life.unwritten(read)?))) {
+    fn judge(&mut self, what: &Item, record_history: &RecordHistory<'_>, consistency: Consistency) {
+        if let Some((read, value)) =
+            record_history.reads.iter().find_map(|read| Some((read, record_history.unwritten(read)?)))
+        {
             let found = Item::Value { value: value.clone() };
-            let anomaly = Anomaly::Phantom { what: what.clone(), found, refused: life.refused.contains(&value) };
-            self.wrong.add(last_us(&life.changes).max(read.wall_us), anomaly);
+            let anomaly =
+                Anomaly::Phantom { what: what.clone(), found, refused: record_history.refused.contains(&value) };
+            self.wrong.add(last_us(&record_history.changes).max(read.wall_us), anomaly);
         }
-        match life.rivals() {
-            Some(proof) => contradict(&mut self.lost_updates, what, AnomalyKind::LostUpdate, proof),
-            None => self.judge_reads(what, life, consistency),
+        match record_history.rivals() {
+            Some(proof) => add_contradiction(&mut self.lost_updates, what, AnomalyKind::LostUpdate, proof),
+            None => self.judge_reads(what, record_history, consistency),
         }
         if consistency == Consistency::Linearizable
-            && let Some(proof) = linear::violation(life)
+            && let Some(proof) = linear::violation(record_history)
         {
-            contradict(&mut self.not_linearizable, what, AnomalyKind::NotLinearizable, proof);
+            add_contradiction(&mut self.not_linearizable, what, AnomalyKind::NotLinearizable, proof);
         }
     }
 
     /// Checks the reads of one record. A change that the final state also lacks is lost, except that an old value in
     /// place of an overwrite is reported as a stale read.
-    fn judge_reads(&mut self, what: &Item, life: &RecordHistory<'_>, consistency: Consistency) {
-        let last = life.final_read().and_then(|read| Some((*life.missed(read)?, *read)));
-        let mut judged = life.reads.iter().filter(|_| consistency != Consistency::Eventual);
-        let first = judged.find_map(|read| Some((*life.missed(read)?, *read)));
-        match (last, first.or(last)) {
+    fn judge_reads(&mut self, what: &Item, record_history: &RecordHistory<'_>, consistency: Consistency) {
+        // A miss is a change together with a read that should have shown it.
+        let final_miss = record_history.final_read().and_then(|read| Some((*record_history.missed(read)?, *read)));
+        let mut checked_reads = record_history.reads.iter().filter(|_| consistency != Consistency::Eventual);
+        let first_miss = checked_reads.find_map(|read| Some((*record_history.missed(read)?, *read)));
+        match (final_miss, first_miss.or(final_miss)) {
             (Some((change, read)), _) if read.found.is_empty() => {
                 let acked_us = change.wall_us;
                 self.lost.add(acked_us, Anomaly::Lost { what: what.clone(), acked_us, found: None });
             }
             (_, Some((_, read)))
-                if !read.found.is_empty() && life.changes.iter().any(|change| deletes_before(change, &read)) =>
+                if !read.found.is_empty()
+                    && record_history.changes.iter().any(|change| deletes_before(change, &read)) =>
             {
-                let race = life.changes.iter().copied().filter(|change| !matches!(change.step, Step::Create { .. }));
-                contradict(&mut self.undeleted, what, AnomalyKind::Undeleted, race.chain([read]).collect());
+                let race =
+                    record_history.changes.iter().copied().filter(|change| !matches!(change.step, Step::Create { .. }));
+                add_contradiction(&mut self.undeleted, what, AnomalyKind::Undeleted, race.chain([read]).collect());
             }
-            (Some((change, read)), _) if life.changes.iter().any(|change| change.step.is_cumulative()) => {
-                contradict(&mut self.lost_updates, what, AnomalyKind::LostUpdate, vec![change, read]);
+            (Some((change, read)), _) if record_history.changes.iter().any(|change| change.step.is_cumulative()) => {
+                add_contradiction(&mut self.lost_updates, what, AnomalyKind::LostUpdate, vec![change, read]);
             }
-            (_, Some((change, read))) => contradict(&mut self.stale, what, AnomalyKind::StaleRead, vec![change, read]),
+            (_, Some((change, read))) => {
+                add_contradiction(&mut self.stale, what, AnomalyKind::StaleRead, vec![change, read])
+            }
             (_, None) => {}
         }
     }
@@ -151,7 +166,7 @@ fn last_us(events: &[Event<'_>]) -> u64 {
     events.iter().map(|event| event.wall_us).max().unwrap_or_default()
 }
 
-fn contradict(found: &mut Found, what: &Item, kind: AnomalyKind, mut events: Vec<Event<'_>>) {
+fn add_contradiction(found: &mut Found, what: &Item, kind: AnomalyKind, mut events: Vec<Event<'_>>) {
     events.sort_by_key(|event| event.began_us);
     let origin_us = events.first().map_or(0, |first| first.began_us);
     let proof = events.iter().map(|event| event.evidence(origin_us)).collect();
