@@ -1,4 +1,4 @@
-//! The share of requests to a Service that may fail: the contract's, or the default.
+//! The share of requests to a Service that may fail: the contract's limit, or else a default.
 
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_core::contract::objective::Percent;
@@ -16,13 +16,14 @@ pub enum Server {
     Program,
     /// A store. Its clients retry, and it exits immediately on SIGTERM.
     Store,
-    /// A stub, or a controller in front of the Service: single failures say nothing about the program.
+    /// A stub, or a controller in front of the Service: occasional failures do not show a defect of the deployment's
+    /// program.
     Other,
 }
 
 impl Server {
     pub fn for_endpoint(ctx: &DeploymentContext, endpoint: &Endpoint) -> Self {
-        let deployment = ctx.overlay_contract();
+        let contract = ctx.overlay_contract();
         let rendered = Manifest::rendered(ctx.deployed_objects());
         if services_of_stores(ctx.deployed_objects()).contains(&(endpoint.namespace.clone(), endpoint.service.clone()))
         {
@@ -33,14 +34,15 @@ impl Server {
             .workloads
             .iter()
             .filter(|workload| workload.is_serving() && workload.namespace == endpoint.namespace);
-        let behind: Vec<&Workload<'_>> = workloads
+        let workloads_behind_service: Vec<&Workload<'_>> = workloads
             .filter(|workload| manifests.services(workload).any(|service| service.name() == endpoint.service))
             .collect();
-        let mut containers = behind.iter().flat_map(|workload| workload.containers_and_sidecars());
-        if deployment.stores().any(|store| behind.iter().any(|workload| store.involves(workload.name))) {
+        let mut containers = workloads_behind_service.iter().flat_map(|workload| workload.containers_and_sidecars());
+        if contract.stores().any(|store| workloads_behind_service.iter().any(|workload| store.involves(workload.name)))
+        {
             Self::Store
         } else if endpoint.is_outside()
-            || containers.any(|container| is_substitute(container, &deployment.contract.images))
+            || containers.any(|container| is_substitute(container, &contract.contract.images))
         {
             Self::Other
         } else {
@@ -66,16 +68,17 @@ pub fn promised_errors(
     is_planned: bool,
 ) -> Option<Percent> {
     let objective = ctx.overlay_contract().serving(endpoint)?;
-    let of_rollout = objective.rollout_limit(situation).map(|limit| limit.errors_at_most);
-    of_rollout.or(objective.planned.errors_at_most.filter(|_| is_planned))
+    let rollout_limit = objective.rollout_limit(situation).map(|limit| limit.errors_at_most);
+    rollout_limit.or(objective.planned.errors_at_most.filter(|_| is_planned))
 }
 
-/// The limit for planned disruptions if the contract has none. A headless Service has no endpoint.
+/// The limit for planned disruptions if the contract has none. `endpoint` is `None` if no endpoint is known for the
+/// host, as for a headless Service.
 pub fn default_errors(ctx: &DeploymentContext, endpoint: Option<&Endpoint>) -> Percent {
     endpoint.map_or(Server::Other, |endpoint| Server::for_endpoint(ctx, endpoint)).allowance()
 }
 
-/// The promise that checks of the endpoint count for in this situation.
+/// The id of the promise under which the endpoint's checks are reported in this situation.
 pub fn promise<'a>(ctx: &'a DeploymentContext, endpoint: &Endpoint, situation: &Situation) -> &'a str {
     let objective = ctx.overlay_contract().serving(endpoint);
     let promise = objective.and_then(|objective| {

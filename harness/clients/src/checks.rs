@@ -1,4 +1,5 @@
-//! Evaluates the control, and provides the history checks that scenarios can add to the judge's own checks.
+//! Evaluates the control, which is the period before the first fault. Also provides checks of histories that scenarios
+//! can add to those of the *judge*, which checks every history for outages and lost data (`core/src/checks/judge/`).
 
 use super::client::{Client, SERVICES};
 use super::fleet::Histories;
@@ -42,17 +43,17 @@ findings! {
     NoClients = "no-clients" => "the deployment has nothing that clients could use: only pods are watched";
 }
 
-/// Whether every accepted job has ended once and in the promised state, without a time limit.
-/// Results have the situation of `check`.
+/// Whether the judge has passed the histories, and every job that ended is in the promised state. Late jobs are
+/// accepted. Records a failed result, with the situation of `check`, for each pipeline with jobs in another state.
 pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &Check) -> bool {
     let mut are_done = !histories.is_failed;
     for pipeline in ctx.overlay_contract().pipelines() {
         let client = pipeline.name.value.clone();
         let check = check.named("jobs").about(Subject::client(&client));
-        let seen =
+        let jobs_not_done =
             histories.get(&client).and_then(|history| not_done(history, &pipeline.done_state, pipeline.done_within.0));
-        if let Some(finding) =
-            seen.filter(|finding| finding.read::<JobsNotDone>().is_some_and(|not_done| !not_done.states.is_empty()))
+        if let Some(finding) = jobs_not_done
+            .filter(|finding| finding.read::<JobsNotDone>().is_some_and(|not_done| !not_done.states.is_empty()))
         {
             ctx.record(check.named(JOBS_DONE).failed(finding));
             are_done = false;
@@ -107,6 +108,7 @@ impl JobsDone {
     }
 }
 
+/// Whether at most `percent` of the jobs were late or ended in a wrong state. No other finding is tolerated.
 fn is_tolerated(finding: &Finding, percent: u64) -> bool {
     finding
         .read::<JobsNotDone>()
@@ -161,7 +163,7 @@ pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, serv
     histories.check(ctx, input);
 }
 
-/// The default unavailability limit of a Service if the contract sets none. Scenarios allow at least this.
+/// The default unavailability limit of a Service if the contract sets none. No default limit is shorter.
 pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 
 /// Evaluates the control: whether the same clients, without a fault, saw nothing that could be blamed on one.
@@ -186,8 +188,8 @@ pub fn control(ctx: &InspectionContext, histories: &Histories) -> Control {
 /// pauses do not count.
 fn pause(ctx: &InspectionContext) -> Duration {
     let objectives = ctx.endpoints.iter().filter_map(|endpoint| ctx.overlay_contract().serving(endpoint));
-    let promised = objectives.filter_map(|objective| objective.unavailable_at_most).map(|limit| limit.0);
-    promised.fold(SHORTEST_LIMIT, Duration::min) / 2
+    let promised_limits = objectives.filter_map(|objective| objective.unavailable_at_most).map(|limit| limit.0);
+    promised_limits.fold(SHORTEST_LIMIT, Duration::min) / 2
 }
 
 fn load_client(client: Client<'_>) -> LoadClient {
@@ -195,26 +197,26 @@ fn load_client(client: Client<'_>) -> LoadClient {
     LoadClient { name: client.name().to_owned(), model: client.model(), has_replicas }
 }
 
-/// Whether a Service that now responds failed its first requests. Pods without a readiness probe are ready before they
-/// listen.
+/// Whether a Service that now responds failed its first requests. That happens to pods without a readiness probe, which
+/// count as ready before they listen.
 pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
     let Some(history) = histories.get(SERVICES) else { return false };
-    let first = |endpoint: &Endpoint| history.attempts.iter().find(|attempt| is_request_to(endpoint)(attempt));
+    let first_request = |endpoint: &Endpoint| history.attempts.iter().find(|attempt| is_request_to(endpoint)(attempt));
     // An early request may be answered late, once the program listens.
     let is_late =
         |attempt: &Attempt| attempt.completed.is_none_or(|at| at.mono_us >= attempt.invoked.mono_us + LATE_US);
-    answering.iter().filter_map(first).any(|attempt| !attempt.is_ok() || is_late(attempt))
+    answering.iter().filter_map(first_request).any(|attempt| !attempt.is_ok() || is_late(attempt))
 }
 
-/// Checks that each Service responded without a fault, and returns those that did. A Service that exists only in the
-/// contract is unknown: the contract may be wrong.
+/// Checks that each Service responded without a fault, and returns those that did. The check of a Service that exists
+/// only in the contract is inconclusive, since the contract may be wrong.
 pub fn services_answer(ctx: &InspectionContext, histories: &Histories) -> Vec<Endpoint> {
-    let is_there = |name: &str| {
+    let is_deployed = |name: &str| {
         let mut services = ctx.deployed_objects().iter().filter(|object| object["kind"] == "Service");
         services.any(|service| service["metadata"]["name"] == name)
     };
     for objective in ctx.overlay_contract().endpoints() {
-        let Some(name) = objective.service().filter(|name| !is_there(name)) else { continue };
+        let Some(name) = objective.service().filter(|name| !is_deployed(name)) else { continue };
         let promise = objective.promise.as_ref().map_or(built_in_check::ANSWERS.id, |promise| promise.as_str());
         let check = ctx.check(SERVICE_ANSWERS, promise).when(Situation::NoFault).about(Subject::client(name));
         ctx.record(check.inconclusive(NoSuchService));
@@ -230,7 +232,7 @@ pub fn services_answer(ctx: &InspectionContext, histories: &Histories) -> Vec<En
         return vec![];
     }
     let snapshot = ctx.view().snapshot();
-    let stayed = ctx.endpoints.iter().filter(|endpoint| !is_gone(endpoint, &snapshot));
+    let existing = ctx.endpoints.iter().filter(|endpoint| !is_gone(endpoint, &snapshot));
     let manifests = Manifest::rendered(ctx.deployed_objects());
     let closed = gauntlet_lint::closed_ports(&Manifests::new(&manifests));
     let closed_port = |endpoint: &Endpoint| {
@@ -239,14 +241,14 @@ pub fn services_answer(ctx: &InspectionContext, histories: &Histories) -> Vec<En
         let port = endpoint.port().filter(|_| !endpoint.is_outside());
         port.filter(|port| closed.iter().any(|(service, closed)| is_endpoint_service(service) && closed == port))
     };
-    stayed.filter(|endpoint| answers(ctx, histories, endpoint, closed_port(endpoint))).cloned().collect()
+    existing.filter(|endpoint| answers(ctx, histories, endpoint, closed_port(endpoint))).cloned().collect()
 }
 
 /// Whether the endpoint is a pod that has since been deleted, by an autoscaler or a rollout.
 fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
     let Some(address) = endpoint.address.as_ref().filter(|_| !endpoint.is_outside()) else { return false };
-    let mut staying = snapshot.pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none());
-    !staying.any(|pod| pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) == Some(address))
+    let mut not_terminating = snapshot.pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none());
+    !not_terminating.any(|pod| pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) == Some(address))
 }
 
 /// The promise that the endpoint answers. An objective's promise applies if the objective names a URL.
@@ -262,7 +264,7 @@ fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, 
     let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {
-        // A proxy also responds for hosts that it does not serve.
+        // A proxy also responds for hosts that it does not serve, so a response would prove nothing here.
         ctx.record(check.failed(RequestFailed { url: endpoint.url.clone(), message: why.clone() }));
         return false;
     }
@@ -282,7 +284,7 @@ fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, 
     is_answered
 }
 
-/// Selects the requests to an endpoint.
+/// Returns a predicate that selects the requests to an endpoint.
 pub fn is_request_to(endpoint: &Endpoint) -> impl Fn(&Attempt) -> bool {
     let group = OperationGroup::Service(endpoint.name.clone());
     move |attempt| attempt.group.as_ref() == Some(&group)

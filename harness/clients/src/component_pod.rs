@@ -1,5 +1,5 @@
-//! A harness pod in place of a cluster component: in its namespace, with the labels that policies select. An agent
-//! container always runs beside the stub program and sends requests to it.
+//! A pod that stands in for a cluster component, such as Prometheus. It runs in the component's namespace, with the
+//! labels that NetworkPolicies select. An agent container runs beside the stand-in program and sends requests to it.
 
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::exec::{self, ContainerRef};
@@ -19,9 +19,9 @@ use std::time::Duration;
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long to wait for room in an exhausted quota: Job pods finish by themselves.
-const ROOM_WITHIN: Duration = Duration::from_secs(120);
+const QUOTA_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Number of log lines that are searched for an error.
+/// The number of lines that [`ComponentPod::log`] returns.
 const LAST_LINES: i64 = 50;
 
 /// The pod's namespace and labels.
@@ -40,7 +40,7 @@ pub struct ComponentPod<'a> {
 
 impl<'a> ComponentPod<'a> {
     /// Creates the pod. `settings` are files under `/settings`; `/tmp` is writable for all containers. The container
-    /// `agent` gets `readiness` as its probe, so that it decides whether Services send traffic here.
+    /// `agent` gets `readiness` as its probe, and that probe decides whether Services send traffic to the pod.
     ///
     /// # Errors
     /// An API request failed, or the namespace's quota has no room for the pod.
@@ -106,11 +106,16 @@ impl<'a> ComponentPod<'a> {
             },
         });
         let is_owned = namespaces::ensure(ctx.access(), &ctx.run, &namespace).await?;
-        let own = is_owned.then(|| namespaces::object(&namespace));
-        let component =
-            Self { ctx, name, objects: own.into_iter().chain(keys).chain([settings, pod]).collect(), namespace };
+        let namespace_object = is_owned.then(|| namespaces::object(&namespace));
+        let component = Self {
+            ctx,
+            name,
+            objects: namespace_object.into_iter().chain(keys).chain([settings, pod]).collect(),
+            namespace,
+        };
         let objects = component.objects.clone();
-        let created = own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, ROOM_WITHIN, ctx.progress());
+        let created =
+            own_pods::create(ctx.access(), &ctx.run, objects, Namespaces::OfRun, QUOTA_TIMEOUT, ctx.progress());
         if let Err(error) = created.await {
             // The Secret may exist already. If it cannot be deleted now, the run's cleanup tries again.
             let _ = component.remove().await;
@@ -124,20 +129,21 @@ impl<'a> ComponentPod<'a> {
     /// # Errors
     /// Neither happened in time.
     pub async fn is_up(&self, within: Duration, is_up: impl Fn(&Pod) -> bool + Send + Sync) -> Result<bool, Error> {
-        let look = |snapshot: &Snapshot| {
+        let poll_pod = |snapshot: &Snapshot| {
             let pod = snapshot.pod(&self.namespace, &self.name).ok_or_else(|| "it does not exist".to_owned())?;
             let has_failed = running::statuses(pod).iter().any(|status| status.restart_count > 0);
             if has_failed || is_up(pod) { Ok(!has_failed) } else { Err("it is starting".to_owned()) }
         };
         let what = format!("{} to run", self.name);
-        self.ctx.view().until(&what, within, self.ctx.progress(), look).await
+        self.ctx.view().until(&what, within, self.ctx.progress(), poll_pod).await
     }
 
     /// The last log lines of a container; of its previous instance, if there is one.
     pub async fn log(&self, container: &str) -> Option<String> {
-        let place = self.place(container);
-        let previous = exec::logs(self.ctx.access(), place, true, Some(LAST_LINES)).await;
-        previous.or(exec::logs(self.ctx.access(), place, false, Some(LAST_LINES)).await).ok()
+        let container_ref = self.container_ref(container);
+        // The flag selects the previous instance of the container.
+        let previous = exec::logs(self.ctx.access(), container_ref, true, Some(LAST_LINES)).await;
+        previous.or(exec::logs(self.ctx.access(), container_ref, false, Some(LAST_LINES)).await).ok()
     }
 
     /// A port of the pod, for port forwarding.
@@ -145,12 +151,12 @@ impl<'a> ComponentPod<'a> {
         Port { namespace: &self.namespace, pod: &self.name, number }
     }
 
-    fn place<'p>(&'p self, container: &'p str) -> ContainerRef<'p> {
+    fn container_ref<'p>(&'p self, container: &'p str) -> ContainerRef<'p> {
         ContainerRef { namespace: &self.namespace, pod: &self.name, container }
     }
 
     /// Has the agent request a URL at a port of the pod, with extra `agent request` options.
-    /// `longer` extends the timeout.
+    /// `extra_timeout` extends the timeout.
     ///
     /// # Errors
     /// The request got no response.
@@ -158,20 +164,25 @@ impl<'a> ComponentPod<'a> {
         &self,
         (url, port): (&str, u16),
         options: &[&str],
-        longer: Duration,
+        extra_timeout: Duration,
     ) -> Result<T, String> {
-        let at = format!("--at=127.0.0.1:{port}");
-        self.agent(&[&["request", url, &at], options].concat(), longer).await
+        let address_option = format!("--at=127.0.0.1:{port}");
+        self.agent(&[&["request", url, &address_option], options].concat(), extra_timeout).await
     }
 
-    /// Runs an agent command that prints JSON. `longer` extends the timeout.
+    /// Runs an agent command that prints JSON. `extra_timeout` extends the timeout.
     ///
     /// # Errors
     /// The command failed or printed invalid JSON.
-    pub async fn agent<T: DeserializeOwned>(&self, command: &[&str], longer: Duration) -> Result<T, String> {
+    pub async fn agent<T: DeserializeOwned>(&self, command: &[&str], extra_timeout: Duration) -> Result<T, String> {
         let command = [&["/gauntlet", "agent"], command].concat();
-        let output =
-            exec::exec_read_only(self.ctx.access(), self.place("agent"), &command, COMMAND_TIMEOUT + longer).await;
+        let output = exec::exec_read_only(
+            self.ctx.access(),
+            self.container_ref("agent"),
+            &command,
+            COMMAND_TIMEOUT + extra_timeout,
+        )
+        .await;
         let output = output.map_err(|error| error.message)?;
         if !output.success() {
             let last_line = output.stderr.lines().last().unwrap_or_default();

@@ -34,19 +34,21 @@ check_kinds! {
 }
 
 /// Timeout of a control command, such as `start`, which waits for the system.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(200);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(200);
 
 /// Timeout of `verify`, which drains consumers and reads everything back. After a partition of NATS, that takes over
 /// three minutes on a busy machine.
-const VERIFIED_WITHIN: Duration = Duration::from_secs(400);
+const VERIFY_TIMEOUT: Duration = Duration::from_secs(400);
 
-/// Responses from each Service that show that it is available. More would dilute the share of failed requests.
+/// How many responses a Service must send to count as available. Waiting for more would dilute the share of failed
+/// requests.
 pub const SERVED: u64 = 50;
 
-/// Enough for programs that listen 15 s after their pods are ready, even at five requests a second.
+/// How long to wait for those responses. This is enough for programs that start to listen 15 s after their pods are
+/// ready, even at five requests a second.
 pub const SERVED_WITHIN: Duration = Duration::from_secs(30);
 
-const STATUS_WITHIN: Duration = Duration::from_secs(10);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A set of running clients.
 pub struct Fleet<'a> {
@@ -55,6 +57,7 @@ pub struct Fleet<'a> {
     /// The pod of each client, by client name.
     pods: BTreeMap<&'a str, ToolPod<'a>>,
     session: Session,
+    /// The fleet's name within its scenario, such as `control`.
     pub(super) part: String,
     /// When the load began and ended, in microseconds since 1970.
     pub(super) started_us: u64,
@@ -72,11 +75,13 @@ pub(super) struct State {
     pub periods: Vec<Period>,
     /// When the wait for the recovery from the last period began, and the names of the clients that have recovered.
     pub recovered: Option<(tokio::time::Instant, Vec<String>)>,
+    /// The names of the clients that [`Fleet::dismiss`] has removed.
     dismissed: BTreeSet<String>,
 }
 
 /// The status that a replicated store reports about itself.
 pub(super) struct Survey {
+    /// The number of the store's pods.
     pub members: usize,
     /// `None` if the store's members cannot be queried.
     pub status: Option<Status>,
@@ -84,6 +89,7 @@ pub(super) struct Survey {
 
 /// The recorded histories of a fleet's clients.
 pub struct Histories {
+    /// The name of the NATS stream that the fleet publishes to.
     pub stream: String,
     /// Whether any of the judge's checks failed on these histories.
     pub is_failed: bool,
@@ -115,8 +121,8 @@ impl Histories {
 }
 
 impl<'a> Fleet<'a> {
-    /// Starts the client that requests these endpoints, unless there is none. Fleets on the same cluster have different
-    /// names, so that none reads another's data.
+    /// Starts the client that requests these endpoints, unless there is none. `part` names the fleet. Fleets on the
+    /// same cluster need different names, so that none reads another's data.
     ///
     /// # Errors
     /// The client did not start.
@@ -174,25 +180,25 @@ impl<'a> Fleet<'a> {
             return Ok(());
         }
         let ctx = self.ctx;
-        let mut asked = Vec::new();
+        let mut targets = Vec::new();
         for client in &clients {
             match client {
-                Client::Services => asked.extend_from_slice(self.endpoints()),
+                Client::Services => targets.extend_from_slice(self.endpoints()),
                 Client::Records(records) => {
                     let hosts = record_hosts::hosts(ctx, records).await?;
                     let addresses = hosts.iter().filter_map(|host| Some((host.name.clone(), host.address.clone()?)));
                     self.session.addresses.extend(addresses);
-                    asked.extend(hosts);
+                    targets.extend(hosts);
                 }
-                Client::Own(client) => asked.extend(own::targets(ctx, client)),
+                Client::Own(client) => targets.extend(own::targets(ctx, client)),
                 Client::Store(_) | Client::Pinned(..) | Client::Proxied(..) | Client::Jobs(_) => {}
             }
         }
-        admission::admit(ctx, &clients, asked).await?;
+        admission::admit(ctx, &clients, targets).await?;
         let starts: Vec<_> = clients.iter().map(|client| ToolPod::find_or_start(ctx, client)).collect();
         self.pods.extend(clients.iter().map(Client::name).zip(try_join_all(starts).await?));
         self.started_us = now_us();
-        try_join_all(clients.iter().map(async |client| self.order(client, "start").await)).await?;
+        try_join_all(clients.iter().map(async |client| self.run_command(client, "start").await)).await?;
         self.started.extend(clients);
         Ok(())
     }
@@ -201,7 +207,7 @@ impl<'a> Fleet<'a> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The clients that run.
+    /// The clients that were started and have not been dismissed.
     pub(super) fn clients(&self) -> Vec<Client<'a>> {
         let state = self.state();
         self.started.iter().filter(|client| !state.dismissed.contains(client.name())).copied().collect()
@@ -216,35 +222,37 @@ impl<'a> Fleet<'a> {
         &self.session.endpoints
     }
 
-    fn place(&self, name: &str) -> Result<ContainerRef<'_>, String> {
+    fn client_container(&self, name: &str) -> Result<ContainerRef<'_>, String> {
         self.pods.get(name).map(ToolPod::place).ok_or_else(|| format!("{name} has no client"))
     }
 
     /// Sends a control command to a client. Read-only commands are retried if the exec stream breaks.
-    async fn send_command(&self, client: &Client<'_>, word: &str) -> Result<Output, Error> {
-        let place = self.place(client.name()).map_err(Error::harness)?;
-        let timeout = if word == "verify" { VERIFIED_WITHIN } else { ANSWERS_WITHIN };
+    async fn send_command(&self, client: &Client<'_>, subcommand: &str) -> Result<Output, Error> {
+        let container = self.client_container(client.name()).map_err(Error::harness)?;
+        let timeout = if subcommand == "verify" { VERIFY_TIMEOUT } else { COMMAND_TIMEOUT };
         let seconds = timeout.as_secs().to_string();
         let options = ["--session", &self.session.fleet, "--timeout", &seconds];
-        let command = |word| [pods::agent(client), &["control", word], &options].concat();
+        let command = |subcommand| [pods::agent(client), &["control", subcommand], &options].concat();
         // Longer than the agent's own timeout, whose error is more specific.
         let within = timeout + Duration::from_secs(10);
         let access = self.ctx.access();
-        match word {
+        match subcommand {
             "start" => {
                 let settings = environment::settings(self.ctx.overlay_contract(), client, &self.session).to_string();
-                exec::exec_with_line(access, place, &command("open"), &settings, within).await
+                exec::exec_with_line(access, container, &command("open"), &settings, within).await
             }
-            "status" | "history" | "peers" => exec::exec_read_only(access, place, &command(word), within).await,
-            _ => exec::exec(access, place, &command(word), within).await,
+            "status" | "history" | "peers" => {
+                exec::exec_read_only(access, container, &command(subcommand), within).await
+            }
+            _ => exec::exec(access, container, &command(subcommand), within).await,
         }
     }
 
     /// As [`Fleet::send_command`], for a command that has to succeed. Returns its output.
-    async fn order(&self, client: &Client<'_>, word: &str) -> Result<String, Error> {
-        let answer = answer(self.send_command(client, word).await?);
-        let verb = if word == "history" { "send its history" } else { word };
-        answer.map_err(|message| Error::harness(format!("the client of {} could not {verb}: {message}", client.name())))
+    async fn run_command(&self, client: &Client<'_>, subcommand: &str) -> Result<String, Error> {
+        let result = command_result(self.send_command(client, subcommand).await?);
+        let verb = if subcommand == "history" { "send its history" } else { subcommand };
+        result.map_err(|message| Error::harness(format!("the client of {} could not {verb}: {message}", client.name())))
     }
 
     /// Begins a new period with this situation, such as a node drain. Results for the period are labelled with the
@@ -277,7 +285,7 @@ impl<'a> Fleet<'a> {
     /// The client does not respond.
     pub async fn dismiss(&self, name: &str, why: CheckResult) -> Result<(), Error> {
         if let Some(client) = self.client(name) {
-            self.order(&client, "close").await?;
+            self.run_command(&client, "close").await?;
         }
         self.state().dismissed.insert(name.to_owned());
         self.ctx.record(why);
@@ -300,7 +308,7 @@ impl<'a> Fleet<'a> {
     pub async fn peek(&self) -> Result<BTreeMap<&'a str, History>, Error> {
         let mut histories = BTreeMap::new();
         for client in &self.clients() {
-            let history = History::parse(&self.order(client, "history").await?);
+            let history = History::parse(&self.run_command(client, "history").await?);
             histories.insert(
                 client.name(),
                 history.with_context(|| format!("the history of {} is damaged", client.name()))?,
@@ -316,8 +324,8 @@ impl<'a> Fleet<'a> {
 
     /// The name, pod and namespace of each client.
     pub fn pods(&self) -> Vec<(&'a str, String, String)> {
-        let places = self.pods.iter().map(|(name, pod)| (*name, pod.place()));
-        places.map(|(name, place)| (name, place.pod.to_owned(), place.namespace.to_owned())).collect()
+        let containers = self.pods.iter().map(|(name, pod)| (*name, pod.place()));
+        containers.map(|(name, container)| (name, container.pod.to_owned(), container.namespace.to_owned())).collect()
     }
 
     /// Asks the client of that store or pipeline for its `status` or `peers`. These queries are polled, so they use a
@@ -326,20 +334,22 @@ impl<'a> Fleet<'a> {
     ///
     /// # Errors
     /// The client does not respond, or the command fails.
-    pub async fn query_client(&self, name: &str, word: &str) -> Result<String, String> {
+    pub async fn query_client(&self, name: &str, subcommand: &str) -> Result<String, String> {
         let client = &self.client(name).ok_or_else(|| format!("{name} has no client"))?;
-        let ContainerRef { namespace, pod, .. } = self.place(name)?;
+        let ContainerRef { namespace, pod, .. } = self.client_container(name)?;
         let port = Port { namespace, pod, number: pods::CONTROL_PORT };
-        let path = format!("/{word}?session={}", self.session.fleet);
-        match forward::get(self.ctx.access(), port, &path, STATUS_WITHIN).await {
+        let path = format!("/{subcommand}?session={}", self.session.fleet);
+        match forward::get(self.ctx.access(), port, &path, STATUS_TIMEOUT).await {
             Ok(response) if response.status == 200 => Ok(response.body),
-            Ok(response) => Err(refusal(&response.body)),
-            Err(_) => answer(self.send_command(client, word).await.map_err(|error| error.message)?),
+            Ok(response) => Err(error_in_response(&response.body)),
+            Err(_) => command_result(self.send_command(client, subcommand).await.map_err(|error| error.message)?),
         }
     }
 
-    async fn send_to_all(&self, word: &str) -> Result<(), Error> {
-        try_join_all(self.clients().iter().map(async |client| self.order(client, word).await)).await.map(drop)
+    async fn send_to_all(&self, subcommand: &str) -> Result<(), Error> {
+        try_join_all(self.clients().iter().map(async |client| self.run_command(client, subcommand).await))
+            .await
+            .map(drop)
     }
 
     /// Successful operations of each client, in total and by group, so that healthy groups do not mask one that is
@@ -382,18 +392,18 @@ impl<'a> Fleet<'a> {
         self.await_service_of(|name| name != SERVICES, more, deadline).await
     }
 
-    /// Waits until the clients whose names match `wanted` are served again, or the deadline passes. A timeout is
+    /// Waits until the clients whose names match `is_wanted` are served again, or the deadline passes. A timeout is
     /// reported as a suspected failure.
     ///
     /// # Errors
     /// A client does not answer.
     pub async fn await_service_of(
         &self,
-        wanted: impl Fn(&str) -> bool + Send + Sync,
+        is_wanted: impl Fn(&str) -> bool + Send + Sync,
         more: u64,
         deadline: Duration,
     ) -> Result<(), Error> {
-        if !self.progress_of(wanted, more, deadline).await? {
+        if !self.progress_of(is_wanted, more, deadline).await? {
             self.ctx.suspect(format!(
                 "not every client has succeeded {more} times again within {}",
                 HumanDuration(deadline)
@@ -402,17 +412,17 @@ impl<'a> Fleet<'a> {
         Ok(())
     }
 
-    /// Like [`Fleet::progress`], for the clients whose names match `wanted`.
+    /// Like [`Fleet::progress`], for the clients whose names match `is_wanted`.
     ///
     /// # Errors
     /// A client does not answer.
     pub async fn progress_of(
         &self,
-        wanted: impl Fn(&str) -> bool + Send + Sync,
+        is_wanted: impl Fn(&str) -> bool + Send + Sync,
         more: u64,
         deadline: Duration,
     ) -> Result<bool, Error> {
-        Ok(self.await_progress(wanted, more, deadline).await?.is_ok())
+        Ok(self.await_progress(is_wanted, more, deadline).await?.is_ok())
     }
 
     /// Like [`Fleet::progress_of`], but a timeout names the clients that were behind.
@@ -421,11 +431,11 @@ impl<'a> Fleet<'a> {
     /// A client does not answer.
     pub async fn await_progress(
         &self,
-        wanted: impl Fn(&str) -> bool + Send + Sync,
+        is_wanted: impl Fn(&str) -> bool + Send + Sync,
         more: u64,
         deadline: Duration,
     ) -> Result<Result<(), TimedOut<String>>, Error> {
-        self.await_more_than(&self.successes().await?, wanted, more, deadline).await
+        self.await_more_than(&self.successes().await?, is_wanted, more, deadline).await
     }
 
     /// Like [`Fleet::await_progress`], but counts successes from `before`. If `before` is empty, they count from the
@@ -433,19 +443,19 @@ impl<'a> Fleet<'a> {
     pub(super) async fn await_more_than(
         &self,
         before: &Successes,
-        wanted: impl Fn(&str) -> bool + Send + Sync,
+        is_wanted: impl Fn(&str) -> bool + Send + Sync,
         more: u64,
         deadline: Duration,
     ) -> Result<Result<(), TimedOut<String>>, Error> {
-        let look = async || {
+        let poll = async || {
             let now = self.successes().await.map_err(|error| error.message)?;
-            let behind = now.iter().filter(|((client, _), _)| wanted(client)).filter(|(key, successes)| {
+            let behind = now.iter().filter(|((client, _), _)| is_wanted(client)).filter(|(key, successes)| {
                 successes.saturating_sub(before.get(*key).copied().unwrap_or(0)) < needed(key.1.as_ref(), more)
             });
-            let behind: Vec<String> = behind.map(|((client, group), _)| described(client, group.as_ref())).collect();
+            let behind: Vec<String> = behind.map(|((client, group), _)| display_name(client, group.as_ref())).collect();
             if behind.is_empty() { Ok(()) } else { Err(format!("not yet: {}", behind.join(", "))) }
         };
-        Ok(self.ctx.poll_until(&format!("every client to succeed {more} times"), deadline, look).await)
+        Ok(self.ctx.poll_until(&format!("every client to succeed {more} times"), deadline, poll).await)
     }
 
     /// Waits until the client of that store or endpoint has completed `more` publishes that began after this call, with
@@ -453,11 +463,11 @@ impl<'a> Fleet<'a> {
     pub async fn await_publishes(&self, name: &str, more: u64, deadline: Duration) {
         let Ok(before) = self.status(name).await else { return };
         let publishes = OperationGroup::Stream(self.stream());
-        let look = async || match still_to_end(&before, &self.status(name).await?, &publishes, more) {
+        let poll = async || match still_to_complete(&before, &self.status(name).await?, &publishes, more) {
             0 => Ok(()),
             left => Err(format!("{left} have not completed")),
         };
-        let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, look).await;
+        let _ = self.ctx.poll_until(&format!("publishes of the client of {name} to complete"), deadline, poll).await;
     }
 
     /// Queries a client's status. A user's own client that turns out to be defective is dismissed, since its
@@ -493,8 +503,8 @@ impl<'a> Fleet<'a> {
         Ok(Histories { stream: self.session.stream(), is_failed: false, by_client })
     }
 
-    /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail:
-    /// charts omit them.
+    /// Like [`Fleet::finish`], for clients that write nothing and whose last requests are meant to fail. The report's
+    /// charts omit these clients.
     ///
     /// # Errors
     /// A history could not be fetched.
@@ -512,11 +522,15 @@ impl<'a> Fleet<'a> {
         self.so_far_of(|_| true, part).await
     }
 
-    /// Like [`Fleet::so_far`], for the clients whose names match `wanted`.
-    pub(super) async fn so_far_of(&self, wanted: impl Fn(&str) -> bool + Send, part: &str) -> Result<Histories, Error> {
+    /// Like [`Fleet::so_far`], for the clients whose names match `is_wanted`.
+    pub(super) async fn so_far_of(
+        &self,
+        is_wanted: impl Fn(&str) -> bool + Send,
+        part: &str,
+    ) -> Result<Histories, Error> {
         let mut by_client = BTreeMap::new();
         let mut clients = self.clients();
-        clients.retain(|client| wanted(client.name()));
+        clients.retain(|client| is_wanted(client.name()));
         for client in &clients {
             let name = format!("{}-{part}", self.session.name(client));
             by_client.insert(client.name().to_owned(), self.history(client, &name).await?);
@@ -527,14 +541,14 @@ impl<'a> Fleet<'a> {
     /// Fetches a client's history and returns it with its file name. The client's file is authoritative; a copy that
     /// was corrupted in transit is fetched once more.
     async fn history(&self, client: &Client<'_>, name: &str) -> Result<(String, History), Error> {
-        for last in [false, true] {
-            let text = self.order(client, "history").await?;
+        for is_last_try in [false, true] {
+            let text = self.run_command(client, "history").await?;
             // Histories contain server responses, which may hold secrets.
             let redacted = self.ctx.redactor.lines(&text);
             let file = histories::write(&self.ctx.directory, name, &redacted)?;
             match History::parse(&text) {
                 Ok(history) => return Ok((file, history)),
-                Err(error) if last => {
+                Err(error) if is_last_try => {
                     let name = client.name();
                     return Err(Error::harness(format!("the history of the client of {name} is damaged: {error}")));
                 }
@@ -550,12 +564,13 @@ impl<'a> Fleet<'a> {
     }
 }
 
-fn answer(output: Output) -> Result<String, String> {
-    if output.success() { Ok(output.stdout) } else { Err(refusal(&(output.stdout + &output.stderr))) }
+/// The output of a control command, or the client's error message if the command failed.
+fn command_result(output: Output) -> Result<String, String> {
+    if output.success() { Ok(output.stdout) } else { Err(error_in_response(&(output.stdout + &output.stderr))) }
 }
 
 /// The message in the response of a client that has refused a command.
-fn refusal(response: &str) -> String {
+fn error_in_response(response: &str) -> String {
     let parsed: Value = serde_json::from_str(response).unwrap_or_default();
     parsed["error"].as_str().unwrap_or(response).trim().to_owned()
 }
@@ -571,7 +586,8 @@ async fn valid_tokens(ctx: &InspectionContext) -> Result<BTreeMap<String, (Strin
     Ok(tokens)
 }
 
-/// The address of each Service endpoint, by name: DNS is not part of a deployment. Endpoints that need DNS are omitted.
+/// The IP address of each endpoint, by name. Clients connect to these addresses, since the cluster's DNS is not under
+/// test. Endpoints that can be found only through DNS are omitted.
 async fn addresses(ctx: &InspectionContext, endpoints: &[Endpoint]) -> Result<BTreeMap<String, String>, Error> {
     let mut addresses = BTreeMap::new();
     for endpoint in endpoints {
@@ -596,23 +612,24 @@ fn needed(group: Option<&OperationGroup>, more: u64) -> u64 {
     if matches!(group, Some(OperationGroup::ConsumerFloor(_))) { more.div_ceil(4) } else { more }
 }
 
-fn described(client: &str, group: Option<&OperationGroup>) -> String {
+fn display_name(client: &str, group: Option<&OperationGroup>) -> String {
     group.map_or(client.to_owned(), |group| format!("{client} ({group})"))
 }
 
 /// How many operations of a group have completed, according to a client's status.
-fn ended(status: &Value, group: &OperationGroup) -> u64 {
+fn completed_operations(status: &Value, group: &OperationGroup) -> u64 {
     let tally = &status["groups"][group.to_string()];
     ["ok", "refused", "failed", "unknown"].into_iter().filter_map(|outcome| tally[outcome].as_u64()).sum()
 }
 
 /// How many more operations must complete before `more` operations that began after `before` have completed. Operations
 /// in flight at `before` do not count.
-fn still_to_end(before: &Value, now: &Value, group: &OperationGroup, more: u64) -> u64 {
-    let enough = ended(before, group) + before["under_way"].as_u64().unwrap_or(0) + more;
-    enough.saturating_sub(ended(now, group))
+fn still_to_complete(before: &Value, now: &Value, group: &OperationGroup, more: u64) -> u64 {
+    let enough = completed_operations(before, group) + before["under_way"].as_u64().unwrap_or(0) + more;
+    enough.saturating_sub(completed_operations(now, group))
 }
 
+/// The entries of [`Successes`] for one client, from its status.
 fn counts(client: &str, status: &Value) -> Vec<((String, Option<OperationGroup>), u64)> {
     let ok = |tally: &Value| tally["ok"].as_u64().unwrap_or(0);
     let groups = status["groups"].as_object().into_iter().flatten();
@@ -631,7 +648,7 @@ mod tests {
         let publishes = json!({"ok": 7, "refused": 1, "failed": 2, "unknown": 3, "last_ok_ms_ago": 900});
         let status = json!({"ok": 9, "under_way": 4, "groups": {"stream:a": publishes, "consumer:a": {"ok": 2}}});
         let stream = |name: &str| OperationGroup::Stream(name.to_owned());
-        assert_eq!(["a", "b"].map(|name| ended(&status, &stream(name))), [13, 0]);
+        assert_eq!(["a", "b"].map(|name| completed_operations(&status, &stream(name))), [13, 0]);
     }
 
     #[test]
@@ -646,6 +663,6 @@ mod tests {
     fn only_operations_begun_during_the_partition_count() {
         let status = |failed: u64| json!({"under_way": 1, "groups": {"stream:a": {"ok": 7, "failed": failed}}});
         let stream = OperationGroup::Stream("a".to_owned());
-        assert_eq!([0, 5, 6, 9].map(|failed| still_to_end(&status(0), &status(failed), &stream, 5)), [6, 1, 0, 0]);
+        assert_eq!([0, 5, 6, 9].map(|failed| still_to_complete(&status(0), &status(failed), &stream, 5)), [6, 1, 0, 0]);
     }
 }

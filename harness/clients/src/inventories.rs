@@ -34,7 +34,8 @@ pub struct ExperimentProgress {
     /// The situation of the experiment's steps, if all steps have the same one.
     situation: Option<Situation>,
     is_steady: bool,
-    /// The names of the clients that still run. If a client is missing, its store was replaced or got new credentials.
+    /// The names of the clients that still run. If a client is missing, its store was replaced or got new credentials,
+    /// and its inventories are not compared.
     clients: Vec<String>,
 }
 
@@ -63,9 +64,9 @@ impl<'a> Inventories<'a> {
     pub(super) async fn take_again(&mut self) {
         let ctx = self.ctx;
         let readings = self.before.iter_mut().map(|(store, samples)| async move {
-            let Ok(taken) = samples else { return };
+            let Ok(taken_samples) = samples else { return };
             match sample(ctx, store, READ_WITHIN).await {
-                Ok(sample) => taken.push(sample),
+                Ok(sample) => taken_samples.push(sample),
                 Err(why) => *samples = Err(why),
             }
         });
@@ -73,14 +74,15 @@ impl<'a> Inventories<'a> {
     }
 
     /// Takes the inventories after the experiment, and records a result for each store with data of the application.
-    pub async fn judge(mut self, course: &ExperimentProgress) {
+    pub async fn judge(mut self, progress: &ExperimentProgress) {
         let ctx = self.ctx;
-        self.before.retain(|(store, _)| course.clients.contains(&store.name.value));
+        self.before.retain(|(store, _)| progress.clients.contains(&store.name.value));
         let judgements = self.before.into_iter().map(|(store, before)| async move {
             let check = ctx.check(APPLICATION_DATA_KEPT, driver::durability(store));
-            let check = Check { situation: course.situation.clone(), ..check.about(Subject::store(&store.name.value)) };
+            let check =
+                Check { situation: progress.situation.clone(), ..check.about(Subject::store(&store.name.value)) };
             match before {
-                Ok(before) => judge_store(ctx, store, input(ctx, store, check, before, course), course).await,
+                Ok(before) => judge_store(ctx, store, input(ctx, store, check, before, progress), progress).await,
                 Err(why) => ctx.record(check.skipped(InventoryNotRead { why })),
             }
         });
@@ -97,13 +99,14 @@ fn input(
     store: &Store,
     check: Check,
     before: Vec<Sample>,
-    course: &ExperimentProgress,
+    progress: &ExperimentProgress,
 ) -> DataKept {
     let mut transient = section::patterns(ctx.overlay_contract(), store, &[Declared::Transient]);
-    let may_lose_all = may_lose_all(ctx, store, course.started_us);
+    let may_lose_all = may_lose_all(ctx, store, progress.started_us);
     if may_lose_all && is_cache(ctx.overlay_contract(), store) {
         transient.push("*".to_owned());
     }
+    // A reason why missing data may not be a defect.
     let doubt = if may_lose_all {
         Some("the store's settings allow it to lose recent writes in this fault, and all data here is recent")
     } else {
@@ -113,30 +116,31 @@ fn input(
     DataKept { check, workload, transient, doubt: doubt.map(str::to_owned), before, after: vec![] }
 }
 
-async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, course: &ExperimentProgress) {
-    let within = if course.is_steady { READ_WITHIN } else { UNSTEADY_READ_WITHIN };
-    let lasted = Duration::from_micros(now_us().saturating_sub(course.started_us));
+async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, progress: &ExperimentProgress) {
+    let within = if progress.is_steady { READ_WITHIN } else { UNSTEADY_READ_WITHIN };
+    let experiment_duration = Duration::from_micros(now_us().saturating_sub(progress.started_us));
     let began = Instant::now();
     let input = Mutex::new(input);
-    let look = async || {
+    let poll = async || {
         let sample = sample(ctx, store, within).await?;
         let mut input = input.lock();
         input.after.push(sample);
         let Some(result) = input.check().filter(|result| result.outcome != Outcome::Passed) else { return Ok(()) };
-        let watch = if result.is_failed() { lasted.clamp(SHORTEST_WATCH, LONGEST_WATCH) } else { SHORTEST_WATCH };
+        let watch_duration =
+            if result.is_failed() { experiment_duration.clamp(SHORTEST_WATCH, LONGEST_WATCH) } else { SHORTEST_WATCH };
         let first_line = result.finding.message.lines().next().unwrap_or_default().to_owned();
-        if began.elapsed() >= watch { Ok(()) } else { Err(first_line) }
+        if began.elapsed() >= watch_duration { Ok(()) } else { Err(first_line) }
     };
     let what = format!("signs that the data in {} also shrinks without a fault", store.name.value);
-    let watched = ctx.poll_until(&what, if course.is_steady { LONGEST_WATCH } else { SHORTEST_WATCH }, look).await;
+    let watched = ctx.poll_until(&what, if progress.is_steady { LONGEST_WATCH } else { SHORTEST_WATCH }, poll).await;
     let input = input.into_inner();
     match watched {
         // The recovery checks have already failed, so this check is only skipped.
-        Err(late) if input.after.is_empty() && !course.is_steady => {
-            ctx.record(input.check.skipped(InventoryNotRead { why: late.last_seen }));
+        Err(timed_out) if input.after.is_empty() && !progress.is_steady => {
+            ctx.record(input.check.skipped(InventoryNotRead { why: timed_out.last_seen }));
         }
-        Err(late) if input.after.is_empty() => {
-            ctx.record(input.check.inconclusive(InventoryNotRead { why: late.last_seen }))
+        Err(timed_out) if input.after.is_empty() => {
+            ctx.record(input.check.inconclusive(InventoryNotRead { why: timed_out.last_seen }))
         }
         _ => drop(ctx.check_input(input)),
     }

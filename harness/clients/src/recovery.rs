@@ -34,8 +34,9 @@ const FAILED_OPERATIONS_PERCENT: u64 = 50;
 /// The minimum time that a client gets to recover, counted from the return of the steady state.
 const SHORTEST_WAIT: Duration = Duration::from_secs(60);
 
-/// How long an outage of an application is watched beyond the tolerated time: longer than every default limit.
-const BEYOND_TOLERATED: Duration = Duration::from_secs(15);
+/// How long an outage of an application is watched beyond the tolerated time. This is longer than every default limit,
+/// so that a lasting outage exceeds its limit.
+const EXTRA_WATCH_TIME: Duration = Duration::from_secs(15);
 
 /// The pause before the second sample of jobs. It doubles each time, since every sample needs a pod.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
@@ -90,12 +91,12 @@ impl<'a> Fleet<'a> {
     /// a store is serving with one member down. Once the member returns, an application that depends on that member
     /// would go unnoticed.
     pub async fn await_application(&self) {
-        let of_stores = self.endpoints().iter().filter(|endpoint| is_of_store(self.ctx, endpoint));
+        let store_endpoints = self.endpoints().iter().filter(|endpoint| is_of_store(self.ctx, endpoint));
         let ignored: Vec<OperationGroup> =
-            of_stores.map(|endpoint| OperationGroup::Service(endpoint.name.clone())).collect();
+            store_endpoints.map(|endpoint| OperationGroup::Service(endpoint.name.clone())).collect();
         let clients = self.clients().into_iter().filter(|client| client.store().is_none());
         let waits: Vec<_> = clients
-            .map(|client| self.await_recovery(client, FOLLOWS_STORE_WITHIN + BEYOND_TOLERATED, &ignored))
+            .map(|client| self.await_recovery(client, FOLLOWS_STORE_WITHIN + EXTRA_WATCH_TIME, &ignored))
             .collect();
         let is_behind = |recovery: &Recovery| self.client(&recovery.client).is_some() && !is_served(recovery, &ignored);
         if join_all(waits).await.iter().any(is_behind) {
@@ -114,11 +115,11 @@ impl<'a> Fleet<'a> {
         let mut recoveries = join_all(waits).await;
         recoveries.retain(|recovery| self.client(&recovery.client).is_some());
         let is_any_behind = recoveries.iter().any(|recovery| recovery.behind().is_ok_and(|groups| !groups.is_empty()));
-        let so_far = if is_any_behind { Some(self.so_far("recovery").await?) } else { None };
+        let histories_so_far = if is_any_behind { Some(self.so_far("recovery").await?) } else { None };
         let mut recovered = Vec::new();
         for recovery in recoveries {
             recovered.extend(is_served(&recovery, &[]).then(|| recovery.client.clone()));
-            match &so_far {
+            match &histories_so_far {
                 Some(histories) => histories.check(self.ctx, recovery),
                 None => self.ctx.check_input(recovery),
             };
@@ -131,7 +132,7 @@ impl<'a> Fleet<'a> {
         let name = client.name();
         let situation = self.situation();
         let checks = checks_of(self.ctx, client, self.endpoints()).into_iter();
-        let unreliable = self.unreliable.iter().filter(|(own, _)| *own == name);
+        let unreliable = self.unreliable.iter().filter(|(client_name, _)| *client_name == name);
         let may_fail = client.store().is_some_and(gauntlet_stores::driver::has_data);
         let recovery = Mutex::new(Recovery {
             client: name.to_owned(),
@@ -141,8 +142,9 @@ impl<'a> Fleet<'a> {
             readings: vec![],
         });
         let began = Instant::now();
-        let look = async || {
+        let poll = async || {
             let tallies = self.status(name).await.map(|status| tallies(&status));
+            // The status query may have dismissed the client.
             if self.client(name).is_none() {
                 return Ok(());
             }
@@ -151,8 +153,8 @@ impl<'a> Fleet<'a> {
             let behind: Vec<String> = recovery.behind()?.iter().map(ToString::to_string).collect();
             if is_served(&recovery, ignored) { Ok(()) } else { Err(format!("not yet: {}", behind.join(", "))) }
         };
-        // The readings show what was missing at the end.
-        let _ = self.ctx.poll_until(&format!("the client of {name} to recover"), within, look).await;
+        // A timeout is not an error here, since the readings show which operations still failed.
+        let _ = self.ctx.poll_until(&format!("the client of {name} to recover"), within, poll).await;
         recovery.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -198,8 +200,9 @@ fn checks_of(
     checks.collect()
 }
 
-/// Checks that new jobs succeed: a successful submission only shows that a job was accepted. Workers may recover
-/// later than the gateway, so a bad sample is followed by others `until` the limit. `part` names the finished fleet.
+/// Checks that new jobs succeed: a successful submission only shows that a job was accepted. Workers may recover later
+/// than the gateway, so if too many jobs of a sample fail, further samples are taken `until` the deadline. `part` names
+/// the finished fleet.
 async fn check_new_jobs(
     ctx: &InspectionContext,
     pipeline: &Pipeline,
@@ -212,10 +215,10 @@ async fn check_new_jobs(
     let check = ctx.check(NEW_JOBS_SUCCEED, promise).about(Subject::client(name));
     let input = NewJobs { check, client: name.to_owned(), done_state: pipeline.done_state.clone() };
     let succeed = |histories: &Histories| input.check(histories.get(name)).outcome == Outcome::Passed;
-    let mut later: Option<Histories> = None;
+    let mut latest_sample: Option<Histories> = None;
     let mut samples = 1;
     // Always take a second sample: the first may cover only the first seconds, even if reading it took until the limit.
-    while !succeed(later.as_ref().unwrap_or(histories)) && (samples == 1 || Instant::now() < until) {
+    while !succeed(latest_sample.as_ref().unwrap_or(histories)) && (samples == 1 || Instant::now() < until) {
         ctx.note(format!("too few new jobs of {name} succeed (sample {samples})"));
         sleep_until(until.min(Instant::now() + FIRST_PAUSE * 2_u32.pow(samples - 1))).await;
         samples += 1;
@@ -225,9 +228,9 @@ async fn check_new_jobs(
         let is_complete = fleet.progress(SAMPLE, SHORTEST_WAIT).await?;
         let histories = fleet.finish().await?;
         if is_complete {
-            later = Some(histories);
+            latest_sample = Some(histories);
         }
     }
-    later.as_ref().unwrap_or(histories).check(ctx, input);
+    latest_sample.as_ref().unwrap_or(histories).check(ctx, input);
     Ok(())
 }

@@ -19,7 +19,7 @@ findings! {
 }
 
 /// How long a store may take to respond when there is no fault.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(15);
+const STATUS_TIMEOUT: Duration = Duration::from_secs(15);
 
 impl RunningClients for Fleet<'_> {
     fn peers<'a>(&'a self, store: &'a str) -> BoxFuture<'a, Result<String, String>> {
@@ -37,16 +37,16 @@ impl Fleet<'_> {
     /// # Errors
     /// A replicated store has no workload.
     pub async fn survey(&mut self) -> Result<(), Error> {
-        let deployment = self.ctx.overlay_contract();
+        let contract = self.ctx.overlay_contract();
         for client in self.clients() {
             let Client::Store(store) = client else { continue };
             let may_fail_over =
-                driver::has_data(store) && driver::for_store(store).tolerance(deployment, store).replicas.is_some();
-            if replicated::of(deployment, store).is_none() && !may_fail_over {
+                driver::has_data(store) && driver::for_store(store).tolerance(contract, store).replicas.is_some();
+            if replicated::of(contract, store).is_none() && !may_fail_over {
                 continue;
             }
             let members = Members::new(self.ctx, store)?;
-            let status = match replicated::observable(deployment, store) {
+            let status = match replicated::observable(contract, store) {
                 Some(_) => Some(self.await_status(members).await),
                 None => None,
             };
@@ -56,12 +56,15 @@ impl Fleet<'_> {
     }
 
     async fn await_status(&self, members: Members<'_>) -> Status {
-        let look = async || {
+        let poll = async || {
             let status = Question::new(members).through(self).in_full().status().await;
             status.silence().map_or(Ok(status), Err)
         };
         let what = format!("{} to report its members", members.store.name.value);
-        self.ctx.poll_until(&what, ANSWERS_WITHIN, look).await.unwrap_or_else(|late| Status::unknown(late.last_seen))
+        self.ctx
+            .poll_until(&what, STATUS_TIMEOUT, poll)
+            .await
+            .unwrap_or_else(|timed_out| Status::unknown(timed_out.last_seen))
     }
 
     /// The full status of a store before the first fault.
@@ -81,26 +84,27 @@ impl Fleet<'_> {
     /// Waits for the store's members to be in sync again, and returns whether they are. `None` if the check neither
     /// passed nor failed.
     async fn await_redundancy(&self, name: &str, survey: &Survey, situation: Option<&Situation>) -> Option<bool> {
-        let deployment = self.ctx.overlay_contract();
-        let store = deployment.store(name)?;
+        let contract = self.ctx.overlay_contract();
+        let store = contract.store(name)?;
         let members = Members::new(self.ctx, store).ok()?;
         let question = Question::new(members).through(self);
-        let check = question.check(REDUNDANCY_RETURNS, replicated::promise(deployment, store));
+        let check = question.check(REDUNDANCY_RETURNS, replicated::promise(contract, store));
         let check = Check { situation: situation.cloned(), ..check };
         let Some(status) = &survey.status else {
             self.ctx.record(check.skipped(NotCounted { why: "no command is known that asks them".to_owned() }));
             return None;
         };
-        let mut before = status.copies();
-        before.retain(|_, count| *count > 1);
+        let mut copies_before = status.copies();
+        // Data with a single copy has no redundancy to regain.
+        copies_before.retain(|_, count| *count > 1);
         if let Some(why) = status.silence() {
             let hint = "a Redis or PostgreSQL is asked with the `cli` of its entry under `stores`";
             self.ctx.record(check.inconclusive(Finding::from(NotCounted { why }).hint(hint)));
         } else if members.pods().len() < survey.members {
             self.ctx.record(check.skipped(Resized { before: survey.members, now: members.pods().len() }));
-        } else if !before.is_empty() {
-            let within = replicated::rejoins_within(deployment, store);
-            return Some(question.judge(expect(check, Condition::Copies(before), within)).await);
+        } else if !copies_before.is_empty() {
+            let within = replicated::rejoins_within(contract, store);
+            return Some(question.judge(expect(check, Condition::Copies(copies_before), within)).await);
         }
         None
     }

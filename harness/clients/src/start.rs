@@ -51,7 +51,7 @@ impl<'a> Started<'a> {
     }
 }
 
-/// Starts the clients of Services, stores, records and pipelines, and the `further` clients. Then waits until each has
+/// Starts the clients of Services, stores, records and pipelines, and the `extra_clients`. Then waits until each has
 /// enough successes; that period is the control for the faults that follow. Returns `None` if no Service responds
 /// without a fault and there is no other client.
 ///
@@ -60,10 +60,10 @@ impl<'a> Started<'a> {
 pub async fn start_all<'a>(
     ctx: &'a ScenarioContext,
     load: Load,
-    further: Vec<Client<'a>>,
+    extra_clients: Vec<Client<'a>>,
 ) -> Result<Option<Started<'a>>, Error> {
     ctx.phase(Phase::Control);
-    let writers = [writers(ctx), further].concat();
+    let writers = [writers(ctx), extra_clients].concat();
     let stores = writers
         .iter()
         .filter(|client| matches!(client, Client::Store(store) if gauntlet_stores::driver::has_data(store)))
@@ -72,19 +72,19 @@ pub async fn start_all<'a>(
     let mut inventories = Inventories::take(ctx, stores).await;
     // If an earlier experiment already ran this control, the writers can start before the Services are known to
     // respond.
-    let early = if ctx.has_control(&names(&writers)) { &writers[..] } else { &[] };
-    let (of_requests, mut fleet) = start_requests(ctx, load, early).await?;
+    let early_writers = if ctx.has_control(&names(&writers)) { &writers[..] } else { &[] };
+    let (requests_control, mut fleet) = start_requests(ctx, load, early_writers).await?;
     if writers.is_empty() && fleet.endpoints().is_empty() && !ctx.endpoints.is_empty() {
         ctx.note("no fault is injected, since no Service answers without one");
         return Ok(None);
     }
     if writers.is_empty() {
         ctx.note("no client writes to a store, so this does not test whether data is kept");
-        return Ok(Some(Started { control: of_requests, fleet, inventories }));
+        return Ok(Some(Started { control: requests_control, fleet, inventories }));
     }
-    let of_writers = add_writers(ctx, &mut fleet, load, writers).await?;
+    let writers_control = add_writers(ctx, &mut fleet, load, writers).await?;
     inventories.take_again().await;
-    let control = if of_requests.is_clean() { of_writers } else { of_requests };
+    let control = if requests_control.is_clean() { writers_control } else { requests_control };
     Ok(Some(Started { control, fleet, inventories }))
 }
 
@@ -92,7 +92,7 @@ fn names(clients: &[Client<'_>]) -> String {
     clients.iter().map(Client::name).collect::<Vec<_>>().join(" ")
 }
 
-/// The clients that write. During an upgrade, a store has one only if both releases serve it in the same way.
+/// The clients that write. During an upgrade, a store gets a client only if both releases serve it in the same way.
 fn writers(ctx: &ScenarioContext) -> Vec<Client<'_>> {
     let mut clients = Client::for_data(ctx.overlay_contract());
     if ctx.next_release().is_err() {
@@ -114,19 +114,19 @@ fn writers(ctx: &ScenarioContext) -> Vec<Client<'_>> {
     clients
 }
 
-/// Whether the release `before`, which has these workloads, lacks a store of the release `after` or serves it
-/// otherwise.
+/// Whether `store` of the release `after` is missing from the release `before`, or has other endpoints or TLS there.
+/// `workloads` are the workloads of `before`.
 fn is_new(store: &Store, after: OverlayContract<'_>, before: OverlayContract<'_>, workloads: &[WorkloadRef]) -> bool {
     let is_deployed = after.workload(&store.workload).is_none_or(|workload| {
         let wanted = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
         workloads.iter().any(|known| (known.kind.as_str(), known.namespace.as_str(), known.name.as_str()) == wanted)
     });
-    let has_moved = |earlier: &Store| {
-        let stays = |endpoint: &str| store.endpoints.iter().any(|own| own.as_str() == endpoint);
+    let has_changed_access = |earlier: &Store| {
+        let is_still_listed = |endpoint: &str| store.endpoints.iter().any(|address| address.as_str() == endpoint);
         earlier.client_tls.is_some() != store.client_tls.is_some()
-            || !earlier.endpoints.iter().all(|endpoint| stays(endpoint))
+            || !earlier.endpoints.iter().all(|endpoint| is_still_listed(endpoint))
     };
-    !is_deployed || (!store.is_inferred() && before.store(&store.name).is_some_and(has_moved))
+    !is_deployed || (!store.is_inferred() && before.store(&store.name).is_some_and(has_changed_access))
 }
 
 /// Starts the requests to every Service, and returns their control. A Service that fails without a fault gets its own
@@ -181,14 +181,14 @@ async fn add_writers<'a>(
     load: Load,
     writers: Vec<Client<'a>>,
 ) -> Result<Control, Error> {
-    let objection =
+    let read_back_problem =
         ctx.read_back_once(names(&writers), Box::pin(read_back(ctx, "control", load, writers.clone()))).await?;
     fleet.add(writers).await?;
     let within = progress_timeout(ctx);
     let stretch = fleet.await_more_than(&Successes::new(), |name| name != SERVICES, MIN_SUCCESSES, within).await?;
     // If the read-back has already found a problem, report that problem. An error here would hide it.
-    if let Some(late) = stretch.err().filter(|_| objection.is_none()) {
-        let error = Error::harness(format!("the clients make no progress before the fault; {}", late.last_seen));
+    if let Some(timed_out) = stretch.err().filter(|_| read_back_problem.is_none()) {
+        let error = Error::harness(format!("the clients make no progress before the fault; {}", timed_out.last_seen));
         let has_records = ctx.overlay_contract().records().next().is_some();
         return Err(if has_records { error.hint("a slow API needs a lower `writesPerSecond`") } else { error });
     }
@@ -196,7 +196,7 @@ async fn add_writers<'a>(
     fleet.note_unreliable().await?;
     let totals = fleet.successes().await?.into_iter().filter(|((_, group), _)| group.is_none());
     let stretch = CleanStretch { operations: totals.map(|(_, successes)| successes).sum() };
-    Ok(objection.unwrap_or(Control::Clean { finding: stretch.into() }))
+    Ok(read_back_problem.unwrap_or(Control::Clean { finding: stretch.into() }))
 }
 
 /// How long the clients may take to make progress. Records may be written slowly, and are read only after their delay.
@@ -214,9 +214,9 @@ async fn read_back<'a>(
     writers: Vec<Client<'a>>,
 ) -> Result<Control, Error> {
     let fleet = Fleet::writing(ctx, part, load, writers).await?;
-    let worked = fleet.progress(MIN_SUCCESSES, progress_timeout(ctx)).await?;
+    let made_progress = fleet.progress(MIN_SUCCESSES, progress_timeout(ctx)).await?;
     let histories = fleet.finish().await?;
-    let control = match worked {
+    let control = match made_progress {
         true => checks::control(ctx, &histories),
         false => Proof::Missing(ClientsStalled { operations: MIN_SUCCESSES, is_after_backup: false }.into()).into(),
     };

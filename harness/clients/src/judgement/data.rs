@@ -13,7 +13,7 @@ use gauntlet_engine::{InspectionContext, ResultContext};
 use gauntlet_stores::driver::{self, tolerance};
 use std::time::Duration;
 
-/// The kind of the fault under which a node is drained.
+/// The `kind` of the fault that drains a node.
 const DRAIN: &str = "drain";
 
 /// The judge's input for every client of the fleet that writes. A remark names each store that was allowed to lose
@@ -25,19 +25,19 @@ pub(super) fn writers(
     faults: &[FaultInterval],
     situation: Option<&Situation>,
 ) -> Vec<Writer> {
-    let deployment = ctx.overlay_contract();
+    let contract = ctx.overlay_contract();
     let writer = |client: &Client<'_>| {
         let data = match *client {
             Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => {
                 let driver = driver::for_store(store);
                 let data = StoreData {
-                    workload: servers::workload_of(deployment, store),
-                    members: servers::members_of(deployment, store),
+                    workload: servers::workload_of(contract, store),
+                    members: servers::members_of(contract, store),
                     model: driver.model(),
                     tolerance: live_tolerance(fleet, store, faults),
                     confirms_by_replica: driver.confirms_by_replica(),
                     stream: histories.stream.clone(),
-                    consumer: client.consumer(deployment),
+                    consumer: client.consumer(contract),
                 };
                 if !faults.is_empty() && driver::has_data(store) && data.may_lose_all(faults) {
                     ctx.remark(LossNotJudged { store: store.name.value.clone(), is_cache: store.is_cache() });
@@ -50,12 +50,14 @@ pub(super) fn writers(
                 is_delayed: !records.visible_within.0.is_zero(),
                 is_linearizable: records.linearizable,
             },
-            Client::Own(own) => {
-                Data::Records { has_list: false, is_delayed: !own.visible_within.0.is_zero(), is_linearizable: false }
-            }
+            Client::Own(user_client) => Data::Records {
+                has_list: false,
+                is_delayed: !user_client.visible_within.0.is_zero(),
+                is_linearizable: false,
+            },
             Client::Services => return None,
         };
-        let check = ctx.check("data", promise_to_keep(deployment, *client)).about(Subject::client(client.name()));
+        let check = ctx.check("data", promise_to_keep(contract, *client)).about(Subject::client(client.name()));
         Some(Writer { check: Check { situation: situation.cloned(), ..check }, client: client.name().to_owned(), data })
     };
     fleet.clients().iter().filter_map(writer).collect()
@@ -63,19 +65,15 @@ pub(super) fn writers(
 
 /// Whether the store's settings allow it to lose all recent writes under the faults since `started_us`.
 pub fn may_lose_all(ctx: &InspectionContext, store: &Store, started_us: u64) -> bool {
-    let deployment = ctx.overlay_contract();
-    let tolerance = driver::for_store(store).tolerance(deployment, store);
-    let faults = super::met_since(ctx.fault_intervals(), started_us);
-    tolerance.may_lose_all_in(
-        &faults,
-        &servers::workload_of(deployment, store),
-        &servers::members_of(deployment, store),
-    )
+    let contract = ctx.overlay_contract();
+    let tolerance = driver::for_store(store).tolerance(contract, store);
+    let faults = super::active_since(ctx.fault_intervals(), started_us);
+    tolerance.may_lose_all_in(&faults, &servers::workload_of(contract, store), &servers::members_of(contract, store))
 }
 
 /// Whether the store is configured not to write its data to disk.
-pub fn is_cache(deployment: OverlayContract<'_>, store: &Store) -> bool {
-    driver::for_store(store).tolerance(deployment, store).persistence == Persistence::Never
+pub fn is_cache(contract: OverlayContract<'_>, store: &Store) -> bool {
+    driver::for_store(store).tolerance(contract, store).persistence == Persistence::Never
 }
 
 /// The final states that the jobs of these clients must reach.
@@ -96,8 +94,8 @@ pub(super) fn completions(ctx: &ResultContext, clients: &[Client<'_>]) -> Vec<Co
 /// The driver's tolerance, adjusted to what the running servers report. Drains may have their own limit for failed
 /// requests.
 fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) -> Tolerance {
-    let deployment = fleet.ctx.overlay_contract();
-    let mut tolerance = driver::for_store(store).tolerance(deployment, store);
+    let contract = fleet.ctx.overlay_contract();
+    let mut tolerance = driver::for_store(store).tolerance(contract, store);
     if let Some((replicas, status)) = tolerance.replicas.as_mut().zip(fleet.surveyed(&store.name)) {
         replicas.acknowledges_alone_for = replicas.acknowledges_alone_for.or(status.settings.acknowledges_alone_for);
     }
@@ -107,18 +105,20 @@ fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) ->
         && !store.is_cache()
         && tolerance.share.as_ref().is_none_or(|share| share.allowance != Allowance::NONE);
     if may_lose && faults.iter().any(|fault| fault.kind == DRAIN) {
-        tolerance.share = tolerance::drain_share(deployment).or(tolerance.share);
+        tolerance.share = tolerance::drain_share(contract).or(tolerance.share);
     }
     tolerance
 }
 
 /// The id of the promise that the client's acknowledged writes are kept.
-fn promise_to_keep<'a>(deployment: OverlayContract<'a>, client: Client<'a>) -> &'a str {
+fn promise_to_keep<'a>(contract: OverlayContract<'a>, client: Client<'a>) -> &'a str {
     match client {
         Client::Store(store) | Client::Pinned(store, _) | Client::Proxied(store, _) => driver::durability(store),
         Client::Jobs(pipeline) => {
-            let of_objective = deployment.contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
-            of_objective.or(pipeline.promise.as_ref()).map_or(built_in_check::REPLACES.id, |promise| promise.as_str())
+            let promise_of_objective = contract.contract.objectives.jobs.as_ref().map(|jobs| &jobs.promise);
+            promise_of_objective
+                .or(pipeline.promise.as_ref())
+                .map_or(built_in_check::REPLACES.id, |promise| promise.as_str())
         }
         Client::Records(records) => records.promise(),
         Client::Own(_) => built_in_check::KEEPS_DATA.id,
@@ -127,10 +127,10 @@ fn promise_to_keep<'a>(deployment: OverlayContract<'a>, client: Client<'a>) -> &
 }
 
 /// The promise that the client can work again after a fault.
-pub fn promise_to_recover(deployment: OverlayContract<'_>, client: Client<'_>) -> String {
-    match client.store().map(|store| driver::for_store(store).tolerance(deployment, store)) {
+pub fn promise_to_recover(contract: OverlayContract<'_>, client: Client<'_>) -> String {
+    match client.store().map(|store| driver::for_store(store).tolerance(contract, store)) {
         Some(Tolerance { share: Some(share), .. }) => share.promise,
         Some(Tolerance { persistence: Persistence::Never, .. }) => built_in_check::REPLACES.id.to_owned(),
-        _ => promise_to_keep(deployment, client).to_owned(),
+        _ => promise_to_keep(contract, client).to_owned(),
     }
 }

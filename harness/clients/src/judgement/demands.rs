@@ -1,4 +1,5 @@
-//! The limits of each client's requests: those of the contract, or else the defaults for the kind of fault.
+//! Builds the *demands*: the limits on outages, failures and latency that each client's requests must meet. They come
+//! from the contract, or else from the defaults for the kind of fault.
 
 use super::data::promise_to_recover;
 use super::servers;
@@ -32,15 +33,17 @@ findings! {
 const LIMIT_WITH_SILENT_PODS: Duration = Duration::from_secs(10);
 
 /// How long DNS keeps returning a deleted pod of a headless Service. This is the TTL of CoreDNS in most clusters.
-const ADDRESSES_KEPT_FOR: Duration = Duration::from_secs(30);
+const DNS_TTL: Duration = Duration::from_secs(30);
 
 /// How long a program without a driver may take to elect another pod for a role, such as the leader.
 const ROLE_MOVES_WITHIN: Duration = Duration::from_secs(30);
 
-const UNNAMED: Situation = Situation::unplanned("fault", "during the fault", "after the fault");
+/// The situation of a fault for which the scenario has not begun a period.
+const UNNAMED_FAULT: Situation = Situation::unplanned("fault", "during the fault", "after the fault");
 
 /// A period in which faults were active while the clients ran.
 pub(super) struct Part<'a> {
+    /// `None` if the scenario has not named this period.
     pub period: Option<&'a Period>,
     pub window: TimeWindow,
     pub faults: Vec<&'a FaultInterval>,
@@ -58,7 +61,8 @@ impl Part<'_> {
                 Client::Services => demands.extend(
                     fleet.endpoints().iter().filter_map(|endpoint| self.for_endpoint(ctx, endpoint, histories)),
                 ),
-                // Messages that are not stored may be lost during a fault.
+                // This store keeps no data, as NATS without JetStream. It may drop messages during a fault, so it gets
+                // no demand.
                 Client::Store(store) if !has_data(store) => {}
                 Client::Store(_) | Client::Pinned(..) | Client::Proxied(..) => {
                     demands.push(Demand { pods: ctx.pod_addresses(), ..self.for_store(ctx, client) })
@@ -72,18 +76,18 @@ impl Part<'_> {
         if self.situation() == BETWEEN_FAULTS {
             demands.retain(|demand| self.stated(demand.check.subject_name()).is_some());
         }
-        let of_stores = servers::of_stores(ctx.overlay_contract());
+        let store_workloads = servers::of_stores(ctx.overlay_contract());
         let hits_only_stores =
-            self.faults.iter().flat_map(|fault| &fault.targets).all(|target| of_stores.contains(&target.key()));
+            self.faults.iter().flat_map(|fault| &fault.targets).all(|target| store_workloads.contains(&target.key()));
         for demand in &mut demands {
             self.apply_stated_limits(ctx, demand);
-            demand.follows_stores = hits_only_stores && demand.servers.is_disjoint(&of_stores);
+            demand.follows_stores = hits_only_stores && demand.servers.is_disjoint(&store_workloads);
         }
         demands
     }
 
     fn situation(&self) -> Situation {
-        self.period.map_or(UNNAMED, |period| period.situation.clone())
+        self.period.map_or(UNNAMED_FAULT, |period| period.situation.clone())
     }
 
     fn impacts(&self) -> BTreeSet<Impact> {
@@ -96,9 +100,9 @@ impl Part<'_> {
     }
 
     /// A demand for the named client that has only the default unavailability limit.
-    fn usual(&self, ctx: &InspectionContext, name: &str, promise: &str, tolerable: Tolerable) -> Demand {
-        let is_silent = self.impacts().into_iter().any(|impact| impact.is_of_node() || impact == Impact::Paused);
-        let limit = if is_silent { LIMIT_WITH_SILENT_PODS } else { SHORTEST_LIMIT };
+    fn default_demand(&self, ctx: &InspectionContext, name: &str, promise: &str, tolerable: Tolerable) -> Demand {
+        let has_silent_pods = self.impacts().into_iter().any(|impact| impact.is_of_node() || impact == Impact::Paused);
+        let limit = if has_silent_pods { LIMIT_WITH_SILENT_PODS } else { SHORTEST_LIMIT };
         Demand {
             check: ctx.check(UNAVAILABILITY, promise).when(self.situation()).about(Subject::client(name)),
             client: name.to_owned(),
@@ -119,9 +123,10 @@ impl Part<'_> {
     fn for_store(&self, ctx: &InspectionContext, client: Client<'_>) -> Demand {
         let is_pinned = matches!(client, Client::Pinned(..));
         let tolerable = if is_pinned { Tolerable::LossOfMember } else { Tolerable::Failover };
-        let usual = self.usual(ctx, client.name(), &promise_to_recover(ctx.overlay_contract(), client), tolerable);
+        let default_demand =
+            self.default_demand(ctx, client.name(), &promise_to_recover(ctx.overlay_contract(), client), tolerable);
         let proxy = if let Client::Proxied(_, proxy) = client { Some(proxy.service.clone()) } else { None };
-        Demand { servers: servers::behind_client(ctx, client), proxy, ..usual }
+        Demand { servers: servers::behind_client(ctx, client), proxy, ..default_demand }
     }
 
     /// The demand for a client of the application. Its requests have the limits of their Service, even if the Service
@@ -133,12 +138,12 @@ impl Part<'_> {
         let endpoint = servers::hosts(client).first().and_then(|host| servers::endpoint_of(ctx, host));
         let promise =
             endpoint.map_or(built_in_check::SERVES.id, |endpoint| allowance::promise(ctx, endpoint, &situation));
-        let mut demand = self.usual(ctx, client.name(), promise, tolerable);
+        let mut demand = self.default_demand(ctx, client.name(), promise, tolerable);
         demand.servers = servers::behind_client(ctx, client);
         let stated = endpoint.and_then(|endpoint| self.stated(&endpoint.name));
         let promised =
             endpoint.and_then(|endpoint| allowance::promised_errors(ctx, endpoint, &situation, self.is_planned()));
-        let has_default = self.has_default_share(client.name()) && stated.is_none();
+        let has_default = self.has_default_error_limit(client.name()) && stated.is_none();
         let share = stated.and_then(|objective| objective.errors_at_most).or(promised);
         let share = share.or_else(|| has_default.then(|| allowance::default_errors(ctx, endpoint)));
         demand.failed_percent = share.map(|share| Limit { at_most: share.0, tolerable });
@@ -166,15 +171,15 @@ impl Part<'_> {
             group: Some(OperationGroup::Service(endpoint.name.clone())),
             servers: servers::behind_endpoint(ctx, endpoint),
             needs_spread: true,
-            ..self.usual(ctx, &endpoint.name, allowance::promise(ctx, endpoint, &self.situation()), tolerable)
+            ..self.default_demand(ctx, &endpoint.name, allowance::promise(ctx, endpoint, &self.situation()), tolerable)
         };
         if endpoint.is_headless {
-            demand.unavailable_us.at_most += micros(ADDRESSES_KEPT_FOR);
+            demand.unavailable_us.at_most += micros(DNS_TTL);
         }
         if !endpoint.role.is_empty() {
             demand.unavailable_us.at_most += micros(ROLE_MOVES_WITHIN);
         }
-        // An impaired server slows its client too.
+        // An impaired server slows its client too, so late requests then do not show that the machine is busy.
         let is_impaired = self.impacts().contains(&Impact::Impaired);
         if let Some(slowness) = too_busy(histories, endpoint, self.window).filter(|_| !is_impaired) {
             ctx.record(demand.check.inconclusive(slowness));
@@ -192,28 +197,31 @@ impl Part<'_> {
         }
         let p99 = objective.and_then(|serving| serving.planned.p99).filter(|_| self.is_planned());
         demand.p99_us = p99.map(|limit| stated(limit.0));
-        demand.failed_percent = self.failures_at(ctx, endpoint);
+        demand.failed_percent = self.failed_requests_limit(ctx, endpoint);
         Some(demand)
     }
 
-    fn failures_at(&self, ctx: &InspectionContext, endpoint: &Endpoint) -> Option<Limit<f64>> {
+    fn failed_requests_limit(&self, ctx: &InspectionContext, endpoint: &Endpoint) -> Option<Limit<f64>> {
         if let Some(share) = allowance::promised_errors(ctx, endpoint, &self.situation(), self.is_planned()) {
             return Some(Limit { at_most: share.0, tolerable: Tolerable::Impairment });
         }
-        // On a probe's path, every response counts as a success, even while a dependency is down.
-        let is_real = ctx.overlay_contract().serving(endpoint).is_some_and(|objective| objective.url.is_some());
-        let tolerable = if is_real { Tolerable::Downtime } else { Tolerable::Impairment };
-        let is_limited = self.has_default_share(&endpoint.name) && endpoint.replicas > 1 && !endpoint.is_headless;
+        // Without a URL in the contract, requests go to the probe's path. There every response counts as a success,
+        // even while a dependency is down, so such downtime does not excuse failed requests.
+        let has_contract_url =
+            ctx.overlay_contract().serving(endpoint).is_some_and(|objective| objective.url.is_some());
+        let tolerable = if has_contract_url { Tolerable::Downtime } else { Tolerable::Impairment };
+        let is_limited = self.has_default_error_limit(&endpoint.name) && endpoint.replicas > 1 && !endpoint.is_headless;
         is_limited.then(|| Limit { at_most: allowance::default_errors(ctx, Some(endpoint)).0, tolerable })
     }
 
+    /// The limits that this period states for `subject`, if any.
     fn stated(&self, subject: &str) -> Option<&StatedLimits> {
         self.period?.limits.iter().find(|limits| limits.subject == subject)
     }
 
-    /// Whether the default limit on the share of failed requests applies. It does not apply if the period states how
-    /// long the subject may be down.
-    fn has_default_share(&self, subject: &str) -> bool {
+    /// Whether the default limit on the share of failed requests applies. It applies to planned disruptions, unless the
+    /// period states limits for the subject.
+    fn has_default_error_limit(&self, subject: &str) -> bool {
         self.is_planned() && self.stated(subject).is_none()
     }
 
@@ -233,10 +241,10 @@ impl Part<'_> {
 /// An inconclusive finding if a busy machine explains the failed requests in `window`.
 fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> Option<Finding> {
     let is_to_endpoint = is_request_to(endpoint);
-    let in_time = |attempt: &&Attempt| {
+    let is_request_in_window = |attempt: &&Attempt| {
         is_to_endpoint(attempt) && (window.from_us..=window.to_us).contains(&attempt.invoked.wall_us)
     };
-    let attempts: Vec<&Attempt> = histories.get(SERVICES)?.attempts.iter().filter(in_time).collect();
+    let attempts: Vec<&Attempt> = histories.get(SERVICES)?.attempts.iter().filter(is_request_in_window).collect();
     why_late(attempts, endpoint.requests_per_second)
 }
 

@@ -35,7 +35,7 @@ pub(super) fn report(ctx: &ResultContext, histories: &Histories, demand: &Demand
 }
 
 /// How often a WebSocket or an event stream broke and was reopened at once. No request fails then, but the client
-/// misses what was sent in between.
+/// misses what was sent in between. `None` if the attempts used no such stream.
 fn reopened(attempts: &[&Attempt]) -> Option<Metric> {
     attempts
         .iter()

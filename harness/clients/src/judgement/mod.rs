@@ -1,4 +1,5 @@
-//! Hands the histories of a fleet to the judge when it finishes, so that no scenario can leave one out.
+//! Hands the histories of a fleet to the judge when it finishes, so that no scenario can leave a history unchecked. The
+//! *judge* (`core/src/checks/judge/`) decides which outages and losses are tolerated.
 //!
 //! - `data`: what each client wrote, and what its store tolerates
 //! - `demands`: the limits of each client's requests
@@ -35,9 +36,9 @@ impl Fleet<'_> {
 
     async fn judge(&self, histories: &Histories) -> Vec<CheckResult> {
         let ctx = self.ctx;
-        let all = ctx.fault_intervals();
-        let situation = all.is_empty().then_some(Situation::NoFault);
-        let faults = met_since(all, self.started_us);
+        let all_faults = ctx.fault_intervals();
+        let situation = all_faults.is_empty().then_some(Situation::NoFault);
+        let faults = active_since(all_faults, self.started_us);
         let periods = if situation.is_none() { self.state().periods.clone() } else { vec![] };
         let mut judgement = Judgement {
             situations: periods.iter().map(|period| (period.from_us, period.situation.clone())).collect(),
@@ -64,11 +65,11 @@ impl Fleet<'_> {
     /// The periods in which a fault was active, whether or not the scenario has named them.
     fn disturbed_parts<'p>(&self, periods: &'p [Period], faults: &'p [FaultInterval]) -> Vec<demands::Part<'p>> {
         let stopped_us = self.stopped_us.get().copied().unwrap_or_else(now_us);
-        let unnamed = faults.first().map(|fault| (fault.window.from_us, None));
-        let named = periods.iter().map(|period| (period.from_us, Some(period)));
-        let begins: Vec<_> = unnamed.into_iter().chain(named).collect();
-        let ends = begins.iter().skip(1).map(|(from_us, _)| stopped_us.min(*from_us)).chain([stopped_us]);
-        let parts = begins.iter().zip(ends).map(|(&(from_us, period), to_us)| {
+        let unnamed_start = faults.first().map(|fault| (fault.window.from_us, None));
+        let named_starts = periods.iter().map(|period| (period.from_us, Some(period)));
+        let starts: Vec<_> = unnamed_start.into_iter().chain(named_starts).collect();
+        let ends = starts.iter().skip(1).map(|(from_us, _)| stopped_us.min(*from_us)).chain([stopped_us]);
+        let parts = starts.iter().zip(ends).map(|(&(from_us, period), to_us)| {
             let window = TimeWindow { from_us, to_us };
             let faults = faults.iter().filter(|fault| window.contains(fault.window.from_us)).collect();
             demands::Part { period, window, faults }
@@ -83,7 +84,7 @@ impl Fleet<'_> {
 }
 
 /// Keeps only the faults, and the targets of each, that were still active at `started_us` or later.
-fn met_since(mut faults: Vec<FaultInterval>, started_us: u64) -> Vec<FaultInterval> {
+fn active_since(mut faults: Vec<FaultInterval>, started_us: u64) -> Vec<FaultInterval> {
     faults.retain(|fault| fault.window.to_us >= started_us);
     faults.iter_mut().for_each(|fault| fault.targets.retain(|target| target.window.to_us >= started_us));
     faults

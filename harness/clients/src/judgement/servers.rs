@@ -1,4 +1,5 @@
-//! Which workloads answer a client, and whom they call. Workloads are known by their keys.
+//! Which workloads answer a client, and which workloads those call. Each workload is identified by its
+//! [`workload_key`].
 
 use crate::Client;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -20,29 +21,30 @@ fn key(workload: &WorkloadRef) -> String {
     workload_key(&workload.namespace, &workload.name)
 }
 
-/// The first workload of a store.
-pub(super) fn workload_of(deployment: OverlayContract<'_>, store: &Store) -> String {
-    key_of(deployment, &store.workload)
+/// The key of a store's first workload.
+pub(super) fn workload_of(contract: OverlayContract<'_>, store: &Store) -> String {
+    key_of(contract, &store.workload)
 }
 
-fn key_of(deployment: OverlayContract<'_>, workload: &str) -> String {
-    workload_key(deployment.workload(workload).map_or("default", |workload| workload.namespace.as_str()), workload)
+fn key_of(contract: OverlayContract<'_>, workload: &str) -> String {
+    workload_key(contract.workload(workload).map_or("default", |workload| workload.namespace.as_str()), workload)
 }
 
-/// All workloads of a store, if it has several.
-pub(super) fn members_of(deployment: OverlayContract<'_>, store: &Store) -> BTreeSet<String> {
+/// The keys of all workloads of a store; empty if the store has only one workload.
+pub(super) fn members_of(contract: OverlayContract<'_>, store: &Store) -> BTreeSet<String> {
     let has_several = store.workloads().count() > 1;
-    store.workloads().filter(|_| has_several).map(|name| key_of(deployment, name)).collect()
+    store.workloads().filter(|_| has_several).map(|name| key_of(contract, name)).collect()
 }
 
-/// The workloads of all stores, and of their managers.
-pub(super) fn of_stores(deployment: OverlayContract<'_>) -> BTreeSet<String> {
-    deployment.stores().flat_map(|store| of_store(deployment, store)).collect()
+/// The workloads of all stores, and of their managers. A manager, such as Redis Sentinel, performs the failovers of a
+/// store.
+pub(super) fn of_stores(contract: OverlayContract<'_>) -> BTreeSet<String> {
+    contract.stores().flat_map(|store| of_store(contract, store)).collect()
 }
 
-fn of_store(deployment: OverlayContract<'_>, store: &Store) -> BTreeSet<String> {
+fn of_store(contract: OverlayContract<'_>, store: &Store) -> BTreeSet<String> {
     let managers = store.managers().iter().map(|part| part.workload.as_str());
-    store.workloads().chain(managers).map(|workload| key_of(deployment, workload)).collect()
+    store.workloads().chain(managers).map(|workload| key_of(contract, workload)).collect()
 }
 
 /// Whether a store answers at an endpoint.
@@ -52,24 +54,24 @@ pub fn is_of_store(ctx: &ResultContext, endpoint: &Endpoint) -> bool {
 
 /// Adds the roles of a store's workloads. Managers that run in their own workloads, such as Sentinels, keep working
 /// while a majority of them is left.
-fn add_store(roles: &mut BTreeMap<String, Role>, deployment: OverlayContract<'_>, store: &Store) {
-    let replicas = driver::for_store(store).tolerance(deployment, store).replicas;
+fn add_store(roles: &mut BTreeMap<String, Role>, contract: OverlayContract<'_>, store: &Store) {
+    let replicas = driver::for_store(store).tolerance(contract, store).replicas;
     let failover = replicas.map(|replicas| replicas.failover).unwrap_or_default();
-    for manager in store.managers().iter().filter_map(|part| deployment.workload(&part.workload)) {
-        let spare = deployment.replicas(manager).saturating_sub(1) as usize / 2;
-        roles.entry(key_of(deployment, &manager.name)).or_default().failover = Some(Failover { spare, ..failover });
+    for manager in store.managers().iter().filter_map(|part| contract.workload(&part.workload)) {
+        let spare = contract.replicas(manager).saturating_sub(1) as usize / 2;
+        roles.entry(key_of(contract, &manager.name)).or_default().failover = Some(Failover { spare, ..failover });
     }
     for workload in store.workloads() {
-        let role = roles.entry(key_of(deployment, workload)).or_default();
+        let role = roles.entry(key_of(contract, workload)).or_default();
         role.failover = Some(failover);
-        role.members = members_of(deployment, store);
+        role.members = members_of(contract, store);
     }
 }
 
 /// The role of each workload: whom it calls, according to its settings and to observation, and how it tolerates the
 /// loss of a pod.
 pub(super) async fn roles(ctx: &ResultContext) -> BTreeMap<String, Role> {
-    let deployment = ctx.overlay_contract();
+    let contract = ctx.overlay_contract();
     // Without a driver, Gauntlet cannot know which members of a StatefulSet are dispensable.
     let role = |workload: &WorkloadRef| Role {
         failover: (workload.kind == "StatefulSet").then(Failover::default),
@@ -77,7 +79,7 @@ pub(super) async fn roles(ctx: &ResultContext) -> BTreeMap<String, Role> {
     };
     let mut roles: BTreeMap<String, Role> =
         ctx.workloads.iter().map(|workload| (key(workload), role(workload))).collect();
-    deployment.stores().for_each(|store| add_store(&mut roles, deployment, store));
+    contract.stores().for_each(|store| add_store(&mut roles, contract, store));
     let mut graph = ctx.connections();
     match ctx.recent_calls().await {
         Ok(recent) => graph.add(recent.edges().to_vec()),
@@ -105,26 +107,25 @@ fn behind_peer(ctx: &ResultContext, peer: &Peer) -> BTreeSet<String> {
 /// The workloads whose pods a Service selects. A Service without a selector, such as Patroni's, may lead to any store
 /// in its namespace.
 fn behind_service(ctx: &ResultContext, name: &str, namespace: Option<&str>) -> BTreeSet<String> {
-    let is_named = |object: &&Value| object["kind"] == "Service" && object["metadata"]["name"] == name;
+    let is_wanted_service = |object: &&Value| object["kind"] == "Service" && object["metadata"]["name"] == name;
     let snapshot = ctx.view().snapshot();
     let mut servers = BTreeSet::new();
-    for service in ctx.deployed_objects().iter().filter(is_named) {
-        let own = service["metadata"]["namespace"].as_str().unwrap_or("default");
+    for service in ctx.deployed_objects().iter().filter(is_wanted_service) {
+        let service_namespace = service["metadata"]["namespace"].as_str().unwrap_or("default");
         let labels: Option<BTreeMap<String, String>> = serde_json::from_value(service["spec"]["selector"].clone()).ok();
         let is_behind = |workload: &&WorkloadRef| match &labels {
             Some(labels) => workload.pods(&snapshot).any(|pod| selector::carries(pod.labels(), labels)),
             None => ctx.overlay_contract().stores().any(|store| store.runs_in(&workload.name)),
         };
-        let near = ctx
-            .workloads
-            .iter()
-            .filter(|workload| workload.namespace == own && namespace.is_none_or(|asked| asked == own));
-        servers.extend(near.filter(is_behind).map(key));
+        let in_namespace = ctx.workloads.iter().filter(|workload| {
+            workload.namespace == service_namespace && namespace.is_none_or(|wanted| wanted == service_namespace)
+        });
+        servers.extend(in_namespace.filter(is_behind).map(key));
     }
     servers
 }
 
-/// The workloads that answer at an endpoint, with the deployment's controller in front of them.
+/// The workloads that answer at an endpoint, and the deployment's ingress controller in front of them, if any.
 pub(super) fn behind_endpoint(ctx: &ResultContext, endpoint: &Endpoint) -> BTreeSet<String> {
     let mut servers = behind_service(ctx, &endpoint.service, Some(&endpoint.namespace));
     if let Some((namespace, name)) = endpoint.entrance.as_ref().map(|entrance| &entrance.service) {
@@ -139,7 +140,7 @@ pub(super) fn endpoint_of<'a>(ctx: &'a ResultContext, host: &str) -> Option<&'a 
         let (name, namespace) = dns::service_of(host)?;
         ctx.endpoints
             .iter()
-            .find(|endpoint| endpoint.service == name && namespace.is_none_or(|own| own == endpoint.namespace))
+            .find(|endpoint| endpoint.service == name && namespace.is_none_or(|wanted| wanted == endpoint.namespace))
     })
 }
 
@@ -156,16 +157,16 @@ pub(super) fn hosts(client: Client<'_>) -> Vec<&str> {
     }
 }
 
-/// The workloads that answer a client of data. A pooler or Sentinels may stand in front of a store.
+/// The workloads that answer a data client. A pooler or Sentinels may stand in front of a store.
 pub(super) fn behind_client(ctx: &ResultContext, client: Client<'_>) -> BTreeSet<String> {
-    if let Client::Own(own) = client {
-        return [key_of(ctx.overlay_contract(), &own.workload)].into();
+    if let Client::Own(user_client) = client {
+        return [key_of(ctx.overlay_contract(), &user_client.workload)].into();
     }
     let behind_host = |host| match (endpoint_of(ctx, host), dns::service_of(host)) {
         (Some(endpoint), _) => behind_endpoint(ctx, endpoint),
         (None, Some((name, namespace))) => behind_service(ctx, name, namespace),
         (None, None) => BTreeSet::new(),
     };
-    let own = client.store().into_iter().flat_map(|store| of_store(ctx.overlay_contract(), store));
-    hosts(client).into_iter().flat_map(behind_host).chain(own).collect()
+    let store_workloads = client.store().into_iter().flat_map(|store| of_store(ctx.overlay_contract(), store));
+    hosts(client).into_iter().flat_map(behind_host).chain(store_workloads).collect()
 }
