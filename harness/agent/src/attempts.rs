@@ -38,23 +38,25 @@ pub fn try_all() -> Result<Attempts> {
 
 /// Tries to put each capability into effect. Returns the bits of those that are in effect afterwards.
 fn raise_capabilities() -> Result<u64> {
-    let own = || capabilities(None).context("the capabilities cannot be read");
+    let current_sets = || capabilities(None).context("the capabilities cannot be read");
     for bit in 0..u64::BITS {
-        let sets = own()?;
-        let one = CapabilitySet::from_bits_retain(1 << bit);
-        let raised = CapabilitySets { effective: sets.effective | one, permitted: sets.permitted | one, ..sets };
+        let sets = current_sets()?;
+        let capability = CapabilitySet::from_bits_retain(1 << bit);
+        let raised =
+            CapabilitySets { effective: sets.effective | capability, permitted: sets.permitted | capability, ..sets };
         // The kernel ignores unknown bits, so only the resulting set shows success.
         let _ = set_capabilities(None, raised);
     }
-    Ok(own()?.effective.bits())
+    Ok(current_sets()?.effective.bits())
 }
 
 fn on_files(root: &Path) -> Result<FileAttempts> {
     let root = File::open(root).context("the container's files cannot be reached")?;
     // Volumes are mounts of their own, and do not count.
-    let on_root = ResolveFlag::RESOLVE_NO_XDEV | ResolveFlag::RESOLVE_NO_SYMLINKS;
-    let unnamed = OpenHow::new().flags(OFlag::O_TMPFILE | OFlag::O_WRONLY).mode(Mode::S_IRUSR).resolve(on_root);
-    let write = |directory: &str| succeeded(openat2(&root, directory, unnamed));
+    let within_root_file_system = ResolveFlag::RESOLVE_NO_XDEV | ResolveFlag::RESOLVE_NO_SYMLINKS;
+    let as_unnamed_file =
+        OpenHow::new().flags(OFlag::O_TMPFILE | OFlag::O_WRONLY).mode(Mode::S_IRUSR).resolve(within_root_file_system);
+    let write = |directory: &str| succeeded(openat2(&root, directory, as_unnamed_file));
     let wrote = TEMPORARY.into_iter().any(|directory| write(directory) == Ok(true))
         || write(".").context("a write cannot be attempted")?;
     let reading = OpenHow::new().flags(OFlag::O_RDONLY | OFlag::O_NONBLOCK).resolve(ResolveFlag::RESOLVE_IN_ROOT);
@@ -62,7 +64,7 @@ fn on_files(root: &Path) -> Result<FileAttempts> {
     Ok(FileAttempts { wrote, opened_token })
 }
 
-/// Whether a file was opened or refused. Any other error proves neither.
+/// `true` if a file was opened, and `false` if it is missing or access was denied. Any other error proves neither.
 fn succeeded<T>(opened: Result<T, Errno>) -> Result<bool, Errno> {
     match opened {
         Ok(_) => Ok(true),

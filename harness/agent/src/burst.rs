@@ -48,11 +48,13 @@ pub async fn burst(args: &BurstArgs) -> Result<Burst> {
     Ok(Burst { refused, ms: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX) })
 }
 
+/// Sends one request, and returns whether the proxy rejected it instead of forwarding it to a pod.
 async fn is_refused(client: &Client, url: &Url) -> reqwest::Result<bool> {
     let answer = client.get(url.clone()).send().await?;
     // The proxy adds `X-Upstream` to responses that come from a pod.
-    let is_refusal = [StatusCode::SERVICE_UNAVAILABLE, StatusCode::TOO_MANY_REQUESTS].contains(&answer.status());
-    let is_refused = is_refusal && !answer.headers().contains_key("x-upstream");
+    let has_rate_limit_status =
+        [StatusCode::SERVICE_UNAVAILABLE, StatusCode::TOO_MANY_REQUESTS].contains(&answer.status());
+    let is_refused = has_rate_limit_status && !answer.headers().contains_key("x-upstream");
     // A connection is reused only after its response body is read.
     answer.bytes().await?;
     Ok(is_refused)

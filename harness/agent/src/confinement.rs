@@ -27,14 +27,14 @@ pub fn read(proc: &Path) -> Result<Confinement> {
         bail!("the first process has exited");
     }
     let has_read_only_root = has_read_only_root(&mountinfo).context("no root file system is mounted")?;
-    let token = mounts(&mountinfo).map(|mount| mount.path).find(|place| place.ends_with(TOKEN)).map(str::to_owned);
+    let token = mounts(&mountinfo).map(|mount| mount.path).find(|path| path.ends_with(TOKEN)).map(str::to_owned);
     Ok(Confinement { processes, has_read_only_root, token, attempts: None })
 }
 
 /// Fails unless the first process is that of another container.
 pub(crate) fn ensure_shared(proc: &Path) -> Result<()> {
-    let first = fs::read(proc.join("1/cmdline")).context("the first process cannot be read")?;
-    if is_idle(&first) {
+    let init_command = fs::read(proc.join("1/cmdline")).context("the first process cannot be read")?;
+    if is_idle(&init_command) {
         bail!("the container runtime does not show the processes of the other container");
     }
     Ok(())
@@ -42,8 +42,8 @@ pub(crate) fn ensure_shared(proc: &Path) -> Result<()> {
 
 /// Whether a command line is that of `agent idle`, which is PID 1 if the PID namespace is not shared.
 fn is_idle(command: &[u8]) -> bool {
-    let mut words = command.split(|byte| *byte == 0);
-    words.any(|word| word == b"idle") && words.any(|word| word.starts_with(b"--seconds="))
+    let mut arguments = command.split(|byte| *byte == 0);
+    arguments.any(|argument| argument == b"idle") && arguments.any(|argument| argument.starts_with(b"--seconds="))
 }
 
 fn processes(proc: &Path) -> Result<Processes> {
@@ -101,12 +101,12 @@ fn mounts(mountinfo: &str) -> impl Iterator<Item = MountPoint<'_>> {
     mountinfo.lines().filter_map(|line| {
         let (mount, file_system) = line.split_once(" - ")?;
         let mut fields = mount.split(' ').skip(4);
-        let place = fields.next()?;
+        let path = fields.next()?;
         let options = fields.next()?;
-        let of_all = file_system.rsplit(' ').next()?;
+        let superblock_options = file_system.rsplit(' ').next()?;
         Some(MountPoint {
-            path: place,
-            is_read_only: options.split(',').chain(of_all.split(',')).any(|option| option == "ro"),
+            path,
+            is_read_only: options.split(',').chain(superblock_options.split(',')).any(|option| option == "ro"),
         })
     })
 }

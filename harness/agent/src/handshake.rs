@@ -73,7 +73,9 @@ async fn complete(args: &HandshakeArgs, version: &'static SupportedProtocolVersi
             let chain = stream.get_ref().1.peer_certificates().unwrap_or_default();
             Ok(Some(chain.first().context("the server has no certificate")?.to_vec()))
         }
-        Err(error) if error.get_ref().and_then(|cause| cause.downcast_ref::<Error>()).is_some_and(is_refusal) => {
+        Err(error)
+            if error.get_ref().and_then(|cause| cause.downcast_ref::<Error>()).is_some_and(is_version_refused) =>
+        {
             Ok(None)
         }
         Err(error) => Err(error.into()),
@@ -81,11 +83,12 @@ async fn complete(args: &HandshakeArgs, version: &'static SupportedProtocolVersi
 }
 
 /// The server refused the version, or chose an older one.
-fn is_refusal(error: &Error) -> bool {
+fn is_version_refused(error: &Error) -> bool {
     matches!(error, Error::AlertReceived(AlertDescription::ProtocolVersion) | Error::PeerIncompatible(_))
 }
 
-/// `minor` is that of the version on the wire: 1 for TLS 1.0, 2 for TLS 1.1.
+/// Whether the server accepts an old TLS version. `minor` is the minor version on the wire: 1 for TLS 1.0, 2 for TLS
+/// 1.1.
 async fn accepts_old(args: &HandshakeArgs, minor: u8) -> Result<bool> {
     let mut stream = TcpStream::connect(args.at).await?;
     stream.write_all(&client_hello(&args.host, minor)?).await?;
@@ -110,19 +113,19 @@ fn is_accepted(kind: u8, record: &[u8], minor: u8) -> Result<bool> {
 /// A record with a `ClientHello` for RSA and ECDSA certificates.
 fn client_hello(host: &str, minor: u8) -> Result<Vec<u8>> {
     // ECDHE_ECDSA, ECDHE_RSA and RSA, each with AES_128_CBC_SHA.
-    let ciphers = sized(&[], &[0xc0, 0x09, 0xc0, 0x13, 0x00, 0x2f])?;
-    let server_name = sized(&[0, 0], &sized(&[], &sized(&[0], host.as_bytes())?)?)?;
+    let ciphers = length_prefixed(&[], &[0xc0, 0x09, 0xc0, 0x13, 0x00, 0x2f])?;
+    let server_name = length_prefixed(&[0, 0], &length_prefixed(&[], &length_prefixed(&[0], host.as_bytes())?)?)?;
     // P-256 and P-384.
-    let groups = sized(&[0, 10], &sized(&[], &[0, 23, 0, 24])?)?;
-    let extensions = sized(&[], &[server_name, groups].concat())?;
+    let groups = length_prefixed(&[0, 10], &length_prefixed(&[], &[0, 23, 0, 24])?)?;
+    let extensions = length_prefixed(&[], &[server_name, groups].concat())?;
     // The version, the random bytes, no session, the ciphers, no compression.
     let hello = [vec![3, minor], vec![7; 32], vec![0], ciphers, vec![1, 0], extensions].concat();
     // The length of a handshake message has three bytes.
-    sized(&[HANDSHAKE, 3, 1], &sized(&[1, 0], &hello)?)
+    length_prefixed(&[HANDSHAKE, 3, 1], &length_prefixed(&[1, 0], &hello)?)
 }
 
 /// `prefix`, the length of `content` in two bytes, and `content`.
-fn sized(prefix: &[u8], content: &[u8]) -> Result<Vec<u8>> {
+fn length_prefixed(prefix: &[u8], content: &[u8]) -> Result<Vec<u8>> {
     let length = u16::try_from(content.len())?.to_be_bytes();
     Ok([prefix, length.as_slice(), content].concat())
 }

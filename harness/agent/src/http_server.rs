@@ -14,7 +14,7 @@ use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
 /// Time that in-flight requests get to finish after shutdown begins.
-const FINISH: Duration = Duration::from_secs(5);
+const FINISH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Binds `address` immediately, so that a port conflict is reported early.
 ///
@@ -24,12 +24,12 @@ pub async fn bind(address: SocketAddr) -> Result<TcpListener> {
     TcpListener::bind(address).await.with_context(|| format!("{address} could not be listened on"))
 }
 
-/// Adds `Connection: close` to the router's responses once `leaving` is cancelled. A server that closes an idle
+/// Adds `Connection: close` to the router's responses once `closing` is cancelled. A server that closes an idle
 /// connection itself may race with a request, which then fails (RFC 9112, 9.5). HTTP/2 uses GOAWAY instead, and an
 /// upgrade keeps its own header.
-pub fn closing_connections(router: Router, leaving: CancellationToken) -> Router {
+pub fn closing_connections(router: Router, closing: CancellationToken) -> Router {
     router.layer(map_response(move |version: Version, mut answer: Response| {
-        if leaving.is_cancelled() && version < Version::HTTP_2 {
+        if closing.is_cancelled() && version < Version::HTTP_2 {
             answer.headers_mut().entry(CONNECTION).or_insert(HeaderValue::from_static("close"));
         }
         std::future::ready(answer)
@@ -45,13 +45,13 @@ where
     L: Listener<Addr: std::fmt::Debug>,
 {
     let served = axum::serve(listener, router).with_graceful_shutdown(stop.clone().cancelled_owned());
-    let too_late = async {
+    let grace_period_over = async {
         stop.cancelled().await;
-        tokio::time::sleep(FINISH).await;
+        tokio::time::sleep(FINISH_TIMEOUT).await;
     };
     tokio::select! {
         ended = served.into_future() => ended.context("the HTTP listener failed"),
-        () = too_late => Ok(()),
+        () = grace_period_over => Ok(()),
     }
 }
 

@@ -3,8 +3,9 @@
 //!
 //! A job is accepted once its row is committed. A worker holds it for a visibility timeout, after which other workers
 //! may claim it, since the first may have died. Every completed run is counted, even if another worker has claimed the
-//! job since, so a job executed twice has two completions. Only a run that a fault delayed for long skips a job that
-//! was claimed again. Each run's start is recorded before its work, so that runs that never complete are known too.
+//! job since, so a job executed twice has two completions. The exception is a run that a fault has delayed for long: if
+//! its job was claimed again, that run records nothing. Each run's start is recorded before its work, so that runs that
+//! never complete are known too.
 //!
 //! A program creates the tables on its first connection. After that, only a new job recreates them: if they were
 //! dropped, a restore may be about to create them, and would fail if an idle worker did so first.
@@ -91,9 +92,9 @@ impl Tables {
 /// Timeout of a database query.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A run that takes this many seconds counts as delayed. Less than the visibility timeout, before which no other worker
-/// has the job.
-const HELD_UP_SECONDS: u32 = 10;
+/// A run that takes this many seconds counts as delayed. This is less than the visibility timeout, so no other worker
+/// has claimed the job before then.
+const DELAYED_AFTER_SECONDS: u32 = 10;
 
 /// Retry interval for recording a run.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -108,13 +109,13 @@ pub struct Jobs {
 }
 
 impl Jobs {
-    /// `place` is the name of a variable that holds the database URL, or a URL with `{NAME}` placeholders for
+    /// `url_or_variable` is the name of a variable that holds the database URL, or a URL with `{NAME}` placeholders for
     /// variables.
     ///
     /// # Errors
     /// A variable is not set, or the URL is invalid.
-    pub fn new(place: &str, tables: Tables) -> Result<Self> {
-        let mut server = postgres_link::system_database_config(place)?;
+    pub fn new(url_or_variable: &str, tables: Tables) -> Result<Self> {
+        let mut server = postgres_link::system_database_config(url_or_variable)?;
         server.connect_timeout(QUERY_TIMEOUT).application_name("gauntlet");
         Ok(Self { server, tables, client: Arc::default(), has_created_tables: Arc::default() })
     }
@@ -178,7 +179,7 @@ impl Jobs {
     }
 }
 
-/// `POST PATH` submits a job, whose id is that of [`id_of`]. `GET PATH/{id}` returns its status.
+/// `POST PATH` submits a job, whose id comes from [`id_of`]. `GET PATH/{id}` returns its status.
 pub fn api(path: &str, jobs: Jobs) -> Router {
     Router::new().route(path, post(submit)).route(&format!("{path}/{{id}}"), get(show)).with_state(jobs)
 }
@@ -273,7 +274,7 @@ struct Run {
     id: String,
     number: u32,
     /// The time from which the run counts as delayed, in the database's clock and format.
-    late: String,
+    delayed_from: String,
 }
 
 impl Worker {
@@ -295,39 +296,39 @@ impl Worker {
 
     /// Claims and runs jobs until shutdown, then finishes those already claimed.
     pub async fn run(self, jobs: Jobs, shutdown: CancellationToken) {
-        let mut starts = true;
+        let mut is_first_claim = true;
         while !shutdown.is_cancelled() {
-            let taken = match self.take(&jobs, starts).await {
-                Ok(taken) => {
-                    starts = false;
-                    taken
+            let claimed = match self.take(&jobs, is_first_claim).await {
+                Ok(claimed) => {
+                    is_first_claim = false;
+                    claimed
                 }
                 Err(error) => {
                     tracing::warn!("jobs cannot be claimed, retrying: {error:#}");
                     vec![]
                 }
             };
-            if taken.is_empty() {
+            if claimed.is_empty() {
                 tokio::select! { () = sleep(self.poll) => {}, () = shutdown.cancelled() => {} }
             }
-            stream::iter(taken).for_each_concurrent(self.concurrency, |run| self.complete(&jobs, run)).await;
+            stream::iter(claimed).for_each_concurrent(self.concurrency, |run| self.complete(&jobs, run)).await;
         }
     }
 
-    async fn take(&self, jobs: &Jobs, starts: bool) -> Result<Vec<Run>> {
-        let rows = jobs.query(&self.claim_sql(jobs.tables.jobs, starts)).await?;
+    async fn take(&self, jobs: &Jobs, is_first_claim: bool) -> Result<Vec<Run>> {
+        let rows = jobs.query(&self.claim_sql(jobs.tables.jobs, is_first_claim)).await?;
         let run = |row: &SimpleQueryRow| {
             let id = row.get(0)?;
             let number = row.get(1)?;
-            let late = row.get(2)?;
-            Some(Run { id: id.to_owned(), number: number.parse().ok()?, late: late.to_owned() })
+            let delayed_from = row.get(2)?;
+            Some(Run { id: id.to_owned(), number: number.parse().ok()?, delayed_from: delayed_from.to_owned() })
         };
         Ok(rows.iter().filter_map(run).collect())
     }
 
     /// The statement that claims jobs and returns each with its run number.
-    fn claim_sql(&self, table: &str, starts: bool) -> String {
-        let free = if starts && self.resets_at_start { "true" } else { "taken_until < now()" };
+    fn claim_sql(&self, table: &str, is_first_claim: bool) -> String {
+        let free = if is_first_claim && self.resets_at_start { "true" } else { "taken_until < now()" };
         let until = match self.confirms_first {
             true => "'infinity'".to_owned(),
             false => format!("now() + interval '{} seconds'", self.visibility.as_secs_f64()),
@@ -337,40 +338,41 @@ impl Worker {
              ORDER BY accepted_at LIMIT {} FOR UPDATE SKIP LOCKED) \
              UPDATE {table} SET status = 'RUNNING', runs = runs + 1, taken_until = {until} \
              FROM free WHERE {table}.id = free.id \
-             RETURNING {table}.id, runs, now() + interval '{HELD_UP_SECONDS} seconds'",
+             RETURNING {table}.id, runs, now() + interval '{DELAYED_AFTER_SECONDS} seconds'",
             self.batch
         )
     }
 
     /// Runs a job and records its completion. Recording is idempotent, so it can be retried.
     async fn complete(&self, jobs: &Jobs, run: Run) {
-        let work = match self.runs_twice {
+        let run_id = match self.runs_twice {
             true => join(self.work_on(jobs, &run), self.work_on(jobs, &run)).await.0,
             false => self.work_on(jobs, &run).await,
         };
-        let Run { id, number, late } = run;
+        let Run { id, number, delayed_from } = run;
         let Tables { jobs: table, runs } = jobs.tables;
         let end = format!(
             "WITH ended AS (UPDATE {table} SET status = 'SUCCEEDED', ended = array_append(ended, {number}) \
-             WHERE id = '{id}' AND NOT {number} = ANY (ended) AND (runs = {number} OR now() < '{late}') RETURNING id) \
-             UPDATE {runs} SET ended_at = now() FROM ended WHERE job = ended.id AND {runs}.id = '{work}'"
+             WHERE id = '{id}' AND NOT {number} = ANY (ended) \
+             AND (runs = {number} OR now() < '{delayed_from}') RETURNING id) \
+             UPDATE {runs} SET ended_at = now() FROM ended WHERE job = ended.id AND {runs}.id = '{run_id}'"
         );
         record(jobs, &format!("the end of job {id}"), &end).await;
     }
 
     /// Records the start of the work, then does it. Returns the record's id.
-    async fn work_on(&self, jobs: &Jobs, Run { id, number, late }: &Run) -> String {
-        let work = uuid::Uuid::new_v4().to_string();
+    async fn work_on(&self, jobs: &Jobs, Run { id, number, delayed_from }: &Run) -> String {
+        let run_id = uuid::Uuid::new_v4().to_string();
         let Tables { jobs: table, runs } = jobs.tables;
         // This row is only bookkeeping, so do not wait for the disk.
         let begin = format!(
             "SET LOCAL synchronous_commit = off; \
-             INSERT INTO {runs} (job, id) SELECT id, '{work}' FROM {table} \
-             WHERE id = '{id}' AND (runs = {number} OR now() < '{late}') ON CONFLICT DO NOTHING"
+             INSERT INTO {runs} (job, id) SELECT id, '{run_id}' FROM {table} \
+             WHERE id = '{id}' AND (runs = {number} OR now() < '{delayed_from}') ON CONFLICT DO NOTHING"
         );
         record(jobs, &format!("the beginning of job {id}"), &begin).await;
         sleep(self.work).await;
-        work
+        run_id
     }
 }
 

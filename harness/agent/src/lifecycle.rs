@@ -86,7 +86,7 @@ pub fn drained(shutdown: &CancellationToken, drain: Duration) -> CancellationTok
     stop
 }
 
-/// A token that is cancelled one second before that of [`drained`], which leaves time to send clients `Connection:
+/// A token that is cancelled one second before the token of [`drained`], which leaves time to send clients `Connection:
 /// close`.
 pub fn closing_token(shutdown: &CancellationToken, drain: Duration) -> CancellationToken {
     drained(shutdown, drain.saturating_sub(Duration::from_secs(1)))
@@ -116,15 +116,15 @@ const QUIET_PERIOD: Duration = Duration::from_secs(1);
 const MAX_EXTRA_DRAIN: Duration = Duration::from_secs(6);
 
 /// Like [`drained`], but extended while clients keep connecting, unless `drain` is zero.
-pub fn drained_of_clients(shutdown: &CancellationToken, drain: Duration, last: LastClient) -> CancellationToken {
-    let least = drained(shutdown, drain);
+pub fn drained_of_clients(shutdown: &CancellationToken, drain: Duration, last_client: LastClient) -> CancellationToken {
+    let minimum_drain = drained(shutdown, drain);
     let stop = CancellationToken::new();
     let stopping = stop.clone();
     tokio::spawn(async move {
-        least.cancelled().await;
+        minimum_drain.cancelled().await;
         let until = Instant::now() + if drain.is_zero() { Duration::ZERO } else { MAX_EXTRA_DRAIN };
         loop {
-            let quiet_at = *last.0.borrow() + QUIET_PERIOD;
+            let quiet_at = *last_client.0.borrow() + QUIET_PERIOD;
             if quiet_at.min(until) <= Instant::now() {
                 return stopping.cancel();
             }
@@ -154,21 +154,21 @@ where
 {
     let mut pause = FIRST_PAUSE;
     let until = Instant::now() + deadline;
-    let mut last = String::from("no attempt was finished");
+    let mut last_error = String::from("no attempt was finished");
     loop {
-        let tried = tokio::select! {
-            tried = tokio::time::timeout_at(until, attempt()) => tried,
-            () = shutdown.cancelled() => bail!("terminated while connecting to {what}; last seen: {last}"),
+        let result = tokio::select! {
+            result = tokio::time::timeout_at(until, attempt()) => result,
+            () = shutdown.cancelled() => bail!("terminated while connecting to {what}; last seen: {last_error}"),
         };
-        match tried {
+        match result {
             Ok(Ok(reached)) => return Ok(reached),
-            Ok(Err(error)) => last = format!("{error:#}"),
+            Ok(Err(error)) => last_error = format!("{error:#}"),
             Err(_) => {}
         }
         if Instant::now() >= until {
-            bail!("{what} could not be reached within {deadline:?}; last seen: {last}");
+            bail!("{what} could not be reached within {deadline:?}; last seen: {last_error}");
         }
-        tracing::debug!(%last, "{what} is not reachable yet");
+        tracing::debug!(%last_error, "{what} is not reachable yet");
         tokio::time::sleep_until((Instant::now() + pause).min(until)).await;
         // Back off: many clients wait for the same servers, and must not flood a slow starter with handshakes.
         pause = (pause * 2).min(LONGEST_PAUSE);

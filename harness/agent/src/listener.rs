@@ -98,20 +98,20 @@ pub async fn run(args: ListenerArgs) -> Result<ExitCode> {
 /// `DRAIN_MS` is malformed, or a port is taken.
 pub async fn serve_until(shutdown: &CancellationToken, ports: &[u16], router: Router) -> Result<()> {
     lifecycle::occupy_memory();
-    let last = LastClient::default();
+    let last_client = LastClient::default();
     let drain = settings::millis("DRAIN_MS", DRAIN_MS)?;
-    let stop = lifecycle::drained_of_clients(shutdown, drain, last.clone());
+    let stop = lifecycle::drained_of_clients(shutdown, drain, last_client.clone());
     let router = http_server::closing_connections(router, lifecycle::closing_token(shutdown, drain));
     if ports.is_empty() {
         stop.cancelled().await;
         return Ok(());
     }
-    try_join_all(ports.iter().map(|port| serve(*port, router.clone(), &stop, &last))).await.map(drop)
+    try_join_all(ports.iter().map(|port| serve(*port, router.clone(), &stop, &last_client))).await.map(drop)
 }
 
-async fn serve(port: u16, router: Router, stop: &CancellationToken, last: &LastClient) -> Result<()> {
+async fn serve(port: u16, router: Router, stop: &CancellationToken, last_client: &LastClient) -> Result<()> {
     let listener = http_server::bind(SocketAddr::from(([0, 0, 0, 0], port))).await?;
-    http_server::serve(TlsOrPlain::new(listener, last.clone())?, router, stop.clone()).await
+    http_server::serve(TlsOrPlain::new(listener, last_client.clone())?, router, stop.clone()).await
 }
 
 /// The stub's routes.

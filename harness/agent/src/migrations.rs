@@ -50,12 +50,12 @@ struct Migrations {
     from_zero: bool,
 }
 
-/// Applies the remaining steps. `place` names the database as for [`Jobs::new`](crate::jobs::Jobs::new).
+/// Applies the remaining steps. `url_or_variable` names the database as for [`Jobs::new`](crate::jobs::Jobs::new).
 ///
 /// # Errors
 /// A malformed setting, a database that does not answer, or a step that fails or is not complete.
-pub async fn run(place: &str) -> Result<ExitCode> {
-    let mut server = postgres_link::system_database_config(place)?;
+pub async fn run(url_or_variable: &str) -> Result<ExitCode> {
+    let mut server = postgres_link::system_database_config(url_or_variable)?;
     server.connect_timeout(Duration::from_secs(3)).application_name("gauntlet-migrations");
     let migrations = Migrations::from_env()?;
     let client = connect(&server).await?;
@@ -109,11 +109,11 @@ impl Migrations {
             execute(client, CREATE_TABLE).await?;
         }
         for step in 1..=STEPS {
-            let made = format!(
+            let count_applied = format!(
                 "SELECT count(*) FROM gauntlet_migrations \
                  WHERE release = '{release}' AND step = {step} AND ended_at IS NOT NULL"
             );
-            if number(client, &made).await? == 0 {
+            if number(client, &count_applied).await? == 0 {
                 self.apply_step(client, step)
                     .await
                     .with_context(|| format!("step {step} of release {release} failed"))?;
@@ -129,17 +129,17 @@ impl Migrations {
     async fn apply_step(&self, client: &Client, step: u32) -> Result<()> {
         let release = &self.release;
         let table = self.table(step);
-        let begun = format!(
+        let mark_begun = format!(
             "INSERT INTO gauntlet_migrations (release, step) VALUES ('{release}', {step}) ON CONFLICT DO NOTHING"
         );
-        execute(client, &begun).await?;
+        execute(client, &mark_begun).await?;
         execute(client, "BEGIN").await?;
         execute(client, &format!("CREATE TABLE {table} (id int PRIMARY KEY)")).await?;
         ensure!(!(self.fails && step == MIDDLE), FailedHalfway);
         execute(client, &format!("INSERT INTO {table} SELECT generate_series(1, {ROWS})")).await?;
-        let ended =
+        let mark_ended =
             format!("UPDATE gauntlet_migrations SET ended_at = now() WHERE release = '{release}' AND step = {step}");
-        execute(client, &ended).await?;
+        execute(client, &mark_ended).await?;
         execute(client, "COMMIT").await?;
         Ok(())
     }
@@ -154,11 +154,11 @@ async fn execute(client: &Client, statements: &str) -> Result<()> {
 }
 
 /// Runs a query and returns its first value.
-async fn number(client: &Client, question: &str) -> Result<u32> {
-    let answer = client.simple_query(question).await.map_err(with_cause)?;
+async fn number(client: &Client, query: &str) -> Result<u32> {
+    let answer = client.simple_query(query).await.map_err(with_cause)?;
     let value = answer.iter().find_map(|message| match message {
         SimpleQueryMessage::Row(row) => row.get(0)?.parse().ok(),
         _ => None,
     });
-    value.with_context(|| format!("the query returned no number: {question}"))
+    value.with_context(|| format!("the query returned no number: {query}"))
 }

@@ -36,7 +36,7 @@ pub struct ProbeArgs {
 
 /// The result of one probe.
 #[derive(Debug, Serialize)]
-pub struct Finding {
+pub struct ProbeReport {
     pub protocol: &'static str,
     pub target: String,
     pub outcome: ProbeResult,
@@ -44,11 +44,11 @@ pub struct Finding {
 }
 
 /// Probes all targets at once, in the order given.
-pub async fn probe(args: &ProbeArgs) -> Vec<Finding> {
+pub async fn probe(args: &ProbeArgs) -> Vec<ProbeReport> {
     let timeout = Duration::from_millis(args.timeout_ms);
     let names = look_up(args.tcp.iter().chain(&args.udp), timeout).await;
-    let tcp = args.tcp.iter().map(|target| one("tcp", target, timeout, &names));
-    let udp = args.udp.iter().map(|target| one("udp", target, timeout, &names));
+    let tcp = args.tcp.iter().map(|target| probe_target("tcp", target, timeout, &names));
+    let udp = args.udp.iter().map(|target| probe_target("udp", target, timeout, &names));
     join_all(tcp.chain(udp)).await
 }
 
@@ -58,31 +58,31 @@ type Names = HashMap<String, Result<IpAddr, (ProbeResult, String)>>;
 async fn look_up(targets: impl Iterator<Item = &String>, timeout: Duration) -> Names {
     let hosts = targets.filter(|target| target.parse::<SocketAddr>().is_err()).filter_map(|target| split(target));
     let hosts: BTreeSet<&str> = hosts.map(|(host, _)| host).collect();
-    let asked = hosts.into_iter().map(async |host| (host.to_owned(), address_of(host, timeout).await));
-    join_all(asked).await.into_iter().collect()
+    let pending = hosts.into_iter().map(async |host| (host.to_owned(), address_of(host, timeout).await));
+    join_all(pending).await.into_iter().collect()
 }
 
-/// Host and port; without a port there is nothing to probe, whatever the name means.
+/// Host and port; `None` if the target has no valid port.
 fn split(target: &str) -> Option<(&str, u16)> {
     let (host, port) = target.rsplit_once(':')?;
     Some((host, port.parse().ok()?))
 }
 
-async fn one(protocol: &'static str, target: &str, timeout: Duration, names: &Names) -> Finding {
+async fn probe_target(protocol: &'static str, target: &str, timeout: Duration, names: &Names) -> ProbeReport {
     let (outcome, detail) = match resolve(target, names) {
         Err(found) => found,
         Ok(address) => {
-            let asked = async {
+            let pending = async {
                 if protocol == "tcp" { TcpStream::connect(address).await.map(drop) } else { query_dns(address).await }
             };
-            match tokio::time::timeout(timeout, asked).await {
+            match tokio::time::timeout(timeout, pending).await {
                 Ok(Ok(())) => (ProbeResult::Open, format!("{address} answered")),
-                Ok(Err(error)) => (judge(error.kind()), format!("{address}: {error}")),
+                Ok(Err(error)) => (classify_error(error.kind()), format!("{address}: {error}")),
                 Err(_) => (ProbeResult::Timeout, format!("{address} gave no answer in {timeout:?}")),
             }
         }
     };
-    Finding { protocol, target: target.into(), outcome, detail }
+    ProbeReport { protocol, target: target.into(), outcome, detail }
 }
 
 fn resolve(target: &str, names: &Names) -> Result<SocketAddr, (ProbeResult, String)> {
@@ -109,7 +109,7 @@ async fn address_of(host: &str, timeout: Duration) -> Result<IpAddr, (ProbeResul
 
 /// An unreachable network is a local error. An unreachable host did not answer neighbor discovery, and counts as a
 /// timeout.
-fn judge(kind: ErrorKind) -> ProbeResult {
+fn classify_error(kind: ErrorKind) -> ProbeResult {
     match kind {
         ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => ProbeResult::Refused,
         ErrorKind::TimedOut | ErrorKind::HostUnreachable => ProbeResult::Timeout,
@@ -117,7 +117,7 @@ fn judge(kind: ErrorKind) -> ProbeResult {
     }
 }
 
-/// Queries the root name servers. Any response counts.
+/// Asks the server at `address` for the NS records of the root zone. Any response counts.
 async fn query_dns(address: SocketAddr) -> std::io::Result<()> {
     let from: SocketAddr = if address.is_ipv4() { ([0, 0, 0, 0], 0).into() } else { ([0_u16; 8], 0).into() };
     let socket = UdpSocket::bind(from).await?;
@@ -141,7 +141,7 @@ mod tests {
     async fn probe_outcome(protocol: &'static str, target: &str, timeout_ms: u64) -> ProbeResult {
         let timeout = Duration::from_millis(timeout_ms);
         let names = look_up([target.to_owned()].iter(), timeout).await;
-        one(protocol, target, timeout, &names).await.outcome
+        probe_target(protocol, target, timeout, &names).await.outcome
     }
 
     async fn tcp(target: &str) -> ProbeResult {

@@ -84,17 +84,17 @@ async fn http(args: &RequestArgs) -> Result<Response> {
     };
     let began = Instant::now();
     let answer = request.send().await.context("no answer")?;
-    let found = |name: &str| text(answer.headers(), name);
+    let header_text = |name: &str| text(answer.headers(), name);
     let response = Response {
         status: answer.status().as_u16(),
         is_delayed: args.delay.is_some() && began.elapsed() >= delay,
-        upstream: found("x-upstream"),
-        address: found("x-upstream-address"),
-        location: found("location"),
+        upstream: header_text("x-upstream"),
+        address: header_text("x-upstream-address"),
+        location: header_text("location"),
         cookie: cookies(answer.headers()),
         body: None,
-        allow_origin: found("access-control-allow-origin"),
-        allow_methods: found("access-control-allow-methods"),
+        allow_origin: header_text("access-control-allow-origin"),
+        allow_methods: header_text("access-control-allow-methods"),
     };
     let body = if args.body { Some(answer.text().await.context("the response body could not be read")?) } else { None };
     Ok(Response { body, ..response })
@@ -114,7 +114,7 @@ fn text(headers: &HeaderMap, name: &str) -> Option<String> {
 }
 
 /// A response with only a status.
-fn only(status: u16) -> Response {
+fn status_only(status: u16) -> Response {
     Response { status, ..Response::default() }
 }
 
@@ -124,7 +124,7 @@ async fn websocket(url: &str, at: SocketAddr, idle: Duration) -> Result<Response
         timeout(REQUEST_TIMEOUT, client_async(url.replacen("http", "ws", 1), stream)).await.context("no answer")?;
     let mut socket = match opened {
         Ok((socket, _)) => socket,
-        Err(Error::Http(answer)) => return Ok(only(answer.status().as_u16())),
+        Err(Error::Http(answer)) => return Ok(status_only(answer.status().as_u16())),
         Err(error) => return Err(error).context("the WebSocket could not be opened"),
     };
     // Detects immediately if the peer closes the socket during the idle time.
@@ -134,7 +134,7 @@ async fn websocket(url: &str, at: SocketAddr, idle: Duration) -> Result<Response
     }
     socket.send(Message::text("still there?")).await.context("the WebSocket was closed while it was idle")?;
     match timeout(REQUEST_TIMEOUT, socket.next()).await.context("no answer over the WebSocket")? {
-        Some(Ok(_)) => Ok(only(101)),
+        Some(Ok(_)) => Ok(status_only(101)),
         _ => bail!("the WebSocket was closed after it had been idle"),
     }
 }

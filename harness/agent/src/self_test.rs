@@ -1,4 +1,5 @@
-//! `agent self-test`: does what every pod may expect of its cluster, and fails with the first step that does not work.
+//! `agent self-test`: checks the basic services of a cluster from inside a pod: volumes, the API, DNS and Services.
+//! Stops at the first step that fails.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -60,7 +61,8 @@ fn write(path: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Watches a kind that rarely changes, without a `resourceVersion`, for which the API server depends most on its etcd.
+/// Watches a kind that rarely changes, without a `resourceVersion`, since such a watch needs the most from the etcd
+/// behind the API server.
 async fn watch() -> Result<()> {
     let read = |name: &str| fs::read_to_string(Path::new(ACCOUNT).join(name)).with_context(|| format!("no {name}"));
     let authorities = Certificate::from_pem_bundle(read("ca.crt")?.as_bytes())?;
@@ -79,8 +81,8 @@ async fn resolve(name: &str, port: u16) -> Result<SocketAddr> {
     lookup_host((name, port)).await?.next().context("it has no address")
 }
 
-async fn reach(service: SocketAddr, own: &TcpListener) -> Result<()> {
+async fn reach(service: SocketAddr, listener: &TcpListener) -> Result<()> {
     let _connection = TcpStream::connect(service).await?;
-    own.accept().await?;
+    listener.accept().await?;
     Ok(())
 }

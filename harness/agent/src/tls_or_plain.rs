@@ -37,35 +37,45 @@ impl TlsOrPlain {
     ///
     /// # Errors
     /// The certificate could not be generated, or the listener has no address.
-    pub fn new(listener: TcpListener, last: LastClient) -> Result<Self> {
-        let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).context("no certificate")?;
-        Self::with_certificate(&made, listener, last)
+    pub fn new(listener: TcpListener, last_client: LastClient) -> Result<Self> {
+        let certified = rcgen::generate_simple_self_signed(["localhost".to_owned()]).context("no certificate")?;
+        Self::with_certificate(&certified, listener, last_client)
     }
 
     /// Uses the given certificate.
     ///
     /// # Errors
     /// The certificate cannot be used, or the listener has no address.
-    pub fn with_certificate(made: &CertifiedKey<KeyPair>, listener: TcpListener, last: LastClient) -> Result<Self> {
-        let key = PrivatePkcs8KeyDer::from(made.signing_key.serialize_der()).into();
-        let config = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![made.cert.der().clone()], key);
+    pub fn with_certificate(
+        certified: &CertifiedKey<KeyPair>,
+        listener: TcpListener,
+        last_client: LastClient,
+    ) -> Result<Self> {
+        let key = PrivatePkcs8KeyDer::from(certified.signing_key.serialize_der()).into();
+        let config =
+            ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certified.cert.der().clone()], key);
         let mut config = config.context("the certificate cannot be used")?;
         config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        Self::with_config(config, listener, last)
+        Self::with_config(config, listener, last_client)
     }
 
     /// # Errors
     /// The listener has no address.
-    pub fn with_config(config: ServerConfig, listener: TcpListener, last: LastClient) -> Result<Self> {
+    pub fn with_config(config: ServerConfig, listener: TcpListener, last_client: LastClient) -> Result<Self> {
         let (accepted, ready) = mpsc::channel(1);
         let address = listener.local_addr()?;
-        tokio::spawn(accept(listener, TlsAcceptor::from(Arc::new(config)), accepted, last));
+        tokio::spawn(accept(listener, TlsAcceptor::from(Arc::new(config)), accepted, last_client));
         Ok(Self { address, ready })
     }
 }
 
 /// Accepts connections until the receiver is dropped.
-async fn accept(listener: TcpListener, tls: TlsAcceptor, accepted: Sender<(Connection, SocketAddr)>, last: LastClient) {
+async fn accept(
+    listener: TcpListener,
+    tls: TlsAcceptor,
+    accepted: Sender<(Connection, SocketAddr)>,
+    last_client: LastClient,
+) {
     loop {
         let next = tokio::select! {
             next = listener.accept() => next,
@@ -75,7 +85,7 @@ async fn accept(listener: TcpListener, tls: TlsAcceptor, accepted: Sender<(Conne
             tokio::time::sleep(PAUSE).await;
             continue;
         };
-        last.arrived();
+        last_client.arrived();
         let tls = tls.clone();
         let accepted = accepted.clone();
         tokio::spawn(async move {

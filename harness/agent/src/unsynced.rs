@@ -23,7 +23,7 @@ const SYNCED: &str = "synced";
 const UNSYNCED: &str = "unsynced";
 
 /// Interval between writes.
-const EVERY: Duration = Duration::from_millis(100);
+const WRITE_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Args)]
 pub struct UnsyncedArgs {
@@ -39,10 +39,10 @@ pub async fn run(args: UnsyncedArgs) -> Result<()> {
     let shutdown = lifecycle::shutdown_on_signal()?;
     let directory = args.directory.as_path();
     let failed = || format!("{} cannot be written to", directory.display());
-    keep_lost(directory).with_context(failed)?;
+    save_previous_times(directory).with_context(failed)?;
     let synced = begin(directory, SYNCED).with_context(failed)?;
     let unsynced = begin(directory, UNSYNCED).with_context(failed)?;
-    let mut ticks = tokio::time::interval(EVERY);
+    let mut ticks = tokio::time::interval(WRITE_INTERVAL);
     loop {
         tokio::select! {
             () = shutdown.cancelled() => return Ok(()),
@@ -55,7 +55,7 @@ pub async fn run(args: UnsyncedArgs) -> Result<()> {
 }
 
 /// Saves the times left by the previous run, if any, to [`LOST`].
-fn keep_lost(directory: &Path) -> std::io::Result<()> {
+fn save_previous_times(directory: &Path) -> std::io::Result<()> {
     let [kept, synced] = [UNSYNCED, SYNCED].map(|name| fs::read_to_string(directory.join(name)).unwrap_or_default());
     if kept.is_empty() || synced.is_empty() {
         return Ok(());
@@ -87,11 +87,11 @@ mod tests {
     fn the_times_of_the_run_before_are_noted_and_a_first_run_has_none() {
         let directory = tempfile::tempdir().unwrap();
         let lost = || fs::read_to_string(directory.path().join(LOST)).ok();
-        keep_lost(directory.path()).unwrap();
+        save_previous_times(directory.path()).unwrap();
         assert_eq!(lost(), None);
         fs::write(directory.path().join(UNSYNCED), "5").unwrap();
         fs::write(directory.path().join(SYNCED), "9").unwrap();
-        keep_lost(directory.path()).unwrap();
+        save_previous_times(directory.path()).unwrap();
         assert_eq!(lost().as_deref(), Some("5 9"));
         begin(directory.path(), SYNCED).unwrap();
         assert_eq!(fs::read_to_string(directory.path().join(SYNCED)).unwrap().len(), now().len());

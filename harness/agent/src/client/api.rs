@@ -20,7 +20,7 @@ use super::recorder::Completion;
 use crate::settings::env;
 use crate::{http_client, lifecycle};
 
-const PATIENCE: Duration = Duration::from_secs(50);
+const SETUP_TIMEOUT: Duration = Duration::from_secs(50);
 
 /// Shorter values are not treated as secrets, since redacting them would garble messages.
 const SHORTEST_SECRET: usize = 4;
@@ -28,6 +28,7 @@ const SHORTEST_SECRET: usize = 4;
 /// Which connection a request uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConnectionMode {
+    /// A connection that is kept open between requests.
     Kept,
     /// A new connection, which may reach another pod.
     New,
@@ -40,7 +41,7 @@ pub enum ConnectionMode {
 pub struct Failure {
     /// `None` without a response.
     pub status: Option<u16>,
-    /// The request and what became of it, without secrets.
+    /// A description of the request and its result, without secrets.
     pub completion: Completion,
 }
 
@@ -51,7 +52,7 @@ impl Failure {
 
     /// Whether the failure may be temporary because the server is still starting. If not, a retry would get the same
     /// answer.
-    fn may_pass(&self) -> bool {
+    fn may_be_temporary(&self) -> bool {
         self.status.is_none_or(|status| status >= 500 || status == 429)
     }
 }
@@ -68,7 +69,7 @@ pub struct Api {
 }
 
 struct Session {
-    /// Secrets, and what steps have saved.
+    /// Secrets, and the values that the setup steps have saved.
     values: Values,
     cookies: BTreeMap<String, String>,
 }
@@ -116,7 +117,7 @@ impl Api {
     /// Repeats the login requests, unless a login is already in progress. If the login fails, later requests fail too,
     /// and the history records those failures.
     pub async fn log_in(&self) {
-        let Ok(_alone) = self.login.try_lock() else { return };
+        let Ok(_guard) = self.login.try_lock() else { return };
         for step in self.config.prepare.iter().filter(|step| step.login) {
             if let Err(failure) = self.take(step).await {
                 return tracing::warn!("cannot log in again: {}", failure.message());
@@ -124,46 +125,52 @@ impl Api {
         }
     }
 
+    /// Sends one setup request, and adds the values that it saves to the session.
     async fn take(&self, step: &Request) -> Result<(), Failure> {
-        let none = Values::new();
-        let response = self.exchange(step, &none, ConnectionMode::Patient).await?;
+        let no_values = Values::new();
+        let response = self.exchange(step, &no_values, ConnectionMode::Patient).await?;
         if !step.is_success(response.status) {
-            return Err(self.failure(step, &none, &response, ""));
+            return Err(self.failure(step, &no_values, &response, ""));
         }
         for (name, part) in &step.save {
-            let value = self.part(step, &none, &response, part)?;
+            let value = self.part(step, &no_values, &response, part)?;
             self.session.lock().values.insert(name.clone(), value);
         }
         Ok(())
     }
 
-    /// Sends a request, with `own` as extra placeholder values. Returns the response if it is a success or a "not
+    /// Sends a request, with `extra_values` for further placeholders. Returns the response if it is a success or a "not
     /// found".
     ///
     /// # Errors
     /// The request got another response, or none. If the session has ended, the client logs in again for later
     /// requests.
-    pub async fn send(&self, request: &Request, own: &Values, over: ConnectionMode) -> Result<Response, Failure> {
-        let response = self.exchange(request, own, over).await?;
+    pub async fn send(
+        &self,
+        request: &Request,
+        extra_values: &Values,
+        mode: ConnectionMode,
+    ) -> Result<Response, Failure> {
+        let response = self.exchange(request, extra_values, mode).await?;
         if request.is_success(response.status) || request.is_missing(response.status) {
             return Ok(response);
         }
         if matches!(response.status, 300..=399 | 401 | 403) {
             self.log_in().await;
         }
-        Err(self.failure(request, own, &response, ""))
+        Err(self.failure(request, extra_values, &response, ""))
     }
 
     /// Sends a request that writes. Returns the id that the server chose, or else `{id}`.
     ///
     /// # Errors
     /// The write is not acknowledged, or its id is not known.
-    pub async fn write(&self, request: &Request, own: &Values) -> Result<String, Failure> {
-        let response = self.send(request, own, ConnectionMode::Kept).await?;
+    pub async fn write(&self, request: &Request, extra_values: &Values) -> Result<String, Failure> {
+        let response = self.send(request, extra_values, ConnectionMode::Kept).await?;
         match &request.id {
-            _ if !request.is_success(response.status) => Err(self.failure(request, own, &response, "")),
-            Some(part) => self.part(request, own, &response, part),
-            None => Ok(own.get("id").cloned().unwrap_or_default()),
+            _ if !request.is_success(response.status) => Err(self.failure(request, extra_values, &response, "")),
+            Some(part) => self.part(request, extra_values, &response, part),
+            None => Ok(extra_values.get("id").cloned().unwrap_or_default()),
         }
     }
 
@@ -171,18 +178,24 @@ impl Api {
     ///
     /// # Errors
     /// The response does not contain that part.
-    pub fn part(&self, request: &Request, own: &Values, response: &Response, part: &Part) -> Result<String, Failure> {
-        let lack = || format!(", which has nothing at `{}`", String::from(part.clone()));
-        part.extract(response).ok_or_else(|| self.failure(request, own, response, &lack()))
+    pub fn part(
+        &self,
+        request: &Request,
+        extra_values: &Values,
+        response: &Response,
+        part: &Part,
+    ) -> Result<String, Failure> {
+        let remark = || format!(", which has nothing at `{}`", String::from(part.clone()));
+        part.extract(response).ok_or_else(|| self.failure(request, extra_values, response, &remark()))
     }
 
     /// Builds the failure for an unwanted response. Only a 4xx status other than a timeout proves that the request had
     /// no effect.
-    pub fn failure(&self, request: &Request, own: &Values, response: &Response, remark: &str) -> Failure {
+    pub fn failure(&self, request: &Request, extra_values: &Values, response: &Response, remark: &str) -> Failure {
         let location = Part::Header("location".to_owned()).extract(response).filter(|_| response.status / 100 == 3);
         let body = self.quoted(location.as_ref().unwrap_or(&response.body));
         let message =
-            format!("{} was answered with {} `{body}`{remark}", self.described(request, own), response.status);
+            format!("{} was answered with {} `{body}`{remark}", self.described(request, extra_values), response.status);
         let is_refused = (400..500).contains(&response.status) && ![408, 499].contains(&response.status);
         let outcome = if is_refused { Outcome::Failed } else { Outcome::Unknown };
         Failure { status: Some(response.status), completion: Completion { outcome, reply: None, error: Some(message) } }
@@ -197,24 +210,34 @@ impl Api {
     }
 
     /// Describes the request for messages. Placeholders are filled in, except those for secrets.
-    fn described(&self, request: &Request, own: &Values) -> String {
-        let request = request.filled(&self.with_client(own));
+    fn described(&self, request: &Request, extra_values: &Values) -> String {
+        let request = request.filled(&self.with_client(extra_values));
         let (method, url) = request.target();
         let body = body(&request);
         body.map_or(format!("{method} {url}"), |(_, body)| format!("{method} {url} with `{}`", excerpt(&body)))
     }
 
-    fn with_client(&self, own: &Values) -> Values {
-        own.clone().into_iter().chain([("client".to_owned(), self.client.clone())]).collect()
+    fn with_client(&self, extra_values: &Values) -> Values {
+        extra_values.clone().into_iter().chain([("client".to_owned(), self.client.clone())]).collect()
     }
 
-    async fn exchange(&self, request: &Request, own: &Values, over: ConnectionMode) -> Result<Response, Failure> {
+    async fn exchange(
+        &self,
+        request: &Request,
+        extra_values: &Values,
+        mode: ConnectionMode,
+    ) -> Result<Response, Failure> {
         let unanswered = |complete: fn(String) -> Completion, why: String| Failure {
             status: None,
-            completion: complete(format!("{} got no response: {}", self.described(request, own), self.quoted(&why))),
+            completion: complete(format!(
+                "{} got no response: {}",
+                self.described(request, extra_values),
+                self.quoted(&why)
+            )),
         };
-        let built =
-            self.build(request, own, over).map_err(|error| unanswered(Completion::failed, error.to_string()))?;
+        let built = self
+            .build(request, extra_values, mode)
+            .map_err(|error| unanswered(Completion::failed, error.to_string()))?;
         let response = receive(built).await.map_err(|error| match error {
             _ if error.is_connect() || error.is_builder() => unanswered(Completion::failed, innermost(&error)),
             _ if error.is_timeout() => unanswered(Completion::unknown, innermost(&error)),
@@ -224,8 +247,8 @@ impl Api {
         Ok(response)
     }
 
-    fn build(&self, request: &Request, own: &Values, over: ConnectionMode) -> Result<RequestBuilder> {
-        let mut values = self.with_client(own);
+    fn build(&self, request: &Request, extra_values: &Values, mode: ConnectionMode) -> Result<RequestBuilder> {
+        let mut values = self.with_client(extra_values);
         let mut headers = HeaderMap::new();
         let cookies: Vec<String> = {
             let session = self.session.lock();
@@ -235,19 +258,20 @@ impl Api {
         let request = request.filled(&values);
         let has_values = |text: &&String| placeholders(text).all(|placeholder| values.contains_key(&placeholder));
         let body = body(&request);
-        let implied = body.iter().map(|(kind, _)| (CONTENT_TYPE.to_string(), (*kind).to_owned()));
-        let implied = implied.chain((!cookies.is_empty()).then(|| (COOKIE.to_string(), cookies.join("; "))));
-        let of_all = self.config.headers.iter().filter(|(_, text)| has_values(text));
-        let of_all = of_all.map(|(name, text)| (name.clone(), fill(text, &values)));
-        for (name, text) in implied.chain(of_all).chain(request.headers.clone()) {
+        let implied_headers = body.iter().map(|(kind, _)| (CONTENT_TYPE.to_string(), (*kind).to_owned()));
+        let implied_headers =
+            implied_headers.chain((!cookies.is_empty()).then(|| (COOKIE.to_string(), cookies.join("; "))));
+        let common_headers = self.config.headers.iter().filter(|(_, text)| has_values(text));
+        let common_headers = common_headers.map(|(name, text)| (name.clone(), fill(text, &values)));
+        for (name, text) in implied_headers.chain(common_headers).chain(request.headers.clone()) {
             let invalid = || anyhow!("the header {name} is not valid");
             headers.insert(name.parse::<HeaderName>().map_err(|_| invalid())?, text.parse().map_err(|_| invalid())?);
         }
         let (method, url) = request.target();
-        let client = if over == ConnectionMode::Kept { &self.kept } else { &self.fresh };
+        let client = if mode == ConnectionMode::Kept { &self.kept } else { &self.fresh };
         let mut built = client.request(Method::from_bytes(method.as_bytes())?, url);
-        if over == ConnectionMode::Patient {
-            built = built.timeout(PATIENCE);
+        if mode == ConnectionMode::Patient {
+            built = built.timeout(SETUP_TIMEOUT);
         }
         let basic = self.config.basic_auth.as_ref().filter(has_values).filter(|_| !headers.contains_key(AUTHORIZATION));
         if let Some(credentials) = basic.map(|credentials| fill(credentials, &values)) {
@@ -269,7 +293,7 @@ pub async fn retry_during_startup<T, F: Future<Output = Result<T, Failure>>>(
 ) -> Result<T> {
     let attempt = || async {
         match send().await {
-            Err(failure) if failure.may_pass() => Err(failure.message()),
+            Err(failure) if failure.may_be_temporary() => Err(failure.message()),
             ended => Ok(ended),
         }
     };

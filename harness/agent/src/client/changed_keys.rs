@@ -22,7 +22,7 @@ pub const PREFIX: &str = "gauntlet:changed:";
 const PROCESS: u32 = 1000;
 
 /// A key is overwritten or deleted once this many newer keys exist.
-const AGE: usize = 5;
+const CHANGE_AFTER_KEYS: usize = 5;
 
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
@@ -33,7 +33,7 @@ pub trait Keys: Send {
     async fn apply(&mut self, key: &str, step: &Step) -> Completion;
 }
 
-/// The SQL statement of a step, for a table with this column of keys and the column `value`.
+/// The SQL statement of a step, for a table with its keys in `column` and its values in the column `value`.
 pub fn statement(table: &str, column: &str, key: &str, step: &Step) -> String {
     match (step, step.value()) {
         (Step::Read, _) => format!("SELECT value FROM {table} WHERE {column} = '{key}'"),
@@ -82,11 +82,11 @@ pub async fn work(
 /// client's run.
 fn round(new: String, created: &[String]) -> Vec<(String, Step)> {
     let mut steps = vec![(new.clone(), Step::Create { value: new })];
-    if let Some(place) = created.len().checked_sub(AGE) {
-        let key = &created[place];
+    if let Some(index) = created.len().checked_sub(CHANGE_AFTER_KEYS) {
+        let key = &created[index];
         let change =
-            if place.is_multiple_of(2) { Step::Overwrite { value: format!("{key}:new") } } else { Step::Delete };
-        steps.extend([(key.clone(), change), (key.clone(), Step::Read), (created[place / 2].clone(), Step::Read)]);
+            if index.is_multiple_of(2) { Step::Overwrite { value: format!("{key}:new") } } else { Step::Delete };
+        steps.extend([(key.clone(), change), (key.clone(), Step::Read), (created[index / 2].clone(), Step::Read)]);
     }
     steps
 }
@@ -96,16 +96,16 @@ fn round(new: String, created: &[String]) -> Vec<(String, Step)> {
 /// # Errors
 /// The history cannot be read or written.
 pub async fn read_back(mut keys: impl Keys, recorder: &Recorder, within: Duration) -> Result<()> {
-    for open in unsettled(&recorder.history().context("the history cannot be read")?) {
+    for unsettled_key in unsettled(&recorder.history().context("the history cannot be read")?) {
         let deadline = Instant::now() + within;
         let values = loop {
-            match keys.apply(&open.record, &Step::Read).await.reply {
+            match keys.apply(&unsettled_key.record, &Step::Read).await.reply {
                 Some(Reply::Values { values }) => break values,
                 _ if Instant::now() >= deadline => return Ok(()),
                 _ => sleep(RETRY_PAUSE).await,
             }
         };
-        recorder.observe(Observation::Shared { record: open.record, values })?;
+        recorder.observe(Observation::Shared { record: unsettled_key.record, values })?;
     }
     Ok(())
 }

@@ -31,11 +31,11 @@ pub struct Config {
     /// Timeout for reading the final state back. For a stream, it applies to each request; for its consumer, to the
     /// time without progress.
     pub verify_timeout_ms: u64,
-    /// Names that are looked up while operations fail.
+    /// DNS names that are looked up while operations fail, to detect stale DNS answers.
     pub names: Vec<String>,
-    /// The settings of a store's client, which its kind defines.
+    /// The settings of a store's client, in the format of that kind of store.
     pub store: Map<String, Value>,
-    /// The session of a pipeline or of records.
+    /// The HTTP settings for the client of a pipeline or of records.
     pub api: ApiConfig,
     pub pipeline: PipelineConfig,
     pub records: Option<RecordsConfig>,
@@ -54,7 +54,7 @@ pub struct ServiceConfig {
     pub suggested_url: Option<String>,
     /// The host's address. If unset, the name is resolved for each connection.
     pub address: Option<IpAddr>,
-    /// A header of requests over HTTP and its value, such as one with a token.
+    /// The name and value of a header that HTTP requests carry, such as `Authorization`.
     pub header: Option<(String, String)>,
     /// The certificate that the server must present over TLS.
     pub certificate: ServerCertificate,

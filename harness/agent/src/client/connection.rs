@@ -41,10 +41,10 @@ pub fn host(url: &str) -> Option<&str> {
     authority(url).split(':').next()
 }
 
-/// `HOST:PORT` of a URL, with the address in place of the host where it is known.
+/// `HOST:PORT` of a URL, with `address` in place of the host if it is given.
 pub fn address_of(url: &str, address: Option<IpAddr>) -> String {
-    let usual = if is_over_tls(url) { "443" } else { "80" };
-    let (host, port) = authority(url).rsplit_once(':').unwrap_or((authority(url), usual));
+    let default_port = if is_over_tls(url) { "443" } else { "80" };
+    let (host, port) = authority(url).rsplit_once(':').unwrap_or((authority(url), default_port));
     let known = address.zip(port.parse().ok());
     known.map_or_else(|| format!("{host}:{port}"), |(address, port)| SocketAddr::new(address, port).to_string())
 }
@@ -72,10 +72,11 @@ pub fn is_refusal<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'stat
 /// Whether an HTTP/2 request definitely was not processed: the server sent GOAWAY with `NO_ERROR` and a last stream id
 /// below the request's (RFC 9113, 8.7), or the connection closed before the request was sent.
 pub fn was_not_processed<'a>(mut causes: impl Iterator<Item = &'a (dyn StdError + 'static)>) -> bool {
-    let went_away =
+    let is_graceful_go_away =
         |error: &h2::Error| error.is_go_away() && error.is_remote() && error.reason() == Some(h2::Reason::NO_ERROR);
     causes.any(|cause| {
-        cause.downcast_ref().is_some_and(went_away) || cause.downcast_ref().is_some_and(hyper::Error::is_canceled)
+        cause.downcast_ref().is_some_and(is_graceful_go_away)
+            || cause.downcast_ref().is_some_and(hyper::Error::is_canceled)
     })
 }
 
@@ -94,16 +95,18 @@ pub struct Tls(ClientConfig);
 
 impl Tls {
     pub fn new(services: &[ServiceConfig]) -> Self {
-        let of =
+        let host_and_certificate =
             |service: &ServiceConfig| Some((host(&service.url)?.to_ascii_lowercase(), service.certificate.clone()));
-        // Other entries for the same host may have no certificate requirement.
+        // Skip entries that accept any certificate, so that they do not replace a stricter entry for the same host.
         let with_certificate = services.iter().filter(|service| service.certificate != ServerCertificate::Any);
         let builder = ClientConfig::builder();
         let algorithms = builder.crypto_provider().signature_verification_algorithms;
-        let verifier =
-            trust::verifier(Arc::new(Verifier { by_host: with_certificate.filter_map(of).collect(), algorithms }));
+        let verifier = trust::verifier(Arc::new(Verifier {
+            by_host: with_certificate.filter_map(host_and_certificate).collect(),
+            algorithms,
+        }));
         let mut config = builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();
-        // A resumed session presents no certificate.
+        // Disable resumption, since a resumed session presents no certificate to check.
         config.resumption = Resumption::disabled();
         Self(config)
     }
@@ -175,7 +178,7 @@ impl Service<Uri> for Connector {
     }
 }
 
-/// Accepts the certificates that the deployment has for a host. The issuer is not verified.
+/// Accepts a server's certificate if it is one that the deployment configures for the host. The issuer is not verified.
 #[derive(Debug)]
 struct Verifier {
     /// Keyed by lowercase host. Other hosts may present any certificate.
@@ -186,22 +189,22 @@ struct Verifier {
 impl Verifier {
     fn check(
         &self,
-        shown: &CertificateDer<'_>,
+        presented: &CertificateDer<'_>,
         expected: &ServerCertificate,
         name: &ServerName<'_>,
         now: UnixTime,
     ) -> Result<(), Error> {
         if let ServerCertificate::OneOf(known) = expected {
-            let is_shown = |pem: &String| {
-                CertificateDer::from_pem_slice(pem.as_bytes()).is_ok_and(|certificate| certificate == *shown)
+            let is_presented = |pem: &String| {
+                CertificateDer::from_pem_slice(pem.as_bytes()).is_ok_and(|certificate| certificate == *presented)
             };
-            if !known.iter().any(is_shown) {
-                return Err(refusal(
+            if !known.iter().any(is_presented) {
+                return Err(certificate_error(
                     "the certificate is not that of the Secret which the deployment names for this host",
                 ));
             }
         }
-        let certificate = ParsedCertificate::try_from(shown)?;
+        let certificate = ParsedCertificate::try_from(presented)?;
         verify_server_name(&certificate, name)?;
         // With no trust anchors this always fails. Only validity period errors matter, and those are checked first.
         let no_roots = RootCertStore::empty();
@@ -217,7 +220,7 @@ impl Verifier {
     }
 }
 
-fn refusal(text: &str) -> Error {
+fn certificate_error(text: &str) -> Error {
     Error::Other(OtherError(Arc::from(Box::<dyn StdError + Send + Sync>::from(text))))
 }
 

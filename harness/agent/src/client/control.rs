@@ -65,65 +65,65 @@ pub async fn serve(address: SocketAddr, sessions: Arc<Sessions>, shutdown: Cance
 }
 
 #[derive(Deserialize)]
-struct Choice {
+struct SessionQuery {
     #[serde(default)]
     session: String,
 }
 
 /// Why a command has failed.
-struct Refusal(anyhow::Error);
+struct CommandError(anyhow::Error);
 
-impl From<anyhow::Error> for Refusal {
+impl From<anyhow::Error> for CommandError {
     fn from(error: anyhow::Error) -> Self {
         Self(error)
     }
 }
 
-impl IntoResponse for Refusal {
+impl IntoResponse for CommandError {
     fn into_response(self) -> Response {
         (StatusCode::SERVICE_UNAVAILABLE, Json(json!({"error": format!("{:#}", self.0)}))).into_response()
     }
 }
 
-type Answer = Result<Json<Value>, Refusal>;
+type Answer = Result<Json<Value>, CommandError>;
 
-async fn start(sessions: State<Arc<Sessions>>, choice: Query<Choice>, config: String) -> Answer {
+async fn start(sessions: State<Arc<Sessions>>, query: Query<SessionQuery>, config: String) -> Answer {
     if !config.is_empty() {
         let config = serde_json::from_str(&config).context("the configuration of the session is not valid")?;
-        sessions.open(&choice.session, &config).await?;
+        sessions.open(&query.session, &config).await?;
     }
-    sessions.get(&choice.session)?.start().await?;
-    status(sessions, choice).await
+    sessions.get(&query.session)?.start().await?;
+    status(sessions, query).await
 }
 
-async fn stop(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Answer {
-    sessions.get(&choice.session)?.stop().await;
-    status(sessions, choice).await
+async fn stop(sessions: State<Arc<Sessions>>, query: Query<SessionQuery>) -> Answer {
+    sessions.get(&query.session)?.stop().await;
+    status(sessions, query).await
 }
 
-async fn verify(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Answer {
-    sessions.get(&choice.session)?.verify().await?;
-    status(sessions, choice).await
+async fn verify(sessions: State<Arc<Sessions>>, query: Query<SessionQuery>) -> Answer {
+    sessions.get(&query.session)?.verify().await?;
+    status(sessions, query).await
 }
 
-async fn close(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Result<(), Refusal> {
-    Ok(sessions.close(&choice.session).await?)
+async fn close(sessions: State<Arc<Sessions>>, query: Query<SessionQuery>) -> Result<(), CommandError> {
+    Ok(sessions.close(&query.session).await?)
 }
 
-async fn status(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Answer {
-    Ok(Json(sessions.get(&choice.session)?.status()))
+async fn status(sessions: State<Arc<Sessions>>, query: Query<SessionQuery>) -> Answer {
+    Ok(Json(sessions.get(&query.session)?.status()))
 }
 
-async fn history(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Result<Response, Refusal> {
-    Ok(([("content-type", "application/jsonl")], sessions.get(&choice.session)?.history()?).into_response())
+async fn history(sessions: State<Arc<Sessions>>, query: Query<SessionQuery>) -> Result<Response, CommandError> {
+    Ok(([("content-type", "application/jsonl")], sessions.get(&query.session)?.history()?).into_response())
 }
 
-async fn peers(sessions: State<Arc<Sessions>>, choice: Query<Choice>) -> Answer {
-    Ok(Json(sessions.peers(&choice.session).await?))
+async fn peers(sessions: State<Arc<Sessions>>, query: Query<SessionQuery>) -> Answer {
+    Ok(Json(sessions.peers(&query.session).await?))
 }
 
 pub async fn send_command(args: ControlArgs) -> Result<ExitCode> {
-    let (word, is_order) = match args.word {
+    let (path, is_post) = match args.word {
         ControlCommand::Open | ControlCommand::Start => ("start", true),
         ControlCommand::Close => ("close", true),
         ControlCommand::Stop => ("stop", true),
@@ -133,15 +133,15 @@ pub async fn send_command(args: ControlArgs) -> Result<ExitCode> {
         ControlCommand::Peers => ("peers", false),
     };
     let client = http_client::plain(|builder| builder.timeout(Duration::from_secs(args.timeout)))?;
-    let url = format!("http://{}/{word}?session={}", args.addr, args.session);
+    let url = format!("http://{}/{path}?session={}", args.addr, args.session);
     let mut config = String::new();
     if args.word == ControlCommand::Open {
         std::io::stdin().read_line(&mut config).context("the configuration could not be read")?;
     }
-    let request = if is_order { client.post(&url).body(config) } else { client.get(&url) };
+    let request = if is_post { client.post(&url).body(config) } else { client.get(&url) };
     let answer = request.send().await.with_context(|| format!("no client answers at {}", args.addr))?;
-    let agreed = answer.status().is_success();
+    let is_success = answer.status().is_success();
     let body = answer.text().await.context("the client's response could not be read")?;
     output::line(body.trim_end())?;
-    Ok(if agreed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if is_success { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }

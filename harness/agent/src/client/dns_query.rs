@@ -11,7 +11,7 @@ const HEADER: &[u8] = &[0, 7, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0];
 /// the query immediately.
 const QUESTION: &[u8] = b"\x0akubernetes\x07default\x03svc\x07cluster\x05local\x00\x00\x01\x00\x01";
 
-/// Succeeds on every response, also on one with an error code.
+/// Succeeds on any response, even one with an error code.
 ///
 /// # Errors
 /// The server cannot be reached, or does not respond as a DNS server.

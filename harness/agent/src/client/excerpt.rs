@@ -1,15 +1,15 @@
 //! The start of a request's or a response's body, for messages.
 
 /// How much of a body a message quotes, in characters.
-const QUOTED: usize = 300;
+const MAX_CHARACTERS: usize = 300;
 
 /// The start of a text, on one line. The cut falls between two values, since the redactor would not recognise half a
 /// secret.
 pub fn excerpt(text: &str) -> String {
-    let line = text.split_whitespace().take(QUOTED).collect::<Vec<_>>().join(" ");
-    let Some((end, _)) = line.char_indices().nth(QUOTED) else { return line };
-    let whole = line[..end].rfind([' ', '"', '&', '<']).unwrap_or(0);
-    format!("{}…", &line[..whole])
+    let line = text.split_whitespace().take(MAX_CHARACTERS).collect::<Vec<_>>().join(" ");
+    let Some((end, _)) = line.char_indices().nth(MAX_CHARACTERS) else { return line };
+    let cut_at = line[..end].rfind([' ', '"', '&', '<']).unwrap_or(0);
+    format!("{}…", &line[..cut_at])
 }
 
 #[cfg(test)]
@@ -19,7 +19,7 @@ mod tests {
     #[test]
     fn no_value_is_cut_in_half() {
         assert_eq!(excerpt("no\n  database\n"), "no database");
-        let padding = "a".repeat(QUOTED - 15);
+        let padding = "a".repeat(MAX_CHARACTERS - 15);
         assert_eq!(excerpt(&format!("{padding}&password=correct-horse")), format!("{padding}…"));
     }
 }

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::recorder::Recorder;
 
 /// The interval between two lookups of a name, and the timeout of each lookup.
-const EVERY: Duration = Duration::from_secs(1);
+const LOOKUP_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Records lookups of the names until the client stops. While all operations succeed it leaves DNS and
 /// its caches alone.
@@ -22,7 +22,8 @@ const EVERY: Duration = Duration::from_secs(1);
 /// The history cannot be written.
 pub async fn watch(names: Vec<String>, recorder: Arc<Recorder>, running: CancellationToken) -> Result<()> {
     let mut failed = recorder.unsuccessful();
-    while running.run_until_cancelled(sleep(EVERY)).await.is_some() {
+    while running.run_until_cancelled(sleep(LOOKUP_INTERVAL)).await.is_some() {
+        // Look the names up only if more operations have failed since the last interval.
         if std::mem::replace(&mut failed, recorder.unsuccessful()) != failed {
             try_join_all(names.iter().map(|name| look_up(name, &recorder))).await?;
         }
@@ -33,7 +34,7 @@ pub async fn watch(names: Vec<String>, recorder: Arc<Recorder>, running: Cancell
 async fn look_up(name: &str, recorder: &Recorder) -> Result<()> {
     let at_us = recorder.now().wall_us;
     // A timeout gives no information about the records.
-    let Ok(found) = timeout(EVERY, lookup_host((name, 0))).await else { return Ok(()) };
+    let Ok(found) = timeout(LOOKUP_INTERVAL, lookup_host((name, 0))).await else { return Ok(()) };
     let addresses = found.into_iter().flatten().map(|address| address.ip().to_string()).collect();
     recorder.observe(Observation::Lookup { name: name.to_owned(), addresses, at_us })
 }
@@ -55,10 +56,10 @@ mod tests {
                 let id =
                     recorder.invoke(0, &OperationGroup::Service("s".into()), Operation::JobSubmit { name: "j".into() });
                 recorder.complete(id.unwrap(), Completion::failed("refused")).unwrap();
-                sleep(EVERY / 10).await;
+                sleep(LOOKUP_INTERVAL / 10).await;
             }
         };
-        timeout(30 * EVERY, fail_until_looked_up).await.unwrap();
+        timeout(30 * LOOKUP_INTERVAL, fail_until_looked_up).await.unwrap();
         running.cancel();
         watching.await.unwrap().unwrap();
         let seen = recorder.history().unwrap().observations;

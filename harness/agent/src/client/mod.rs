@@ -75,7 +75,7 @@ pub(crate) trait Client: Send + Sync {
     }
 }
 
-/// The clients that are not those of a store.
+/// The kinds of clients, other than the protocols of stores.
 pub(crate) const OTHER_KINDS: &[&str] = &["pipeline", "records", "services"];
 
 #[derive(Args)]

@@ -1,4 +1,5 @@
-//! The pipeline client: submits jobs to the gateway and records whether each accepted job completes exactly once.
+//! The pipeline client: submits jobs to the *gateway*, which is the application's HTTP API for jobs, and records
+//! whether each accepted job completes exactly once.
 
 use async_trait::async_trait;
 use std::collections::BTreeMap;
@@ -63,7 +64,7 @@ impl PipelineClient {
         let mut number = 0_u64;
         while !running.is_cancelled() {
             number += 1;
-            // Doubles as the idempotency key, which has no colons.
+            // The name is also the idempotency key, so it must not contain colons.
             let name = format!("{}-{process}-{number}", recorder.client());
             let id = recorder.invoke(process, &group, Operation::JobSubmit { name: name.clone() })?;
             let completion = self.submit(&name).await;
@@ -79,23 +80,23 @@ impl PipelineClient {
     }
 
     /// Looks up the remaining jobs and returns the last error.
-    async fn look_all_up(&self, left: &mut BTreeMap<String, TrackedJob>, deadline: Instant) -> Option<String> {
-        let jobs: Vec<String> = left.keys().cloned().collect();
+    async fn look_up_all(&self, remaining: &mut BTreeMap<String, TrackedJob>, deadline: Instant) -> Option<String> {
+        let jobs: Vec<String> = remaining.keys().cloned().collect();
         let mut answers = stream::iter(jobs)
             .map(async |job| {
                 let view = self.look_up(&job).await;
                 (job, view)
             })
             .buffer_unordered(CONCURRENCY);
-        let mut last = None;
+        let mut last_error = None;
         while let Ok(Some((job, view))) = tokio::time::timeout_at(deadline, answers.next()).await {
-            match (view, left.get_mut(&job)) {
-                (Ok(view), Some(look)) => look.seen = Some(view),
-                (Err(error), _) => last = Some(format!("{error:#}")),
+            match (view, remaining.get_mut(&job)) {
+                (Ok(view), Some(tracked)) => tracked.last_view = Some(view),
+                (Err(error), _) => last_error = Some(format!("{error:#}")),
                 (Ok(_), None) => {}
             }
         }
-        last
+        last_error
     }
 
     async fn look_up(&self, job: &str) -> Result<Option<JobView>> {
@@ -123,9 +124,9 @@ impl Client for PipelineClient {
         running: CancellationToken,
         timeout: Duration,
     ) -> Result<Workers> {
-        let unknown = values(recorder.client(), recorder.client());
+        let unknown_job = values(recorder.client(), recorder.client());
         lifecycle::retry_until_reached("the gateway", timeout, &running, || async {
-            match self.api.send(&self.pipeline.status, &unknown, ConnectionMode::Kept).await {
+            match self.api.send(&self.pipeline.status, &unknown_job, ConnectionMode::Kept).await {
                 Err(failure) if failure.status.is_none_or(|status| status >= 500) => Err(failure.message()),
                 // The gateway itself refused the request, so it is up. The history will show further refusals.
                 _ => Ok(()),
@@ -142,27 +143,27 @@ impl Client for PipelineClient {
     /// Polls every job until all have completed.
     async fn verify(&self, recorder: &Arc<Recorder>) -> Result<()> {
         let deadline = Instant::now() + self.verify_timeout;
-        let mut left: BTreeMap<String, TrackedJob> = jobs(recorder)?;
+        let mut remaining: BTreeMap<String, TrackedJob> = jobs(recorder)?;
         let mut count = 0;
-        let mut last = String::from("no answer");
+        let mut last_error = String::from("no answer");
         loop {
-            if let Some(error) = self.look_all_up(&mut left, deadline).await {
-                last = error;
+            if let Some(error) = self.look_up_all(&mut remaining, deadline).await {
+                last_error = error;
             }
-            let over = Instant::now() >= deadline;
-            let done = |look: &TrackedJob| look.is_final() || over && look.seen.is_some();
-            let (settled, rest): (BTreeMap<_, _>, _) = left.into_iter().partition(|(_, look)| done(look));
-            left = rest;
-            for (job, look) in settled {
-                recorder.observe(observation(&job, look.seen.flatten()))?;
+            let is_past_deadline = Instant::now() >= deadline;
+            let done = |tracked: &TrackedJob| tracked.is_final() || is_past_deadline && tracked.last_view.is_some();
+            let (settled, rest): (BTreeMap<_, _>, _) = remaining.into_iter().partition(|(_, tracked)| done(tracked));
+            remaining = rest;
+            for (job, tracked) in settled {
+                recorder.observe(observation(&job, tracked.last_view.flatten()))?;
                 count += 1;
             }
             // A submission with an unknown outcome may not have created a job.
-            if left.values().all(|look| look.seen.is_some() && !look.accepted) {
+            if remaining.values().all(|tracked| tracked.last_view.is_some() && !tracked.accepted) {
                 return recorder.observe(Observation::DumpComplete { dump: Dump::Jobs, count });
             }
-            if over {
-                let error = format!("{} jobs could not be looked up; last seen: {last}", left.len());
+            if is_past_deadline {
+                let error = format!("{} jobs could not be looked up; last seen: {last_error}", remaining.len());
                 recorder.observe(Observation::DumpFailed { dump: Dump::Jobs, error: error.clone() })?;
                 bail!(error);
             }
@@ -177,12 +178,12 @@ struct TrackedJob {
     /// Whether the gateway accepted the job.
     accepted: bool,
     /// The last response. `Some(None)` means that the gateway does not know the job.
-    seen: Option<Option<JobView>>,
+    last_view: Option<Option<JobView>>,
 }
 
 impl TrackedJob {
     fn is_final(&self) -> bool {
-        matches!(&self.seen, Some(Some(view)) if view.has_ended)
+        matches!(&self.last_view, Some(Some(view)) if view.has_ended)
     }
 }
 
@@ -193,10 +194,10 @@ fn jobs(recorder: &Recorder) -> Result<BTreeMap<String, TrackedJob>> {
     for attempt in history.attempts {
         match (attempt.op, attempt.outcome, attempt.reply) {
             (_, Outcome::Ok, Some(Reply::JobSubmit { job })) => {
-                jobs.insert(job, TrackedJob { accepted: true, seen: None })
+                jobs.insert(job, TrackedJob { accepted: true, last_view: None })
             }
             (Operation::JobSubmit { name }, Outcome::Unknown, _) => {
-                jobs.insert(name, TrackedJob { accepted: false, seen: None })
+                jobs.insert(name, TrackedJob { accepted: false, last_view: None })
             }
             _ => None,
         };

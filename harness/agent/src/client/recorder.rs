@@ -58,6 +58,7 @@ pub struct Recorder {
 
 #[derive(Default)]
 struct Tallies {
+    /// The group of each operation in flight, by operation id.
     under_way: BTreeMap<u64, OperationGroup>,
     overall: Tally,
     groups: BTreeMap<OperationGroup, Tally>,
@@ -165,8 +166,8 @@ impl Recorder {
             let part =
                 std::fs::read_to_string(&path).with_context(|| format!("{} could not be read", path.display()))?;
             // Drop a partial last line left by a killed process.
-            let whole = part.rfind('\n').map_or(0, |end| end + 1);
-            text.push_str(&part[..whole]);
+            let complete_length = part.rfind('\n').map_or(0, |end| end + 1);
+            text.push_str(&part[..complete_length]);
         }
         Ok(text)
     }

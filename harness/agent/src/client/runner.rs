@@ -28,6 +28,7 @@ pub struct Runner {
     client: Arc<dyn Client>,
     recorder: Arc<Recorder>,
     start_timeout: Duration,
+    /// The DNS names to look up while operations fail.
     names: Vec<String>,
     state: Mutex<State>,
     /// Held while workers are started, stopped or waited for.
@@ -100,7 +101,7 @@ impl Runner {
     /// The final state could not be read completely. The history records this too.
     pub async fn verify(&self) -> Result<()> {
         self.stop().await;
-        let _alone = self.workers.lock().await;
+        let _guard = self.workers.lock().await;
         self.enter(Phase::Verifying, self.error());
         match self.client.verify(&self.recorder).await {
             Ok(()) => self.enter(Phase::Verified, self.error()),

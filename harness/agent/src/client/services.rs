@@ -43,13 +43,13 @@ const MAX_IN_FLIGHT: usize = 32;
 const ADMITTED_WITHIN: Duration = Duration::from_secs(3);
 
 /// Time without a response after which a connection counts as dead.
-const SILENT_AT_MOST: Duration = Duration::from_secs(3);
+const DEAD_CONNECTION_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A connection that closes this soon after a request may have been closed before the request arrived.
-const CROSSED_WITHIN: Duration = Duration::from_millis(250);
+const CLOSE_RACE_WINDOW: Duration = Duration::from_millis(250);
 
 /// How long a failed request waits for the body of its response.
-const BODY_WITHIN: Duration = Duration::from_millis(100);
+const BODY_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Two clients: one that connects for each request, and one that keeps its connections.
 struct HttpClients {
@@ -63,8 +63,8 @@ impl HttpClients {
         Ok(Self { fresh, kept: http_client::plain(common)? })
     }
 
-    fn select(&self, keeps: bool) -> &reqwest::Client {
-        if keeps { &self.kept } else { &self.fresh }
+    fn select(&self, reuses_connection: bool) -> &reqwest::Client {
+        if reuses_connection { &self.kept } else { &self.fresh }
     }
 }
 
@@ -73,7 +73,7 @@ pub struct ServicesClient {
     http1: HttpClients,
     http2: HttpClients,
     /// The client for streaming responses.
-    endless: reqwest::Client,
+    streaming: reqwest::Client,
     streams: Streams,
     store_clients: StoreClients,
     tls: Tls,
@@ -95,23 +95,24 @@ impl ServicesClient {
             known.fold(builder, |builder, (host, address)| builder.resolve(host, SocketAddr::new(address, 0)))
         };
         let timed = |builder, protocol| common(builder, &[protocol]).timeout(config.op_timeout());
-        let endless = |builder| {
-            let builder =
-                common(builder, &[HTTP2, HTTP1]).connect_timeout(config.op_timeout()).tcp_user_timeout(SILENT_AT_MOST);
+        let streaming = |builder| {
+            let builder = common(builder, &[HTTP2, HTTP1])
+                .connect_timeout(config.op_timeout())
+                .tcp_user_timeout(DEAD_CONNECTION_TIMEOUT);
             builder
-                .tcp_keepalive(SILENT_AT_MOST / 3)
-                .tcp_keepalive_interval(SILENT_AT_MOST / 3)
+                .tcp_keepalive(DEAD_CONNECTION_TIMEOUT / 3)
+                .tcp_keepalive_interval(DEAD_CONNECTION_TIMEOUT / 3)
                 .tcp_keepalive_retries(2)
         };
         Ok(Self {
             channels: Mutex::default(),
             services: config.services.clone(),
             http1: HttpClients::new(|builder| timed(builder, HTTP1))?,
-            // A timed-out request leaves its connection in the pool.
+            // A timed-out HTTP/2 request leaves its connection in the pool, so let TCP close dead connections.
             http2: HttpClients::new(|builder| {
-                timed(builder, HTTP2).http2_prior_knowledge().tcp_user_timeout(SILENT_AT_MOST)
+                timed(builder, HTTP2).http2_prior_knowledge().tcp_user_timeout(DEAD_CONNECTION_TIMEOUT)
             })?,
-            endless: http_client::plain(endless)?,
+            streaming: http_client::plain(streaming)?,
             streams: Streams::new(tls.clone()),
             store_clients: StoreClients::default(),
             tls: tls.clone(),
@@ -123,11 +124,12 @@ impl ServicesClient {
     /// Starts the workers, without waiting for the Services to be reachable.
     fn spawn(self: &Arc<Self>, recorder: &Arc<Recorder>, running: &CancellationToken) -> Workers {
         let mut workers = Workers::new();
-        let both = self.services.iter().flat_map(|service| [(service, false), (service, true)]);
-        for (process, (service, keeps)) in both.enumerate() {
+        let worker_settings = self.services.iter().flat_map(|service| [(service, false), (service, true)]);
+        for (process, (service, reuses_connection)) in worker_settings.enumerate() {
             let process = u32::try_from(process).unwrap_or(u32::MAX);
             recorder.expect(OperationGroup::Service(service.name.clone()));
-            let work = self.clone().work(recorder.clone(), process, service.clone(), keeps, running.clone());
+            let work =
+                self.clone().work(recorder.clone(), process, service.clone(), reuses_connection, running.clone());
             workers.spawn(work);
         }
         workers
@@ -138,10 +140,10 @@ impl ServicesClient {
         recorder: Arc<Recorder>,
         process: u32,
         service: ServiceConfig,
-        keeps: bool,
+        reuses_connection: bool,
         running: CancellationToken,
     ) -> Result<()> {
-        self.admitted(&service).await;
+        self.await_admission(&service).await;
         let service = self.with_answered_protocol(service).await;
         // Requests start at a steady rate, regardless of earlier responses, so that one stuck on a dead pod does not
         // hide that other pods respond.
@@ -151,12 +153,12 @@ impl ServicesClient {
         turns.set_missed_tick_behavior(MissedTickBehavior::Delay);
         'sending: while !running.is_cancelled() {
             while under_way.len() >= MAX_IN_FLIGHT {
-                ended(under_way.join_next().await)?;
+                has_request_succeeded(under_way.join_next().await)?;
             }
-            under_way.spawn(self.clone().send_request(recorder.clone(), process, service.clone(), keeps));
+            under_way.spawn(self.clone().send_request(recorder.clone(), process, service.clone(), reuses_connection));
             turns.tick().await;
             while let Some(end) = under_way.try_join_next() {
-                let is_ok = ended(Some(end))?;
+                let is_ok = has_request_succeeded(Some(end))?;
                 if service.until_failure && has_succeeded && !is_ok {
                     break 'sending;
                 }
@@ -164,17 +166,19 @@ impl ServicesClient {
             }
         }
         while let Some(end) = under_way.join_next().await {
-            ended(Some(end))?;
+            has_request_succeeded(Some(end))?;
         }
         Ok(())
     }
 
     /// Waits until a connection succeeds, or for [`ADMITTED_WITHIN`]. After that, the requests record the failures.
-    async fn admitted(&self, service: &ServiceConfig) {
-        let never = CancellationToken::new();
+    async fn await_admission(&self, service: &ServiceConfig) {
+        let never_cancelled = CancellationToken::new();
         let address = address_of(&service.url, service.address);
         let connect = || TcpStream::connect(address.clone());
-        if let Err(error) = lifecycle::retry_until_reached(&service.name, ADMITTED_WITHIN, &never, connect).await {
+        if let Err(error) =
+            lifecycle::retry_until_reached(&service.name, ADMITTED_WITHIN, &never_cancelled, connect).await
+        {
             tracing::debug!("{error:#}");
         }
     }
@@ -186,6 +190,7 @@ impl ServicesClient {
         let suggested = service.suggested_url.clone().filter(is_same_port);
         let Some(url) = suggested else { return service };
         let suggested = ServiceConfig { url, ..service.clone() };
+        // `false`: over a new connection.
         if self.request(&suggested, false).await.error.is_none() { suggested } else { service }
     }
 
@@ -195,7 +200,7 @@ impl ServicesClient {
         recorder: Arc<Recorder>,
         process: u32,
         service: ServiceConfig,
-        keeps: bool,
+        reuses_connection: bool,
     ) -> Result<bool> {
         let group = OperationGroup::Service(service.name.clone());
         let scheme = service.url.split_once("://").map_or("", |(scheme, _)| scheme);
@@ -213,39 +218,41 @@ impl ServicesClient {
             _ => Operation::HttpProbe { target },
         };
         let id = recorder.invoke(process, &group, operation)?;
-        let completion = self.request(&service, keeps).await;
+        let completion = self.request(&service, reuses_connection).await;
         let is_ok = completion.error.is_none();
         recorder.complete(id, completion).map(|()| is_ok)
     }
 
-    async fn request(&self, service: &ServiceConfig, keeps: bool) -> Completion {
+    async fn request(&self, service: &ServiceConfig, reuses_connection: bool) -> Completion {
         let written = |()| Reply::WriteAndRead;
         match service.url.split_once("://").map_or("", |(scheme, _)| scheme) {
-            "grpc" | "grpcs" if keeps => self.check_kept(service).await,
+            "grpc" | "grpcs" if reuses_connection => self.check_kept(service).await,
             "grpc" | "grpcs" => self.check(service, None).await,
             "tcp" => self.connect(&address_of(&service.url, service.address)).await,
             "dns" => {
                 let address = address_of(&service.url, service.address);
-                self.in_time(dns_query::send(&address).map_ok(|()| Reply::DnsQuery)).await
+                self.with_timeout(dns_query::send(&address).map_ok(|()| Reply::DnsQuery)).await
             }
-            "ws" | "wss" => self.in_time(self.streams.ping(service, keeps)).await,
-            "sse" | "sses" => self.in_time(self.streams.listen(&self.endless, service, keeps)).await,
-            "redis" => self.in_time(self.store_clients.redis(service, keeps).map_ok(written)).await,
-            "sentinel" => self.in_time(self.store_clients.sentinel(service, keeps).map_ok(written)).await,
-            "nats" => self.in_time(self.store_clients.nats(service, keeps).map_ok(written)).await,
-            _ => self.get(service, keeps).await,
+            "ws" | "wss" => self.with_timeout(self.streams.ping(service, reuses_connection)).await,
+            "sse" | "sses" => self.with_timeout(self.streams.listen(&self.streaming, service, reuses_connection)).await,
+            "redis" => self.with_timeout(self.store_clients.redis(service, reuses_connection).map_ok(written)).await,
+            "sentinel" => {
+                self.with_timeout(self.store_clients.sentinel(service, reuses_connection).map_ok(written)).await
+            }
+            "nats" => self.with_timeout(self.store_clients.nats(service, reuses_connection).map_ok(written)).await,
+            _ => self.get(service, reuses_connection).await,
         }
     }
 
-    async fn in_time(&self, work: impl Future<Output = Result<Reply>>) -> Completion {
+    async fn with_timeout(&self, work: impl Future<Output = Result<Reply>>) -> Completion {
         match timeout(self.timeout, work).await {
             Ok(Ok(reply)) => Completion::ok(reply),
             Ok(Err(error)) => unserved(error.chain(), format!("{error:#}")),
-            Err(_) => self.too_late(),
+            Err(_) => self.timed_out(),
         }
     }
 
-    fn too_late(&self) -> Completion {
+    fn timed_out(&self) -> Completion {
         Completion::unknown(format!("no answer within {} ms", self.timeout.as_millis()))
     }
 
@@ -253,7 +260,7 @@ impl ServicesClient {
         match timeout(self.timeout, TcpStream::connect(address)).await {
             Ok(Ok(_)) => Completion::ok(Reply::Connect),
             Ok(Err(error)) => unserved(Chain::new(&error), error.to_string()),
-            Err(_) => self.too_late(),
+            Err(_) => self.timed_out(),
         }
     }
 
@@ -286,7 +293,7 @@ impl ServicesClient {
         let called = async {
             match call(channel).await {
                 Err(status) if was_not_processed(Chain::new(&status)) => match self.tls.channel(service) {
-                    Ok(anew) => call(anew).await,
+                    Ok(new_channel) => call(new_channel).await,
                     Err(_) => Err(status),
                 },
                 answer => answer,
@@ -305,28 +312,34 @@ impl ServicesClient {
                 unserved(Chain::new(&status), innermost(&status))
             }
             Ok(Err(status)) => Completion::unknown(innermost(&status)),
-            Err(_) => self.too_late(),
+            Err(_) => self.timed_out(),
         }
     }
 
-    /// A request is sent once more if its kept connection closes at that moment, as browsers and proxies do (RFC 9112,
-    /// 9.3.1). No server can close an idle connection without that race.
-    async fn get(&self, service: &ServiceConfig, keeps: bool) -> Completion {
+    /// A request is sent once more if its reused connection closes just as the request is sent, as browsers and proxies
+    /// do (RFC 9112, 9.3.1). No server can close an idle connection without that race.
+    async fn get(&self, service: &ServiceConfig, reuses_connection: bool) -> Completion {
         let (clients, url) = match service.url.split_once("://") {
             Some(("h2c", rest)) => (&self.http2, format!("http://{rest}")),
             Some(("h2", rest)) => (&self.http2, format!("https://{rest}")),
             _ => (&self.http1, service.url.clone()),
         };
-        let send = |keeps| with_header(clients.select(keeps).get(&url), service).send();
+        let send = |reuses_connection| with_header(clients.select(reuses_connection).get(&url), service).send();
         let begun = Instant::now();
-        let answer = match send(keeps).await {
-            Err(error) if keeps && !error.is_connect() && !error.is_timeout() && begun.elapsed() < CROSSED_WITHIN => {
+        let answer = match send(reuses_connection).await {
+            Err(error)
+                if reuses_connection
+                    && !error.is_connect()
+                    && !error.is_timeout()
+                    && begun.elapsed() < CLOSE_RACE_WINDOW =>
+            {
+                // Retry over a new connection.
                 send(false).await
             }
             answer => answer,
         };
         match answer {
-            Ok(answer) if is_good(service, answer.status()) => {
+            Ok(answer) if is_success_status(service, answer.status()) => {
                 Completion::ok(Reply::HttpProbe { status: answer.status().as_u16() })
             }
             Ok(answer) => Completion::failed(described(service, answer).await),
@@ -357,7 +370,7 @@ impl Client for ServicesClient {
 /// The status of a response, and the start of its body without the request's token.
 async fn described(service: &ServiceConfig, answer: reqwest::Response) -> String {
     let status = format!("status {}", answer.status().as_u16());
-    let Ok(Ok(body)) = timeout(BODY_WITHIN, answer.bytes()).await else { return status };
+    let Ok(Ok(body)) = timeout(BODY_TIMEOUT, answer.bytes()).await else { return status };
     let mut body = String::from_utf8_lossy(&body).into_owned();
     if let Some(token) = service.header.as_ref().and_then(|(_, value)| value.split_whitespace().last()) {
         body = body.replace(token, "{token}");
@@ -372,7 +385,7 @@ fn unserved<'a>(causes: impl Iterator<Item = &'a (dyn std::error::Error + 'stati
 
 /// Whether a status counts as success. On a probe endpoint any status does, since stores' probes may report unhealthy
 /// for a while although they serve.
-fn is_good(service: &ServiceConfig, status: StatusCode) -> bool {
+fn is_success_status(service: &ServiceConfig, status: StatusCode) -> bool {
     match service.expect {
         Some(expected) => status.as_u16() == expected,
         None => !service.fails_on_server_errors || !status.is_server_error(),
@@ -383,7 +396,7 @@ fn is_good(service: &ServiceConfig, status: StatusCode) -> bool {
 ///
 /// # Errors
 /// The request could not be recorded.
-fn ended(end: Option<Result<Result<bool>, JoinError>>) -> Result<bool> {
+fn has_request_succeeded(end: Option<Result<Result<bool>, JoinError>>) -> Result<bool> {
     Ok(end.transpose()?.transpose()? == Some(true))
 }
 

@@ -54,7 +54,7 @@ impl Sessions {
         runner.delete_history()
     }
 
-    /// The store's view of its peers. Without a name, no session has to be open.
+    /// The store's view of its peers. If `name` is empty and that session is not open, a temporary client is used.
     ///
     /// # Errors
     /// The store does not respond, or has no voting peers.

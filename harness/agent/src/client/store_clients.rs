@@ -18,13 +18,13 @@ use super::config::ServiceConfig;
 use super::connection::{address_of, innermost, shortened};
 
 /// TTL of the written keys, in seconds.
-const KEPT_FOR: u64 = 60;
+const KEY_TTL_SECONDS: u64 = 60;
 
 const CONNECTS_WITHIN: Duration = Duration::from_secs(3);
 
 /// Timeout on a reused connection before reconnecting: an unresponsive pod may never recover, and other pods may be
 /// serving.
-const SILENT_AT_MOST: Duration = Duration::from_secs(1);
+const REUSED_CONNECTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Connections that are kept, by address.
 type Connections<C> = Mutex<HashMap<String, C>>;
@@ -40,53 +40,60 @@ impl StoreClients {
     ///
     /// # Errors
     /// The server does not respond, or the written value is missing.
-    pub async fn redis(&self, service: &ServiceConfig, keeps: bool) -> Result<()> {
-        self.redis_at(&address_of(&service.url, service.address), keeps).await
+    pub async fn redis(&self, service: &ServiceConfig, reuses_connection: bool) -> Result<()> {
+        self.redis_at(&address_of(&service.url, service.address), reuses_connection).await
     }
 
-    async fn redis_at(&self, address: &str, keeps: bool) -> Result<()> {
-        over(&self.redis, address, keeps, async || connect_redis(address).await.map(Some), write_and_read).await
+    async fn redis_at(&self, address: &str, reuses_connection: bool) -> Result<()> {
+        with_connection(
+            &self.redis,
+            address,
+            reuses_connection,
+            async || connect_redis(address).await.map(Some),
+            write_and_read,
+        )
+        .await
     }
 
     /// Queries a Sentinel for its first primary, then checks that primary as [`Self::redis`] does.
     ///
     /// # Errors
     /// The Sentinel or the primary does not respond, or the written value is missing.
-    pub async fn sentinel(&self, service: &ServiceConfig, keeps: bool) -> Result<()> {
+    pub async fn sentinel(&self, service: &ServiceConfig, reuses_connection: bool) -> Result<()> {
         let primary = primary(&address_of(&service.url, service.address)).await?;
-        self.redis_at(&primary, keeps).await.with_context(|| format!("the primary {primary}"))
+        self.redis_at(&primary, reuses_connection).await.with_context(|| format!("the primary {primary}"))
     }
 
     /// Publishes a message to a NATS server and receives it.
     ///
     /// # Errors
     /// The server does not respond, or the published message does not arrive.
-    pub async fn nats(&self, service: &ServiceConfig, keeps: bool) -> Result<()> {
+    pub async fn nats(&self, service: &ServiceConfig, reuses_connection: bool) -> Result<()> {
         let address = address_of(&service.url, service.address);
         let connect = async || connect_nats(&address).await;
-        over(&self.nats, &address, keeps, connect, publish_and_receive).await
+        with_connection(&self.nats, &address, reuses_connection, connect, publish_and_receive).await
     }
 }
 
 /// Runs `work` on the reused connection, or on a new one if none works. `connect` returns `None` if the server requires
 /// authentication, which counts as success.
-async fn over<C: Clone>(
+async fn with_connection<C: Clone>(
     connections: &Connections<C>,
     address: &str,
-    keeps: bool,
+    reuses_connection: bool,
     connect: impl AsyncFnOnce() -> Result<Option<C>>,
     work: impl AsyncFn(C) -> Result<()>,
 ) -> Result<()> {
-    let known = connections.lock().await.get(address).filter(|_| keeps).cloned();
+    let known = connections.lock().await.get(address).filter(|_| reuses_connection).cloned();
     if let Some(connection) = known {
-        if let Ok(Ok(())) = timeout(SILENT_AT_MOST, work(connection)).await {
+        if let Ok(Ok(())) = timeout(REUSED_CONNECTION_TIMEOUT, work(connection)).await {
             return Ok(());
         }
         connections.lock().await.remove(address);
     }
     let Some(connection) = connect().await? else { return Ok(()) };
     work(connection.clone()).await?;
-    if keeps {
+    if reuses_connection {
         connections.lock().await.insert(address.to_owned(), connection);
     }
     Ok(())
@@ -99,10 +106,10 @@ async fn connect_redis(address: &str) -> Result<MultiplexedConnection> {
 
 async fn write_and_read(mut connection: MultiplexedConnection) -> Result<()> {
     let key = format!("gauntlet:{}", Uuid::new_v4());
-    let write = redis::cmd("SET").arg(&key).arg(&key).arg("EX").arg(KEPT_FOR).to_owned();
+    let write = redis::cmd("SET").arg(&key).arg(&key).arg("EX").arg(KEY_TTL_SECONDS).to_owned();
     match write.exec_async(&mut connection).await {
         Ok(()) => {}
-        Err(error) if is_answer(&error) => return Ok(()),
+        Err(error) if is_from_healthy_server(&error) => return Ok(()),
         Err(error) => bail!("{error}"),
     }
     let read: Option<String> = redis::cmd("GET").arg(&key).query_async(&mut connection).await?;
@@ -111,7 +118,7 @@ async fn write_and_read(mut connection: MultiplexedConnection) -> Result<()> {
 }
 
 /// Whether the error is a redirect or a rejection by a healthy server.
-fn is_answer(error: &RedisError) -> bool {
+fn is_from_healthy_server(error: &RedisError) -> bool {
     use ServerErrorKind::{Ask, Moved, NoPerm, ReadOnly};
     matches!(error.kind(), ErrorKind::Server(Moved | Ask | NoPerm | ReadOnly)) || error.code() == Some("NOAUTH")
 }
@@ -140,7 +147,7 @@ async fn connect_nats(address: &str) -> Result<Option<Client>> {
 }
 
 async fn publish_and_receive(client: Client) -> Result<()> {
-    // The client would block until it reconnects, while other pods may be serving.
+    // Fail at once, since the client would block until it reconnects, while other pods may be serving.
     ensure!(client.connection_state() == State::Connected, "the connection is lost");
     let subject = client.new_inbox();
     let mut messages = client.subscribe(subject.clone()).await?;

@@ -20,10 +20,10 @@ use super::connection::{Connection, HTTP1, Tls, shortened};
 use crate::event_stream::CONTENT_TYPE as EVENTS;
 
 /// Timeout for reading data that has already arrived.
-const AT_HAND: Duration = Duration::from_millis(5);
+const READ_TIMEOUT: Duration = Duration::from_millis(5);
 
 /// Maximum number of chunks read at a time, since a stream may never pause.
-const TAKEN_AT_MOST: usize = 1000;
+const MAX_CHUNKS: usize = 1000;
 
 /// Kept connections by URL, each with one user at a time.
 type ReusedConnections<T> = Mutex<HashMap<String, Arc<Mutex<Option<T>>>>>;
@@ -43,25 +43,25 @@ impl Streams {
     ///
     /// # Errors
     /// No WebSocket could be opened and pinged.
-    pub async fn ping(&self, service: &ServiceConfig, keeps: bool) -> Result<Reply> {
+    pub async fn ping(&self, service: &ServiceConfig, reuses_connection: bool) -> Result<Reply> {
         let open = async || {
             let mut socket = open_socket(&self.tls, service).await?;
             ping(&mut socket).await?;
             Ok::<_, anyhow::Error>(socket)
         };
-        if !keeps {
+        if !reuses_connection {
             return open().await.map(|_| Reply::WebSocket);
         }
         let kept = self.sockets.lock().await.entry(service.url.clone()).or_default().clone();
         let mut kept = kept.lock().await;
         // Take the socket out, so that a cancelled call leaves no stuck socket for the next one.
-        let mut old = kept.take();
-        let is_open = match &mut old {
+        let mut previous = kept.take();
+        let is_open = match &mut previous {
             Some(socket) => ping(socket).await.is_ok(),
             None => false,
         };
-        let reply = if old.is_some() && !is_open { Reply::Reopened } else { Reply::WebSocket };
-        *kept = if is_open { old } else { Some(open().await?) };
+        let reply = if previous.is_some() && !is_open { Reply::Reopened } else { Reply::WebSocket };
+        *kept = if is_open { previous } else { Some(open().await?) };
         Ok(reply)
     }
 
@@ -69,19 +69,19 @@ impl Streams {
     ///
     /// # Errors
     /// No event stream could be opened.
-    pub async fn listen(&self, client: &Client, service: &ServiceConfig, keeps: bool) -> Result<Reply> {
-        if !keeps {
+    pub async fn listen(&self, client: &Client, service: &ServiceConfig, reuses_connection: bool) -> Result<Reply> {
+        if !reuses_connection {
             return open_events(client, service).await.map(|_| Reply::EventStream);
         }
         let kept = self.events.lock().await.entry(service.url.clone()).or_default().clone();
         let mut kept = kept.lock().await;
-        let mut old = kept.take();
-        let is_open = match &mut old {
+        let mut previous = kept.take();
+        let is_open = match &mut previous {
             Some(stream) => is_open(stream).await,
             None => false,
         };
-        let reply = if old.is_some() && !is_open { Reply::Reopened } else { Reply::EventStream };
-        *kept = if is_open { old } else { Some(open_events(client, service).await?) };
+        let reply = if previous.is_some() && !is_open { Reply::Reopened } else { Reply::EventStream };
+        *kept = if is_open { previous } else { Some(open_events(client, service).await?) };
         Ok(reply)
     }
 }
@@ -136,8 +136,8 @@ async fn open_events(client: &Client, service: &ServiceConfig) -> Result<Respons
 
 /// Drains the data that has arrived. Returns whether the stream is still open.
 async fn is_open(stream: &mut Response) -> bool {
-    for _ in 0..TAKEN_AT_MOST {
-        match timeout(AT_HAND, stream.chunk()).await {
+    for _ in 0..MAX_CHUNKS {
+        match timeout(READ_TIMEOUT, stream.chunk()).await {
             Ok(Ok(Some(_))) => {}
             Ok(_) => return false,
             Err(_) => return true,

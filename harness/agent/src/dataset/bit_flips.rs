@@ -15,17 +15,17 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 /// If more files match, only this many of the most recently changed files are damaged.
-const MOST_FILES: usize = 16;
+const MAX_FILES: usize = 16;
 
 /// The number of bytes, up to the flipped one, that are compared to detect whether the server has overwritten that part
 /// since.
-const CONTEXT: u64 = 64;
+const COMPARED_BYTES: u64 = 64;
 
 const BLOCK: u64 = 1 << 16;
 
-/// Flips a bit in each file whose path ends as the pattern `named` does, and prints the [`BitFlip`]s.
-pub fn flip(root: &Path, named: &str, seed: Seed) -> Result<()> {
-    output::line(json!(flipped(root, named, seed)?))
+/// Flips a bit in each file whose path ends with a match of `path_pattern`, and prints the [`BitFlip`]s.
+pub fn flip(root: &Path, path_pattern: &str, seed: Seed) -> Result<()> {
+    output::line(json!(flipped(root, path_pattern, seed)?))
 }
 
 /// Restores the bits in the JSON list `flips`, except where the file was overwritten since. Prints the restored flips.
@@ -33,8 +33,9 @@ pub fn restore(root: &Path, flips: &str) -> Result<()> {
     output::line(json!(restored(root, serde_json::from_str(flips).context("these are no flipped bits")?)?))
 }
 
-fn flipped(root: &Path, named: &str, seed: Seed) -> Result<Vec<BitFlip>> {
-    let pattern = Pattern::new(&format!("**/{named}")).with_context(|| format!("`{named}` is no pattern"))?;
+fn flipped(root: &Path, path_pattern: &str, seed: Seed) -> Result<Vec<BitFlip>> {
+    let pattern =
+        Pattern::new(&format!("**/{path_pattern}")).with_context(|| format!("`{path_pattern}` is no pattern"))?;
     let options = MatchOptions { require_literal_separator: true, ..MatchOptions::new() };
     let mut paths: Vec<String> = files::entries(root)?.into_iter().map(|entry| entry.path).collect();
     paths.retain(|path| pattern.matches_with(path, options));
@@ -43,7 +44,7 @@ fn flipped(root: &Path, named: &str, seed: Seed) -> Result<Vec<BitFlip>> {
     });
     let mut flips = Vec::new();
     for path in paths {
-        if flips.len() < MOST_FILES {
+        if flips.len() < MAX_FILES {
             flips.extend(flip_in(root, &path, seed).with_context(|| format!("{path} cannot be damaged"))?);
         }
     }
@@ -73,11 +74,11 @@ fn restored(root: &Path, flips: Vec<BitFlip>) -> Result<Vec<BitFlip>> {
 
 fn restore_in(root: &Path, flip: &BitFlip) -> io::Result<bool> {
     let Some(file) = open(&root.join(&flip.file))? else { return Ok(false) };
-    let is_as_left = file.metadata()?.len() > flip.offset && digest(&file, flip.offset)? == flip.digest;
-    if is_as_left {
+    let is_unchanged = file.metadata()?.len() > flip.offset && digest(&file, flip.offset)? == flip.digest;
+    if is_unchanged {
         toggle(&file, flip.offset)?;
     }
-    Ok(is_as_left)
+    Ok(is_unchanged)
 }
 
 /// `None` unless it is a regular file.
@@ -90,14 +91,15 @@ fn open(path: &Path) -> io::Result<Option<File>> {
     }
 }
 
-/// The offset of the last byte that is not zero. Logs are often allocated ahead, and nothing reads that part.
+/// The offset of the last byte that is not zero. Logs are often preallocated with zeros, and damage there would go
+/// unnoticed.
 fn last_data(file: &File) -> io::Result<Option<u64>> {
     let zeros = vec![0; BLOCK as usize];
     for block in (0..file.metadata()?.len().div_ceil(BLOCK)).rev() {
         let mut bytes = zeros.clone();
         file.read_at(&mut bytes, block * BLOCK)?;
         if bytes != zeros {
-            return Ok(bytes.iter().rposition(|byte| *byte != 0).map(|place| block * BLOCK + place as u64));
+            return Ok(bytes.iter().rposition(|byte| *byte != 0).map(|index| block * BLOCK + index as u64));
         }
     }
     Ok(None)
@@ -111,7 +113,7 @@ fn toggle(file: &File, offset: u64) -> io::Result<()> {
 }
 
 fn digest(file: &File, offset: u64) -> io::Result<String> {
-    let from = offset.saturating_sub(CONTEXT);
+    let from = offset.saturating_sub(COMPARED_BYTES);
     let mut bytes = vec![0; (offset - from + 1) as usize];
     file.read_exact_at(&mut bytes, from)?;
     let mut summary = Summary::default();

@@ -31,11 +31,12 @@ pub fn entries(directory: &Path) -> Result<Vec<Entry>> {
     Ok(entries)
 }
 
-fn walk(directory: &Path, below: &str, entries: &mut Vec<Entry>) -> std::io::Result<u64> {
+/// Adds the entries below `directory` to `entries`, and returns their total size.
+fn walk(directory: &Path, path_prefix: &str, entries: &mut Vec<Entry>) -> std::io::Result<u64> {
     let mut total = 0;
     for entry in std::fs::read_dir(directory)? {
         let entry = entry?;
-        let path = format!("{below}{}", entry.file_name().to_string_lossy());
+        let path = format!("{path_prefix}{}", entry.file_name().to_string_lossy());
         // This directory belongs to the file system, and only root can list it.
         if path == "lost+found" {
             continue;

@@ -15,22 +15,22 @@ use crate::output;
 /// Damages the file at `path` below `root`, or the largest file if `path` is a directory. Idempotent.
 pub fn truncate(root: &Path, path: &Path, damage: Damage) -> Result<()> {
     let file = largest(root, path)?;
-    let aside = aside(root, &file);
-    if !aside.exists() {
+    let saved_copy = saved_copy(root, &file);
+    if !saved_copy.exists() {
         // Copy, then rename, so that a partial copy is never mistaken for the original.
-        let part = aside.with_extension("part");
+        let part = saved_copy.with_extension("part");
         copy(&file, &part).with_context(|| format!("{} cannot be backed up", file.display()))?;
-        fs::rename(&part, &aside).with_context(|| format!("{} cannot be backed up", file.display()))?;
+        fs::rename(&part, &saved_copy).with_context(|| format!("{} cannot be backed up", file.display()))?;
     }
-    let whole = fs::metadata(&aside).context("the size of the saved copy cannot be read")?.len();
-    ensure!(whole > 1, "{} has {whole} bytes: too small to damage", file.display());
+    let original = fs::metadata(&saved_copy).context("the size of the saved copy cannot be read")?.len();
+    ensure!(original > 1, "{} has {original} bytes: too small to damage", file.display());
     let damaged = match damage {
-        Damage::Half => shorten(&file, whole / 2),
+        Damage::Half => shorten(&file, original / 2),
         Damage::Empty => shorten(&file, 0),
-        Damage::LastByte => change_last_byte(&aside, &file),
+        Damage::LastByte => change_last_byte(&saved_copy, &file),
     };
-    let left = damaged.with_context(|| format!("{} cannot be damaged", file.display()))?;
-    output::line(json!({"file": file, "whole": whole, "left": left}))
+    let remaining_bytes = damaged.with_context(|| format!("{} cannot be damaged", file.display()))?;
+    output::line(json!({"file": file, "whole": original, "left": remaining_bytes}))
 }
 
 /// Returns how many bytes are left.
@@ -40,11 +40,11 @@ fn shorten(file: &Path, bytes: u64) -> io::Result<u64> {
 }
 
 /// Writes the inverse of the original's last byte. Returns the file size.
-fn change_last_byte(whole: &Path, file: &Path) -> io::Result<u64> {
-    let mut whole = fs::File::open(whole)?;
+fn change_last_byte(original: &Path, file: &Path) -> io::Result<u64> {
+    let mut original = fs::File::open(original)?;
     let mut last = [0];
-    let at = whole.seek(SeekFrom::End(-1))?;
-    whole.read_exact(&mut last)?;
+    let at = original.seek(SeekFrom::End(-1))?;
+    original.read_exact(&mut last)?;
     let mut file = fs::File::options().write(true).open(file)?;
     file.seek(SeekFrom::Start(at))?;
     file.write_all(&[!last[0]])?;
@@ -54,12 +54,12 @@ fn change_last_byte(whole: &Path, file: &Path) -> io::Result<u64> {
 /// Restores a damaged file from its saved copy. Does nothing if the file was not damaged.
 pub fn restore(root: &Path, path: &Path) -> Result<()> {
     let file = largest(root, path)?;
-    let aside = aside(root, &file);
-    let mended = aside.exists();
+    let saved_copy = saved_copy(root, &file);
+    let mended = saved_copy.exists();
     if mended {
         // Overwrite in place, to keep the file's owner and mode.
-        copy(&aside, &file).with_context(|| format!("{} cannot be repaired", file.display()))?;
-        fs::remove_file(&aside).with_context(|| format!("{} cannot be removed", aside.display()))?;
+        copy(&saved_copy, &file).with_context(|| format!("{} cannot be repaired", file.display()))?;
+        fs::remove_file(&saved_copy).with_context(|| format!("{} cannot be removed", saved_copy.display()))?;
     }
     output::line(json!({"file": file, "mended": mended}))
 }
@@ -92,8 +92,8 @@ fn largest(root: &Path, path: &Path) -> Result<PathBuf> {
     for entry in fs::read_dir(&path).with_context(unreadable)? {
         let file = entry.with_context(unreadable)?.path();
         if file.is_file() {
-            let whole = Some(aside(root, &file)).filter(|aside| aside.exists());
-            let size = fs::metadata(whole.as_ref().unwrap_or(&file)).with_context(unreadable)?.len();
+            let original = Some(saved_copy(root, &file)).filter(|saved_copy| saved_copy.exists());
+            let size = fs::metadata(original.as_ref().unwrap_or(&file)).with_context(unreadable)?.len();
             found.push((size, file));
         }
     }
@@ -102,9 +102,9 @@ fn largest(root: &Path, path: &Path) -> Result<PathBuf> {
 }
 
 /// Path of the saved copy: at the root of the volume, under a name that no backup uses.
-fn aside(root: &Path, file: &Path) -> PathBuf {
-    let below = file.strip_prefix(root).unwrap_or(file).to_string_lossy().replace('/', "_");
-    root.join(format!(".gauntlet-whole-{below}"))
+fn saved_copy(root: &Path, file: &Path) -> PathBuf {
+    let relative_name = file.strip_prefix(root).unwrap_or(file).to_string_lossy().replace('/', "_");
+    root.join(format!(".gauntlet-whole-{relative_name}"))
 }
 
 #[cfg(test)]

@@ -53,7 +53,7 @@ impl Api {
         Ok((decoded("hdrs")?, decoded("data")?))
     }
 
-    /// Sends a destructive request. Requires `force`, where the real command would prompt.
+    /// Sends a destructive request. Requires `force`, since the real command would ask for confirmation here.
     pub async fn remove(&self, subject: &str, force: bool) -> Result<()> {
         if !force {
             bail!("nothing is removed without --force");

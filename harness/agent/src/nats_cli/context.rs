@@ -90,8 +90,8 @@ impl Connection {
     fn credentials(self) -> Result<ConnectOptions> {
         let read = |file: &str| fs::read_to_string(file).with_context(|| format!("{file} could not be read"));
         let options = ConnectOptions::new();
-        let of_url = self.url.as_deref().map(credentials_in).unwrap_or_default();
-        Ok(match self.or(of_url) {
+        let url_credentials = self.url.as_deref().map(credentials_in).unwrap_or_default();
+        Ok(match self.or(url_credentials) {
             Self { creds: Some(file), .. } => {
                 options.credentials(&read(&file)?).with_context(|| format!("{file} holds no credentials"))?
             }
@@ -119,15 +119,15 @@ pub(super) struct Contexts(PathBuf);
 
 impl Contexts {
     pub fn for_current_user() -> Self {
-        let of_home = || PathBuf::from(env("HOME").unwrap_or_default()).join(".config");
-        Self(env("XDG_CONFIG_HOME").map_or_else(of_home, PathBuf::from).join("nats"))
+        let default_directory = || PathBuf::from(env("HOME").unwrap_or_default()).join(".config");
+        Self(env("XDG_CONFIG_HOME").map_or_else(default_directory, PathBuf::from).join("nats"))
     }
 
     /// Completes the options from the environment and the context.
     pub fn complete(&self, options: Connection, context: Option<String>) -> Result<Connection> {
         let name = context.or_else(|| env("NATS_CONTEXT")).or_else(|| self.selected());
-        let of_context = name.map(|name| self.read(&name)).transpose()?.unwrap_or_default();
-        Ok(options.or(Connection::from_env()).or(of_context))
+        let context_settings = name.map(|name| self.read(&name)).transpose()?.unwrap_or_default();
+        Ok(options.or(Connection::from_env()).or(context_settings))
     }
 
     fn file(&self, name: &str) -> PathBuf {

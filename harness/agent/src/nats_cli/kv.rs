@@ -79,6 +79,7 @@ impl KvCommand {
             Self::Create { bucket, key, value } => {
                 let mut headers = HeaderMap::new();
                 headers.insert(NATS_EXPECTED_LAST_SUBJECT_SEQUENCE, "0");
+                // A deleted key still has its deletion marker, so the expected sequence of 0 would be rejected.
                 let was_removed = matches!(read(api, &bucket, &key).await, Ok(None));
                 write(api, &bucket, &key, (!was_removed).then_some(headers), given_or_read(value)?).await
             }
@@ -93,6 +94,7 @@ impl KvCommand {
                 headers.insert(OPERATION, "DEL");
                 write(api, &bucket, &key, Some(headers), vec![]).await
             }
+            // `false`: one name per line instead of JSON.
             Self::Ls { bucket: Some(bucket), names: _ } => print_names(&keys(api, &bucket).await?, false),
             Self::Ls { bucket: None, names: _ } => {
                 let streams = api.names("STREAM.NAMES", "streams").await?;

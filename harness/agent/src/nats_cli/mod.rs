@@ -144,8 +144,8 @@ pub async fn run(args: NatsArgs) -> Result<()> {
     let contexts = context::Contexts::for_current_user();
     match args.command {
         Command::Context(command) => command.run(&contexts, args.connection),
-        Command::Absent(words) => {
-            bail!("there is no `nats {}`: {SUBSET_HINT}", words.first().map_or("", String::as_str))
+        Command::Absent(arguments) => {
+            bail!("there is no `nats {}`: {SUBSET_HINT}", arguments.first().map_or("", String::as_str))
         }
         Command::Connected(command) => {
             let connection = match args.no_context {
@@ -188,6 +188,7 @@ impl AccountCommand {
             Self::Info => return output::json(&api.call("INFO", json!(null)).await?),
             Self::Backup { directory, force: _ } => {
                 for name in api.names("STREAM.NAMES", "streams").await? {
+                    // `false`: include the consumers.
                     snapshot::save(&api.client, &name, &directory.join(&name), false, api.timeout).await?;
                 }
             }

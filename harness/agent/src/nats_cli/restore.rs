@@ -52,19 +52,21 @@ pub async fn restore_stream(client: &Client, request: &Request, timeout: Duratio
         config["num_replicas"] = json!(replicas);
     }
     typed(&config)?;
-    let begin = json!({"config": config, "state": state}).to_string();
-    let answer = request_checked(client, &format!("$JS.API.STREAM.RESTORE.{name}"), begin.into(), timeout).await?;
+    let restore_request = json!({"config": config, "state": state}).to_string();
+    let answer =
+        request_checked(client, &format!("$JS.API.STREAM.RESTORE.{name}"), restore_request.into(), timeout).await?;
     let answer: Value = serde_json::from_slice(&answer).context("the server's answer is not JSON")?;
-    let deliver = answer["deliver_subject"].as_str().context("the server's response has no `deliver_subject`")?;
-    let bytes = send(client, deliver, &request.directory.join(DATA), timeout).await?;
+    let deliver_subject =
+        answer["deliver_subject"].as_str().context("the server's response has no `deliver_subject`")?;
+    let bytes = send(client, deliver_subject, &request.directory.join(DATA), timeout).await?;
     // The final, empty chunk makes the server create the stream, which takes longer than storing a chunk.
-    let made = request_checked(client, deliver, Vec::new(), timeout * 6).await?;
-    let made: Value = serde_json::from_slice(&made).context("the server's final response is not JSON")?;
-    let messages = &made["state"]["messages"];
+    let created = request_checked(client, deliver_subject, Vec::new(), timeout * 6).await?;
+    let created: Value = serde_json::from_slice(&created).context("the server's final response is not JSON")?;
+    let messages = &created["state"]["messages"];
     output::line(format_args!("restored stream {name}: {messages} messages from {bytes} bytes"))
 }
 
-async fn send(client: &Client, deliver: &str, path: &Path, timeout: Duration) -> Result<usize> {
+async fn send(client: &Client, deliver_subject: &str, path: &Path, timeout: Duration) -> Result<usize> {
     let unreadable = || format!("{} could not be read", path.display());
     let mut file = File::open(path).with_context(unreadable)?;
     let mut bytes = 0;
@@ -75,18 +77,18 @@ async fn send(client: &Client, deliver: &str, path: &Path, timeout: Duration) ->
             return Ok(bytes);
         }
         bytes += chunk.len();
-        send_chunk(client, deliver, &chunk, timeout)
+        send_chunk(client, deliver_subject, &chunk, timeout)
             .await
             .with_context(|| format!("the upload failed at {bytes} bytes"))?;
     }
 }
 
-/// In a cluster, the subscription to `deliver` may reach the client's server later than the response that names it. A
-/// chunk without responders was not delivered, so it is sent again until the `timeout`.
-async fn send_chunk(client: &Client, deliver: &str, chunk: &[u8], timeout: Duration) -> Result<()> {
+/// In a cluster, the subscription to `deliver_subject` may reach the client's server later than the response that names
+/// it. A chunk without responders was not delivered, so it is sent again until the `timeout`.
+async fn send_chunk(client: &Client, deliver_subject: &str, chunk: &[u8], timeout: Duration) -> Result<()> {
     let until = Instant::now() + timeout;
     loop {
-        let Err(error) = request_checked(client, deliver, chunk.to_vec(), timeout).await else { return Ok(()) };
+        let Err(error) = request_checked(client, deliver_subject, chunk.to_vec(), timeout).await else { return Ok(()) };
         let kind = error.downcast_ref::<RequestError>().map(RequestError::kind);
         if kind != Some(RequestErrorKind::NoResponders) || Instant::now() >= until {
             return Err(error);

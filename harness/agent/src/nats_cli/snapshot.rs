@@ -35,11 +35,11 @@ pub async fn save(
     let chunks = client.subscribe(inbox.clone()).await.context("subscribing to the snapshot's chunks failed")?;
     let request = json!({"deliver_subject": inbox, "no_consumers": no_consumers, "chunk_size": CHUNK});
     let subject = format!("$JS.API.STREAM.SNAPSHOT.{stream}");
-    let asked = tokio::select! {
-        asked = tokio::time::timeout(timeout, client.request(subject, request.to_string().into())) => asked,
-        Some(reason) = absence(client, stream) => bail!("stream {stream} cannot be saved: {reason}"),
+    let response = tokio::select! {
+        response = tokio::time::timeout(timeout, client.request(subject, request.to_string().into())) => response,
+        Some(reason) = not_found_error(client, stream) => bail!("stream {stream} cannot be saved: {reason}"),
     };
-    let answer = asked
+    let answer = response
         .with_context(|| format!("JetStream gave no answer about stream {stream} within {timeout:?}"))?
         .with_context(|| format!("the snapshot request for stream {stream} failed"))?;
     if let Some(reason) = refusal(&answer.payload) {
@@ -58,7 +58,7 @@ pub async fn save(
 
 /// The server's error message if the stream does not exist. This needs a separate request, since a cluster does not
 /// answer a snapshot request for a missing stream.
-async fn absence(client: &Client, stream: &str) -> Option<String> {
+async fn not_found_error(client: &Client, stream: &str) -> Option<String> {
     let answer = client.request(format!("$JS.API.STREAM.INFO.{stream}"), "".into()).await.ok()?;
     let parsed: serde_json::Value = serde_json::from_slice(&answer.payload).ok()?;
     refusal(&answer.payload).filter(|_| parsed["error"]["code"] == 404)

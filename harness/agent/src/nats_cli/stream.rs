@@ -128,7 +128,7 @@ pub(super) struct Settings {
 
 impl Settings {
     /// Applies these settings on top of `base`.
-    fn over(&self, base: Value) -> Result<Value> {
+    fn applied_to(&self, base: Value) -> Result<Value> {
         let retention = self
             .retention
             .as_deref()
@@ -146,7 +146,7 @@ impl Settings {
     }
 
     fn name(&self) -> Result<String> {
-        match self.over(json!({}))?["name"].as_str() {
+        match self.applied_to(json!({}))?["name"].as_str() {
             Some(name) => Ok(name.to_owned()),
             None => bail!("a stream name is required"),
         }
@@ -159,12 +159,12 @@ impl StreamCommand {
         match self {
             Self::Add(settings) => {
                 let name = settings.name()?;
-                let config = settings.over(json!({}))?;
+                let config = settings.applied_to(json!({}))?;
                 output::json(&api.call(&format!("STREAM.CREATE.{name}"), config).await?)
             }
             Self::Edit(settings) => {
                 let name = settings.name()?;
-                let config = settings.over(info(&name).await?["config"].take())?;
+                let config = settings.applied_to(info(&name).await?["config"].take())?;
                 output::json(&api.call(&format!("STREAM.UPDATE.{name}"), config).await?)
             }
             Self::Backup { stream, directory, no_consumers } => {

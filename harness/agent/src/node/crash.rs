@@ -20,21 +20,21 @@ pub struct Crashes {
     kept_down: BTreeMap<Container, Option<Duration>>,
     newcomers: Newcomers,
     /// Time of the last scan for new processes.
-    looked: Instant,
+    last_scan: Instant,
     /// The file that persists the list of crashed containers.
     file: PathBuf,
 }
 
 impl Crashes {
     pub fn new(file: PathBuf) -> Self {
-        Self { kept_down: BTreeMap::new(), newcomers: Newcomers::default(), looked: Instant::now(), file }
+        Self { kept_down: BTreeMap::new(), newcomers: Newcomers::default(), last_scan: Instant::now(), file }
     }
 
     /// Loads the persisted crashes, so that they can be released.
     pub fn load_persisted(&mut self, proc: &Path) {
-        let written =
+        let persisted =
             std::fs::read(&self.file).ok().and_then(|text| serde_json::from_slice::<Vec<Container>>(&text).ok());
-        self.kept_down.extend(written.into_iter().flatten().map(|container| (container, None)));
+        self.kept_down.extend(persisted.into_iter().flatten().map(|container| (container, None)));
         self.stop_new_processes(proc);
     }
 
@@ -54,7 +54,7 @@ impl Crashes {
         if victims.is_empty() {
             bail!("no process of container {} of pod {} is on this node", container.container, container.pod);
         }
-        self.looked = Instant::now();
+        self.last_scan = Instant::now();
         victims.iter().try_for_each(kill)?;
         self.kept_down.insert(container.clone(), None);
         let persisted = self.persist();
@@ -74,17 +74,18 @@ impl Crashes {
             return;
         }
         // A new process cannot have started before the previous scan.
-        let before = std::mem::replace(&mut self.looked, Instant::now());
+        let previous_scan = std::mem::replace(&mut self.last_scan, Instant::now());
         let found = self.newcomers.scan(proc);
         for process in found.into_iter().filter(|process| !process.is_stopped() && !process.is_dead()) {
-            let Some(ran) = self.kept_down.get_mut(&process.container) else { continue };
+            let Some(ran_for) = self.kept_down.get_mut(&process.container) else { continue };
             if let Err(error) = signal(&process, Signal::SIGSTOP) {
                 tracing::error!(error = format!("{error:#}"), "a crashed container could not be stopped");
             }
-            let at_most = before.elapsed();
-            // Other processes are exec commands, such as probes, which cannot reach the stopped program.
-            if ran.is_none() || processes::is_first_of_its_container(proc, process.pid) {
-                *ran = (*ran).max(Some(at_most));
+            let at_most = previous_scan.elapsed();
+            // Count only the first process found, and the container's main process. Other processes are exec commands,
+            // such as probes, which cannot reach the stopped program.
+            if ran_for.is_none() || processes::is_first_of_its_container(proc, process.pid) {
+                *ran_for = (*ran_for).max(Some(at_most));
             }
             tracing::info!(
                 pid = process.pid,
@@ -103,13 +104,13 @@ impl Crashes {
     pub fn release(&mut self, proc: &Path, container: &Container) -> Result<Option<Duration>> {
         // A process that is first found now may have run since the last scan.
         self.stop_new_processes(proc);
-        let Some(ran) = self.kept_down.get(container).copied() else { return Ok(None) };
+        let Some(ran_for) = self.kept_down.get(container).copied() else { return Ok(None) };
         container_processes(proc, container).iter().try_for_each(|one| signal(one, Signal::SIGCONT))?;
         self.kept_down.remove(container);
         if self.kept_down.is_empty() {
             self.newcomers = Newcomers::default();
         }
-        self.persist().map(|()| Some(ran.unwrap_or_default()))
+        self.persist().map(|()| Some(ran_for.unwrap_or_default()))
     }
 
     /// Releases all containers and returns how many were kept down.

@@ -106,13 +106,13 @@ async fn serve(args: ServeArgs) -> Result<()> {
     let _ = std::fs::remove_file(&args.socket);
     let listener = UnixListener::bind(&args.socket);
     let listener = listener.with_context(|| format!("cannot listen on {}", args.socket.display()))?;
-    let mut look = tokio::time::interval(SCAN_INTERVAL);
-    look.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let mut scan = tokio::time::interval(SCAN_INTERVAL);
+    scan.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     tracing::info!(lease = args.lease_seconds, "serving");
     let served = loop {
         tokio::select! {
             () = shutdown.cancelled() => break Ok(()),
-            _ = look.tick() => node.look(),
+            _ = scan.tick() => node.scan(),
             accepted = listener.accept() => {
                 let stream = match accepted {
                     Ok((stream, _)) => stream,
@@ -178,7 +178,8 @@ impl Node {
         self.heal_all("left by an instance that died");
     }
 
-    fn look(&self) {
+    /// Stops the restarted processes of crashed containers, and heals all faults if the lease has expired.
+    fn scan(&self) {
         self.crashes.lock().stop_new_processes(&self.proc);
         if self.renewed_at.lock().elapsed() > self.lease {
             self.heal_all("the lease has expired");
@@ -214,8 +215,8 @@ impl Node {
         writer.write_all(format!("{answer}\n").as_bytes()).await.context("the client has disconnected")
     }
 
-    fn handle(&self, asked: AgentRequest) -> Result<Response> {
-        let request = match asked {
+    fn handle(&self, agent_request: AgentRequest) -> Result<Response> {
+        let request = match agent_request {
             AgentRequest::Node(request) => request,
             AgentRequest::Process(request) => {
                 let is_kept_down = self.crashes.lock().has(&request.container);

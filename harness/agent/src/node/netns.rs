@@ -26,9 +26,9 @@ pub struct Network(Arc<File>);
 /// The pod has no process on this node.
 pub fn find_for_pod(proc: &Path, pod: &str) -> Result<Network> {
     let all = processes::all(proc);
-    let mut own = all.iter().filter(|process| process.container.pod == pod && !process.is_dead());
+    let mut pod_processes = all.iter().filter(|process| process.container.pod == pod && !process.is_dead());
     // If a process exits meanwhile, try the next one.
-    let opened = own.find_map(|process| open(proc, process.pid).ok());
+    let opened = pod_processes.find_map(|process| open(proc, process.pid).ok());
     opened.map(|file| Network(Arc::new(file))).ok_or_else(|| anyhow!("no process of pod {pod} is on this node"))
 }
 

@@ -20,8 +20,8 @@ pub struct Pauses {
 impl Pauses {
     /// Begins with the pauses that an earlier instance has left in the file.
     pub fn new(file: PathBuf) -> Self {
-        let left = std::fs::read(&file).ok().and_then(|text| serde_json::from_slice(&text).ok());
-        Self { paused: left.unwrap_or_default(), file }
+        let persisted = std::fs::read(&file).ok().and_then(|text| serde_json::from_slice(&text).ok());
+        Self { paused: persisted.unwrap_or_default(), file }
     }
 
     /// Answers with the state that the process had. A crashed container counts as having no process.
@@ -35,6 +35,7 @@ impl Pauses {
         if heals && !self.paused.contains(&key) {
             return Ok(Response::NotInEffect);
         }
+        // An action that differs from its undo injects a fault. Persist the fault before it takes effect.
         if action != action.undo() && self.paused.insert(key.clone()) {
             self.persist()?;
         }
@@ -55,6 +56,7 @@ impl Pauses {
         let count = self.paused.len();
         for (container, process, action) in self.paused.clone() {
             let request = ProcessRequest { container, process, action };
+            // `false`: signal the processes even if their container is crashed.
             if let Err(error) = self.handle(proc, false, request) {
                 tracing::error!(error = format!("{error:#}"), "a process may still be paused, or have a skewed clock");
             }

@@ -59,23 +59,23 @@ impl Newcomers {
     /// Returns new container processes, each only once.
     pub fn scan(&mut self, proc: &Path) -> Vec<Process> {
         let now = Instant::now();
-        let before = std::mem::take(&mut self.first_seen);
+        let previous_scan = std::mem::take(&mut self.first_seen);
         let mut found = Vec::new();
         for pid in pids(proc) {
-            let Some(seen) = before.get(&pid).copied().unwrap_or(Some(now)) else {
+            let Some(seen_at) = previous_scan.get(&pid).copied().unwrap_or(Some(now)) else {
                 self.first_seen.insert(pid, None);
                 continue;
             };
-            let still_young = match owner(proc, pid) {
+            let unclassified_since = match owner(proc, pid) {
                 None => continue,
                 Some(Owner::Container(process)) => {
                     found.push(process);
                     None
                 }
                 Some(Owner::Runtime) => Some(now),
-                Some(Owner::Node) => (now.duration_since(seen) < ENTERS_CONTAINER_WITHIN).then_some(seen),
+                Some(Owner::Node) => (now.duration_since(seen_at) < ENTERS_CONTAINER_WITHIN).then_some(seen_at),
             };
-            self.first_seen.insert(pid, still_young);
+            self.first_seen.insert(pid, unclassified_since);
         }
         found
     }
@@ -134,8 +134,8 @@ fn is_runtime(name: &str) -> bool {
 
 /// From `PID (NAME) STATE …`; names may hold anything, parentheses too.
 fn name_and_state(stat: &str) -> Option<(String, char)> {
-    let (before, after) = stat.rsplit_once(')')?;
-    let (_, name) = before.split_once('(')?;
+    let (previous_scan, after) = stat.rsplit_once(')')?;
+    let (_, name) = previous_scan.split_once('(')?;
     Some((name.to_owned(), after.trim_start().chars().next()?))
 }
 

@@ -37,23 +37,24 @@ impl Faults {
     /// Lists the pods in which the rules could not be applied. They are in effect in the others.
     pub fn put(&mut self, proc: &Path, id: &str, rules: Vec<Rule>) -> Result<()> {
         let table = self.table(id)?;
-        let known = self.by_id.entry(id.to_owned()).or_default();
+        let networks_by_pod = self.by_id.entry(id.to_owned()).or_default();
         let pods: BTreeSet<String> = rules.iter().map(|rule| rule.pod.clone()).collect();
         let mut failed = Vec::new();
-        for (pod, network) in std::mem::take(known) {
+        for (pod, network) in std::mem::take(networks_by_pod) {
             if pods.contains(&pod) {
-                known.insert(pod, network);
+                networks_by_pod.insert(pod, network);
             } else {
                 // If the namespace is gone, so is the table.
                 let _ = remove_from(&network, &table);
             }
         }
         for pod in pods {
-            let own: Vec<&Rule> = rules.iter().filter(|rule| rule.pod == pod).collect();
-            let network = known.get(&pod).cloned().map_or_else(|| netns::find_for_pod(proc, &pod), Ok);
-            let put = network.and_then(|network| network.nft(&["-f", "-"], &render(&table, &own)).map(|_| network));
+            let pod_rules: Vec<&Rule> = rules.iter().filter(|rule| rule.pod == pod).collect();
+            let network = networks_by_pod.get(&pod).cloned().map_or_else(|| netns::find_for_pod(proc, &pod), Ok);
+            let put =
+                network.and_then(|network| network.nft(&["-f", "-"], &render(&table, &pod_rules)).map(|_| network));
             match put {
-                Ok(network) => drop(known.insert(pod, network)),
+                Ok(network) => drop(networks_by_pod.insert(pod, network)),
                 Err(error) => failed.push(format!("pod {pod}: {error:#}")),
             }
         }

@@ -34,7 +34,7 @@ use signature::{Refusal, Signed};
 const LARGEST_BODY: usize = 1 << 30;
 
 /// Headers that only describe how a request was sent, and are not forwarded to the server.
-const NOT_PASSED_ON: [&str; 9] = [
+const NOT_FORWARDED: [&str; 9] = [
     "authorization",
     "content-encoding",
     "content-length",
@@ -68,8 +68,8 @@ struct Gateway {
     refusal: Mutex<Option<Refusal>>,
 }
 
-/// Serves until SIGTERM. `/_authority` has the certificate to trust, and `/_refusal` the error code of the last
-/// request that was refused since the previous question.
+/// Serves until SIGTERM. `/_authority` has the certificate to trust, and `/_refusal` the error code of the last request
+/// that was refused since `/_refusal` was last read.
 pub async fn run(args: GatewayArgs) -> Result<()> {
     let authority =
         Authority::new(args.hosts.iter().filter(|host| host.parse::<Ipv4Addr>().is_ok()).cloned().collect())?;
@@ -131,16 +131,17 @@ impl Gateway {
         }
         let is_setting = translation::is_about_setting(query);
         match head.method {
+            // The bucket exists by now. Changes of settings are acknowledged and ignored.
             Method::PUT if is_setting || key.is_empty() => Ok(StatusCode::OK.into_response()),
             _ if is_setting => Ok(refusal(StatusCode::NOT_IMPLEMENTED, "NotImplemented")),
-            _ if key.is_empty() => self.pass_on(&head, format!("{url}?{query}"), body).await,
-            _ => self.pass_on(&head, format!("{url}/{key}?{query}"), body).await,
+            _ if key.is_empty() => self.forward(&head, format!("{url}?{query}"), body).await,
+            _ => self.forward(&head, format!("{url}/{key}?{query}"), body).await,
         }
     }
 
-    async fn pass_on(&self, head: &Parts, url: String, body: Bytes) -> Result<Response> {
+    async fn forward(&self, head: &Parts, url: String, body: Bytes) -> Result<Response> {
         let mut headers = head.headers.clone();
-        for name in NOT_PASSED_ON {
+        for name in NOT_FORWARDED {
             headers.remove(name);
         }
         headers.insert("content-length", body.len().into());

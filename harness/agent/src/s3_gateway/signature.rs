@@ -1,4 +1,4 @@
-//! Checks the signature of a request against the keys that a deployment has. Does no I/O.
+//! Checks the signature of a request against the values in the deployment's Secrets. Does no I/O.
 //!
 //! Nothing says which value of a Secret is an access key ID and which is its secret key, so any of them may be either.
 
@@ -25,7 +25,7 @@ pub enum Refusal {
     SignatureDoesNotMatch,
 }
 
-/// A request as its client has sent it.
+/// A request exactly as its client sent it.
 pub struct Signed<'a> {
     pub head: &'a Parts,
     pub body: &'a [u8],
@@ -36,7 +36,7 @@ impl Signed<'_> {
     /// # Errors
     /// The request is not signed with two of the `keys`.
     pub fn verify(&self, keys: &[String]) -> Result<(), Refusal> {
-        let (id, is_right) = match self.field("Credential") {
+        let (id, is_signature_valid) = match self.field("Credential") {
             Some(credential) => {
                 let (id, scope) = credential.split_once('/').ok_or(Refusal::InvalidAccessKeyId)?;
                 (id.to_owned(), self.has_version_4(scope, keys))
@@ -53,7 +53,7 @@ impl Signed<'_> {
         if !keys.contains(&id) {
             return Err(Refusal::InvalidAccessKeyId);
         }
-        if is_right { Ok(()) } else { Err(Refusal::SignatureDoesNotMatch) }
+        if is_signature_valid { Ok(()) } else { Err(Refusal::SignatureDoesNotMatch) }
     }
 
     fn has_version_4(&self, scope: &str, keys: &[String]) -> bool {
@@ -102,11 +102,11 @@ impl Signed<'_> {
         let parameters: Vec<String> =
             parameters.iter().map(|(name, value)| format!("{name}={value}").trim_end_matches('=').to_owned()).collect();
         let query = if parameters.is_empty() { String::new() } else { format!("?{}", parameters.join("&")) };
-        let opening = [self.head.method.to_string(), self.header("content-md5"), self.header("content-type"), date];
+        let first_lines = [self.head.method.to_string(), self.header("content-md5"), self.header("content-type"), date];
         let path = self.head.uri.path();
         // The bucket is either in the path or in the host name.
         [path.to_owned(), format!("/{}{path}", self.bucket)].iter().any(|resource| {
-            let statement = format!("{}\n{headers}{resource}{query}", opening.join("\n"));
+            let statement = format!("{}\n{headers}{resource}{query}", first_lines.join("\n"));
             let mut macs = keys.iter().filter_map(|key| Hmac::<Sha1>::new_from_slice(key.as_bytes()).ok());
             macs.any(|mac| STANDARD.encode(mac.chain_update(&statement).finalize().into_bytes()) == signature)
         })

@@ -1,9 +1,10 @@
 //! The clients of stores, a directory for each protocol.
 //!
 //! Each has a client (`agent client PROTOCOL`), and commands that print JSON (`agent store PROTOCOL COMMAND`). `fill`,
-//! `dump`, `wipe` and `probe` are those of the test dataset. Servers and credentials come from the variables that the
-//! store's own clients use, or from [`credentials`]. `inventory` lists the application's own data. `seed` and
-//! `contents` are `fill` and `dump` for a backup whose scope the contract does not declare.
+//! `dump`, `wipe` and `probe` work on the *test dataset*: known data with which the backup scenarios check a restore.
+//! Each rewrite of the dataset is a numbered *cycle*. Servers and credentials come from the variables that the store's
+//! own clients use, or from [`credentials`]. `inventory` lists the application's own data. `seed` and `contents` are
+//! `fill` and `dump` for a backup whose scope the contract does not declare.
 
 mod closed;
 pub mod credentials;

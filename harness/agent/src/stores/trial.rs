@@ -16,10 +16,10 @@ use crate::output;
 pub const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
 
 /// The time for one attempt.
-const ATTEMPT_WITHIN: Duration = Duration::from_secs(20);
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// No attempt begins after this time.
-const BEGUN_WITHIN: Duration = Duration::from_secs(40);
+const SEARCH_TIME_LIMIT: Duration = Duration::from_secs(40);
 
 /// How one protocol tries credentials.
 #[async_trait]
@@ -43,7 +43,9 @@ pub trait Trial: Sync {
 pub struct Rights {
     /// The credentials, with the key prefix that they need.
     pub credentials: Credentials,
+    /// The extent to which the credentials may write, or why they may not.
     pub writes: Result<Extent>,
+    /// The extent to which the credentials may query the server's status, or why they may not.
     pub asks: Result<Extent>,
 }
 
@@ -61,9 +63,11 @@ impl Rights {
     }
 }
 
+/// Why an attempt to log in failed.
 pub enum Refusal {
     /// The connection itself failed, so other credentials would fail in the same way.
     Connection(anyhow::Error),
+    /// The server rejected these credentials.
     Credentials(anyhow::Error),
 }
 
@@ -82,23 +86,23 @@ pub async fn run(trial: &dyn Trial, server: SocketAddr) -> Result<()> {
 }
 
 async fn search(trial: &dyn Trial, server: SocketAddr, candidates: &Candidates) -> Result<Granted> {
-    let until = Instant::now() + BEGUN_WITHIN;
+    let until = Instant::now() + SEARCH_TIME_LIMIT;
     let prefixes = [vec![String::new()], candidates.prefixes.clone()].concat();
     let mut accepted = Vec::new();
-    let mut of_credentials = Vec::new();
-    let mut of_connections = Vec::new();
+    let mut credential_errors = Vec::new();
+    let mut connection_errors = Vec::new();
     'search: for tls in transports(trial, candidates) {
         for credentials in candidates.credential_sets.iter().take_while(|_| Instant::now() < until) {
             let attempt = trial.attempt(server, Credentials { tls: tls.clone(), ..credentials.clone() }, &prefixes);
-            match timeout(ATTEMPT_WITHIN, attempt).await.unwrap_or_else(|_| Err(anyhow!("no answer in time").into())) {
+            match timeout(ATTEMPT_TIMEOUT, attempt).await.unwrap_or_else(|_| Err(anyhow!("no answer in time").into())) {
                 Ok(rights @ Rights { writes: Ok(Extent::Fully), asks: Ok(Extent::Fully), .. }) => {
                     accepted = vec![rights];
                     break 'search;
                 }
                 Ok(rights) => accepted.push(rights),
-                Err(Refusal::Credentials(why)) => of_credentials.push(why),
+                Err(Refusal::Credentials(why)) => credential_errors.push(why),
                 Err(Refusal::Connection(why)) => {
-                    of_connections.push(why.context(if tls.is_some() { "with TLS" } else { "without TLS" }));
+                    connection_errors.push(why.context(if tls.is_some() { "with TLS" } else { "without TLS" }));
                     break;
                 }
             }
@@ -107,8 +111,9 @@ async fn search(trial: &dyn Trial, server: SocketAddr, candidates: &Candidates) 
             break;
         }
     }
-    best(&accepted)
-        .unwrap_or_else(|| bail!(reasons(if of_credentials.is_empty() { &of_connections } else { &of_credentials })))
+    best(&accepted).unwrap_or_else(|| {
+        bail!(reasons(if credential_errors.is_empty() { &connection_errors } else { &credential_errors }))
+    })
 }
 
 /// The transports to try: plaintext, TLS, and TLS with each client certificate.
@@ -122,10 +127,11 @@ fn transports(trial: &dyn Trial, candidates: &Candidates) -> Vec<Option<Tls>> {
     all
 }
 
-/// Picks the first credentials with the most write access, and the first with the most access to the server's status.
+/// Picks the *client*, which is the first set of credentials with the most write access, and the *observer*, which is
+/// the first set with the most access to the server's status.
 fn best(accepted: &[Rights]) -> Option<Result<Granted>> {
-    let client = accepted.iter().rev().max_by_key(|trial| trial.writes.as_ref().ok().copied())?;
-    let observer = accepted.iter().rev().max_by_key(|trial| trial.asks.as_ref().ok().copied())?;
+    let client = accepted.iter().rev().max_by_key(|rights| rights.writes.as_ref().ok().copied())?;
+    let observer = accepted.iter().rev().max_by_key(|rights| rights.asks.as_ref().ok().copied())?;
     if let Err(why) = &observer.asks {
         return Some(Err(anyhow!("{why:#}")));
     }

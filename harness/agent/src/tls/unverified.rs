@@ -28,7 +28,7 @@ pub fn client_config(tls: &Tls) -> Result<ClientConfig> {
     Ok(builder.with_client_cert_resolver(Arc::new(SingleCertAndKey::from(certified))))
 }
 
-/// As [`client_config`], but the certificate has to name the pod or its Service, whoever has signed it.
+/// As [`client_config`], but the certificate has to name the pod or its Service, regardless of who signed it.
 ///
 /// # Errors
 /// As [`client_config`].

@@ -12,9 +12,10 @@ use super::record::{Record, any_of};
 use super::{CONCURRENCY, RecordsClient};
 use crate::client::api::ConnectionMode;
 
-/// Each session adds this many of its first records to the sample. The same number of oldest records are never evicted.
+/// Each session adds this many of its first records to the sample. The first records of the sample, up to this number,
+/// are never evicted.
 const PER_SESSION: usize = 8;
-const MOST: usize = 32;
+const MAX_RECORDS: usize = 32;
 
 /// The sample, with the oldest record first. Clones share it.
 #[derive(Clone, Default)]
@@ -28,10 +29,10 @@ pub(super) struct Inherited {
 }
 
 impl EarlierRecords {
-    pub(super) fn add(&self, of_session: impl Iterator<Item = Record>) {
+    pub(super) fn add(&self, session_records: impl Iterator<Item = Record>) {
         let mut sample = self.0.lock();
-        sample.extend(of_session.take(PER_SESSION));
-        while sample.len() > MOST {
+        sample.extend(session_records.take(PER_SESSION));
+        while sample.len() > MAX_RECORDS {
             let dropped = any_of(&sample[PER_SESSION..]).cloned();
             sample.retain(|record| Some(record) != dropped.as_ref());
         }
@@ -69,6 +70,6 @@ mod tests {
         let oldest = earlier.0.lock().clone();
         (0..50).for_each(|_| earlier.add(std::iter::repeat_with(Record::new)));
         let sample = earlier.0.lock();
-        assert_eq!((sample.len(), &sample[..PER_SESSION]), (MOST, oldest.as_slice()));
+        assert_eq!((sample.len(), &sample[..PER_SESSION]), (MAX_RECORDS, oldest.as_slice()));
     }
 }

@@ -24,15 +24,15 @@ use crate::client::recorder::{Completion, Recorder};
 pub(super) const LAGS_AT_MOST: Duration = Duration::from_secs(5);
 pub(super) const PAUSE: Duration = Duration::from_millis(250);
 
-const MOST_LISTS: u32 = 4;
-const MOST_PAGES: u32 = 10_000;
+const MAX_LISTINGS: u32 = 4;
+const MAX_PAGES: u32 = 10_000;
 
 /// The contents of the API's list of records.
 #[derive(Default)]
 pub(super) struct Listed {
     /// How often each value occurs.
     pub mentions: HashMap<String, u32>,
-    /// The last request with its response.
+    /// A description of the last request and its response, for error messages.
     pub last: String,
 }
 
@@ -40,7 +40,7 @@ pub(super) struct Listed {
 struct Pending {
     record: Record,
     is_acknowledged: bool,
-    /// The last answer.
+    /// The result of the last answered read. `Some(None)` means that the record was missing.
     found: Option<Option<String>>,
     /// The first answer, if it did not have the acknowledged value.
     missed: Option<Option<String>>,
@@ -72,19 +72,19 @@ impl RecordsClient {
     /// Not everything could be read; the history then holds a failed dump.
     pub(super) async fn read_final_state(&self, recorder: &Recorder) -> Result<()> {
         let mut history = recorder.history().context("the history cannot be read")?;
-        // To a client whose session has ended, records may look as if they did not exist.
+        // To a client whose session has ended, records may look as if they did not exist. So log in again first.
         self.api.log_in().await;
         let server_chooses_ids =
             self.config.write.id.is_some() || self.program.as_ref().is_some_and(Program::chooses_keys);
         let mut all: Vec<Pending> =
             history.attempts.iter().filter_map(|attempt| Pending::from_attempt(attempt, server_chooses_ids)).collect();
-        let count = all.len();
+        let session_records = all.len();
         let Inherited { records, seen_us } = self.inherited.get().cloned().unwrap_or_default();
         all.extend(records.into_iter().map(|record| Pending::new(record, true)));
         let (last_error, shared) = tokio::join!(self.read_all(&mut all), self.settle_shared(recorder, &mut history));
         shared?;
-        let unread = all.iter().filter(|pending| pending.found.is_none()).count();
-        for Pending { record: Record { id, value }, found, .. } in all.split_off(count) {
+        let not_read = all.iter().filter(|pending| pending.found.is_none()).count();
+        for Pending { record: Record { id, value }, found, .. } in all.split_off(session_records) {
             let Some(found) = found else { continue };
             recorder.observe(Observation::EarlierRecord { id, value, seen_us, found })?;
         }
@@ -100,49 +100,49 @@ impl RecordsClient {
                 let number = recorder.invoke(READER, &OperationGroup::reads(&self.config.name), operation)?;
                 recorder.complete(number, Completion::ok(Reply::ReadRecord { found: missed }))?;
             }
-            let seen = found.map(|value| Observation::Value { key: record.value, value, revision: None });
-            seen.into_iter().try_for_each(|seen| recorder.observe(seen))?;
+            let observation = found.map(|value| Observation::Value { key: record.value, value, revision: None });
+            observation.into_iter().try_for_each(|observation| recorder.observe(observation))?;
         }
-        if unread > 0 {
-            return failed(
+        if not_read > 0 {
+            return record_failed_dump(
                 recorder,
                 Dump::Values,
-                format!("{unread} records could not be read; last seen: {last_error}"),
+                format!("{not_read} records could not be read; last seen: {last_error}"),
             );
         }
-        recorder.observe(Observation::DumpComplete { dump: Dump::Values, count: count as u64 })?;
+        recorder.observe(Observation::DumpComplete { dump: Dump::Values, count: session_records as u64 })?;
         self.count_listed(recorder, &history.attempts).await
     }
 
     /// Reads until every record is settled, or nothing has changed for long enough. Returns the last error.
     async fn read_all(&self, all: &mut [Pending]) -> String {
-        let mut changed = Instant::now();
+        let mut last_change = Instant::now();
         let mut last_error = "no response".to_owned();
         loop {
-            let open: Vec<&mut Pending> = all.iter_mut().filter(|pending| !pending.is_settled()).collect();
-            let reads: Vec<_> = open
+            let unsettled_records: Vec<&mut Pending> = all.iter_mut().filter(|pending| !pending.is_settled()).collect();
+            let reads: Vec<_> = unsettled_records
                 .into_iter()
                 .map(|pending| async { (self.read(&pending.record, ConnectionMode::New).await, pending) })
                 .collect();
             let mut reads = stream::iter(reads).buffer_unordered(CONCURRENCY);
-            let mut answered = changed;
-            while let Ok(Some((read, pending))) = timeout_at(answered + self.verify_timeout, reads.next()).await {
+            let mut last_answer = last_change;
+            while let Ok(Some((read, pending))) = timeout_at(last_answer + self.verify_timeout, reads.next()).await {
                 match read {
                     Ok(found) => {
-                        answered = Instant::now();
+                        last_answer = Instant::now();
                         let before = pending.found.replace(found);
                         if before.is_none() && !pending.is_settled() {
                             pending.missed.clone_from(&pending.found);
                         }
-                        changed = if before.is_none() || pending.is_settled() { answered } else { changed };
+                        last_change = if before.is_none() || pending.is_settled() { last_answer } else { last_change };
                     }
                     Err(failure) => last_error = failure.message(),
                 }
             }
             drop(reads);
             let is_all_read = all.iter().all(|pending| pending.found.is_some());
-            let patience = if is_all_read { self.visible_within + LAGS_AT_MOST } else { self.verify_timeout };
-            if all.iter().all(Pending::is_settled) || changed.elapsed() >= patience {
+            let wait_limit = if is_all_read { self.visible_within + LAGS_AT_MOST } else { self.verify_timeout };
+            if all.iter().all(Pending::is_settled) || last_change.elapsed() >= wait_limit {
                 return last_error;
             }
             sleep(PAUSE).await;
@@ -152,25 +152,25 @@ impl RecordsClient {
     /// Reads shared records until their final state has settled. The checker says which are unsettled, and later
     /// reports those that could not be read.
     async fn settle_shared(&self, recorder: &Recorder, history: &mut History) -> Result<()> {
-        let mut changed = Instant::now();
-        let mut open = unsettled(history);
-        while !open.is_empty() {
-            let reads: Vec<_> = open.iter().map(|pending| self.observe_shared(pending)).collect();
+        let mut last_change = Instant::now();
+        let mut unsettled_records = unsettled(history);
+        while !unsettled_records.is_empty() {
+            let reads: Vec<_> = unsettled_records.iter().map(|pending| self.observe_shared(pending)).collect();
             let mut reads = stream::iter(reads).buffer_unordered(CONCURRENCY);
-            let mut answered = Instant::now();
-            while let Ok(Some(read)) = timeout_at(answered + self.verify_timeout, reads.next()).await {
-                let Some(seen) = read else { continue };
-                answered = Instant::now();
-                history.observations.push(seen.clone());
-                recorder.observe(seen)?;
+            let mut last_answer = Instant::now();
+            while let Ok(Some(read)) = timeout_at(last_answer + self.verify_timeout, reads.next()).await {
+                let Some(observation) = read else { continue };
+                last_answer = Instant::now();
+                history.observations.push(observation.clone());
+                recorder.observe(observation)?;
             }
             drop(reads);
-            let before = std::mem::replace(&mut open, unsettled(history));
-            let is_all_read = open.iter().all(|pending| pending.is_read);
-            let patience = if is_all_read { self.visible_within + LAGS_AT_MOST } else { self.verify_timeout };
-            if before != open {
-                changed = Instant::now();
-            } else if changed.elapsed() >= patience {
+            let before = std::mem::replace(&mut unsettled_records, unsettled(history));
+            let is_all_read = unsettled_records.iter().all(|pending| pending.is_read);
+            let wait_limit = if is_all_read { self.visible_within + LAGS_AT_MOST } else { self.verify_timeout };
+            if before != unsettled_records {
+                last_change = Instant::now();
+            } else if last_change.elapsed() >= wait_limit {
                 break;
             } else {
                 sleep(PAUSE).await;
@@ -179,15 +179,15 @@ impl RecordsClient {
         Ok(())
     }
 
-    async fn observe_shared(&self, open: &Unsettled) -> Option<Observation> {
-        let record = Record { id: open.id.clone(), value: open.record.clone() };
-        let shared = Shared { may_be_deleted: open.may_be_deleted, ..Shared::new(record) };
+    async fn observe_shared(&self, unsettled_record: &Unsettled) -> Option<Observation> {
+        let record = Record { id: unsettled_record.id.clone(), value: unsettled_record.record.clone() };
+        let shared = Shared { may_be_deleted: unsettled_record.may_be_deleted, ..Shared::new(record) };
         let (values, _) = self.read_shared(&shared).await.ok()?;
-        Some(Observation::Shared { record: open.record.clone(), values })
+        Some(Observation::Shared { record: unsettled_record.record.clone(), values })
     }
 
     async fn count_listed(&self, recorder: &Recorder, attempts: &[Attempt]) -> Result<()> {
-        let Some(of_one) = self.mentions.get() else { return Ok(()) };
+        let Some(mentions_per_record) = self.mentions.get() else { return Ok(()) };
         let written = attempts.iter().filter_map(|attempt| match &attempt.op {
             Operation::WriteRecord { id, value } => Some(Record { id: id.clone(), value: value.clone() }),
             _ => None,
@@ -195,11 +195,11 @@ impl RecordsClient {
         let written: Vec<Record> = written.collect();
         let listed = match self.settled_list(&written).await {
             Ok(listed) => listed,
-            Err(error) => return failed(recorder, Dump::List, format!("{error:#}")),
+            Err(error) => return record_failed_dump(recorder, Dump::List, format!("{error:#}")),
         };
         let count = written.len() as u64;
         for Record { value, .. } in written {
-            let times = listed.mentions.get(&value).map_or(0, |mentions| mentions.div_ceil(*of_one));
+            let times = listed.mentions.get(&value).map_or(0, |mentions| mentions.div_ceil(*mentions_per_record));
             recorder.observe(Observation::Listed { value, times })?;
         }
         recorder.observe(Observation::DumpComplete { dump: Dump::List, count })
@@ -208,13 +208,13 @@ impl RecordsClient {
     /// Lists the records, and repeats a paged listing until two agree. Writes that timed out may still be stored, and
     /// can shift a record to the next page during the listing.
     async fn settled_list(&self, records: &[Record]) -> Result<Listed> {
-        let never = CancellationToken::new();
-        let list = || retry_during_startup(self.verify_timeout * 4, &never, || self.list(records));
+        let never_cancelled = CancellationToken::new();
+        let list = || retry_during_startup(self.verify_timeout * 4, &never_cancelled, || self.list(records));
         let mut listed = list().await?;
         if !self.config.list.as_ref().is_some_and(|list| list.placeholders().contains("page")) {
             return Ok(listed);
         }
-        for _ in 0..MOST_LISTS {
+        for _ in 0..MAX_LISTINGS {
             let earlier = std::mem::replace(&mut listed, list().await?);
             if records.iter().all(|record| earlier.mentions.get(&record.value) == listed.mentions.get(&record.value)) {
                 return Ok(listed);
@@ -232,7 +232,7 @@ impl RecordsClient {
         }
         let mut listed = Listed::default();
         let mut previous = None;
-        for page in 1..=if placeholders.contains("page") { MOST_PAGES } else { 1 } {
+        for page in 1..=if placeholders.contains("page") { MAX_PAGES } else { 1 } {
             let values: Values = [("page".to_owned(), page.to_string())].into();
             let response = match self.api.send(list, &values, ConnectionMode::Kept).await {
                 Err(failure) if page > 1 && failure.status == Some(400) => break,
@@ -271,7 +271,7 @@ impl RecordsClient {
     }
 }
 
-fn failed(recorder: &Recorder, dump: Dump, error: String) -> Result<()> {
+fn record_failed_dump(recorder: &Recorder, dump: Dump, error: String) -> Result<()> {
     recorder.observe(Observation::DumpFailed { dump, error: error.clone() })?;
     bail!(error)
 }

@@ -40,7 +40,7 @@ use record::{Record, any_of};
 /// The number of records that are read back concurrently.
 const CONCURRENCY: usize = 4;
 
-/// The maximum number of turns (iterations of the request loop) that may wait for a response. Further turns are
+/// A *turn* is one iteration of the request loop. At most this many turns may wait for a response. Further turns are
 /// skipped.
 const MAX_IN_FLIGHT: usize = 32;
 
@@ -102,18 +102,18 @@ impl RecordsClient {
     }
 
     /// Reads the record's value, or whatever is returned instead; `None` if the record is missing.
-    async fn read(&self, record: &Record, over: ConnectionMode) -> Result<Option<String>, Failure> {
+    async fn read(&self, record: &Record, mode: ConnectionMode) -> Result<Option<String>, Failure> {
         if let Some(program) = &self.program {
             return program.read(record).await;
         }
-        let response = self.api.send(&self.config.read, &record.values(), over).await?;
+        let response = self.api.send(&self.config.read, &record.values(), mode).await?;
         Ok(record.found_in(&self.config.read, &response).map(|found| self.api.quoted(&found)))
     }
 
     /// Starts turns at a steady rate, without waiting for earlier turns to finish.
     async fn work(self: Arc<Self>, recorder: Arc<Recorder>, running: CancellationToken) -> Result<()> {
         let pause = Duration::from_secs(1) / self.config.writes_per_second.max(1);
-        let waiting = self.visible_within.div_duration_f32(pause) as usize;
+        let turns_awaiting_visibility = self.visible_within.div_duration_f32(pause) as usize;
         let mut turns = tokio::time::interval(pause);
         let mut under_way = JoinSet::new();
         let mut turn = 0;
@@ -122,7 +122,9 @@ impl RecordsClient {
             while let Some(ended) = under_way.try_join_next() {
                 ended??;
             }
-            if under_way.len() < MAX_IN_FLIGHT + waiting && !self.program.as_ref().is_some_and(Program::is_busy) {
+            if under_way.len() < MAX_IN_FLIGHT + turns_awaiting_visibility
+                && !self.program.as_ref().is_some_and(Program::is_busy)
+            {
                 under_way.spawn(self.clone().take_turn(recorder.clone(), turn));
                 turn += 1;
             }
@@ -145,16 +147,16 @@ impl RecordsClient {
         let record = Record::new();
         let name = &self.config.name;
         let operation = Operation::WriteRecord { id: record.id.clone(), value: record.value.clone() };
-        let number = recorder.invoke(WRITER, &OperationGroup::writes(name), operation)?;
+        let operation_id = recorder.invoke(WRITER, &OperationGroup::writes(name), operation)?;
         let record = match self.write(&record).await {
             Ok(record) => {
-                recorder.complete(number, Completion::ok(Reply::WriteRecord { id: record.id.clone() }))?;
+                recorder.complete(operation_id, Completion::ok(Reply::WriteRecord { id: record.id.clone() }))?;
                 tokio::time::sleep(self.visible_within).await;
                 self.visible.lock().push(record.clone());
                 Some(record)
             }
             Err(failure) => {
-                recorder.complete(number, failure.completion)?;
+                recorder.complete(operation_id, failure.completion)?;
                 self.visible.lock().last().cloned()
             }
         };
@@ -164,10 +166,10 @@ impl RecordsClient {
     async fn read_back(&self, recorder: &Recorder, record: Option<Record>) -> Result<()> {
         let Some(record) = record else { return Ok(()) };
         let operation = Operation::ReadRecord { value: record.value.clone() };
-        let number = recorder.invoke(READER, &OperationGroup::reads(&self.config.name), operation)?;
+        let operation_id = recorder.invoke(READER, &OperationGroup::reads(&self.config.name), operation)?;
         let read = self.read(&record, ConnectionMode::New).await;
         recorder.complete(
-            number,
+            operation_id,
             read.map_or_else(|failure| failure.completion, |found| Completion::ok(Reply::ReadRecord { found })),
         )
     }

@@ -1,7 +1,7 @@
 //! The user's own client: processes that get one request at a time on standard input, and respond on standard output.
 //!
-//! A process that exits, hangs or responds with nonsense is a *defect* of the program. The session's history is then
-//! not checked.
+//! A process that exits, hangs or sends an invalid response shows a *defect* of the program. The session's history is
+//! then not checked.
 
 use std::collections::VecDeque;
 use std::process::Stdio;
@@ -29,7 +29,7 @@ use crate::client::recorder::Completion;
 const PROCESSES: usize = 4;
 
 /// How long a process may keep running after its stdin is closed, before it is killed and can be replaced.
-const ENDS_WITHIN: Duration = Duration::from_secs(1);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 const LAST_LINES: usize = 20;
 const LONGEST_LINE: u64 = 64 * 1024;
@@ -66,12 +66,13 @@ pub struct Program {
 
 struct Pool {
     idle: Mutex<Vec<Process>>,
-    places: Arc<Semaphore>,
+    /// Limits the number of processes to [`PROCESSES`].
+    slots: Arc<Semaphore>,
 }
 
 impl Pool {
     fn new() -> Self {
-        Self { idle: Mutex::default(), places: Arc::new(Semaphore::new(PROCESSES)) }
+        Self { idle: Mutex::default(), slots: Arc::new(Semaphore::new(PROCESSES)) }
     }
 }
 
@@ -105,7 +106,7 @@ impl Program {
 
     /// Whether a write would have to wait for a process.
     pub fn is_busy(&self) -> bool {
-        self.writers.places.available_permits() == 0
+        self.writers.slots.available_permits() == 0
     }
 
     pub fn chooses_keys(&self) -> bool {
@@ -125,7 +126,7 @@ impl Program {
     /// A process whose operation does not succeed is replaced, so that programs need not reconnect.
     async fn send(&self, pool: &Pool, request: Value) -> Result<Response, Failure> {
         let failure = |completion| Failure { status: None, completion };
-        let place = pool.places.clone().acquire_owned().await;
+        let slot = pool.slots.clone().acquire_owned().await;
         if self.defect.get().is_some() {
             return Err(failure(Completion::failed("not sent, since the program has a defect")));
         }
@@ -144,8 +145,8 @@ impl Program {
         };
         tokio::spawn(async move {
             drop(process.input);
-            sleep(ENDS_WITHIN).await;
-            drop((process.child, process.output, process.log_reader, place));
+            sleep(EXIT_TIMEOUT).await;
+            drop((process.child, process.output, process.log_reader, slot));
         });
         Err(failure(completion))
     }
@@ -155,8 +156,14 @@ impl Program {
         let mut process = idle.map_or_else(|| Process::start(&self.command), Ok)?;
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         request["id"] = id.into();
-        let hangs = || format!("it did not respond to {request} within {}", HumanDuration(self.responds_within));
-        match timeout(self.responds_within, process.ask(id, &request)).await.ok().with_context(hangs).flatten() {
+        let timeout_message =
+            || format!("it did not respond to {request} within {}", HumanDuration(self.responds_within));
+        match timeout(self.responds_within, process.ask(id, &request))
+            .await
+            .ok()
+            .with_context(timeout_message)
+            .flatten()
+        {
             Ok(response) => Ok((process, response)),
             Err(defect) => bail!("{defect:#}{}", process.last_lines().await),
         }
@@ -203,16 +210,16 @@ impl Process {
         let Some(line) = next_line(&mut self.output).await else {
             bail!("it ended ({}) without a response to {request}", self.child.wait().await?);
         };
-        let nonsense = || format!("it responded to {request} with `{}`", excerpt(&line));
-        let response: Response = serde_json::from_str(&line).with_context(nonsense)?;
-        ensure!(response.id == id, "{}, which has another id", nonsense());
+        let invalid_response = || format!("it responded to {request} with `{}`", excerpt(&line));
+        let response: Response = serde_json::from_str(&line).with_context(invalid_response)?;
+        ensure!(response.id == id, "{}, which has another id", invalid_response());
         Ok(response)
     }
 
     async fn last_lines(mut self) -> String {
         drop(self.child);
         // A child of the process may keep the pipe open.
-        let _ = timeout(ENDS_WITHIN, &mut self.log_reader).await;
+        let _ = timeout(EXIT_TIMEOUT, &mut self.log_reader).await;
         let lines = Vec::from(self.log.lock().clone());
         if lines.is_empty() { String::new() } else { format!("; its last lines:\n{}", lines.join("\n")) }
     }

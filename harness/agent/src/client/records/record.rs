@@ -1,4 +1,4 @@
-//! The values and ids of records, and what a response says of one. Pure, apart from random numbers.
+//! The values and ids of records, and how a record is found in a response. Pure, apart from random numbers.
 
 use gauntlet_core::contract::request::{Part, Request, Response, Values};
 use uuid::Uuid;
@@ -13,7 +13,7 @@ const DIGITS: usize = 12;
 const UNUSED_NUMBER: u32 = 2_100_000_000;
 
 /// How many trailing characters of an existing id are changed to make an unused one.
-const CHANGED: usize = 8;
+const CHANGED_CHARACTERS: usize = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
@@ -56,7 +56,7 @@ impl Record {
         let id = if end.parse::<u32>().is_ok_and(|number| number < UNUSED_NUMBER) && end.len() < DIGITS {
             format!("{start}{UNUSED_NUMBER}")
         } else {
-            let kept = self.id.chars().count().saturating_sub(CHANGED);
+            let kept = self.id.chars().count().saturating_sub(CHANGED_CHARACTERS);
             self.id.chars().enumerate().map(|(at, letter)| if at < kept { letter } else { next(letter) }).collect()
         };
         Self { id, ..Self::new() }

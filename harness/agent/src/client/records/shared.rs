@@ -1,7 +1,7 @@
-//! Records that several workers update and delete at the same moment, over connections of their own.
+//! Records that several workers update and delete at the same moment, each over its own connection.
 //!
 //! Such a record is created, waits in a pool, has one race of changes, and is then only read. Reads before the race
-//! fill the application's caches. Reads after it begin once its changes have to be visible.
+//! fill the application's caches. Reads after the race begin once the changes have to be visible.
 
 use std::collections::VecDeque;
 
@@ -45,18 +45,21 @@ const RACES: [RaceShape; 4] = [
 /// The records with no change in progress.
 #[derive(Default)]
 pub struct Pool {
+    /// The records that have not had their race yet, oldest first.
     waiting: VecDeque<Shared>,
+    /// The records whose race is over.
     changed: Vec<Shared>,
+    /// The number of races so far.
     races: usize,
     /// The number of turns for a race that have passed since a record was last added.
-    without_supply: usize,
+    race_turns_since_add: usize,
 }
 
 #[derive(Clone)]
 pub struct Shared {
     /// The record, with its initial value.
     pub record: Record,
-    /// What `read` has saved before any change.
+    /// The values, such as an ETag, that the contract's `read` request saved before any change.
     pub saved: Values,
     pub may_be_deleted: bool,
 }
@@ -77,17 +80,18 @@ enum Task {
 impl Pool {
     fn add(&mut self, shared: Shared) {
         self.waiting.push_back(shared);
-        self.without_supply = 0;
+        self.race_turns_since_add = 0;
     }
 
     /// Counts a turn for a race, and returns whether to use up a record on it.
     fn may_race(&mut self) -> bool {
-        let earlier = self.without_supply;
-        self.without_supply += 1;
+        let earlier = self.race_turns_since_add;
+        self.race_turns_since_add += 1;
         earlier == 0 || earlier.is_power_of_two() || self.waiting.is_empty()
     }
 
     fn task(&mut self, turn: usize) -> Task {
+        // `None` means that this turn creates a record. Turn 1 creates a second record while the reserve is low.
         let task = match turn % TURNS_PER_RACE {
             0 => None,
             1 if self.waiting.len() < RESERVE => None,
@@ -109,7 +113,7 @@ impl RecordsClient {
         match task {
             Task::Create => self.create(recorder).await,
             Task::Race(shared, number) => self.race(recorder, shared, number).await,
-            Task::Read(shared) => self.look(recorder, &shared).await.map(drop),
+            Task::Read(shared) => self.read_and_record(recorder, &shared).await.map(drop),
         }
     }
 
@@ -129,15 +133,16 @@ impl RecordsClient {
         };
         recorder.complete(number, Completion::ok(Reply::WriteRecord { id: shared.record.id.clone() }))?;
         sleep(self.visible_within).await;
-        if let Some(saved) = self.look(recorder, &shared).await? {
+        if let Some(saved) = self.read_and_record(recorder, &shared).await? {
             self.pool.lock().add(Shared { saved, ..shared });
         }
         Ok(())
     }
 
-    /// All changes are recorded before one is sent, so they are concurrent in the history too.
+    /// Sends concurrent changes to one record. All changes are recorded before any is sent, so they are concurrent in
+    /// the history too.
     async fn race(&self, recorder: &Recorder, mut shared: Shared, number: usize) -> Result<()> {
-        if let Some(saved) = self.look(recorder, &shared).await? {
+        if let Some(saved) = self.read_and_record(recorder, &shared).await? {
             shared.saved = saved;
         }
         let changes = self.changes(&shared.record, number);
@@ -152,9 +157,9 @@ impl RecordsClient {
                 recorder.complete(number, self.completion(sent, shared, is_contested))
             });
         }
-        tokio::try_join!(try_join_all(sends), self.look(recorder, &shared))?;
+        tokio::try_join!(try_join_all(sends), self.read_and_record(recorder, &shared))?;
         sleep(self.visible_within).await;
-        self.look(recorder, &shared).await?;
+        self.read_and_record(recorder, &shared).await?;
         self.pool.lock().changed.push(shared);
         Ok(())
     }
@@ -182,9 +187,10 @@ impl RecordsClient {
         shared: &Shared,
         value: Option<&String>,
     ) -> Result<(), Failure> {
-        let own = [("id", Some(&shared.record.id)), ("previous", Some(&shared.record.value)), ("value", value)];
+        let record_values =
+            [("id", Some(&shared.record.id)), ("previous", Some(&shared.record.value)), ("value", value)];
         let mut values = shared.saved.clone();
-        values.extend(own.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?.clone()))));
+        values.extend(record_values.into_iter().filter_map(|(name, text)| Some((name.to_owned(), text?.clone()))));
         let response = self.api.send(request, &values, ConnectionMode::New).await?;
         if request.is_success(response.status) {
             Ok(())
@@ -207,7 +213,7 @@ impl RecordsClient {
 
     /// Reads the record and adds the read to the history. Returns the values that `read` saves, if the record was
     /// found.
-    async fn look(&self, recorder: &Recorder, shared: &Shared) -> Result<Option<Values>> {
+    async fn read_and_record(&self, recorder: &Recorder, shared: &Shared) -> Result<Option<Values>> {
         let number = self.begin(recorder, &shared.record, Step::Read)?;
         let (completion, saved) = match self.read_shared(shared).await {
             Ok((values, saved)) => (Completion::ok(Reply::Values { values }), saved),
@@ -220,8 +226,8 @@ impl RecordsClient {
     /// that the record was deleted counts as no values.
     pub(super) async fn read_shared(&self, shared: &Shared) -> Result<(Vec<String>, Option<Values>), Failure> {
         let read = &self.config.read;
-        let own = shared.record.values();
-        let response = self.api.send(read, &own, ConnectionMode::New).await?;
+        let record_values = shared.record.values();
+        let response = self.api.send(read, &record_values, ConnectionMode::New).await?;
         let values = shared.record.versions_in(read, &response);
         if values.is_empty() {
             let other = shared.record.found_in(read, &response).filter(|_| !shared.may_be_deleted);
@@ -229,7 +235,7 @@ impl RecordsClient {
         }
         let mut saved = Values::new();
         for (name, part) in &read.save {
-            saved.insert(name.clone(), self.api.part(read, &own, &response, part)?);
+            saved.insert(name.clone(), self.api.part(read, &record_values, &response, part)?);
         }
         Ok((values, Some(saved)))
     }

@@ -23,8 +23,8 @@ use crate::lifecycle::retry_until_reached;
 pub(super) async fn try_program(program: &Program, within: Duration, running: &CancellationToken) -> Result<()> {
     let attempt = || async {
         let record = Record::new();
-        let tried = async { program.read(&Record { id: program.write(&record).await?, ..Record::new() }).await }.await;
-        if program.defect().is_some() { Ok(()) } else { tried.map(drop).map_err(|failure| failure.message()) }
+        let result = async { program.read(&Record { id: program.write(&record).await?, ..Record::new() }).await }.await;
+        if program.defect().is_some() { Ok(()) } else { result.map(drop).map_err(|failure| failure.message()) }
     };
     retry_until_reached("its server", within, running, attempt).await?;
     program.defect().map_or(Ok(()), |defect| bail!(defect))
@@ -68,8 +68,8 @@ impl RecordsClient {
         failure.status.is_some_and(|status| self.config.read.is_missing(status))
     }
 
-    /// Tries a change on a new record. An acknowledged change without effect is not an error here: it is the system's
-    /// defect, which the control period will report.
+    /// Tries a change on a new record. An acknowledged change without effect is not an error here: it is a defect of
+    /// the system, which the control period will report.
     async fn try_change(&self, request: &Request) -> Result<Shared, Failure> {
         let mut shared = Shared::new(self.write(&Record::new()).await?);
         let value = shared.record.versions().nth(1);
@@ -100,8 +100,8 @@ impl RecordsClient {
             if record.found_in(read, &response).as_ref() == Some(&record.value) {
                 return Ok(());
             }
-            let place = read.value.clone().map_or(String::new(), |part| format!(" at `{}`", String::from(part)));
-            let remark = format!(", which lacks {}{place}", record.value);
+            let location = read.value.clone().map_or(String::new(), |part| format!(" at `{}`", String::from(part)));
+            let remark = format!(", which lacks {}{location}", record.value);
             ensure!(Instant::now() < deadline, self.api.failure(read, &values, &response, &remark).message());
             sleep(PAUSE).await;
         }

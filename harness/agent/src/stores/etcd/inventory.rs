@@ -1,4 +1,5 @@
-//! The inventory of an etcd: its key spaces. Keys with a lease count as expiring.
+//! The inventory of an etcd: its key spaces, which are groups of keys with a common prefix. Keys with a lease count as
+//! expiring.
 
 use anyhow::Result;
 use gauntlet_core::inventory::key_space::{self, KeySpaces, is_of_gauntlet};
@@ -10,16 +11,16 @@ use crate::stores::credentials;
 
 /// The maximum number of keys that are listed individually. Beyond that, the server only counts the keys in each key
 /// space.
-const LISTED: usize = 20_000;
+const MAX_LISTED_KEYS: usize = 20_000;
 
 /// Bounds the requests if the remaining keys have no common prefixes.
-const MOST_PAGES: usize = 300;
+const MAX_PAGES: usize = 300;
 
 pub async fn read() -> Result<Inventory> {
     let client = connect().await?;
-    let allowed = credentials::client()?.prefix;
-    let end = if allowed.is_empty() { EVERYTHING.to_vec() } else { prefix_end(&allowed) };
-    let mut from = if allowed.is_empty() { EVERYTHING.to_vec() } else { allowed.into_bytes() };
+    let allowed_prefix = credentials::client()?.prefix;
+    let end = if allowed_prefix.is_empty() { EVERYTHING.to_vec() } else { prefix_end(&allowed_prefix) };
+    let mut from = if allowed_prefix.is_empty() { EVERYTHING.to_vec() } else { allowed_prefix.into_bytes() };
     let mut spaces = KeySpaces::default();
     let mut listed = 0;
     for page in 1.. {
@@ -29,14 +30,14 @@ pub async fn read() -> Result<Inventory> {
         }
         listed += names.len();
         let Some(last) = names.last().filter(|_| in_range > names.len() as u64) else { break };
-        if page == MOST_PAGES {
+        if page == MAX_PAGES {
             let rest = spaces.item("", Kind::Keys);
             rest.size += in_range - names.len() as u64;
             rest.is_estimate = true;
             break;
         }
         from = [&last.key[..], &[0]].concat();
-        if listed >= LISTED {
+        if listed >= MAX_LISTED_KEYS {
             from = count_rest_of_space(&client, &names, from, &mut spaces).await?;
         }
     }

@@ -237,8 +237,8 @@ impl EtcdLink {
                 .map_err(|error| Failure::Unknown(format!("invalid response from etcd: {error}")));
         }
         let why = format!("{endpoint} answers with {status}: {}", text.trim());
-        let is_refusal = status.is_client_error() && !CANCELLED.contains(&status.as_u16());
-        Err(if is_refusal { Failure::Refused(why) } else { Failure::Unknown(why) })
+        let had_no_effect = status.is_client_error() && !CANCELLED.contains(&status.as_u16());
+        Err(if had_no_effect { Failure::Refused(why) } else { Failure::Unknown(why) })
     }
 
     /// Tries each member in turn until one succeeds.
@@ -270,8 +270,8 @@ impl EtcdLink {
         self.post_any::<Done>("kv/put", &put_body(key, value)).await.map(drop)
     }
 
-    /// The revision in which a key was last written, by a linearizable read of one member.
-    /// `None` where there is no such key.
+    /// The revision in which a key was last written, by a linearizable read of one member. `None` if there is no such
+    /// key.
     ///
     /// # Errors
     /// The member does not respond, or cannot reach a quorum.
@@ -308,8 +308,8 @@ impl EtcdLink {
         let end = STANDARD.encode(prefix_end(prefix));
         let mut all = Vec::new();
         loop {
-            let question = json!({"key": STANDARD.encode(&from), "range_end": end, "limit": PAGE.to_string()});
-            let range: Range = self.post_any("kv/range", &question).await?;
+            let request = json!({"key": STANDARD.encode(&from), "range_end": end, "limit": PAGE.to_string()});
+            let range: Range = self.post_any("kv/range", &request).await?;
             for pair in range.kvs {
                 all.push(pair.decoded().context("etcd sent invalid base64")?);
             }
@@ -321,8 +321,8 @@ impl EtcdLink {
     /// The first page of the keys in a range, and the number of keys in the whole range.
     pub(super) async fn names(&self, from: &[u8], end: &[u8]) -> Result<(Vec<Name>, u64)> {
         let [from, end] = [from, end].map(|key| STANDARD.encode(key));
-        let question = json!({"key": from, "range_end": end, "limit": PAGE.to_string(), "keys_only": true});
-        let range: Range = self.post_any("kv/range", &question).await?;
+        let request = json!({"key": from, "range_end": end, "limit": PAGE.to_string(), "keys_only": true});
+        let range: Range = self.post_any("kv/range", &request).await?;
         let name = |pair: Pair| {
             let key = STANDARD.decode(pair.key).context("etcd sent invalid base64")?;
             Ok(Name { key, has_lease: pair.lease.is_some() })
@@ -338,7 +338,7 @@ impl EtcdLink {
         self.delete_range(prefix.as_bytes(), &prefix_end(prefix)).await
     }
 
-    /// Deletes all keys there are.
+    /// Deletes every key in the store.
     ///
     /// # Errors
     /// No member acknowledged the deletion.

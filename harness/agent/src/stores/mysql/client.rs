@@ -30,7 +30,7 @@ const NO_SUCH_TABLE: u16 = 1146;
 
 /// Errors after which the row is certainly not there: a missing table, `ER_OPTION_PREVENTS_STATEMENT` of a read-only
 /// server, and `ER_TABLEACCESS_DENIED_ERROR`. Others, such as those of a shutdown, may follow a commit.
-const REFUSALS: [u16; 3] = [NO_SUCH_TABLE, 1290, 1142];
+const ERRORS_WITHOUT_EFFECT: [u16; 3] = [NO_SUCH_TABLE, 1290, 1142];
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -122,7 +122,7 @@ impl MysqlClient {
                 *kept = Some(connection);
                 Completion::ok(reply(rows))
             }
-            Ok(Err(Error::Server(error))) if REFUSALS.contains(&error.code) => {
+            Ok(Err(Error::Server(error))) if ERRORS_WITHOUT_EFFECT.contains(&error.code) => {
                 if error.code == NO_SUCH_TABLE {
                     // The final read will show the lost rows. Recreate the table to test whether new rows persist.
                     let _ = timeout(self.op_timeout, self.create_table()).await;

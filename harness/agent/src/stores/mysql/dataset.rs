@@ -110,22 +110,22 @@ pub async fn dump() -> Result<()> {
     output::json(&Snapshot::Tables(TablesDump { relations }))
 }
 
-/// The digests of a table's definition and rows.
+/// Returns the digest of a table's definition, and the table's contents as a row count and a digest.
 pub async fn read(connection: &mut Conn, table: &str) -> Result<(String, Contents)> {
     let shown: Option<(String, String)> =
         connection.query_first(format!("SHOW CREATE TABLE {}", quoted(table))).await?;
     let (_, definition) = shown.context("it has no definition")?;
     // The next `AUTO_INCREMENT` value is not part of the definition.
-    let words = definition.split_whitespace().filter(|word| !word.starts_with("AUTO_INCREMENT="));
+    let definition_parts = definition.split_whitespace().filter(|word| !word.starts_with("AUTO_INCREMENT="));
     // Over the text protocol, every value but NULL comes as bytes.
     let bytes = |value: Option<Value>| match value {
         Some(Value::Bytes(bytes)) => [&[1], &bytes[..]].concat(),
         _ => vec![],
     };
-    let of_row = |row: Row| digest(row.unwrap_raw().into_iter().map(bytes));
-    let mut rows = connection.query_map(format!("SELECT * FROM {}", quoted(table)), of_row).await?;
+    let row_digest = |row: Row| digest(row.unwrap_raw().into_iter().map(bytes));
+    let mut rows = connection.query_map(format!("SELECT * FROM {}", quoted(table)), row_digest).await?;
     rows.sort();
-    Ok((digest(words), Contents::Rows { count: rows.len() as u64, digest: digest(rows) }))
+    Ok((digest(definition_parts), Contents::Rows { count: rows.len() as u64, digest: digest(rows) }))
 }
 
 fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {

@@ -11,7 +11,7 @@ use super::dataset::{connect, quoted};
 use crate::stores::InventoryArgs;
 
 /// The rows of a table with more bytes than this are estimated rather than counted.
-const COUNTED_UP_TO: u64 = 1 << 30;
+const MAX_COUNTED_BYTES: u64 = 1 << 30;
 
 const TABLES: &str = "SELECT table_name, table_type, coalesce(engine = 'MEMORY', 0),
     coalesce(data_length, 0), coalesce(table_rows, 0) FROM information_schema.tables
@@ -42,9 +42,9 @@ async fn items(connection: &mut Conn, database: &str, args: InventoryArgs) -> Re
     let tables: Vec<(String, String, bool, u64, u64)> = connection.query(TABLES).await?;
     let mut items = vec![Item::new(Kind::Database, "", database, tables.len() as u64)];
     for (name, table_type, is_in_memory, bytes, estimate) in tables {
-        for (kind, name, query) in questions(&name, &table_type) {
+        for (kind, name, query) in size_queries(&name, &table_type) {
             let exact: Option<u64> =
-                if bytes <= COUNTED_UP_TO { connection.query_first(query).await.ok().flatten() } else { None };
+                if bytes <= MAX_COUNTED_BYTES { connection.query_first(query).await.ok().flatten() } else { None };
             let is_sampled = args.samples && table_type == "BASE TABLE" && exact.is_some();
             items.push(Item {
                 sample: if is_sampled { sample(connection, &name).await? } else { RowSample::default() },
@@ -58,14 +58,14 @@ async fn items(connection: &mut Conn, database: &str, args: InventoryArgs) -> Re
 }
 
 /// The items of a table, each with its name and the query for its size.
-fn questions(name: &str, table_type: &str) -> Vec<(Kind, String, String)> {
+fn size_queries(name: &str, table_type: &str) -> Vec<(Kind, String, String)> {
     let table = quoted(name);
     let rows = (Kind::Table, name.to_owned(), format!("SELECT count(*) FROM {table}"));
     match table_type {
         "SEQUENCE" => {
             vec![(Kind::Sequence, name.to_owned(), format!("SELECT abs(next_not_cached_value) FROM {table}"))]
         }
-        // A dump leaves out earlier versions of rows unless it is asked for them.
+        // A dump leaves out earlier versions of rows unless an option includes them, so count them as a separate item.
         "SYSTEM VERSIONED" => {
             let versions = format!("SELECT count(*) FROM {table} FOR SYSTEM_TIME ALL");
             vec![rows, (Kind::Table, format!("{name} (with history)"), versions)]

@@ -24,10 +24,10 @@ pub async fn describe(address: &str) -> Result<Value> {
     let server_id: Option<String> = connection.query_first("SELECT CONCAT(@@hostname, ':', @@port)").await?;
     let clustering: Vec<Row> = connection.query(CLUSTERING).await?;
     let sources = sources(&mut connection).await?;
-    let tells_links = sources.is_some() && clustering.is_empty();
+    let peers_are_complete = sources.is_some() && clustering.is_empty();
     let sources = sources.unwrap_or_default();
     let is_replica = !sources.is_empty() || !matches!(read_only.as_deref(), Some("0" | "OFF"));
-    Ok(json!({"server_id": server_id, "is_replica": is_replica, "peers": sources, "tells_links": tells_links}))
+    Ok(json!({"server_id": server_id, "is_replica": is_replica, "peers": sources, "tells_links": peers_are_complete}))
 }
 
 /// The hosts that the server replicates from; `None` if the user may not see them. The statement and column names

@@ -81,12 +81,12 @@ impl ConsumerClient {
     }
 
     async fn poll_floors(&self, running: &CancellationToken) -> Result<()> {
-        let mut known = None;
+        let mut cached_consumer = None;
         while !running.is_cancelled() {
-            if known.is_none() {
-                known = self.consumer().await.ok();
+            if cached_consumer.is_none() {
+                cached_consumer = self.consumer().await.ok();
             }
-            if let Some(consumer) = &known {
+            if let Some(consumer) = &cached_consumer {
                 self.query_floor(consumer).await?;
             }
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -110,20 +110,20 @@ impl ConsumerClient {
         loop {
             self.consume_batch(&mut consumer).await?;
             let info = match &consumer {
-                Some(consumer) => PullConsumer::get_info(consumer).await.ok().filter(is_of_group),
+                Some(consumer) => PullConsumer::get_info(consumer).await.ok().filter(is_from_replica_group),
                 None => None,
             };
-            let left = info.as_ref().map(|info| info.num_pending + info.num_ack_pending as u64);
-            let has_shrunk = left.is_some_and(|left| backlog.observe(left, Instant::now()));
-            let over = backlog.is_stalled(timeout, Instant::now());
+            let remaining = info.as_ref().map(|info| info.num_pending + info.num_ack_pending as u64);
+            let has_shrunk = remaining.is_some_and(|remaining| backlog.observe(remaining, Instant::now()));
+            let is_stalled = backlog.is_stalled(timeout, Instant::now());
             let is_done = |info: &consumer::Info| info.num_pending == 0 && info.num_ack_pending == 0;
             done_since = info.as_ref().filter(|info| is_done(info)).map(|_| done_since.unwrap_or_else(Instant::now));
             let is_settled = |info: &consumer::Info| {
-                let stood = done_since.is_some_and(|since| since.elapsed() > STALE_ANSWERS);
-                stood || done_since.is_some() && info.delivered.stream_sequence >= acknowledged
+                let has_outlasted_stale_answers = done_since.is_some_and(|since| since.elapsed() > STALE_ANSWERS);
+                has_outlasted_stale_answers || done_since.is_some() && info.delivered.stream_sequence >= acknowledged
             };
             if let Some(info) = info
-                && (over || is_settled(&info))
+                && (is_stalled || is_settled(&info))
             {
                 return self.recorder.observe(Observation::Consumer {
                     stream: self.stream.clone(),
@@ -133,7 +133,7 @@ impl ConsumerClient {
                     unacknowledged: info.num_ack_pending as u64,
                 });
             }
-            if over {
+            if is_stalled {
                 return Ok(());
             }
             if !has_shrunk {
@@ -143,16 +143,16 @@ impl ConsumerClient {
     }
 
     /// Fetches and acknowledges one batch.
-    async fn consume_batch(&self, known: &mut Option<PullConsumer>) -> Result<()> {
+    async fn consume_batch(&self, cached_consumer: &mut Option<PullConsumer>) -> Result<()> {
         let stream = self.stream.clone();
         let durable = self.durable.clone();
         let op = Operation::Fetch { stream: stream.clone(), consumer: durable.clone() };
         let id = self.recorder.invoke(self.first_process, &self.group(), op)?;
-        if known.is_none() {
+        if cached_consumer.is_none() {
             // No fetch is sent if the consumer cannot be looked up.
-            *known = self.consumer().await.ok();
+            *cached_consumer = self.consumer().await.ok();
         }
-        let Some(consumer) = known else {
+        let Some(consumer) = cached_consumer else {
             return self.recorder.complete(id, Completion::failed("the consumer does not answer"));
         };
         let (messages, fetch_error) = self.fetch(consumer).await;
@@ -210,7 +210,7 @@ impl ConsumerClient {
         let process = self.first_process + 1 + BATCH_SIZE as u32;
         let id = self.recorder.invoke(process, &OperationGroup::ConsumerFloor(self.stream.clone()), op)?;
         let completion = match consumer.get_info().await {
-            Ok(info) if !is_of_group(&info) => {
+            Ok(info) if !is_from_replica_group(&info) => {
                 Completion::unknown("reported by a server that does not know its peers yet")
             }
             Ok(info) => Completion::ok(Reply::Floor { floor: info.ack_floor.stream_sequence }),
@@ -238,10 +238,10 @@ impl Backlog {
     }
 
     /// Returns whether the backlog is smaller than ever before.
-    fn observe(&mut self, left: u64, now: Instant) -> bool {
-        let has_shrunk = left < self.smallest;
+    fn observe(&mut self, remaining: u64, now: Instant) -> bool {
+        let has_shrunk = remaining < self.smallest;
         if has_shrunk {
-            *self = Self { smallest: left, since: now };
+            *self = Self { smallest: remaining, since: now };
         }
         has_shrunk
     }
@@ -253,7 +253,7 @@ impl Backlog {
 
 /// Whether the response comes from the leader of a replica group. A server that has just restarted briefly responds as
 /// if it were standalone, with its state from before the crash (seen with nats-server 2.9.10).
-fn is_of_group(info: &consumer::Info) -> bool {
+fn is_from_replica_group(info: &consumer::Info) -> bool {
     let followers = info.cluster.as_ref().map(|cluster| cluster.replicas.len());
     followers.is_none_or(|followers| followers > 0)
 }

@@ -29,21 +29,22 @@ async fn streams(js: &jetstream::Context) -> Result<Vec<Stream>> {
 
 /// Whether the stream accepts more messages and consumers without discarding any. Buckets are recognised by allowing
 /// roll-ups, and are excluded.
-fn takes_dataset(config: &Config) -> bool {
+fn can_hold_dataset(config: &Config) -> bool {
     let limits = [config.max_messages, config.max_messages_per_subject, config.max_consumers.into()];
     let is_special = config.sealed || config.no_ack || config.allow_rollup || config.subjects.is_empty();
-    let is_tight = limits.iter().any(|limit| (1..1000).contains(limit)) || (1..1024).contains(&config.max_message_size);
-    config.retention == RetentionPolicy::Limits && !is_special && !is_tight
+    let has_low_limits =
+        limits.iter().any(|limit| (1..1000).contains(limit)) || (1..1024).contains(&config.max_message_size);
+    config.retention == RetentionPolicy::Limits && !is_special && !has_low_limits
 }
 
 /// Writes the dataset. Skips streams that the application consumes, since it could not parse the test messages.
 pub async fn seed(cycle: u32) -> Result<()> {
     let (settings, js) = connect().await?;
-    let own = settings.stream(OWN, &prefixed("gauntlet-kept.own")?);
-    ensure_stream(&js, own).await.context("the stream cannot be created")?;
+    let dataset_stream = settings.stream(OWN, &prefixed("gauntlet-kept.own")?);
+    ensure_stream(&js, dataset_stream).await.context("the stream cannot be created")?;
     for stream in streams(&js).await? {
         let consumers: Vec<String> = stream.consumer_names().try_collect().await?;
-        if takes_dataset(&stream.cached_info().config) && consumers.iter().all(|name| name.starts_with(CONSUMER)) {
+        if can_hold_dataset(&stream.cached_info().config) && consumers.iter().all(|name| name.starts_with(CONSUMER)) {
             fill_stream(&js, &stream, cycle).await?;
         }
     }

@@ -21,7 +21,7 @@ use crate::stores::credentials::prefixed;
 use crate::stores::nats::link::{NatsSettings, ensure_stream, stored};
 
 /// Messages of a cycle in each stream.
-const EACH: usize = 30;
+const MESSAGES_PER_STREAM: usize = 30;
 
 /// Number of messages delivered to a consumer. Some in the middle stay unacknowledged, so that the ack floor is below
 /// the last acknowledged message.
@@ -43,8 +43,10 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 pub async fn connect() -> Result<(NatsSettings, jetstream::Context)> {
     let settings = NatsSettings::from_env(env)?;
-    let never = CancellationToken::new();
-    let client = lifecycle::retry_until_reached("NATS", REACHED_WITHIN, &never, || settings.connect("dataset")).await?;
+    let never_cancelled = CancellationToken::new();
+    let client =
+        lifecycle::retry_until_reached("NATS", REACHED_WITHIN, &never_cancelled, || settings.connect("dataset"))
+            .await?;
     Ok((settings, jetstream::ContextBuilder::new().timeout(REQUEST_TIMEOUT).ack_timeout(REQUEST_TIMEOUT).build(client)))
 }
 
@@ -55,7 +57,7 @@ pub async fn fill(streams: &[String], cycle: u32) -> Result<()> {
     for name in streams {
         let stream = js.get_stream(name).await.with_context(|| format!("stream {name} does not answer"))?;
         let subject = fill_stream(&js, &stream, cycle).await?;
-        written.push(json!({"stream": name, "subject": subject, "messages": EACH}));
+        written.push(json!({"stream": name, "subject": subject, "messages": MESSAGES_PER_STREAM}));
     }
     output::json(&written)
 }
@@ -63,8 +65,8 @@ pub async fn fill(streams: &[String], cycle: u32) -> Result<()> {
 /// Returns the subject of the messages.
 pub async fn fill_stream(js: &jetstream::Context, stream: &Stream, cycle: u32) -> Result<String> {
     let config = &stream.cached_info().config;
-    let subject = concrete(config.subjects.first().context("the stream has no subject")?);
-    for number in 0..EACH {
+    let subject = concrete_subject(config.subjects.first().context("the stream has no subject")?);
+    for number in 0..MESSAGES_PER_STREAM {
         publish(js, &config.name, &subject, cycle, number).await?;
     }
     consume(stream).await.with_context(|| format!("consumers of {}", config.name))?;
@@ -72,9 +74,9 @@ pub async fn fill_stream(js: &jetstream::Context, stream: &Stream, cycle: u32) -
 }
 
 /// A subject that matches a stream's pattern.
-fn concrete(pattern: &str) -> String {
-    let words = pattern.split('.').map(|word| if matches!(word, "*" | ">") { "gauntlet-kept" } else { word });
-    words.collect::<Vec<&str>>().join(".")
+fn concrete_subject(pattern: &str) -> String {
+    let tokens = pattern.split('.').map(|token| if matches!(token, "*" | ">") { "gauntlet-kept" } else { token });
+    tokens.collect::<Vec<&str>>().join(".")
 }
 
 async fn publish(js: &jetstream::Context, stream: &str, subject: &str, cycle: u32, number: usize) -> Result<()> {
@@ -123,6 +125,7 @@ async fn take(consumer: &Consumer<pull::Config>) -> Result<usize> {
     let mut taken = 0;
     while let Some(message) = messages.next().await {
         let message = message.map_err(|error| anyhow::anyhow!("fetching a message failed: {error}"))?;
+        // Leave every fourth message unacknowledged.
         if taken % 4 != 2 {
             message.double_ack().await.map_err(|error| anyhow::anyhow!("a message cannot be acknowledged: {error}"))?;
         }
@@ -162,8 +165,8 @@ pub async fn probe() -> Result<()> {
         super::deliveries::probe(js.client(), subject).await?;
         return output::line(format_args!("a published message arrives"));
     }
-    let made = ensure_stream(&js, settings.stream(name, &subject)).await;
-    made.context("the stream cannot be created")?;
+    let created = ensure_stream(&js, settings.stream(name, &subject)).await;
+    created.context("the stream cannot be created")?;
     let sent = js.publish(subject, "probe".into()).await.context("a message cannot be published")?;
     stored(sent.await.context("the message was not acknowledged")?)?;
     js.delete_stream(name).await.context("the stream cannot be deleted")?;
@@ -176,8 +179,8 @@ mod tests {
 
     #[test]
     fn a_concrete_subject_has_no_wildcards() {
-        assert_eq!(concrete("job.>"), "job.gauntlet-kept");
-        assert_eq!(concrete("a.*.c"), "a.gauntlet-kept.c");
-        assert_eq!(concrete("plain"), "plain");
+        assert_eq!(concrete_subject("job.>"), "job.gauntlet-kept");
+        assert_eq!(concrete_subject("a.*.c"), "a.gauntlet-kept.c");
+        assert_eq!(concrete_subject("plain"), "plain");
     }
 }

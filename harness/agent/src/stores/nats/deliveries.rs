@@ -43,13 +43,13 @@ impl DeliveryClient {
         let urls = &self.settings.servers;
         let mut peers: Vec<Peer> = Vec::new();
         for url in urls.iter().cycle().take(self.servers * CONNECTIONS_PER_SERVER) {
-            let own = NatsSettings { servers: vec![url.clone()], ..self.settings.clone() };
+            let single_server = NatsSettings { servers: vec![url.clone()], ..self.settings.clone() };
             let host = url.rsplit("//").next().unwrap_or(url);
             let name = match urls.len() == self.servers {
                 true => host.split(['.', ':']).next().unwrap_or(host).to_owned(),
                 false => format!("connection {}", peers.len() + 1),
             };
-            let peer = Peer { name, connection: own.connect("gauntlet").await? };
+            let peer = Peer { name, connection: single_server.connect("gauntlet").await? };
             if !peers.iter().any(|known| known.shares_server_with(&peer)) {
                 peers.push(peer);
             }
@@ -121,7 +121,7 @@ impl Peer {
     }
 }
 
-/// The way from a publisher on one server to a subscriber on another.
+/// The path from a publisher on one server to a subscriber on another.
 struct Route {
     from: Peer,
     to: Peer,
@@ -153,7 +153,7 @@ impl Route {
         }
         while !running.is_cancelled() {
             let id = recorder.invoke(process, &group, Operation::WriteAndRead { target: target.clone() })?;
-            let completion = match self.cross(client.arrives_within).await {
+            let completion = match self.deliver_across_servers(client.arrives_within).await {
                 Ok(()) => Completion::ok(Reply::WriteAndRead),
                 Err(error) => Completion::failed(format!("{error:#}")),
             };
@@ -165,13 +165,13 @@ impl Route {
 
     /// Like [`Self::deliver`], but requires two different servers, since delivery within one server shows nothing about
     /// the cluster.
-    async fn cross(&mut self, within: Duration) -> Result<()> {
+    async fn deliver_across_servers(&mut self, within: Duration) -> Result<()> {
         self.deliver(within).await?;
         ensure!(!self.from.shares_server_with(&self.to), "both connections lead to the same server");
         Ok(())
     }
 
-    /// Publishes one message, and waits for it. Earlier messages that arrive late are passed over.
+    /// Publishes one message, and waits for it. Earlier messages that arrive late are ignored.
     async fn deliver(&mut self, within: Duration) -> Result<()> {
         for Peer { name, connection } in [&self.from, &self.to] {
             ensure!(connection.connection_state() == State::Connected, "the connection to {name} is lost");

@@ -31,8 +31,8 @@ pub async fn read() -> Result<Inventory> {
 /// The inventory items of a stream and of its durable consumers.
 async fn items(js: &jetstream::Context, name: &str) -> Result<Vec<Item>> {
     let stream = js.get_stream(name).await?;
-    let own = stream_item(stream.cached_info());
-    let mut items = vec![own.clone()];
+    let item_of_stream = stream_item(stream.cached_info());
+    let mut items = vec![item_of_stream.clone()];
     let consumers: Vec<String> = stream.consumer_names().try_collect().await?;
     for consumer in consumers.iter().filter(|consumer| !consumer.starts_with(CONSUMER)) {
         // An ephemeral consumer may have ended since it was listed.
@@ -40,8 +40,8 @@ async fn items(js: &jetstream::Context, name: &str) -> Result<Vec<Item>> {
         if info.config.durable_name.is_some() && info.config.inactive_threshold.is_zero() {
             let replicas = Some(info.config.num_replicas as u64).filter(|replicas| *replicas > 0);
             items.push(Item {
-                copies: replicas.or(own.copies),
-                retention: own.retention.max(Retention::Consumed),
+                copies: replicas.or(item_of_stream.copies),
+                retention: item_of_stream.retention.max(Retention::Consumed),
                 ..Item::new(Kind::Consumer, name, consumer, info.ack_floor.stream_sequence)
             });
         }

@@ -37,7 +37,7 @@ pub struct NatsSettings {
 }
 
 impl NatsSettings {
-    /// From `NATS_URL`, `NATS_TLS_*` and `NATS_JS_REPLICAS`, as `get` gives them.
+    /// From `NATS_URL`, `NATS_TLS_*` and `NATS_JS_REPLICAS`, which `get` looks up.
     ///
     /// # Errors
     /// As [`TlsFiles::from_env`], or `NATS_JS_REPLICAS` is not a number.
@@ -100,8 +100,8 @@ impl NatsSettings {
     /// # Errors
     /// The settings are invalid, or the server does not respond.
     pub async fn name_of(&self, server: &str) -> Result<String> {
-        let one = Self { servers: vec![server.to_owned()], ..self.clone() };
-        Ok(one.connect("gauntlet-peers").await?.server_info().server_name)
+        let single_server = Self { servers: vec![server.to_owned()], ..self.clone() };
+        Ok(single_server.connect("gauntlet-peers").await?.server_info().server_name)
     }
 
     /// The stream configuration that the systems under test use: on disk, replicated, and never discarding acknowledged
@@ -163,19 +163,19 @@ pub(super) fn options(credentials: &Credentials) -> Result<ConnectOptions> {
 /// Chooses the server to reconnect to: the one after the last one tried. This skips the server that was just lost,
 /// which could take a full timeout.
 fn in_turn() -> impl Fn(Vec<Server>, ServerInfo) -> Ready<Option<ReconnectToServer>> + Send + Sync + 'static {
-    let tried: Mutex<Option<usize>> = Mutex::default();
+    let last_tried: Mutex<Option<usize>> = Mutex::default();
     move |servers, _| {
-        let mut tried = tried.lock();
+        let mut last_tried = last_tried.lock();
         let connected: Vec<bool> = servers.iter().map(|server| server.did_connect).collect();
-        *tried = next(&connected, *tried);
-        let server = tried.and_then(|place| servers.get(place));
+        *last_tried = next(&connected, *last_tried);
+        let server = last_tried.and_then(|index| servers.get(index));
         ready(server.map(|server| ReconnectToServer { addr: server.addr.clone(), delay: None }))
     }
 }
 
 /// The index of the next server. `None` before the first connection, when all servers are tried.
-fn next(connected: &[bool], tried: Option<usize>) -> Option<usize> {
-    let last = tried.or_else(|| connected.iter().position(|connected| *connected))?;
+fn next(connected: &[bool], last_tried: Option<usize>) -> Option<usize> {
+    let last = last_tried.or_else(|| connected.iter().position(|connected| *connected))?;
     Some((last + 1) % connected.len())
 }
 

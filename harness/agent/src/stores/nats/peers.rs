@@ -18,7 +18,7 @@ use crate::stores::nats::link::{NatsSettings, options};
 use crate::tls::{self, unverified};
 
 /// Timeout for connecting to a member and reading its name.
-const NAMED_WITHIN: Duration = Duration::from_secs(5);
+const NAME_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Queries all members and all leaders. One that does not respond is listed with its error.
 ///
@@ -38,21 +38,22 @@ pub async fn query(settings: &NatsSettings, js: &jetstream::Context) -> Result<V
 /// Returns what the server at `HOST:PORT` tells a client. If its certificate does not cover `HOST`, also returns the
 /// names that it does cover.
 pub async fn describe(address: &str) -> Result<Value> {
-    let one = NatsSettings { servers: vec![format!("nats://{address}")], ..NatsSettings::from_env(env)? };
-    let info = one.connect("gauntlet-peers").await?.server_info();
+    let single_server = NatsSettings { servers: vec![format!("nats://{address}")], ..NatsSettings::from_env(env)? };
+    let info = single_server.connect("gauntlet-peers").await?.server_info();
     let mut answer = json!({"peers": info.connect_urls, "has_jetstream": info.jetstream, "cluster": info.cluster});
     let credentials = credentials::client()?;
     if let Some(settings) = &credentials.tls {
-        let checking = options(&credentials)?.tls_client_config(unverified::with_name_check(settings)?);
-        let refusal = one.connect_with("gauntlet-peers", checking).await.err();
-        answer["is_named"] = refusal.is_none().into();
-        answer["other_names"] = json!(refusal.as_ref().and_then(tls::other_names));
+        let with_name_check = options(&credentials)?.tls_client_config(unverified::with_name_check(settings)?);
+        let name_error = single_server.connect_with("gauntlet-peers", with_name_check).await.err();
+        // Whether the certificate covers the host name.
+        answer["is_named"] = name_error.is_none().into();
+        answer["other_names"] = json!(name_error.as_ref().and_then(tls::other_names));
     }
     Ok(answer)
 }
 
 async fn member(settings: &NatsSettings, server: &str) -> Value {
-    match tokio::time::timeout(NAMED_WITHIN, settings.name_of(server)).await {
+    match tokio::time::timeout(NAME_TIMEOUT, settings.name_of(server)).await {
         Ok(Ok(name)) => json!({"endpoint": server, "name": name}),
         Ok(Err(error)) => {
             json!({"endpoint": server, "error": format!("{error:#}"), "other_names": tls::other_names(&error)})

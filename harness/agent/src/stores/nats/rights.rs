@@ -27,15 +27,15 @@ impl Trial for CredentialsTrial {
         let settings = NatsSettings { servers: vec![format!("nats://{server}")], tls: None, replicas: 1 };
         let (inboxes, subjects): (Vec<String>, Vec<String>) =
             prefixes.iter().cloned().partition(|prefix| prefix.to_uppercase().contains("INBOX"));
-        let mut all = vec![None];
-        all.extend(
+        let mut inbox_prefixes = vec![None];
+        inbox_prefixes.extend(
             inboxes
                 .iter()
                 .filter(|inbox| *inbox != "_INBOX.")
                 .map(|inbox| Some(inbox.trim_end_matches('.').to_owned())),
         );
         let mut writes = Ok(());
-        for inbox in all {
+        for inbox in inbox_prefixes {
             credentials.inbox = inbox;
             let options = options(&credentials).map_err(Refusal::Credentials)?;
             let client = settings.connect_with("gauntlet", options).await.map_err(refusal)?;
@@ -45,7 +45,7 @@ impl Trial for CredentialsTrial {
             }
             writes = has_jetstream(&client).await.context("JetStream does not serve this user");
             if writes.is_ok() {
-                writes = allowed(&client, &subjects).await.map(|prefix| credentials.prefix = prefix);
+                writes = writable_prefix(&client, &subjects).await.map(|prefix| credentials.prefix = prefix);
                 break;
             }
         }
@@ -73,23 +73,23 @@ async fn has_jetstream(client: &Client) -> Result<()> {
 }
 
 /// The first prefix below which the user may publish to a stream of its own.
-async fn allowed(client: &Client, prefixes: &[String]) -> Result<String> {
+async fn writable_prefix(client: &Client, prefixes: &[String]) -> Result<String> {
     // The request is invalid on purpose, so that nothing is created. The server answers it only if the user may create
     // streams.
     let invalid = json!({"name": "OTHER"});
     ask(client, "STREAM.CREATE.GAUNTLET_ABSENT", invalid).await.context("the user may not create a stream")?;
-    let mut last = anyhow!("no subject was tried");
+    let mut last_error = anyhow!("no subject was tried");
     for prefix in prefixes {
         match may_publish(client, format!("{prefix}gauntlet.absent")).await {
             Ok(()) => return Ok(prefix.clone()),
-            Err(why) => last = why,
+            Err(why) => last_error = why,
         }
     }
-    Err(last)
+    Err(last_error)
 }
 
-async fn ask(client: &Client, api: &str, question: Value) -> Result<Value> {
-    let answer = client.request(format!("$JS.API.{api}"), question.to_string().into());
+async fn ask(client: &Client, api: &str, request: Value) -> Result<Value> {
+    let answer = client.request(format!("$JS.API.{api}"), request.to_string().into());
     Ok(serde_json::from_slice(&timeout(ANSWERS_WITHIN, answer).await??.payload)?)
 }
 

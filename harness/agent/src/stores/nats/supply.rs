@@ -13,19 +13,19 @@ use super::link::ensure_stream;
 use crate::output;
 use crate::stores::credentials::prefixed;
 
-const REQUESTS: &str = "GAUNTLET_REQUESTS";
+const ADVISORY_STREAM: &str = "GAUNTLET_REQUESTS";
 const STREAM_NOT_FOUND: u64 = 10059;
 
 /// Creates the missing streams and prints their names. Stops recording advisories if no stream was missing, unless
 /// `begin` is set.
 pub async fn supply(begin: bool) -> Result<()> {
     let (settings, js) = connect().await?;
-    let recorded = ensure_stream(&js, settings.stream(REQUESTS, "$JS.EVENT.ADVISORY.API")).await;
+    let recorded = ensure_stream(&js, settings.stream(ADVISORY_STREAM, "$JS.EVENT.ADVISORY.API")).await;
     let recorded = recorded.context("requests cannot be recorded")?;
     let state = &recorded.cached_info().state;
     let mut names = BTreeSet::new();
     for sequence in state.first_sequence.max(1)..=state.last_sequence {
-        names.extend(missed(&recorded.get_raw_message(sequence).await?.payload));
+        names.extend(missing_stream(&recorded.get_raw_message(sequence).await?.payload));
     }
     for name in &names {
         let created = ensure_stream(&js, settings.stream(name, &prefixed(&format!("gauntlet-kept.for.{name}"))?)).await;
@@ -34,13 +34,13 @@ pub async fn supply(begin: bool) -> Result<()> {
     if begin || !names.is_empty() {
         recorded.purge().await?;
     } else {
-        js.delete_stream(REQUESTS).await?;
+        js.delete_stream(ADVISORY_STREAM).await?;
     }
     output::json(&names)
 }
 
 /// The stream that the request of an advisory did not find.
-fn missed(advisory: &[u8]) -> Option<String> {
+fn missing_stream(advisory: &[u8]) -> Option<String> {
     let advisory: Value = serde_json::from_slice(advisory).ok()?;
     let answer: Value = serde_json::from_str(advisory["response"].as_str()?).ok()?;
     let (verb, name) = advisory["subject"].as_str()?.strip_prefix("$JS.API.STREAM.")?.split_once('.')?;
@@ -60,7 +60,7 @@ mod tests {
         {
             let response = json!({"error": {"err_code": code}}).to_string();
             let advisory = json!({"subject": format!("$JS.API.STREAM.{request}"), "response": response});
-            assert_eq!(missed(advisory.to_string().as_bytes()).as_deref(), expected, "{request} {code}");
+            assert_eq!(missing_stream(advisory.to_string().as_bytes()).as_deref(), expected, "{request} {code}");
         }
     }
 }

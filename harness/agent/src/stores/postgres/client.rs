@@ -71,8 +71,8 @@ impl PostgresClient {
     /// # Errors
     /// As [`link::settings`], or the table name is not one that [`PostgresConfig`] allows.
     pub fn new(config: &Config) -> Result<Self> {
-        let own: PostgresConfig = config.store()?;
-        let table = &own.table;
+        let postgres_config: PostgresConfig = config.store()?;
+        let table = &postgres_config.table;
         let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
         ensure!(
             !table.is_empty() && table.chars().all(is_plain),
@@ -80,7 +80,7 @@ impl PostgresClient {
         );
         Ok(Self {
             connection: link::settings(config.op_timeout())?,
-            config: own,
+            config: postgres_config,
             pause: config.pause(),
             op_timeout: config.op_timeout(),
             verify_timeout: config.verify_timeout(),
@@ -91,13 +91,13 @@ impl PostgresClient {
     /// Creates missing tables, in one transaction.
     async fn create_tables(&self, connection: &Connection) -> Result<(), tokio_postgres::Error> {
         let table = &self.config.table;
-        let make = format!(
+        let create = format!(
             "CREATE TABLE IF NOT EXISTS {table} (key text PRIMARY KEY, value text NOT NULL);
             CREATE TABLE IF NOT EXISTS {table}_registers (name text PRIMARY KEY, version bigint NOT NULL);
             CREATE TABLE IF NOT EXISTS {table}_accounts (id int PRIMARY KEY, balance bigint NOT NULL);
             INSERT INTO {table}_accounts SELECT n, {BALANCE} FROM generate_series(1, {ACCOUNTS}) n ON CONFLICT DO NOTHING"
         );
-        connection.batch_execute(&make).await
+        connection.batch_execute(&create).await
     }
 
     async fn connect(&self) -> Result<Connection, tokio_postgres::Error> {
@@ -145,13 +145,16 @@ impl Client for PostgresClient {
         recorder.expect(OperationGroup::reads("postgres"));
         recorder.expect(OperationGroup::transactions("postgres"));
         let mut workers = Workers::new();
-        let rows = self.config.workers;
-        for process in 0..rows {
+        let insert_workers = self.config.workers;
+        for process in 0..insert_workers {
             let writer = Writer { client: self.clone(), recorder: recorder.clone(), process };
             workers.spawn(writer.run(running.clone()));
         }
-        workers.spawn(RegisterWorker::new(&self, &recorder, rows).run([rows, rows + 1], running.clone()));
-        for process in rows + 2..rows + 2 + ACCOUNT_WORKERS {
+        workers.spawn(
+            RegisterWorker::new(&self, &recorder, insert_workers)
+                .run([insert_workers, insert_workers + 1], running.clone()),
+        );
+        for process in insert_workers + 2..insert_workers + 2 + ACCOUNT_WORKERS {
             workers.spawn(AccountWorker::new(&self, &recorder, process).run(running.clone()));
         }
         workers.spawn(

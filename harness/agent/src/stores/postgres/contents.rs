@@ -16,7 +16,7 @@ use crate::output;
 const DATABASES: &str = "SELECT datname FROM pg_database
     WHERE datallowconn AND NOT datistemplate AND has_database_privilege(oid, 'CONNECT') ORDER BY datname";
 
-/// A connection to each database that admits this user.
+/// A connection to each database to which this user may connect.
 pub async fn databases() -> Result<Vec<(String, Client)>> {
     let mut all = Vec::new();
     for row in rows(&connect().await?, DATABASES).await? {
@@ -40,6 +40,7 @@ pub async fn seed(cycle: u32) -> Result<()> {
             "ROLLBACK; DROP TABLE IF EXISTS {OWN};
             CREATE TABLE {OWN} AS SELECT md5('{cycle}:' || n) FROM generate_series(1, 200) n;"
         );
+        // If the user may not create a schema, fall back to a single table.
         for statements in [fill_sql(cycle), without_schema] {
             match client.batch_execute(&(statements + include_str!("seed.sql"))).await {
                 Ok(()) => break,

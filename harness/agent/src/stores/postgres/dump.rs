@@ -40,6 +40,7 @@ pub async fn dump() -> Result<()> {
     output::json(&Snapshot::Tables(TablesDump { relations }))
 }
 
+/// The contents of a relation: the state of a sequence (`kind` is `S`), or else the count and digest of its rows.
 /// `path` is a quoted SQL identifier.
 pub async fn contents(client: &Client, kind: &str, path: &str) -> Result<Contents> {
     let statement = match kind {

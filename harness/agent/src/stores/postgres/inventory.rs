@@ -10,7 +10,7 @@ use super::dataset::{rows, value};
 use crate::stores::InventoryArgs;
 
 /// The rows of a table with more pages of 8 KiB than this are estimated rather than counted.
-const COUNTED_UP_TO: u64 = 128 * 1024;
+const MAX_COUNTED_PAGES: u64 = 128 * 1024;
 
 /// A count must not wait for the application's locks. The settings last for one query, since a connection pooler may
 /// hand the session to the application next.
@@ -20,7 +20,7 @@ const LIMITS: &str = "SET LOCAL lock_timeout = '1s'; SET LOCAL statement_timeout
 const FORMATS: &str = "SET LOCAL datestyle = ISO; SET LOCAL intervalstyle = postgres; SET LOCAL timezone = 'UTC'; \
     SET LOCAL bytea_output = hex; SET LOCAL extra_float_digits = 1";
 
-/// Only privileged users see this setting.
+/// Returns the preloaded libraries. The result is empty for an unprivileged user, who may not see this setting.
 const LIBRARIES: &str = "SELECT coalesce(max(setting), '') FROM pg_settings WHERE name = 'shared_preload_libraries'";
 
 const COPIES: &str = "SELECT count(*) + 1 FROM pg_stat_replication";
@@ -61,7 +61,7 @@ async fn relation(client: &Client, database: &str, row: &SimpleQueryRow, args: I
         Kind::Sequence => format!("SELECT CASE WHEN is_called THEN abs(last_value) ELSE 0 END FROM {identifier}"),
         _ => format!("SELECT count(*) FROM ONLY {identifier}"),
     };
-    let is_small = column(4)?.parse::<u64>()? <= COUNTED_UP_TO;
+    let is_small = column(4)?.parse::<u64>()? <= MAX_COUNTED_PAGES;
     let exact = if is_small { value(client, &format!("{LIMITS}; {query}")).await.ok() } else { None };
     let estimate = if kind == Kind::Table { column(5)? } else { "0" };
     let is_sampled = args.samples && kind == Kind::Table && exact.is_some();

@@ -52,14 +52,15 @@ pub(super) fn with_credentials(mut config: Config, credentials: &Credentials) ->
     config
 }
 
-/// The server of a system's own database. `place` is the name of the variable that has its URL,
+/// The server of a system's own database. `url_or_variable` is the name of the variable that has its URL,
 /// or a URL in which `{NAME}` stands for the value of a variable.
 ///
 /// # Errors
 /// A variable is not set, or the result is not a PostgreSQL URL.
-pub fn system_database_config(place: &str) -> Result<Config> {
-    let url = if place.contains("://") { filled(place, required)? } else { required(place)? };
-    url.parse().with_context(|| format!("{place} is not a PostgreSQL URL"))
+pub fn system_database_config(url_or_variable: &str) -> Result<Config> {
+    let url =
+        if url_or_variable.contains("://") { filled(url_or_variable, required)? } else { required(url_or_variable)? };
+    url.parse().with_context(|| format!("{url_or_variable} is not a PostgreSQL URL"))
 }
 
 /// Replaces the `{NAME}` placeholders in a URL with percent-encoded values.

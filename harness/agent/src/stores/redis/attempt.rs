@@ -1,4 +1,4 @@
-//! What became of a command that was sent to one node.
+//! The result of a command that was sent to one node.
 
 use redis::{ErrorKind, RedisError, ServerErrorKind};
 

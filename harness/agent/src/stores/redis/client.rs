@@ -25,8 +25,9 @@ use crate::lifecycle;
 use crate::settings::env;
 use crate::stores::redis::link::{RedisSettings, Timeouts};
 
-/// Sentinel asks a primary for its replicas every 10 s, and cannot promote one that it does not know yet.
-const DISCOVERED_WITHIN: Duration = Duration::from_secs(25);
+/// How long to wait until Sentinel knows the replicas. Sentinel asks a primary for its replicas every 10 s, and cannot
+/// promote one that it does not know yet.
+const REPLICA_DISCOVERY_TIMEOUT: Duration = Duration::from_secs(25);
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -59,20 +60,20 @@ impl RedisClient {
     /// # Errors
     /// The settings are invalid.
     pub fn new(config: &Config) -> Result<Self> {
-        let mut own: RedisConfig = config.store()?;
+        let mut redis_config: RedisConfig = config.store()?;
         let settings = RedisSettings::from_env(env)?;
-        own.prefix.insert_str(0, &settings.credentials.client.prefix);
+        redis_config.prefix.insert_str(0, &settings.credentials.client.prefix);
         ensure!(
-            own.wait_ms < config.op_timeout_ms,
+            redis_config.wait_ms < config.op_timeout_ms,
             "store.wait_ms ({}) must be below op_timeout_ms ({}), or every WAIT that is not met times out",
-            own.wait_ms,
+            redis_config.wait_ms,
             config.op_timeout_ms
         );
         let timeouts = Timeouts { connect: config.op_timeout(), response: config.op_timeout() };
         Ok(Self {
             is_cluster: settings.is_cluster(),
             router: Router::new(settings, timeouts),
-            config: own,
+            config: redis_config,
             pause: config.pause(),
             op_timeout: config.op_timeout(),
             verify_timeout: config.verify_timeout(),
@@ -96,9 +97,11 @@ impl Client for RedisClient {
             Ok(())
         })
         .await?;
-        let known = || self.router.check_replicas_known(self.config.wait_replicas);
+        let check_replicas = || self.router.check_replicas_known(self.config.wait_replicas);
         // Replicas that stay unknown are the deployment's defect, which the fault will show.
-        if let Err(error) = lifecycle::retry_until_reached("the replicas", DISCOVERED_WITHIN, &running, known).await {
+        if let Err(error) =
+            lifecycle::retry_until_reached("the replicas", REPLICA_DISCOVERY_TIMEOUT, &running, check_replicas).await
+        {
             tracing::warn!("{error:#}");
         }
         tokio::spawn(self.router.clone().follow(running.clone()));
@@ -206,7 +209,7 @@ impl Writer {
         };
         let sent = connection.req_packed_commands(pipeline, 0, pipeline.len());
         let answer = match tokio::time::timeout(self.client.op_timeout, sent).await {
-            Ok(Ok(values)) => judge(values),
+            Ok(Ok(values)) => classify(values),
             Ok(Err(error)) => Attempt::Done(Completion::unknown(error.to_string())),
             Err(_) => Attempt::Done(Completion::unknown(format!("{node} gave no answer in time"))),
         };
@@ -234,7 +237,7 @@ impl Writer {
 }
 
 /// Maps the replies to `SET` and the optional `WAIT` to an outcome.
-fn judge(values: Vec<Value>) -> Attempt {
+fn classify(values: Vec<Value>) -> Attempt {
     let mut values = values.into_iter().map(Value::extract_error);
     match values.next() {
         Some(Ok(Value::Okay)) => {
@@ -265,7 +268,7 @@ mod tests {
     }
 
     fn outcome(values: Vec<Value>) -> Outcome {
-        match judge(values) {
+        match classify(values) {
             Attempt::Done(completion) => completion.outcome,
             Attempt::Moved(to) => panic!("moved to {to}"),
         }
@@ -282,12 +285,12 @@ mod tests {
 
     #[test]
     fn moved_is_followed() {
-        assert!(matches!(judge(vec![server_error("MOVED 7 b.svc:6379")]), Attempt::Moved(to) if to == "b.svc:6379"));
+        assert!(matches!(classify(vec![server_error("MOVED 7 b.svc:6379")]), Attempt::Moved(to) if to == "b.svc:6379"));
     }
 
     #[test]
     fn replicas_are_those_that_answered_wait() {
-        let done = judge(vec![Value::Okay, Value::Int(1)]);
+        let done = classify(vec![Value::Okay, Value::Int(1)]);
         assert!(matches!(done, Attempt::Done(Completion { reply: Some(Reply::Write { replicas: Some(1) }), .. })));
     }
 

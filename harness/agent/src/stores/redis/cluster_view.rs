@@ -90,9 +90,9 @@ pub(super) async fn write(router: &Router, range: &Range) -> Result<()> {
 }
 
 /// Finds a key in the slot range. For a single slot this takes about 16384 attempts.
-pub(super) fn key_within(allowed: &str, range: &Range) -> Option<String> {
+pub(super) fn key_within(allowed_prefix: &str, range: &Range) -> Option<String> {
     (0..1_000_000)
-        .map(|number| format!("{allowed}{PREFIX}:{number}"))
+        .map(|number| format!("{allowed_prefix}{PREFIX}:{number}"))
         .find(|key| (range.from..=range.to).contains(&slot_of(key)))
 }
 

@@ -14,7 +14,7 @@ use crate::settings::env;
 use crate::stores::redis::link::{RedisSettings, Timeouts};
 
 /// Number of keys of each kind. Their names spread them over the shards.
-const EACH: u32 = 45;
+const KEYS_PER_KIND: u32 = 45;
 
 /// TTL of the short-lived keys: shorter than any restore.
 const BRIEF_MS: u64 = 15_000;
@@ -26,13 +26,14 @@ type KeyCommands = Vec<Cmd>;
 
 pub fn router() -> Result<Router> {
     let settings = RedisSettings::from_env(env)?;
-    let patience = Duration::from_secs(5);
-    Ok(Router::new(settings, Timeouts { connect: patience, response: patience }))
+    let timeout = Duration::from_secs(5);
+    Ok(Router::new(settings, Timeouts { connect: timeout, response: timeout }))
 }
 
 /// Time for NetworkPolicies to admit a new pod. Connections may be refused until then.
 const ADMITTED_WITHIN: Duration = Duration::from_secs(30);
 
+/// Waits until NetworkPolicies admit this pod, and loads the router's slot map.
 pub async fn admitted(router: &Router) -> Result<()> {
     let until = tokio::time::Instant::now() + ADMITTED_WITHIN;
     loop {
@@ -88,7 +89,7 @@ pub async fn wipe() -> Result<()> {
 /// further command belongs to the previous cycle.
 fn keys(prefix: &str, cycle: u32) -> Vec<(String, KeyCommands)> {
     let mut keys = Vec::new();
-    for number in 0..EACH {
+    for number in 0..KEYS_PER_KIND {
         for (kind, make) in KINDS {
             let key = format!("{prefix}:{kind}:{number}");
             let mut commands = vec![command("DEL", &key)];
@@ -143,8 +144,8 @@ fn hash(key: &str, cycle: u32) -> KeyCommands {
 
 fn list(key: &str, cycle: u32) -> KeyCommands {
     let mut push = command("RPUSH", key);
-    for place in 0..8 {
-        push.arg(value(key, cycle, place));
+    for index in 0..8 {
+        push.arg(value(key, cycle, index));
     }
     vec![push]
 }

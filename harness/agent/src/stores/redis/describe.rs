@@ -26,14 +26,14 @@ pub async fn describe(address: &str) -> Result<Value> {
 async fn sentinel(connection: &mut MultiplexedConnection) -> Result<Value> {
     let watched: Vec<HashMap<String, String>> = ask(connection, "SENTINEL MASTERS").await?;
     let peers: Vec<&String> = watched.iter().filter_map(|fields| fields.get("ip")).collect();
-    let most = |name: &str| watched.iter().filter_map(|fields| fields.get(name)?.parse::<u64>().ok()).max();
-    let timeout_ms = most("down-after-milliseconds");
-    Ok(json!({"is_manager": true, "peers": peers, "quorum": most("quorum"), "timeout_ms": timeout_ms}))
+    let max_of = |name: &str| watched.iter().filter_map(|fields| fields.get(name)?.parse::<u64>().ok()).max();
+    let timeout_ms = max_of("down-after-milliseconds");
+    Ok(json!({"is_manager": true, "peers": peers, "quorum": max_of("quorum"), "timeout_ms": timeout_ms}))
 }
 
 async fn server(connection: &mut MultiplexedConnection, info: &BTreeMap<&str, &str>) -> Result<Value> {
-    let is = |name: &str, value: &str| info.get(name) == Some(&value);
-    let is_cluster = is("cluster_enabled", "1");
+    let has_value = |name: &str, value: &str| info.get(name) == Some(&value);
+    let is_cluster = has_value("cluster_enabled", "1");
     let nodes: String = if is_cluster { ask(connection, "CLUSTER NODES").await? } else { String::new() };
     let is_synced = setting(connection, "appendfsync").await.as_deref() != Some("no");
     let saves = setting(connection, "save").await.is_some_and(|points| !points.is_empty());
@@ -42,11 +42,11 @@ async fn server(connection: &mut MultiplexedConnection, info: &BTreeMap<&str, &s
     let subscribed = ask::<(String, u64)>(connection, "PUBSUB NUMSUB __sentinel__:hello").await;
     Ok(json!({
         "server_id": info.get("run_id"),
-        "is_replica": !is("role", "master"),
+        "is_replica": !has_value("role", "master"),
         "peers": peers(info, &nodes),
         "nodes": is_cluster.then_some(&nodes),
         "is_watched": subscribed.is_ok_and(|(_, count)| count > 0),
-        "append_only": is("aof_enabled", "1") && is_synced,
+        "append_only": has_value("aof_enabled", "1") && is_synced,
         "saves": saves,
         "timeout_ms": timeout_ms,
     }))
@@ -65,10 +65,10 @@ async fn setting(connection: &mut MultiplexedConnection, name: &str) -> Option<S
     ask::<Vec<String>>(connection, &format!("CONFIG GET {name}")).await.ok()?.pop()
 }
 
-async fn ask<T: FromRedisValue>(connection: &mut MultiplexedConnection, question: &str) -> Result<T> {
+async fn ask<T: FromRedisValue>(connection: &mut MultiplexedConnection, command_line: &str) -> Result<T> {
     let mut command = redis::Cmd::new();
-    command.arg(Vec::from_iter(question.split(' ')));
-    command.query_async(connection).await.with_context(|| format!("{question} has failed"))
+    command.arg(Vec::from_iter(command_line.split(' ')));
+    command.query_async(connection).await.with_context(|| format!("{command_line} has failed"))
 }
 
 #[cfg(test)]

@@ -66,29 +66,29 @@ async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[Strin
     let is_absolute = redis::cmd("PEXPIRETIME").arg(keys.first()).exec_async(connection).await.is_ok();
     let expiry = if is_absolute { "PEXPIRETIME" } else { "PTTL" };
     let counted_from = if is_absolute { 0 } else { now_ms() };
-    let mut about = redis::pipe();
+    let mut type_and_expiry = redis::pipe();
     for key in keys {
-        about.cmd("TYPE").arg(key).cmd(expiry).arg(key);
+        type_and_expiry.cmd("TYPE").arg(key).cmd(expiry).arg(key);
     }
-    let about: Vec<Value> = about.query_async(connection).await?;
-    let mut known = Vec::new();
-    let mut asking = redis::pipe();
-    for (key, about) in keys.iter().zip(about.chunks(2)) {
-        let kind = String::from_redis_value(about[0].clone())?;
-        let expires = i64::from_redis_value(about[1].clone())?;
+    let type_and_expiry: Vec<Value> = type_and_expiry.query_async(connection).await?;
+    let mut existing = Vec::new();
+    let mut reads = redis::pipe();
+    for (key, type_and_expiry) in keys.iter().zip(type_and_expiry.chunks(2)) {
+        let kind = String::from_redis_value(type_and_expiry[0].clone())?;
+        let expires = i64::from_redis_value(type_and_expiry[1].clone())?;
         if let Some(read_commands) = read_commands(&kind, key) {
-            known.push((key, kind, expires, read_commands.len()));
+            existing.push((key, kind, expires, read_commands.len()));
             for question in read_commands {
-                asking.add_command(question);
+                reads.add_command(question);
             }
         }
     }
-    if known.is_empty() {
+    if existing.is_empty() {
         return Ok(vec![]);
     }
-    let mut answers = asking.query_async::<Vec<Value>>(connection).await?.into_iter();
+    let mut answers = reads.query_async::<Vec<Value>>(connection).await?.into_iter();
     let mut read = Vec::new();
-    for (key, kind, expires, count) in known {
+    for (key, kind, expires, count) in existing {
         let digest = digest(&kind, answers.by_ref().take(count));
         let expires_ms = u64::try_from(expires).ok().map(|ms| counted_from + ms);
         if let Some(digest) = digest {
@@ -100,10 +100,10 @@ async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[Strin
 
 /// The commands that read a key's whole value. `None` if the key no longer exists.
 fn read_commands(kind: &str, key: &str) -> Option<Vec<Cmd>> {
-    let ask = |words: &[&str]| {
-        let mut command = redis::cmd(words[0]);
-        for word in &words[1..] {
-            command.arg(*word);
+    let ask = |arguments: &[&str]| {
+        let mut command = redis::cmd(arguments[0]);
+        for argument in &arguments[1..] {
+            command.arg(*argument);
         }
         command
     };

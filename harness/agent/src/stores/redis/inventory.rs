@@ -31,10 +31,10 @@ pub async fn read() -> Result<Inventory> {
     let mut databases: BTreeMap<u32, KeySpaces> = BTreeMap::new();
     let mut inventory = Inventory::default();
     for owner in map.shards().into_keys() {
-        let mut observer = router.inspect(owner).await?;
+        let mut info_connection = router.inspect(owner).await?;
         // If the user may not run `INFO`, assume that only the first database is used.
-        let server = Server(redis::cmd("INFO").arg("all").query_async(&mut observer).await.unwrap_or_default());
-        inventory.extensions = modules(&mut observer).await;
+        let server = Server(redis::cmd("INFO").arg("all").query_async(&mut info_connection).await.unwrap_or_default());
+        inventory.extensions = modules(&mut info_connection).await;
         let mut connection = router.connect(owner).await?;
         for Keyspace { number, has_expiries } in server.databases() {
             if number > 0 {
@@ -142,8 +142,8 @@ impl Scan<'_> {
             ask(connection, keys.iter().filter(|_| self.has_expiries).map(|key| ("PTTL", key))).await?;
         let collection = |name: &str| COLLECTIONS.iter().position(|(known, ..)| *known == name);
         let collections: Vec<Option<usize>> = types.iter().map(|name| collection(name)).collect();
-        let questions = keys.iter().zip(&collections).filter_map(|(key, index)| Some((COLLECTIONS[(*index)?].1, key)));
-        let mut lengths = ask::<u64>(connection, questions).await?.into_iter();
+        let commands = keys.iter().zip(&collections).filter_map(|(key, index)| Some((COLLECTIONS[(*index)?].1, key)));
+        let mut lengths = ask::<u64>(connection, commands).await?.into_iter();
         let is_consumed = COLLECTIONS.map(|(.., removals)| self.server.has_run(removals));
         let is_cache = self.server.is_cache();
         let copies = self.server.field("connected_slaves").and_then(|replicas| replicas.parse::<u64>().ok());
@@ -172,10 +172,10 @@ impl Scan<'_> {
 /// Sends each command with its key in one pipeline.
 async fn ask<T: FromRedisValue>(
     connection: &mut MultiplexedConnection,
-    questions: impl Iterator<Item = (&str, &Vec<u8>)>,
+    commands: impl Iterator<Item = (&str, &Vec<u8>)>,
 ) -> Result<Vec<T>> {
     let mut pipeline = redis::pipe();
-    for (command, key) in questions {
+    for (command, key) in commands {
         pipeline.cmd(command).arg(key.as_slice());
     }
     if pipeline.is_empty() { Ok(vec![]) } else { Ok(pipeline.query_async(connection).await?) }

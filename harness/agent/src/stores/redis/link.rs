@@ -41,7 +41,7 @@ pub struct RedisSettings {
     pub url: String,
     /// `host:port` of cluster nodes; empty for a single server.
     pub cluster: Vec<String>,
-    /// `host:port` of Sentinels, which name the server for the client.
+    /// `host:port` of Sentinels, which tell the client the address of the primary.
     pub sentinels: Vec<String>,
     pub password: Option<Secret>,
     pub tls: Option<TlsFiles>,
@@ -57,8 +57,8 @@ pub struct Timeouts {
 }
 
 impl RedisSettings {
-    /// From `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_SENTINEL_*`, `REDIS_PASSWORD` and `REDIS_TLS_*`,
-    /// as `get` gives them.
+    /// From `REDIS_URL`, `REDIS_CLUSTER_ADDRESSES`, `REDIS_SENTINEL_*`, `REDIS_PASSWORD` and `REDIS_TLS_*`, which `get`
+    /// looks up.
     ///
     /// # Errors
     /// As [`TlsFiles::from_env`].
@@ -128,7 +128,7 @@ impl RedisSettings {
         client.context("the redis client could not be set up")
     }
 
-    /// Opens a connection of its own to one node, with credentials that take precedence over these settings.
+    /// Opens a dedicated connection to one node, with credentials that take precedence over these settings.
     ///
     /// # Errors
     /// Connecting failed or timed out, or the credentials were refused.
@@ -214,7 +214,7 @@ pub enum Link {
 }
 
 impl Link {
-    /// Sends `commands`, all about `key`, back to back on one connection to the node that owns it.
+    /// Sends the commands of `pipeline`, which all use `key`, back to back on one connection to the node that owns it.
     ///
     /// # Errors
     /// The first error of transport or of a command.

@@ -16,15 +16,15 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 pub async fn probe(members: &[String]) -> Result<()> {
     let router = router().await?;
     let map = router.map();
-    let mut own = Vec::new();
+    let mut member_ids = Vec::new();
     ensure!(map.covered() >= usize::from(SLOTS), "{} of {SLOTS} slots have an owner", map.covered());
     for member in members {
-        own.push(run_id(&router, member).await?);
+        member_ids.push(run_id(&router, member).await?);
     }
     let primaries: Vec<&str> = map.shards().into_keys().collect();
     for primary in &primaries {
         ensure!(
-            own.is_empty() || own.contains(&run_id(&router, primary).await?),
+            member_ids.is_empty() || member_ids.contains(&run_id(&router, primary).await?),
             "the primary {primary} is none of its pods"
         );
     }

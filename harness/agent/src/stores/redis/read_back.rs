@@ -33,15 +33,15 @@ pub async fn dump(router: &Router, prefix: &str, recorder: &Recorder, timeout: D
 
 async fn read_all(router: &Router, prefix: &str, recorder: &Recorder, deadline: Instant) -> Result<u64> {
     let written = written_keys(recorder)?;
-    let mut left = written.clone();
+    let mut remaining = written.clone();
     let mut count = 0;
-    let mut last = String::from("no attempt was finished");
-    while !left.is_empty() {
-        check(deadline, || {
-            format!("{} of {} keys could not be read back; last seen: {last}", left.len(), written.len())
+    let mut last_error = String::from("no attempt was finished");
+    while !remaining.is_empty() {
+        check_deadline(deadline, || {
+            format!("{} of {} keys could not be read back; last seen: {last_error}", remaining.len(), written.len())
         })?;
-        if let Err(error) = read_remaining(router, recorder, &mut left, &mut count).await {
-            last = format!("{error:#}");
+        if let Err(error) = read_remaining(router, recorder, &mut remaining, &mut count).await {
+            last_error = format!("{error:#}");
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
@@ -56,13 +56,13 @@ async fn read_all(router: &Router, prefix: &str, recorder: &Recorder, deadline: 
                 }
                 return Ok(count);
             }
-            Err(error) => check(deadline, || format!("the keys could not be listed; last seen: {error:#}"))?,
+            Err(error) => check_deadline(deadline, || format!("the keys could not be listed; last seen: {error:#}"))?,
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
 
-fn check(deadline: Instant, problem: impl FnOnce() -> String) -> Result<()> {
+fn check_deadline(deadline: Instant, problem: impl FnOnce() -> String) -> Result<()> {
     if Instant::now() >= deadline {
         bail!(problem());
     }
@@ -85,13 +85,13 @@ fn written_keys(recorder: &Recorder) -> Result<BTreeSet<String>> {
 async fn read_remaining(
     router: &Router,
     recorder: &Recorder,
-    left: &mut BTreeSet<String>,
+    remaining: &mut BTreeSet<String>,
     count: &mut u64,
 ) -> Result<()> {
     router.refresh().await?;
     let mut by_owner: BTreeMap<String, Vec<String>> = BTreeMap::new();
     let mut ownerless = None;
-    for key in left.iter() {
+    for key in remaining.iter() {
         match router.owner(slot_of(key)) {
             Some(owner) => by_owner.entry(owner).or_default().push(key.clone()),
             None => ownerless = Some(slot_of(key)),
@@ -99,7 +99,7 @@ async fn read_remaining(
     }
     let mut last_error = ownerless.map(|slot| anyhow::anyhow!("no node owns slot {slot}"));
     for (owner, keys) in by_owner {
-        if let Err(error) = read_from(router, recorder, &owner, &keys, left, count).await {
+        if let Err(error) = read_from(router, recorder, &owner, &keys, remaining, count).await {
             last_error = Some(error);
         }
     }
@@ -111,7 +111,7 @@ async fn read_from(
     recorder: &Recorder,
     owner: &str,
     keys: &[String],
-    left: &mut BTreeSet<String>,
+    remaining: &mut BTreeSet<String>,
     count: &mut u64,
 ) -> Result<()> {
     let mut connection = router.connect(owner).await?;
@@ -131,7 +131,7 @@ async fn read_from(
             match value.extract_error().and_then(|value| Ok(Option::<String>::from_redis_value(value)?)) {
                 Ok(value) => {
                     recorder.observe(Observation::Value { key: key.clone(), value, revision: None })?;
-                    left.remove(key);
+                    remaining.remove(key);
                     *count += 1;
                 }
                 Err(error) => last_error = Some(error),

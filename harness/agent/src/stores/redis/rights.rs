@@ -25,7 +25,7 @@ impl Trial for CredentialsTrial {
         let timeouts = Timeouts { connect: ANSWERS_WITHIN, response: ANSWERS_WITHIN };
         let settings = RedisSettings::from_env(|_| None)?;
         let connection = &mut settings.open(&server.to_string(), &credentials, timeouts).await.map_err(refusal)?;
-        let asks =
+        let status_access =
             extent(connection, &["INFO server"], &["CONFIG GET dir", "CLUSTER NODES", "SENTINEL MASTERS"]).await?;
         let mut writes = Err(anyhow!("no key was tried"));
         for prefix in prefixes {
@@ -39,7 +39,7 @@ impl Trial for CredentialsTrial {
             }
         }
         let writes = writes.map(|extent| if credentials.prefix.is_empty() { extent } else { Extent::Partly });
-        Ok(Rights { credentials, writes, asks })
+        Ok(Rights { credentials, writes, asks: status_access })
     }
 }
 
@@ -48,7 +48,8 @@ fn refusal(error: anyhow::Error) -> Refusal {
     if error.downcast_ref().is_some_and(is_answer) { Refusal::Credentials(error) } else { Refusal::Connection(error) }
 }
 
-/// Whether the `needed` commands are allowed, and the `useful` ones too.
+/// Tries the commands. The result is `Fully` if all are allowed, `Partly` if only a `useful` one is denied, and the
+/// inner error if a `needed` one is denied.
 async fn extent(
     connection: &mut MultiplexedConnection,
     needed: &[&str],

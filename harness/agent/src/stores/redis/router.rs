@@ -23,7 +23,7 @@ use super::sentinel::{self, Watched};
 use crate::stores::redis::link::{RedisSettings, Timeouts};
 
 /// How long to wait after the first response for nodes that may have a newer view.
-const STRAGGLERS: Duration = Duration::from_millis(300);
+const LATE_ANSWER_WAIT: Duration = Duration::from_millis(300);
 
 /// Slots `from..=to` and the node that owns them, as `host:port`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,24 +102,24 @@ impl Router {
         nodes.extend(self.map().ranges.into_iter().map(|range| range.owner));
         nodes.sort();
         nodes.dedup();
-        let mut asked: FuturesUnordered<_> = nodes.iter().map(|node| self.query_slots(node)).collect();
-        let mut last = String::from("no node is known");
+        let mut queries: FuturesUnordered<_> = nodes.iter().map(|node| self.query_slots(node)).collect();
+        let mut last_error = String::from("no node is known");
         let mut best: Option<SlotMap> = None;
         let mut until = Instant::now() + self.timeouts.connect + self.timeouts.response;
-        while let Ok(Some(answer)) = tokio::time::timeout_at(until, asked.next()).await {
+        while let Ok(Some(answer)) = tokio::time::timeout_at(until, queries.next()).await {
             match answer {
                 Ok(map) => {
                     if best.is_none() {
-                        until = until.min(Instant::now() + STRAGGLERS);
+                        until = until.min(Instant::now() + LATE_ANSWER_WAIT);
                     }
                     if best.as_ref().is_none_or(|best| rank(best) < rank(&map)) {
                         best = Some(map);
                     }
                 }
-                Err(error) => last = format!("{error:#}"),
+                Err(error) => last_error = format!("{error:#}"),
             }
         }
-        let Some(map) = best else { bail!("no node returned a slot map; last seen: {last}") };
+        let Some(map) = best else { bail!("no node returned a slot map; last seen: {last_error}") };
         let mut current = self.map.lock();
         if rank(&map) >= (current.epoch, 0) {
             *current = map;
@@ -150,12 +150,12 @@ impl Router {
     /// # Errors
     /// There are Sentinels, and none answers.
     pub async fn watched(&self) -> Result<Vec<Watched>> {
-        let mut asked = Vec::new();
+        let mut queries = Vec::new();
         for address in &self.settings.sentinels {
             let question = sentinel::query(&self.settings, address, self.timeouts);
-            asked.push(tokio::time::timeout(self.timeouts.response, question));
+            queries.push(tokio::time::timeout(self.timeouts.response, question));
         }
-        let answers = join_all(asked).await.into_iter().map(|answer| answer.context("it does not answer").flatten());
+        let answers = join_all(queries).await.into_iter().map(|answer| answer.context("it does not answer").flatten());
         let (views, errors): (Vec<_>, Vec<_>) = answers.partition(Result::is_ok);
         let answers = if views.is_empty() { errors } else { views };
         answers.into_iter().collect::<Result<_>>().context("cannot ask a Sentinel")
@@ -196,7 +196,8 @@ impl Router {
         self.settings.open(node, &self.settings.credentials.client, self.timeouts).await
     }
 
-    /// As [`Self::connect`], for `INFO` and `CONFIG`, which the user that writes is often denied.
+    /// As [`Self::connect`], for `INFO` and `CONFIG`, which the writing user often may not run. Uses the *observer's*
+    /// credentials if there are any: those with the most access to the server's status.
     ///
     /// # Errors
     /// Connecting failed or timed out.
@@ -246,12 +247,12 @@ fn single_address(url: &str) -> Result<String> {
 }
 
 /// Parses the reply to `CLUSTER SLOTS`. A node that announces no endpoint gets the queried host.
-pub fn ranges(slots: &Value, asked: &str) -> Result<Vec<Range>> {
+pub fn ranges(slots: &Value, queried_host: &str) -> Result<Vec<Range>> {
     let Value::Array(entries) = slots else { bail!("CLUSTER SLOTS did not return a list") };
-    entries.iter().map(|entry| range(entry, asked)).collect()
+    entries.iter().map(|entry| range(entry, queried_host)).collect()
 }
 
-fn range(entry: &Value, asked: &str) -> Result<Range> {
+fn range(entry: &Value, queried_host: &str) -> Result<Range> {
     let Value::Array(parts) = entry else { bail!("CLUSTER SLOTS returned an entry that is not a list") };
     ensure!(parts.len() >= 3, "CLUSTER SLOTS returned an entry without owner");
     let Value::Array(owner) = &parts[2] else { bail!("CLUSTER SLOTS returned an owner that is not a list") };
@@ -261,7 +262,7 @@ fn range(entry: &Value, asked: &str) -> Result<Range> {
     Ok(Range {
         from: u16::from_redis_value_ref(&parts[0])?,
         to: u16::from_redis_value_ref(&parts[1])?,
-        owner: format!("{}:{port}", host.as_deref().unwrap_or(asked)),
+        owner: format!("{}:{port}", host.as_deref().unwrap_or(queried_host)),
     })
 }
 

@@ -21,6 +21,7 @@ pub async fn query(settings: &RedisSettings, sentinel: &str, timeouts: Timeouts)
     let anonymous = RedisSettings { password: None, ..settings.clone() };
     let client = &settings.credentials.client;
     let guess = || Credentials { tls: client.tls.clone(), ..Credentials::default() };
+    // `manager` has the credentials for the Sentinels, if the harness found any.
     let credentials = settings.credentials.manager.clone().unwrap_or_else(guess);
     let mut connection = anonymous.open(sentinel, &credentials, timeouts).await?;
     let question = redis::cmd("SENTINEL").arg("MASTERS").to_owned();

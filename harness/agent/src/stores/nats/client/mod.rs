@@ -74,16 +74,16 @@ pub struct NatsClient {
 /// # Errors
 /// The settings are invalid.
 pub fn new(config: &Config) -> Result<Arc<dyn Client>> {
-    let mut own: NatsConfig = config.store()?;
-    own.subject = prefixed(&own.subject)?;
+    let mut nats_config: NatsConfig = config.store()?;
+    nats_config.subject = prefixed(&nats_config.subject)?;
     let mut settings = NatsSettings::from_env(env)?;
-    if let Some(servers) = own.core_servers {
-        return Ok(Arc::new(DeliveryClient::new(settings, servers, own.subject, config)));
+    if let Some(servers) = nats_config.core_servers {
+        return Ok(Arc::new(DeliveryClient::new(settings, servers, nats_config.subject, config)));
     }
-    settings.servers.sort_by_key(|server| own.order.iter().position(|listed| listed == server));
+    settings.servers.sort_by_key(|server| nats_config.order.iter().position(|listed| listed == server));
     Ok(Arc::new(NatsClient {
         settings,
-        config: own,
+        config: nats_config,
         pause: config.pause(),
         op_timeout: config.op_timeout(),
         verify_timeout: config.verify_timeout(),
@@ -107,8 +107,8 @@ impl NatsClient {
 
     /// The shared connection, opened on first use. It reconnects automatically.
     pub async fn jetstream(&self) -> Result<jetstream::Context> {
-        let made = self.jetstream.lock().clone();
-        if let Some(js) = made {
+        let existing = self.jetstream.lock().clone();
+        if let Some(js) = existing {
             return Ok(js);
         }
         let client = self.settings.connect("gauntlet").await?;
@@ -173,9 +173,9 @@ struct Publisher {
 impl Publisher {
     async fn run(self, running: CancellationToken) -> Result<()> {
         let mut number = 0_u64;
-        let mut settled = true;
+        let mut is_outcome_known = true;
         while !running.is_cancelled() {
-            if settled {
+            if is_outcome_known {
                 number += 1;
             }
             let msg_id = format!("{}:{}:{number}", self.recorder.client(), self.process);
@@ -187,7 +187,7 @@ impl Publisher {
             };
             let id = self.recorder.invoke(self.process, &OperationGroup::Stream(config.stream.clone()), op)?;
             let completion = self.publish(&msg_id).await;
-            settled = completion.outcome != gauntlet_histories::history::Outcome::Unknown;
+            is_outcome_known = completion.outcome != gauntlet_histories::history::Outcome::Unknown;
             self.recorder.complete(id, completion)?;
             tokio::time::sleep(self.client.pause).await;
         }

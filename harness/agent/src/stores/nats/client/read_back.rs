@@ -42,7 +42,10 @@ pub async fn dump(client: &NatsClient, name: &str, recorder: &Recorder, timeout:
 }
 
 /// Retries `attempt` until it succeeds, or returns its last error after `timeout`.
-async fn repeated<T, F: Future<Output = Result<T>>>(timeout: Duration, attempt: impl Fn() -> F) -> Result<T> {
+async fn retry_until_timeout<T, F: Future<Output = Result<T>>>(
+    timeout: Duration,
+    attempt: impl Fn() -> F,
+) -> Result<T> {
     let deadline = Instant::now() + timeout;
     let mut last = anyhow!("no attempt was finished");
     while let Ok(ended) = tokio::time::timeout_at(deadline, attempt()).await {
@@ -58,7 +61,7 @@ async fn repeated<T, F: Future<Output = Result<T>>>(timeout: Duration, attempt: 
     Err(last)
 }
 
-/// The stream, if it does not end before the sequence `expected`.
+/// Gets the stream. Fails if its last sequence is below `expected`.
 async fn open(client: &NatsClient, name: &str, expected: u64) -> Result<Stream> {
     let js = client.jetstream().await?;
     let stream = js.get_stream(name).await.with_context(|| format!("stream {name} does not answer"))?;
@@ -75,9 +78,9 @@ fn is_not_found(error: &anyhow::Error) -> bool {
 
 async fn read_all(client: &NatsClient, name: &str, recorder: &Recorder, timeout: Duration) -> Result<u64> {
     let acknowledged = recorder.history().context("the history cannot be read")?.last_acknowledged(name);
-    let may_be_stale = Instant::now() + STALE_ANSWERS;
-    let expected = || if Instant::now() < may_be_stale { acknowledged } else { 0 };
-    let stream = &match repeated(timeout, || open(client, name, expected())).await {
+    let may_be_stale_until = Instant::now() + STALE_ANSWERS;
+    let expected = || if Instant::now() < may_be_stale_until { acknowledged } else { 0 };
+    let stream = &match retry_until_timeout(timeout, || open(client, name, expected())).await {
         Err(error) if is_not_found(&error) => return Ok(0),
         opened => opened?,
     };
@@ -85,12 +88,13 @@ async fn read_all(client: &NatsClient, name: &str, recorder: &Recorder, timeout:
     // An empty stream has a last sequence below its first.
     let sequences = stream::iter(state.first_sequence..=state.last_sequence);
     let gaps = &Gaps::new(state.first_sequence, state.last_sequence, state.messages);
-    let read_or_retry = move |at: u64| async move {
-        let message = read(stream, at).await?;
-        ensure!(message.is_some() || gaps.is_confirmed(Instant::now()), "message {at} was not found");
+    let read_or_retry = move |sequence: u64| async move {
+        let message = read(stream, sequence).await?;
+        ensure!(message.is_some() || gaps.is_confirmed(Instant::now()), "message {sequence} was not found");
         Ok(message)
     };
-    let mut messages = sequences.map(|at| repeated(timeout, move || read_or_retry(at))).buffered(CONCURRENCY);
+    let mut messages =
+        sequences.map(|sequence| retry_until_timeout(timeout, move || read_or_retry(sequence))).buffered(CONCURRENCY);
     let clients = clients(recorder)?;
     let is_foreign = |msg_id: &str| msg_id.split_once(':').is_some_and(|(client, _)| !clients.contains(client));
     let mut count = 0;
@@ -170,7 +174,7 @@ mod tests {
             attempts.set(attempts.get() + 1);
             std::future::ready(if attempts.get() == 2 { Ok("message") } else { Err(anyhow!("timed out")) })
         };
-        assert_eq!(repeated(Duration::from_secs(60), second).await.unwrap(), "message");
-        assert_eq!(repeated(Duration::ZERO, second).await.unwrap_err().to_string(), "timed out");
+        assert_eq!(retry_until_timeout(Duration::from_secs(60), second).await.unwrap(), "message");
+        assert_eq!(retry_until_timeout(Duration::ZERO, second).await.unwrap_err().to_string(), "timed out");
     }
 }

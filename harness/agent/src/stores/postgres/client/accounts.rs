@@ -24,7 +24,7 @@ pub const BALANCE: i64 = 1000;
 
 /// `idle_in_transaction_session_timeout`, in milliseconds. A partitioned server does not notice that its client is
 /// gone, and would keep the locks.
-const IDLE_AT_MOST_MS: u64 = 5000;
+const IDLE_TIMEOUT_MS: u64 = 5000;
 
 /// One sequential worker.
 pub struct AccountWorker {
@@ -83,7 +83,7 @@ impl AccountWorker {
             Err(completion) => return completion,
         };
         let table = format!("{}_accounts", self.client.config.table);
-        let answer = timeout(self.client.op_timeout, carry_out(&connection, &table, transfer)).await;
+        let answer = timeout(self.client.op_timeout, commit_or_roll_back(&connection, &table, transfer)).await;
         session.finish(connection, answer.map(|answer| answer.map(|()| Reply::Committed))).await
     }
 
@@ -94,7 +94,7 @@ impl AccountWorker {
 }
 
 /// Commits a transfer, or rolls it back on error.
-async fn carry_out(connection: &Connection, table: &str, transfer: Transfer) -> Result<(), Error> {
+async fn commit_or_roll_back(connection: &Connection, table: &str, transfer: Transfer) -> Result<(), Error> {
     let done = statements(connection, table, transfer).await;
     if done.is_err() {
         // If the connection is lost, the server aborts the transaction anyway.
@@ -106,18 +106,18 @@ async fn carry_out(connection: &Connection, table: &str, transfer: Transfer) -> 
 async fn statements(connection: &Connection, table: &str, transfer: Transfer) -> Result<(), Error> {
     let Transfer { from, to, amount } = transfer;
     let begin = format!(
-        "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = {IDLE_AT_MOST_MS}"
+        "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = {IDLE_TIMEOUT_MS}"
     );
     connection.batch_execute(&begin).await?;
     // Lock in a fixed order, to avoid deadlocks.
-    let mut from_has = 0;
-    let mut to_has = 0;
+    let mut from_balance = 0;
+    let mut to_balance = 0;
     for account in [from.min(to), from.max(to)] {
         let lock = format!("SELECT balance FROM {table} WHERE id = {account} FOR UPDATE");
         let balance = number(&values(&connection.simple_query(&lock).await?)).unwrap_or_default();
-        *(if account == from { &mut from_has } else { &mut to_has }) = balance;
+        *(if account == from { &mut from_balance } else { &mut to_balance }) = balance;
     }
-    for (account, balance) in [(from, from_has - amount), (to, to_has + amount)] {
+    for (account, balance) in [(from, from_balance - amount), (to, to_balance + amount)] {
         connection.batch_execute(&format!("UPDATE {table} SET balance = {balance} WHERE id = {account}")).await?;
     }
     connection.batch_execute("COMMIT").await

@@ -31,11 +31,11 @@ impl RegisterWorker {
 
     /// Runs the writer and the reader, as separate processes in the history.
     pub async fn run(self, [writer, reader]: [u32; 2], running: CancellationToken) -> Result<()> {
-        tokio::try_join!(self.write_on(writer, &running), self.read_on(reader, &running))?;
+        tokio::try_join!(self.run_writer(writer, &running), self.run_reader(reader, &running))?;
         Ok(())
     }
 
-    async fn write_on(&self, process: u32, running: &CancellationToken) -> Result<()> {
+    async fn run_writer(&self, process: u32, running: &CancellationToken) -> Result<()> {
         let group = OperationGroup::writes("postgres");
         let mut session = Session::new(&self.client);
         let mut version = 0_u64;
@@ -50,7 +50,7 @@ impl RegisterWorker {
         Ok(())
     }
 
-    async fn read_on(&self, process: u32, running: &CancellationToken) -> Result<()> {
+    async fn run_reader(&self, process: u32, running: &CancellationToken) -> Result<()> {
         let group = OperationGroup::reads("postgres");
         let mut session = Session::new(&self.client);
         let mut renewed = Instant::now();

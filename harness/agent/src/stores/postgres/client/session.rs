@@ -39,7 +39,7 @@ impl<'a> Session<'a> {
         if let Some(connection) = self.connection.take().filter(|connection| !connection.is_closed()) {
             return Ok(connection);
         }
-        let _turn = if self.has_logged_in { None } else { Some(self.client.first_login.lock().await) };
+        let _login_guard = if self.has_logged_in { None } else { Some(self.client.first_login.lock().await) };
         match timeout(self.client.op_timeout, self.client.connect()).await {
             Ok(Ok(connection)) => {
                 self.has_logged_in = true;
