@@ -90,11 +90,11 @@ impl Audited {
 }
 
 /// The audit's exit code. A survivor or a false alarm takes precedence over inconclusive results.
-pub fn exit_code(all: &[Audited]) -> ExitCode {
-    let has = |exit| all.iter().any(|one| one.grade.exit() == exit);
+pub fn exit_code(results: &[Audited]) -> ExitCode {
+    let has = |exit| results.iter().any(|audited| audited.grade.exit() == exit);
     if has(ExitCode::Failed) {
         ExitCode::Failed
-    } else if all.is_empty() || has(ExitCode::Inconclusive) {
+    } else if results.is_empty() || has(ExitCode::Inconclusive) {
         ExitCode::Inconclusive
     } else {
         ExitCode::Passed
@@ -102,35 +102,41 @@ pub fn exit_code(all: &[Audited]) -> ExitCode {
 }
 
 /// One line per scenario with its mutant counts by grade and the passes of the healthy deployment, followed by totals.
-pub fn matrix(all: &[Audited]) -> String {
+pub fn matrix(results: &[Audited]) -> String {
     let mut scenarios: BTreeMap<&str, Vec<&Audited>> = BTreeMap::new();
-    for one in all {
-        scenarios.entry(&one.scenario).or_default().push(one);
+    for audited in results {
+        scenarios.entry(&audited.scenario).or_default().push(audited);
     }
     let width = scenarios.keys().map(|name| name.len()).max().unwrap_or(0).max("scenario".len());
     let mut text = format!("{:width$}  killed  by another  survived  unclear  healthy\n", "scenario");
-    for (scenario, of_scenario) in scenarios {
+    for (scenario, scenario_results) in scenarios {
         let count = |grade, of_mutants| {
-            of_scenario.iter().filter(|one| one.grade == grade && one.mutant.is_some() == of_mutants).count()
+            scenario_results
+                .iter()
+                .filter(|audited| audited.grade == grade && audited.mutant.is_some() == of_mutants)
+                .count()
         };
         let [killed, by_another, survived, unclear] =
             [Grade::Killed, Grade::KilledByAnother, Grade::Survived, Grade::Unclear].map(|grade| count(grade, true));
-        let runs = of_scenario.iter().filter(|one| one.mutant.is_none() && one.grade != Grade::Skipped).count();
-        let healthy = match (runs, count(Grade::FalseAlarm, false)) {
+        let healthy_runs = scenario_results
+            .iter()
+            .filter(|audited| audited.mutant.is_none() && audited.grade != Grade::Skipped)
+            .count();
+        let healthy = match (healthy_runs, count(Grade::FalseAlarm, false)) {
             (0, _) => "not run".to_owned(),
-            (_, 0) => format!("{} of {runs} passed", count(Grade::Passed, false)),
-            (_, alarms) => format!("{} in {}", plural(alarms, "false alarm"), plural(runs, "run")),
+            (_, 0) => format!("{} of {healthy_runs} passed", count(Grade::Passed, false)),
+            (_, alarms) => format!("{} in {}", plural(alarms, "false alarm"), plural(healthy_runs, "run")),
         };
         // Writing to a string does not fail.
         let _ = writeln!(text, "{scenario:width$}  {killed:6}  {by_another:10}  {survived:8}  {unclear:7}  {healthy}");
     }
-    text + &summary(all)
+    text + &summary(results)
 }
 
-fn summary(all: &[Audited]) -> String {
-    let count = |grade| all.iter().filter(|one| one.grade == grade).count();
-    let mutants = all.iter().filter(|one| one.mutant.is_some()).count();
-    let healthy = match mutants == all.len() {
+fn summary(results: &[Audited]) -> String {
+    let count = |grade| results.iter().filter(|audited| audited.grade == grade).count();
+    let mutants = results.iter().filter(|audited| audited.mutant.is_some()).count();
+    let healthy = match mutants == results.len() {
         true => "the healthy deployment was not run".to_owned(),
         false => format!("{} on the healthy deployment", plural(count(Grade::FalseAlarm), "false alarm")),
     };
@@ -148,21 +154,21 @@ fn summary(all: &[Audited]) -> String {
 ///
 /// # Errors
 /// XML serialization failed.
-pub fn junit(system: &str, all: &[Audited]) -> Result<String, String> {
+pub fn junit(system: &str, results: &[Audited]) -> Result<String, String> {
     let mut suite = TestSuite::new(format!("gauntlet.audit.{system}"));
-    for one in all {
-        let mut status = match one.grade.exit() {
-            ExitCode::Passed if one.grade == Grade::Skipped => TestCaseStatus::skipped(),
+    for audited in results {
+        let mut status = match audited.grade.exit() {
+            ExitCode::Passed if audited.grade == Grade::Skipped => TestCaseStatus::skipped(),
             ExitCode::Passed => TestCaseStatus::success(),
             ExitCode::Failed => TestCaseStatus::non_success(NonSuccessKind::Failure),
             _ => TestCaseStatus::non_success(NonSuccessKind::Error),
         };
-        if !matches!(one.grade, Grade::Killed | Grade::Passed) {
-            status.set_message(format!("{} {}", one.grade.word(), one.why).trim_end().to_owned());
+        if !matches!(audited.grade, Grade::Killed | Grade::Passed) {
+            status.set_message(format!("{} {}", audited.grade.word(), audited.why).trim_end().to_owned());
         }
-        let mut case = TestCase::new(one.name(), status);
+        let mut case = TestCase::new(audited.name(), status);
         case.set_classname(format!("gauntlet.audit.{system}"));
-        case.set_time(one.took);
+        case.set_time(audited.took);
         suite.add_test_case(case);
     }
     serialize([suite])
@@ -199,8 +205,8 @@ pub fn html(system: &str, all: &[Audited]) -> Result<String, String> {
         ExitCode::Failed => "failed",
         _ => "inconclusive",
     };
-    let mut results: Vec<_> = all.iter().map(|one| (word(one.grade.exit()), one)).collect();
-    results.sort_by_key(|(word, one)| (*word, one.name()));
+    let mut results: Vec<_> = all.iter().map(|audited| (word(audited.grade.exit()), audited)).collect();
+    results.sort_by_key(|(word, audited)| (*word, audited.name()));
     let page = Page { system, word: word(exit_code(all)), summary: summary(all), results, style: crate::html::STYLE };
     page.render().map_err(|error| format!("cannot write the HTML report: {error}"))
 }

@@ -7,7 +7,7 @@ use gauntlet_core::{ExitCode, Outcome};
 
 /// `PASSED: 5 passed, 1 expected failure, 2 parts not tested`
 pub fn line(run: &RunModel) -> String {
-    let of_scenarios = ["passed", "failed", "inconclusive", "skipped"].map(|word| {
+    let verdict_counts = ["passed", "failed", "inconclusive", "skipped"].map(|word| {
         let suffix = if word == "passed" { run.passed_suffix() } else { "" };
         (run.count(word), format!("{} {word}{suffix}", run.count(word)))
     });
@@ -15,17 +15,18 @@ pub fn line(run: &RunModel) -> String {
     let unjudged = run.unjudged().len();
     let untested = coverage::gaps(run).len();
     let counted = |count: usize, noun: &str| (count, plural(count, noun));
-    let others = [
+    let other_counts = [
         (unjudged, format!("{unjudged} without a verdict")),
         counted(checks.filter(|check| check.outcome == Outcome::ExpectedFailure).count(), "expected failure"),
         counted(run.warnings().len(), "warning"),
         (untested, format!("{} not tested", plural(untested, "part"))),
     ];
     let counts: Vec<String> =
-        of_scenarios.into_iter().chain(others).filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
+        verdict_counts.into_iter().chain(other_counts).filter(|(count, _)| *count > 0).map(|(_, text)| text).collect();
     format!("{}: {}", word(run), if counts.is_empty() { "nothing was tested".to_owned() } else { counts.join(", ") })
 }
 
+/// The verdict of the whole run.
 fn word(run: &RunModel) -> &'static str {
     match run.finished.map(|finished| finished.exit) {
         _ if run.interrupted => "INTERRUPTED",

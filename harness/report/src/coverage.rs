@@ -27,14 +27,14 @@ pub fn gaps(run: &RunModel) -> Vec<String> {
     for (name, workload) in workloads(run) {
         workload.gaps.iter().for_each(|gap| names.entry(*gap).or_default().push(name.clone()));
     }
-    let checks = run.outcomes.iter().flat_map(|outcome| open_checks(&outcome.observations.checks));
+    let checks = run.outcomes.iter().flat_map(|outcome| untested_checks(&outcome.observations.checks));
     let reasons: BTreeSet<String> = checks.map(untested).collect();
     names.into_iter().map(|(kind, names)| gap(kind, &names.join(", "))).chain(reasons).collect()
 }
 
 /// The checks to list as gaps: skipped checks and, in a failed scenario, the subjects that could not be tested. The
 /// failed verdict would otherwise hide those subjects.
-fn open_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
+fn untested_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
     let has_failed = checks.iter().any(CheckResult::is_failed);
     checks
         .iter()
@@ -44,9 +44,9 @@ fn open_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
 /// The coverage of each workload, by name. A name includes the namespace if two workloads share it.
 fn workloads(run: &RunModel) -> BTreeMap<String, Coverage> {
     let all = coverage::merged(run.outcomes.iter().flat_map(|outcome| &outcome.observations.coverage));
-    let name = |one: &Coverage| match all.iter().filter(|coverage| coverage.workload == one.workload).count() {
-        1 => one.workload.clone(),
-        _ => format!("{}/{}", one.namespace, one.workload),
+    let name = |entry: &Coverage| match all.iter().filter(|coverage| coverage.workload == entry.workload).count() {
+        1 => entry.workload.clone(),
+        _ => format!("{}/{}", entry.namespace, entry.workload),
     };
     all.iter().map(|coverage| (name(coverage), coverage.clone())).collect()
 }
@@ -75,18 +75,20 @@ fn requests(sent: &BTreeSet<Requests>) -> &'static str {
     }
 }
 
-fn data(seen: &BTreeSet<Data>) -> &'static str {
-    match seen.last() {
+/// The cell of the column `data`. It shows the highest of the workload's results in the order of `Data`.
+fn data(results: &BTreeSet<Data>) -> &'static str {
+    match results.last() {
         None => "-",
         Some(Data::NotVerified | Data::NoVolume | Data::FilesOnly | Data::LossNotJudged) => "not tested",
-        Some(Data::Verified) if seen.contains(&Data::LossNotJudged) => "partly verified",
+        Some(Data::Verified) if results.contains(&Data::LossNotJudged) => "partly verified",
         Some(Data::Verified) => "verified",
         Some(Data::Wrong) => "wrong",
         Some(Data::Lost) => "lost",
     }
 }
 
-/// A fault's key in experiment files. A kind that several keys share is named by what they have in common.
+/// The key that experiment files use for a kind of fault. If several keys have this kind, a word that covers all of
+/// them.
 fn fault(kind: &str) -> &str {
     match kind {
         "kill-pods" => "kill",
@@ -113,6 +115,7 @@ fn gap(gap: Gap, workloads: &str) -> String {
     }
 }
 
+/// The sentence that lists a check as a gap.
 fn untested(result: &CheckResult) -> String {
     match result.check.promise.as_str() {
         // The hints of an inconclusive check were already printed during the run, so the first line is enough.

@@ -29,18 +29,18 @@ pub fn render(before: &RunModel, after: &RunModel) -> String {
     names.extend(added.collect::<Vec<_>>());
     for name in names {
         let _ = writeln!(text, "\n{name}");
-        let (Some(one), Some(other)) = (before.outcome(name), after.outcome(name)) else {
+        let (Some(old_outcome), Some(new_outcome)) = (before.outcome(name), after.outcome(name)) else {
             let word = |run: &RunModel| run.outcome(name).map_or("not run", |outcome| outcome.verdict.word());
             let _ = writeln!(text, "  verdict: {}, {}", word(before), word(after));
             continue;
         };
-        scenario(&mut text, one, other);
+        scenario(&mut text, old_outcome, new_outcome);
         times(&mut text, name, before, after);
         if let Some(old) = before.timeline(name)
             && let Some(new) = after.timeline(name)
         {
-            let old = Side { timeline: old, results: &one.observations.checks };
-            timeline::render(&mut text, old, Side { timeline: new, results: &other.observations.checks });
+            let old = Side { timeline: old, results: &old_outcome.observations.checks };
+            timeline::render(&mut text, old, Side { timeline: new, results: &new_outcome.observations.checks });
         }
     }
     printable(&text)
@@ -53,33 +53,34 @@ pub fn is_worse(before: &RunModel, after: &RunModel) -> bool {
     passed.any(|outcome| !after.outcome(&outcome.scenario).is_some_and(has_passed))
 }
 
-fn headers(one: &RunModel, other: &RunModel) -> String {
-    let (Some(before), Some(after)) = (&one.header, &other.header) else {
+/// The ids of both runs, and a line for each input that differs.
+fn headers(old_run: &RunModel, new_run: &RunModel) -> String {
+    let (Some(before), Some(after)) = (&old_run.header, &new_run.header) else {
         return "a run has no start event\n".to_owned();
     };
     let mut text = format!("{} → {}\n", before.run, after.run);
-    let mut fact = |name: &str, old: &str, new: &str| {
+    let mut write_if_changed = |name: &str, old: &str, new: &str| {
         if old != new {
             let _ = writeln!(text, "  {name}: {old} → {new}");
         }
     };
-    fact("system", &before.system, &after.system);
-    fact("overlay", &before.overlay, &after.overlay);
+    write_if_changed("system", &before.system, &after.system);
+    write_if_changed("overlay", &before.overlay, &after.overlay);
     let mutant = |header: &RunHeader| header.mutant.clone().unwrap_or("none".to_owned());
-    fact("mutant", &mutant(before), &mutant(after));
+    write_if_changed("mutant", &mutant(before), &mutant(after));
     let digests = |run: &RunModel| run.deployed.as_ref().map(|(digest, _)| digest.clone());
-    if let Some(old) = digests(one)
-        && let Some(new) = digests(other)
+    if let Some(old) = digests(old_run)
+        && let Some(new) = digests(new_run)
     {
-        fact("digest of the system", digest::abbreviated(&old.system), digest::abbreviated(&new.system));
-        fact("digest of the overlay", digest::abbreviated(&old.overlay), digest::abbreviated(&new.overlay));
+        write_if_changed("digest of the system", digest::abbreviated(&old.system), digest::abbreviated(&new.system));
+        write_if_changed("digest of the overlay", digest::abbreviated(&old.overlay), digest::abbreviated(&new.overlay));
     }
-    fact("cluster", &before.provider, &after.provider);
-    fact("seed", &before.seed.to_string(), &after.seed.to_string());
+    write_if_changed("cluster", &before.provider, &after.provider);
+    write_if_changed("seed", &before.seed.to_string(), &after.seed.to_string());
     let programs: BTreeSet<&String> = before.versions.keys().chain(after.versions.keys()).collect();
     for program in programs {
         let version_in = |header: &RunHeader| header.versions.get(program).map_or("none".to_owned(), Clone::clone);
-        fact(program, &version_in(before), &version_in(after));
+        write_if_changed(program, &version_in(before), &version_in(after));
     }
     text
 }
@@ -100,21 +101,21 @@ fn scenario(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome
 
 /// Lists the check results that differ and counts the rest.
 fn checks(text: &mut String, before: &ScenarioOutcome, after: &ScenarioOutcome) {
-    let mut same = 0;
+    let mut unchanged_count = 0;
     for (old, new) in pairs(&before.observations.checks, &after.observations.checks) {
-        let was = old.map_or("not checked", word);
-        let is = new.map_or("not checked", word);
+        let old_word = old.map_or("not checked", word);
+        let new_word = new.map_or("not checked", word);
         match new.or(old) {
-            _ if was == is => same += 1,
+            _ if old_word == new_word => unchanged_count += 1,
             Some(result) => {
-                let seen = new.map_or(String::new(), |new| format!(": {}", new.finding));
-                let _ = writeln!(text, "  {}: {was} → {is}{seen}", result.check.title());
+                let new_finding = new.map_or(String::new(), |new| format!(": {}", new.finding));
+                let _ = writeln!(text, "  {}: {old_word} → {new_word}{new_finding}", result.check.title());
             }
             None => {}
         }
     }
-    if same > 0 {
-        let _ = writeln!(text, "  {same} results are the same");
+    if unchanged_count > 0 {
+        let _ = writeln!(text, "  {unchanged_count} results are the same");
     }
 }
 
@@ -122,8 +123,8 @@ type MetricPair<'a> = (Option<&'a Metric>, Option<&'a Metric>);
 
 /// Pairs the metrics of both runs by id and subject.
 fn metric_pairs<'a>(before: &'a [Metric], after: &'a [Metric]) -> Vec<MetricPair<'a>> {
-    let find = |among: &'a [Metric], one: &Metric| {
-        among.iter().find(|other| (&other.id, &other.subject) == (&one.id, &one.subject))
+    let find = |metrics: &'a [Metric], wanted: &Metric| {
+        metrics.iter().find(|other| (&other.id, &other.subject) == (&wanted.id, &wanted.subject))
     };
     let old = before.iter().map(|metric| (Some(metric), find(after, metric)));
     let new = after.iter().filter(|metric| find(before, metric).is_none()).map(|metric| (None, Some(metric)));

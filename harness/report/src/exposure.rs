@@ -32,10 +32,11 @@ fn summed(run: &RunModel) -> BTreeMap<&str, Exposure> {
     all
 }
 
-/// The faults, rounds and findings of all shards in one sentence; `None` unless the run is a search.
+/// The faults, rounds and failures of all shards in one sentence; `None` unless the run is a search.
 pub fn total(run: &RunModel) -> Option<String> {
     let sum = |count: fn(&Searched) -> usize| run.searches().map(count).sum();
-    // Count only findings with an outcome, since merging shards drops duplicate findings.
+    // `findings` names the failures that a search found. Merging shards drops the outcomes of duplicates, so count only
+    // those that still have an outcome.
     let findings = run.searches().flat_map(|search| &search.findings).filter(|name| run.outcome(name).is_some());
     let total = Searched {
         rounds: sum(|exposure| exposure.rounds),
@@ -59,15 +60,15 @@ pub fn lines(run: &RunModel) -> Vec<String> {
 }
 
 fn summary(exposure: &Exposure) -> String {
-    let (met, missed): (Vec<_>, Vec<_>) = exposure.kinds.iter().partition(|(_, count)| **count > 0);
-    let met: Vec<String> = met.into_iter().map(|(kind, count)| format!("{kind} ({count})")).collect();
-    let missed: Vec<&str> = missed.into_iter().map(|(kind, _)| kind.as_str()).collect();
+    let (injected, not_injected): (Vec<_>, Vec<_>) = exposure.kinds.iter().partition(|(_, count)| **count > 0);
+    let injected: Vec<String> = injected.into_iter().map(|(kind, count)| format!("{kind} ({count})")).collect();
+    let not_injected: Vec<&str> = not_injected.into_iter().map(|(kind, _)| kind.as_str()).collect();
     let pairs = || exposure.pairs.values().flat_map(BTreeMap::values);
     let pairs = format!("{} of {} pairs", pairs().filter(|count| **count > 0).count(), pairs().count());
-    match (met.is_empty(), missed.is_empty()) {
+    match (injected.is_empty(), not_injected.is_empty()) {
         (true, _) => "met no fault".to_owned(),
-        (false, true) => format!("met {} and {pairs}", met.join(", ")),
-        (false, false) => format!("met {} and {pairs}; not {}", met.join(", "), missed.join(", ")),
+        (false, true) => format!("met {} and {pairs}", injected.join(", ")),
+        (false, false) => format!("met {} and {pairs}; not {}", injected.join(", "), not_injected.join(", ")),
     }
 }
 

@@ -15,6 +15,7 @@ pub struct FailedPromise<'a> {
     pub reference: &'a str,
     /// Whether a contract makes the promise. Otherwise it is a built-in check.
     is_of_contract: bool,
+    /// The failed result that provides the headline.
     pub lead: &'a CheckResult,
     /// The other failed results of the same promise.
     pub others: Vec<&'a CheckResult>,
@@ -25,9 +26,9 @@ pub struct FailedPromise<'a> {
 /// One entry per failed promise of a scenario. Its lead result is one with a summary sentence, preferably one whose
 /// time of failure is known.
 pub fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<FailedPromise<'a>> {
-    let seen = &outcome.observations;
+    let observations = &outcome.observations;
     let mut results: Vec<&CheckResult> =
-        seen.checks.iter().filter(|result| result.is_failed() && !seen.is_in_doubt(result)).collect();
+        observations.checks.iter().filter(|result| result.is_failed() && !observations.is_in_doubt(result)).collect();
     let mut promises: Vec<&str> = Vec::new();
     for result in &results {
         if !promises.contains(&result.check.promise.as_str()) {
@@ -36,16 +37,23 @@ pub fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> V
     }
     results.sort_by_key(|result| (summary(result).is_none(), result.moment.is_none()));
     let promise_entry = |id: &str| {
-        let mut of = results.iter().copied().filter(|result| result.check.promise == id);
+        let mut promise_results = results.iter().copied().filter(|result| result.check.promise == id);
         let says = run.promise(id).map(|promised| promised.says.as_str()).filter(|says| !says.is_empty());
-        let explained = |result: &CheckResult| {
+        let explanation_of = |result: &CheckResult| {
             outcome.observations.explanations.iter().find(|explanation| explanation.check == result.check)
         };
-        let explanations = of.clone().filter_map(explained).collect();
+        let explanations = promise_results.clone().filter_map(explanation_of).collect();
         let is_of_contract =
             run.header.iter().any(|header| header.contract_promises().any(|promised| promised.id == id));
         let reference = run.reference(id);
-        Some(FailedPromise { says, reference, is_of_contract, lead: of.next()?, others: of.collect(), explanations })
+        Some(FailedPromise {
+            says,
+            reference,
+            is_of_contract,
+            lead: promise_results.next()?,
+            others: promise_results.collect(),
+            explanations,
+        })
     };
     promises.into_iter().filter_map(promise_entry).collect()
 }
@@ -90,12 +98,13 @@ impl<'a> FailedPromise<'a> {
     }
 
     /// The short form for the terminal: an item for each result, then the explanation with the promise's id. Lines that
-    /// are already in `said` are omitted.
-    fn briefly(&self, directory: &Path, said: &[String]) -> Vec<String> {
+    /// are already in `already_printed` are omitted.
+    fn brief_lines(&self, directory: &Path, already_printed: &[String]) -> Vec<String> {
         let results = std::iter::once(self.lead).chain(self.others.iter().copied());
         let mut items = distinct(results.map(item));
         let mut explained = self.explained(directory);
-        explained.retain(|line| !said.iter().flat_map(|earlier| earlier.lines()).any(|earlier| earlier == line));
+        explained
+            .retain(|line| !already_printed.iter().flat_map(|earlier| earlier.lines()).any(|earlier| earlier == line));
         let label = if self.is_of_contract { "promise" } else { "check" };
         explained.push(format!("  {label}: {}", self.lead.check.promise));
         items.push(explained.join("\n"));
@@ -146,21 +155,25 @@ fn item(result: &CheckResult) -> String {
     let Some(sentence) = summary(result) else { return format!("- {}", seen(result).replace('\n', "\n    ")) };
     let finding = result.finding.to_string();
     let lines = finding.lines().skip(usize::from(lists_examples(result)));
-    let news: Vec<&str> = lines.skip_while(|line| is_repetition(line, &sentence)).collect();
-    match news.is_empty() {
+    let new_lines: Vec<&str> = lines.skip_while(|line| is_repetition(line, &sentence)).collect();
+    match new_lines.is_empty() {
         true => format!("- {sentence}"),
-        false => format!("- {sentence}\n  seen: {}", news.join("\n    ").trim_start()),
+        false => format!("- {sentence}\n  seen: {}", new_lines.join("\n    ").trim_start()),
     }
 }
 
-/// Whether a line only repeats `said`, which then contains all its numbers and words, except short words such as `for`.
-fn is_repetition(line: &str, said: &str) -> bool {
-    let words = |text: &str| -> Vec<String> {
-        let words = text.split_whitespace().map(|word| word.trim_matches(|letter: char| !letter.is_alphanumeric()));
-        words.filter(|word| word.len() > 3 || word.contains(char::is_numeric)).map(str::to_lowercase).collect()
+/// Whether `earlier_text` already contains all numbers and words of `line`. Short words such as `for` are ignored.
+fn is_repetition(line: &str, earlier_text: &str) -> bool {
+    let significant_words = |text: &str| -> Vec<String> {
+        let significant_words =
+            text.split_whitespace().map(|word| word.trim_matches(|letter: char| !letter.is_alphanumeric()));
+        significant_words
+            .filter(|word| word.len() > 3 || word.contains(char::is_numeric))
+            .map(str::to_lowercase)
+            .collect()
     };
-    let known = words(said);
-    words(line).iter().all(|word| known.contains(word))
+    let earlier_words = significant_words(earlier_text);
+    significant_words(line).iter().all(|word| earlier_words.contains(word))
 }
 
 impl ScenarioOutcome {
@@ -171,30 +184,35 @@ impl ScenarioOutcome {
         }
         let mut reasons = self.of_search();
         let found = self.observations.found.as_ref();
-        // The finding of a search ends with the summary of its failure.
-        let is_in_finding =
+        // A search's sentence ends with the summary of the failure, so that summary is not listed again.
+        let repeats_search_result =
             |line: &&str| line.starts_with("- ") && found.is_some_and(|found| is_repetition(line, &found.sentence));
         for failed in failed_promises(run, self) {
-            for text in failed.briefly(directory, &reasons) {
-                let news: Vec<&str> = text.lines().skip_while(is_in_finding).collect();
-                reasons.extend((!news.is_empty()).then(|| news.join("\n")));
+            for text in failed.brief_lines(directory, &reasons) {
+                let new_lines: Vec<&str> = text.lines().skip_while(repeats_search_result).collect();
+                reasons.extend((!new_lines.is_empty()).then(|| new_lines.join("\n")));
             }
         }
-        reasons.extend(distinct(self.not_up_either().chain(text::verdict::left_open(&self.observations))));
+        reasons.extend(distinct(self.other_unready_workloads().chain(text::verdict::left_open(&self.observations))));
         reasons
     }
 
     /// The reasons why the scenario did not pass: each failed promise, followed by its checks.
     pub fn reasons(&self, run: &RunModel) -> Vec<String> {
-        let own = match self.verdict {
+        let verdict_reasons = match self.verdict {
             Verdict::Failed => {
                 let failed = failed_promises(run, self);
-                let open = text::verdict::left_open(&self.observations);
-                failed.iter().flat_map(FailedPromise::lines).chain(self.not_up_either()).chain(open).collect()
+                let unresolved = text::verdict::left_open(&self.observations);
+                failed
+                    .iter()
+                    .flat_map(FailedPromise::lines)
+                    .chain(self.other_unready_workloads())
+                    .chain(unresolved)
+                    .collect()
             }
             _ => text::verdict::reasons(&self.verdict, &self.observations),
         };
-        [self.of_search(), own].concat()
+        [self.of_search(), verdict_reasons].concat()
     }
 
     /// What a search has found, or what all of its rounds have done; empty for other scenarios.
@@ -204,7 +222,7 @@ impl ScenarioOutcome {
     }
 
     /// Other workloads that were not ready when the startup failure became certain.
-    fn not_up_either(&self) -> impl Iterator<Item = String> {
+    fn other_unready_workloads(&self) -> impl Iterator<Item = String> {
         let others = self
             .observations
             .checks

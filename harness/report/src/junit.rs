@@ -52,7 +52,7 @@ pub(crate) fn serialize(suites: impl IntoIterator<Item = TestSuite>) -> Result<S
     let mut report = Report::new("gauntlet");
     report.add_test_suites(suites);
     let text = report.to_string().map_err(|error| format!("cannot write JUnit: {error}"))?;
-    Ok(as_jenkins_allows(&text))
+    Ok(without_root_skipped_attribute(&text))
 }
 
 /// Renders a file with a single error, for a command that has no result yet.
@@ -72,7 +72,7 @@ pub fn unfinished() -> Result<String, String> {
 /// XML serialization failed.
 pub fn render(run: &RunModel, directory: &Path) -> Result<String, String> {
     let project = std::env::var_os("CI_PROJECT_DIR").map_or_else(|| PathBuf::from("."), PathBuf::from);
-    let directory = &attached_from(directory, &project);
+    let directory = &attachment_directory(directory, &project);
     let system = system(run);
     let mut suite = TestSuite::new(format!("gauntlet.{system}"));
     if let Some(at) = i64::try_from(run.started_ms).ok().and_then(DateTime::from_timestamp_millis) {
@@ -100,9 +100,9 @@ pub fn render(run: &RunModel, directory: &Path) -> Result<String, String> {
     serialize(std::iter::once(suite).chain(promises(run)))
 }
 
-/// The directory as attachments name it: relative to the project if it is inside, as GitLab requires and Jenkins
-/// accepts, and otherwise absolute.
-fn attached_from(directory: &Path, project: &Path) -> PathBuf {
+/// The path of the run's directory for use in attachments. It is relative to the project if the directory is inside the
+/// project, as GitLab requires and Jenkins accepts. Otherwise it is absolute.
+fn attachment_directory(directory: &Path, project: &Path) -> PathBuf {
     let absolute =
         |path: &Path| path.canonicalize().or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.to_owned());
     let directory = absolute(directory);
@@ -114,7 +114,7 @@ fn system(run: &RunModel) -> &str {
 }
 
 /// Removes the `skipped` attribute from `<testsuites>`: the crate writes it, but Jenkins' schema forbids it.
-fn as_jenkins_allows(text: &str) -> String {
+fn without_root_skipped_attribute(text: &str) -> String {
     let Some(root) = text.find("<testsuites").and_then(|from| Some(from..from + text[from..].find('>')?)) else {
         return text.to_owned();
     };
@@ -165,18 +165,20 @@ fn run_properties(run: &RunModel) -> Vec<Property> {
         Property::new("system", header.system.as_str()),
         Property::new("overlay", header.overlay.as_str()),
     ];
-    let judged = text::promise::headline(&promises::judge_all(run));
-    properties.extend(judged.map(|judged| Property::new("promises", judged)));
+    let promise_summary = text::promise::headline(&promises::judge_all(run));
+    properties.extend(promise_summary.map(|promise_summary| Property::new("promises", promise_summary)));
     properties.extend(header.mutant.as_deref().map(|mutant| Property::new("mutant", mutant)));
     let remarks = header.remarks.iter().chain(&run.remarks);
     properties.extend(remarks.map(|remark| Property::new("remark", remark.to_string())));
     properties.extend(header.unconfirmed().into_iter().map(|id| Property::new("unconfirmed promise", id)));
-    properties.extend(header.stubs.iter().map(|(image, runs)| Property::new(format!("stub.{image}"), runs.as_str())));
-    let resolved_images = run.resolved_images.iter();
     properties.extend(
-        resolved_images
-            .map(|(image, supply)| Property::new(format!("image.{image}"), text::resolved_image::describe(supply))),
+        header.stubs.iter().map(|(image, substitute)| Property::new(format!("stub.{image}"), substitute.as_str())),
     );
+    let resolved_images = run.resolved_images.iter();
+    properties
+        .extend(resolved_images.map(|(image, resolved)| {
+            Property::new(format!("image.{image}"), text::resolved_image::describe(resolved))
+        }));
     if let Some((digest, differs)) = &run.deployed {
         properties.push(Property::new("digest.system", digest.system.as_str()));
         properties.push(Property::new("digest.overlay", digest.overlay.as_str()));
@@ -215,7 +217,7 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> TestCase
     let took = Duration::from_millis(outcome.took_ms);
     let reasons = outcome.reasons(run);
     let status = status(&outcome.verdict, &reasons);
-    let mut case = named(system(run), &outcome.scenario, status, took);
+    let mut case = case_with_status(system(run), &outcome.scenario, status, took);
     if matches!(outcome.verdict, Verdict::Failed | Verdict::Inconclusive { .. }) {
         let directory =
             outcome.diagnostics.as_ref().map(|directory| format!("\ndiagnostics: {directory}")).unwrap_or_default();
@@ -245,9 +247,9 @@ fn attachments<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<&'a s
     let overviews = collected
         .map(|file| file.path.as_str())
         .filter(|path| OVERVIEWS.iter().any(|name| Path::new(path).ends_with(name)));
-    let mut seen = BTreeSet::new();
+    let mut linked_logs = BTreeSet::new();
     let logs = observations.explanations.iter().flat_map(|explanation| &explanation.logs).map(String::as_str);
-    let logs = logs.filter(|log| seen.insert(*log)).take(ATTACHED_LOGS);
+    let logs = logs.filter(|log| linked_logs.insert(*log)).take(ATTACHED_LOGS);
     std::iter::once("index.html").chain(schedule).chain(overviews).chain(logs).collect()
 }
 
@@ -260,10 +262,10 @@ fn fault(fault: &FaultRecord) -> String {
 }
 
 fn test_case(system: &str, name: &str, verdict: &Verdict, took: Duration) -> TestCase {
-    named(system, name, status(verdict, &reasons(verdict, &Observations::default())), took)
+    case_with_status(system, name, status(verdict, &reasons(verdict, &Observations::default())), took)
 }
 
-fn named(system: &str, name: &str, status: TestCaseStatus, took: Duration) -> TestCase {
+fn case_with_status(system: &str, name: &str, status: TestCaseStatus, took: Duration) -> TestCase {
     let mut case = TestCase::new(name, status);
     case.set_classname(format!("gauntlet.{system}"));
     case.set_time(took);
@@ -368,7 +370,7 @@ mod tests {
     fn the_outermost_element_does_not_count_skips() {
         let text = "<?xml?>\n<testsuites name=\"g\" skipped=\"1\" errors=\"0\">\n<testsuite skipped=\"1\"/>";
         let expected = "<?xml?>\n<testsuites name=\"g\" errors=\"0\">\n<testsuite skipped=\"1\"/>";
-        assert_eq!(as_jenkins_allows(text), expected);
+        assert_eq!(without_root_skipped_attribute(text), expected);
     }
 
     #[test]
@@ -380,7 +382,7 @@ mod tests {
 
     #[test]
     fn attachments_inside_the_project_are_relative_to_it() {
-        let from = |directory| attached_from(Path::new(directory), Path::new("/builds/shop"));
+        let from = |directory| attachment_directory(Path::new(directory), Path::new("/builds/shop"));
         assert_eq!(
             [from("/builds/shop/reports/a"), from("/reports/a")],
             ["reports/a", "/reports/a"].map(PathBuf::from)

@@ -16,14 +16,14 @@ pub struct Report {
     pub applications: Vec<Summary>,
     /// The errors and warnings, including expected ones.
     pub found: Vec<Located>,
-    /// Findings that could not be confirmed: they are errors only if nothing else supplies what the manifests lack.
+    /// Findings that could not be confirmed: something outside of the manifests may supply what they lack.
     pub unchecked: Vec<Located>,
     pub gaps: Vec<Gap>,
     /// Further lines for the terminal.
     pub remarks: Vec<String>,
     /// Whether warnings fail the command.
     pub is_strict: bool,
-    /// Whether no API server has seen the objects.
+    /// Whether only the lint rules were applied, and no API server has validated the objects.
     pub is_rules_only: bool,
 }
 
@@ -68,11 +68,10 @@ pub struct Gap {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum GapKind {
+    /// The application could not be read.
     NotRead,
     /// A setting is not understood.
-    Setting {
-        affects_all: bool,
-    },
+    Setting { affects_all: bool },
     /// No API server could be asked.
     Validation,
 }

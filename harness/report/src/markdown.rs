@@ -48,20 +48,21 @@ impl Reporter for Writer {
 pub fn render(run: &RunModel) -> String {
     let mut text = String::new();
     let header = run.header.as_ref();
-    let of = header.map_or(String::new(), |h| {
+    let title_suffix = header.map_or(String::new(), |h| {
         format!(": {} {} on {}", escaped(&h.system), escaped(&h.overlay), escaped(&h.provider))
     });
-    let _ = writeln!(text, "## Gauntlet{of}\n\n**{}**\n", conclusion::line(run));
+    let _ = writeln!(text, "## Gauntlet{title_suffix}\n\n**{}**\n", conclusion::line(run));
+    // Skip the system and the overlay, which the heading already names.
     let tested: Vec<String> =
         scope::tested(run).into_iter().skip(2).map(|(name, value)| format!("{name}: {}", escaped(&value))).collect();
     if !tested.is_empty() {
         let _ = writeln!(text, "{}\n", tested.join(" · "));
     }
     for outcome in &run.outcomes {
-        let without_effect = outcome.expected_failures(run).into_iter().chain(outcome.unconfirmed());
-        let without_effect = without_effect.map(|line| escaped(&line));
-        let of_search = outcome.of_search().into_iter().map(|line| escaped(&line));
-        for reason in of_search.chain(reasons(run, outcome)).chain(without_effect) {
+        let non_failing_lines = outcome.expected_failures(run).into_iter().chain(outcome.unconfirmed());
+        let non_failing_lines = non_failing_lines.map(|line| escaped(&line));
+        let search_lines = outcome.of_search().into_iter().map(|line| escaped(&line));
+        for reason in search_lines.chain(reasons(run, outcome)).chain(non_failing_lines) {
             let _ = writeln!(text, "- **{}** {}: {reason}", escaped(&outcome.scenario), outcome.verdict.word());
         }
     }
@@ -69,8 +70,8 @@ pub fn render(run: &RunModel) -> String {
         let hints: String = error.hints.iter().map(|hint| format!(" Hint: {}", escaped(hint))).collect();
         let _ = writeln!(text, "- Gauntlet could not {}: {}.{hints}", error.stage.title(), escaped(&error.message));
     }
-    for differs in run.unexpected() {
-        let _ = writeln!(text, "- Note: {}.", escaped(differs));
+    for difference in run.unexpected() {
+        let _ = writeln!(text, "- Note: {}.", escaped(difference));
     }
     text.push_str("\n| scenario | verdict | took | metrics |\n|---|---|---|---|\n");
     for outcome in &run.outcomes {
@@ -82,11 +83,12 @@ pub fn render(run: &RunModel) -> String {
         let _ = writeln!(text, "| {} | no verdict | | the run ended early |", escaped(name));
     }
     text.push_str(&workloads(run));
-    for one in repeats::from_run(run) {
-        let _ = writeln!(text, "\n**{}**: {}", escaped(&one.scenario), one.rate());
+    for repeated in repeats::from_run(run) {
+        let _ = writeln!(text, "\n**{}**: {}", escaped(&repeated.scenario), repeated.rate());
     }
-    let open = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Failed | Verdict::Inconclusive { .. }));
-    for outcome in open {
+    let not_passed =
+        run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Failed | Verdict::Inconclusive { .. }));
+    for outcome in not_passed {
         let _ =
             writeln!(text, "\nRerun {}:\n```\n{}\n```", escaped(&outcome.scenario), outcome.rerun.replace("```", ""));
     }
@@ -162,11 +164,11 @@ fn reasons(run: &RunModel, outcome: &ScenarioOutcome) -> Vec<String> {
         Verdict::Failed => {
             let lines =
                 |failed: &FailedPromise<'_>| failed.lines().iter().map(|line| escaped(line.trim())).collect::<Vec<_>>();
-            let open = text::verdict::left_open(&outcome.observations).into_iter().map(|reason| escaped(&reason));
+            let unresolved = text::verdict::left_open(&outcome.observations).into_iter().map(|reason| escaped(&reason));
             failed_promise::failed_promises(run, outcome)
                 .iter()
                 .map(|failed| lines(failed).join("\n  <br>"))
-                .chain(open)
+                .chain(unresolved)
                 .collect()
         }
         other => {

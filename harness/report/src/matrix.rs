@@ -6,18 +6,18 @@ use gauntlet_core::matrix::{Cell, Matrix};
 use std::fmt::Write as _;
 
 /// Cells beyond this many are in the events only.
-const SHOWN: usize = 40;
+const MAX_LISTED_CELLS: usize = 40;
 
 /// The counts, then a table of what differs.
 pub fn render(matrix: &Matrix) -> String {
     let mut text = format!("matrix of {}", tally(&matrix.tally()));
     let mut differing: Vec<&Cell> = matrix.cells.iter().filter(|cell| cell.differs()).collect();
     differing.sort_by_key(|cell| cell.outcome != Some(Outcome::Failed));
-    for cell in differing.iter().take(SHOWN) {
+    for cell in differing.iter().take(MAX_LISTED_CELLS) {
         let _ = write!(text, "\n  {}", line(cell));
     }
-    if differing.len() > SHOWN {
-        let _ = write!(text, "\n  and {} more", differing.len() - SHOWN);
+    if differing.len() > MAX_LISTED_CELLS {
+        let _ = write!(text, "\n  and {} more", differing.len() - MAX_LISTED_CELLS);
     }
     text
 }

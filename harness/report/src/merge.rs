@@ -33,27 +33,29 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     let models: Vec<RunModel> = parts.iter().map(|part| RunModel::from_records(&part.records)).collect();
     let mut shards = Vec::new();
     for (part, model) in parts.iter().zip(&models) {
-        let (header, whole) = header_of(model).ok_or_else(|| format!("{} is no shard", part.directory))?;
-        shards.push((part.directory.clone(), whole.shard, inputs(model, header, whole)));
+        let (header, whole_run) = shard_header(model).ok_or_else(|| format!("{} is no shard", part.directory))?;
+        shards.push((part.directory.clone(), whole_run.shard, inputs(model, header, whole_run)));
     }
     shard::check_complete(&shards)?;
     let MergedHeader { header, allow_empty } = header(&models, run).ok_or("there is no shard")?;
-    let mut symptoms = BTreeSet::new();
+    let mut reported_symptoms = BTreeSet::new();
     for part in &mut parts {
-        part.records.iter_mut().for_each(|record| discard_known_finding(&mut record.event, &mut symptoms));
+        part.records.iter_mut().for_each(|record| discard_duplicate_failure(&mut record.event, &mut reported_symptoms));
     }
-    separate_start_failures(&mut parts, &models);
+    deduplicate_start_failures(&mut parts, &models);
     let mut records: Vec<Record> = parts.into_iter().flat_map(|part| part.records).collect();
     records.sort_by_key(|record| record.at_ms);
     let from_ms = records.first().map_or(0, |record| record.at_ms);
     let to_ms = records.last().map_or(0, |record| record.at_ms);
-    let mut files = BTreeSet::new();
-    let has_images = models.iter().any(|model| model.deployed.iter().any(|(digest, _)| digest.images.is_some()));
+    let mut kept_paths = BTreeSet::new();
+    let any_shard_has_images =
+        models.iter().any(|model| model.deployed.iter().any(|(digest, _)| digest.images.is_some()));
     records.retain(|record| match &record.event {
         Event::RunStarted(_) | Event::RunFinished { .. } => false,
-        Event::DiagnosticsCollected { file, .. } => files.insert(file.path.clone()),
-        // A shard without a cluster has fetched no images.
-        Event::DeploymentDigest { digest, .. } => digest.images.is_some() == has_images,
+        Event::DiagnosticsCollected { file, .. } => kept_paths.insert(file.path.clone()),
+        // A shard without a cluster has fetched no images. Drop its digest if another shard's digest covers the images.
+        Event::DeploymentDigest { digest, .. } => digest.images.is_some() == any_shard_has_images,
+        // `Contents` counts the containers that ran their real image. Keep the event with the highest count.
         Event::Contents(contents) => models
             .iter()
             .flat_map(|model| &model.contents)
@@ -66,47 +68,53 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     Ok(records)
 }
 
-/// Drops a search's finding if an earlier shard has already reported it.
-fn discard_known_finding(event: &mut Event, known: &mut BTreeSet<(String, &'static str)>) {
+/// Drops a failure that a search found, if an earlier shard has reported the same symptom with the same verdict.
+fn discard_duplicate_failure(event: &mut Event, reported_symptoms: &mut BTreeSet<(String, &'static str)>) {
     if let Event::ScenarioFinished { scenario, verdict, observations, .. } = event
-        && observations.found.as_ref().is_some_and(|found| !known.insert((found.symptom.clone(), verdict.word())))
+        && observations
+            .found
+            .as_ref()
+            .is_some_and(|found| !reported_symptoms.insert((found.symptom.clone(), verdict.word())))
     {
         *event = Event::TrialDiscarded { scenario: scenario.clone() };
     }
 }
 
-fn header_of(run: &RunModel) -> Option<(&RunHeader, &Whole)> {
+/// A shard's header, and what the shard recorded about the whole run. `None` if the run is not a shard.
+fn shard_header(run: &RunModel) -> Option<(&RunHeader, &Whole)> {
     let header = run.header.as_ref()?;
     Some((header, header.part_of.as_ref()?))
 }
 
-/// The inputs that must be equal in all shards that recorded them.
-fn inputs(run: &RunModel, header: &RunHeader, whole: &Whole) -> Inputs {
-    let short = |text: &str| abbreviated(&digest::hash_bytes(text.as_bytes())).to_owned();
+/// The inputs that must be equal in all shards that recorded them. Each key is the input's name in the error message.
+fn inputs(run: &RunModel, header: &RunHeader, whole_run: &Whole) -> Inputs {
+    let short_hash = |text: &str| abbreviated(&digest::hash_bytes(text.as_bytes())).to_owned();
     let digest = run.deployed.as_ref().map(|(digest, _)| digest);
     let objects = run.contents.as_ref().map(|contents| &contents.objects);
-    let named = [
-        ("their command", Some(format!("`{}`", whole.command))),
+    let common_inputs = [
+        ("their command", Some(format!("`{}`", whole_run.command))),
         ("their commit", header.commit.as_ref().map(|commit| abbreviated(&commit.id).to_owned())),
-        ("their scenarios", Some(short(&whole.scenarios.join(" ")))),
+        ("their scenarios", Some(short_hash(&whole_run.scenarios.join(" ")))),
         ("the version of Gauntlet", header.versions.get("gauntlet").cloned()),
         (
             "the version of Kubernetes",
-            run.kubernetes.clone().filter(|_| whole.scenarios.iter().all(|name| !name.contains('@'))),
+            // A name with `@` selects its own version of Kubernetes, so the shards' versions may differ.
+            run.kubernetes.clone().filter(|_| whole_run.scenarios.iter().all(|name| !name.contains('@'))),
         ),
         ("the system's directory", digest.map(|digest| abbreviated(&digest.system).to_owned())),
         (
             "the rendered overlay",
-            digest.filter(|_| !whole.has_chart).map(|digest| abbreviated(&digest.overlay).to_owned()),
+            // A chart may generate different Secrets each time that it is rendered.
+            digest.filter(|_| !whole_run.has_chart).map(|digest| abbreviated(&digest.overlay).to_owned()),
         ),
-        ("their objects", objects.map(|all| short(&format!("{all:?}")))),
+        ("their objects", objects.map(|digests| short_hash(&format!("{digests:?}")))),
     ];
-    let of_images = run.resolved_images.iter().filter_map(|(name, resolved)| match resolved {
+    let image_inputs = run.resolved_images.iter().filter_map(|(name, resolved)| match resolved {
         ResolvedImage::Real { digest, .. } => Some((format!("the image {name}"), digest.clone())),
         ResolvedImage::Packaged { .. } => Some((format!("the image {name}"), "a packaged program".to_owned())),
         _ => None,
     });
-    named.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).chain(of_images).collect()
+    common_inputs.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).chain(image_inputs).collect()
 }
 
 /// The header of the run that the shards form.
@@ -116,52 +124,58 @@ struct MergedHeader {
     allow_empty: bool,
 }
 
+/// Combines the shards' headers, based on that of the first shard. `None` if there is no shard.
 fn header(shards: &[RunModel], run: RunId) -> Option<MergedHeader> {
-    let mut all: Vec<(&RunHeader, &Whole)> = shards.iter().filter_map(header_of).collect();
-    all.sort_by_key(|(_, whole)| whole.shard.number);
-    let (first, whole) = *all.first()?;
+    let mut headers: Vec<(&RunHeader, &Whole)> = shards.iter().filter_map(shard_header).collect();
+    headers.sort_by_key(|(_, whole_run)| whole_run.shard.number);
+    let (first, whole_run) = *headers.first()?;
     let mut header = RunHeader {
         run,
-        scenarios: whole.scenarios.clone(),
+        scenarios: whole_run.scenarios.clone(),
         part_of: None,
-        rerun: whole.command.clone(),
+        rerun: whole_run.command.clone(),
         ..first.clone()
     };
-    for (other, _) in &all[1..] {
+    for (other, _) in &headers[1..] {
         header.expected_ms.extend(other.expected_ms.clone());
         header.versions.extend(other.versions.clone());
     }
-    if all.iter().any(|(other, _)| other.seed != first.seed) {
-        let seeds = all.iter().map(|(other, _)| other.seed.to_string()).collect();
+    if headers.iter().any(|(other, _)| other.seed != first.seed) {
+        let seeds = headers.iter().map(|(other, _)| other.seed.to_string()).collect();
         header.remarks.push(Finding::from(SeveralSeeds { seeds }));
     }
-    Some(MergedHeader { header, allow_empty: whole.allow_empty })
+    Some(MergedHeader { header, allow_empty: whole_run.allow_empty })
 }
 
-/// Keeps only one startup failure among the shards. A shard on which the deployment does not start reports that under a
-/// scenario that the shard did not plan. The kept failure is renamed if another shard ran that scenario.
-fn separate_start_failures(parts: &mut [Part], models: &[RunModel]) {
+/// A shard on which the deployment does not start reports that under a scenario that the shard did not plan. This drops
+/// such a failure if that scenario has already failed in another shard. Otherwise it keeps the result, and renames it
+/// to `NAME#2` or the like if another shard has used the name.
+fn deduplicate_start_failures(parts: &mut [Part], models: &[RunModel]) {
     let is_planned = |run: &RunModel, name: &String| run.header.iter().any(|header| header.scenarios.contains(name));
     let outcomes = || models.iter().flat_map(|run| run.outcomes.iter().map(move |outcome| (run, outcome)));
-    let planned = || outcomes().filter(|(run, outcome)| is_planned(run, &outcome.scenario)).map(|(_, outcome)| outcome);
-    let mut failed: BTreeSet<String> = planned()
+    let planned_outcomes =
+        || outcomes().filter(|(run, outcome)| is_planned(run, &outcome.scenario)).map(|(_, outcome)| outcome);
+    let mut failed_names: BTreeSet<String> = planned_outcomes()
         .filter(|outcome| outcome.verdict == Verdict::Failed)
         .map(|outcome| outcome.scenario.clone())
         .collect();
-    let mut taken: BTreeSet<String> = planned().map(|outcome| outcome.scenario.clone()).collect();
+    let mut used_names: BTreeSet<String> = planned_outcomes().map(|outcome| outcome.scenario.clone()).collect();
     for (part, run) in parts.iter_mut().zip(models) {
         for outcome in run.outcomes.iter().filter(|outcome| !is_planned(run, &outcome.scenario)) {
-            let old = &outcome.scenario;
+            let old_name = &outcome.scenario;
             let is_failed = outcome.verdict == Verdict::Failed;
-            let is_known = is_failed && !failed.insert(old.clone());
-            let numbered = (2..u32::MAX).map(|number| format!("{}#{number}", old.split('#').next().unwrap_or(old)));
-            let new =
-                std::iter::once(old.clone()).chain(numbered).find(|name| !taken.contains(name)).unwrap_or_default();
-            taken.insert(new.clone());
+            let is_duplicate = is_failed && !failed_names.insert(old_name.clone());
+            let numbered_names =
+                (2..u32::MAX).map(|number| format!("{}#{number}", old_name.split('#').next().unwrap_or(old_name)));
+            let new_name = std::iter::once(old_name.clone())
+                .chain(numbered_names)
+                .find(|name| !used_names.contains(name))
+                .unwrap_or_default();
+            used_names.insert(new_name.clone());
             part.records.retain_mut(|record| match &mut record.event {
-                Event::Checked { scenario, .. } | Event::ScenarioFinished { scenario, .. } if scenario == old => {
-                    scenario.clone_from(&new);
-                    !is_known
+                Event::Checked { scenario, .. } | Event::ScenarioFinished { scenario, .. } if scenario == old_name => {
+                    scenario.clone_from(&new_name);
+                    !is_duplicate
                 }
                 _ => true,
             });
@@ -172,11 +186,14 @@ fn separate_start_failures(parts: &mut [Part], models: &[RunModel]) {
 /// The exit code that the unsharded run would have had. The run is inconclusive if a shard was interrupted or killed.
 fn exit(shards: &[RunModel], allow_empty: bool) -> ExitCode {
     let verdicts = || shards.iter().flat_map(|run| &run.outcomes).map(|outcome| &outcome.verdict);
-    let has_ended = |run: &RunModel, exit| run.finished.is_some_and(|finished| finished.exit == exit);
-    let is_open =
-        !shards.iter().all(|run| has_ended(run, ExitCode::Passed)) || (judged_nothing(verdicts()) && !allow_empty);
-    match ExitCode::from_verdicts(verdicts(), is_open, false) {
-        ExitCode::Inconclusive if shards.iter().any(|run| has_ended(run, ExitCode::BadInput)) => ExitCode::BadInput,
+    let has_exited_with = |run: &RunModel, exit| run.finished.is_some_and(|finished| finished.exit == exit);
+    let is_inconclusive = !shards.iter().all(|run| has_exited_with(run, ExitCode::Passed))
+        || (judged_nothing(verdicts()) && !allow_empty);
+    // `interrupted` is `false`, because an interrupted shard makes the merged run inconclusive instead.
+    match ExitCode::from_verdicts(verdicts(), is_inconclusive, false) {
+        ExitCode::Inconclusive if shards.iter().any(|run| has_exited_with(run, ExitCode::BadInput)) => {
+            ExitCode::BadInput
+        }
         exit => exit,
     }
 }

@@ -23,6 +23,7 @@ pub struct RunModel {
     pub last_ms: u64,
     /// The deployment's digest, and its differences from the expected digest.
     pub deployed: Option<(Digest, Vec<String>)>,
+    /// The digests of the deployed objects, and how many containers ran their real image.
     pub contents: Option<Contents>,
     /// What was supplied for the images without a stub.
     pub resolved_images: ResolvedImages,
@@ -107,16 +108,17 @@ impl RunModel {
             Event::ClusterReady { kubernetes, nodes, found, .. } => {
                 self.found.clone_from(found);
                 match &mut self.kubernetes {
-                    Some(known) if known.split(", ").any(|version| version == kubernetes) => {}
-                    Some(known) => *known = format!("{known}, {kubernetes}"),
+                    Some(versions) if versions.split(", ").any(|version| version == kubernetes) => {}
+                    Some(versions) => *versions = format!("{versions}, {kubernetes}"),
                     None => self.kubernetes = Some(kubernetes.clone()),
                 }
                 self.nodes.clone_from(nodes);
             }
             Event::StageStarted { stage, detail } => self.stages.push((*stage, detail.clone(), None)),
             Event::StageFinished { stage, took_ms } => {
-                let open = self.stages.iter_mut().rev().find(|(started, _, took)| started == stage && took.is_none());
-                if let Some((_, _, took)) = open {
+                let unfinished =
+                    self.stages.iter_mut().rev().find(|(started, _, took)| started == stage && took.is_none());
+                if let Some((_, _, took)) = unfinished {
                     *took = Some(*took_ms);
                 }
             }
@@ -217,7 +219,7 @@ impl RunModel {
     pub fn caveats(&self) -> Vec<String> {
         let Some(header) = &self.header else { return vec![] };
         let unconfirmed = header.unconfirmed();
-        let all = header.contract_promises().count();
+        let promise_count = header.contract_promises().count();
         let mut caveats = Vec::new();
         if !self.outcomes.is_empty() && self.count("skipped") == self.outcomes.len() {
             caveats.push("nothing was tested: every scenario was skipped".to_owned());
@@ -228,10 +230,12 @@ impl RunModel {
         }
         if !unconfirmed.is_empty() {
             let ids = unconfirmed.join(", ");
-            caveats
-                .push(format!("{} of {all} promises are unconfirmed and affect no verdict: {ids}", unconfirmed.len()));
+            caveats.push(format!(
+                "{} of {promise_count} promises are unconfirmed and affect no verdict: {ids}",
+                unconfirmed.len()
+            ));
         }
-        let ids = header.expected_failures.iter().filter(|entry| self.passes_again(entry)).map(scope);
+        let ids = header.expected_failures.iter().filter(|entry| self.passed_unexpectedly(entry)).map(scope);
         let ids: Vec<String> = ids.collect();
         if !ids.is_empty() {
             caveats.push(format!("expected to fail, but passed in this run: {}", ids.join(", ")));
@@ -266,7 +270,8 @@ impl RunModel {
             let images: Vec<String> = header.stubs.keys().cloned().collect();
             caveats.push(format!("stubs ran for these images: {}", images.join(", ")));
         } else if !header.stubs.is_empty() {
-            let list: Vec<String> = header.stubs.iter().map(|(image, runs)| format!("{image}: {runs}")).collect();
+            let list: Vec<String> =
+                header.stubs.iter().map(|(image, substitute)| format!("{image}: {substitute}")).collect();
             caveats.push(format!("the real programs of these images were not run: {}", list.join("; ")));
         }
         let packaged =
@@ -291,7 +296,7 @@ impl RunModel {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let line = |result: &CheckResult| match result.failure() {
             Some(failure) => format!("warning: {failure} ({})", result.check.promise),
-            None => looks(result),
+            None => describe_result(result),
         };
         let failures: Vec<&Finding> =
             checks.clone().filter(|result| result.is_failed()).map(|result| &result.finding).collect();
@@ -315,7 +320,7 @@ impl RunModel {
     }
 
     /// Whether an expected failure was checked and all of its checks passed.
-    fn passes_again(&self, entry: &ExpectedFailure) -> bool {
+    fn passed_unexpectedly(&self, entry: &ExpectedFailure) -> bool {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let mut checks = checks.filter(|result| entry.covers(&result.check)).peekable();
         !entry.is_intermittent() && checks.peek().is_some() && checks.all(|result| result.outcome == Outcome::Passed)
@@ -336,7 +341,8 @@ impl RunModel {
             .find(|file| file.path == path)
     }
 
-    /// The number of outcomes with this verdict. A search is not counted in addition to its findings.
+    /// The number of outcomes with this verdict. Each failure that a search found has its own outcome, so the search
+    /// itself is counted only if no other outcome has this verdict.
     pub fn count(&self, word: &str) -> usize {
         let all = || self.outcomes.iter().filter(|outcome| outcome.verdict.word() == word);
         let has_findings =
@@ -367,22 +373,24 @@ impl ScenarioOutcome {
     /// Failures that are expected, each with the reason.
     pub fn expected_failures(&self, run: &RunModel) -> Vec<String> {
         let checks = self.observations.checks.iter();
-        checks.filter_map(|result| Some(format!("{}\n  {}", looks(result), run.why_expected(result)?))).collect()
+        checks
+            .filter_map(|result| Some(format!("{}\n  {}", describe_result(result), run.why_expected(result)?)))
+            .collect()
     }
 
     /// Each promise with expected failures and the reason, followed by one sentence on the first of these failures.
     pub fn expected_failure_reasons(&self, run: &RunModel) -> Vec<String> {
-        let mut first: BTreeMap<(&str, String), &CheckResult> = BTreeMap::new();
+        let mut first_failures: BTreeMap<(&str, String), &CheckResult> = BTreeMap::new();
         for result in &self.observations.checks {
             if let Some(reason) = run.reason_for_expecting(result) {
-                first.entry((result.check.promise.as_str(), reason)).or_insert(result);
+                first_failures.entry((result.check.promise.as_str(), reason)).or_insert(result);
             }
         }
         let lines = |((promise, reason), result): ((&str, String), &CheckResult)| {
             let seen = result.failure().unwrap_or_else(|| result.finding.message.lines().take(1).collect());
             format!("expected failure ({promise}): {reason}\n  seen: {seen}")
         };
-        first.into_iter().map(lines).collect()
+        first_failures.into_iter().map(lines).collect()
     }
 
     /// Lines for unconfirmed promises: details of checks that did not pass, and a count of the rest.
@@ -390,7 +398,7 @@ impl ScenarioOutcome {
         let checks = self.observations.checks.iter().filter(|result| result.outcome == Outcome::Unconfirmed);
         let (passed, others): (Vec<&CheckResult>, Vec<&CheckResult>) =
             checks.partition(|result| result.seen_outcome() == Outcome::Passed);
-        let mut lines: Vec<String> = others.into_iter().map(looks).collect();
+        let mut lines: Vec<String> = others.into_iter().map(describe_result).collect();
         if !passed.is_empty() {
             lines.push(format!("skipped (promise not confirmed): {} would have passed", plural(passed.len(), "check")));
         }
@@ -399,7 +407,7 @@ impl ScenarioOutcome {
 }
 
 /// Describes a result that does not affect the verdict.
-fn looks(result: &CheckResult) -> String {
+fn describe_result(result: &CheckResult) -> String {
     let word = text::check::word(result);
     let title = result.check.title();
     format!("{word}: {title} ({}): {}", result.check.promise, result.finding)

@@ -108,6 +108,6 @@ pub enum NotJudged<'a> {
 }
 
 fn section(reference: &str) -> &str {
-    let behind_document = reference.split_once(", ").map_or(reference, |(_, place)| place);
-    behind_document.split([',', ';']).next().unwrap_or_default().trim()
+    let after_document = reference.split_once(", ").map_or(reference, |(_, place)| place);
+    after_document.split([',', ';']).next().unwrap_or_default().trim()
 }

@@ -28,11 +28,12 @@ pub fn by_section<'a, 'b>(promises: &'b [JudgedPromise<'a>]) -> Vec<(&'b str, Ve
 pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     let all =
         run.outcomes.iter().flat_map(|outcome| outcome.observations.checks.iter().map(move |result| (outcome, result)));
-    let seen: Vec<(&ScenarioOutcome, &CheckResult)> = all.filter(|(_, result)| result.check.promise == id).collect();
-    let first = |wanted: Outcome| seen.iter().find(|(_, result)| result.outcome == wanted).map(|(_, result)| *result);
-    let scenarios = |is_meant: &dyn Fn(&ScenarioOutcome, &CheckResult) -> bool| -> BTreeSet<&'a str> {
-        let meant = seen.iter().filter(|(outcome, result)| is_meant(outcome, result));
-        meant.map(|(outcome, _)| outcome.scenario.as_str()).collect()
+    let results: Vec<(&ScenarioOutcome, &CheckResult)> = all.filter(|(_, result)| result.check.promise == id).collect();
+    let first_with =
+        |wanted: Outcome| results.iter().find(|(_, result)| result.outcome == wanted).map(|(_, result)| *result);
+    let scenarios = |predicate: &dyn Fn(&ScenarioOutcome, &CheckResult) -> bool| -> BTreeSet<&'a str> {
+        let matching = results.iter().filter(|(outcome, result)| predicate(outcome, result));
+        matching.map(|(outcome, _)| outcome.scenario.as_str()).collect()
     };
     let failed = scenarios(&|outcome, result| {
         result.is_failed() && outcome.verdict == Verdict::Failed && !outcome.observations.is_in_doubt(result)
@@ -45,52 +46,54 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     if !inconclusive.is_empty() {
         return PromiseResult::NotJudged(NotJudged::Inconclusive { scenarios: inconclusive });
     }
-    if let Some(failure) = first(Outcome::ExpectedFailure) {
+    if let Some(failure) = first_with(Outcome::ExpectedFailure) {
         let mut entries = run.header.iter().flat_map(|header| &header.expected_failures);
         return PromiseResult::ExpectedFailure { failure, entry: entries.find(|entry| entry.matches(failure)) };
     }
-    if let Some(warning) = first(Outcome::Warning) {
+    if let Some(warning) = first_with(Outcome::Warning) {
         return PromiseResult::Warned { warning };
     }
-    let passed = seen.iter().filter(|(outcome, result)| result.outcome == Outcome::Passed && is_proven(outcome));
-    // The program that was absent, for each check that passed.
-    let absent: Vec<Option<&str>> = passed.map(|(_, result)| run.header.as_ref()?.absent_program(result)).collect();
-    match (absent.into_iter().min(), first(Outcome::Skipped)) {
+    let passed = results.iter().filter(|(outcome, result)| result.outcome == Outcome::Passed && is_proven(outcome));
+    // For each check that passed: the program that enforces the promise, if that program did not run. `None` sorts
+    // first, so the minimum names a program only if every passed check lacked one.
+    let absent_programs: Vec<Option<&str>> =
+        passed.map(|(_, result)| run.header.as_ref()?.absent_program(result)).collect();
+    match (absent_programs.into_iter().min(), first_with(Outcome::Skipped)) {
         (Some(Some(program)), _) => PromiseResult::Configured { program },
         (Some(None), Some(open)) => PromiseResult::PassedInPart { open },
-        (Some(None), None) => match missing_judges(run, id) {
+        (Some(None), None) => match scenarios_without_result(run, id) {
             scenarios if scenarios.is_empty() => PromiseResult::Passed,
             scenarios => PromiseResult::PassedWithout { scenarios },
         },
         (None, Some(check)) => PromiseResult::NotJudged(NotJudged::Open { check }),
-        (None, None) if first(Outcome::Unconfirmed).is_some() => {
+        (None, None) if first_with(Outcome::Unconfirmed).is_some() => {
             let has_failed =
-                seen.iter().any(|(_, result)| matches!(result.seen_outcome(), Outcome::Failed | Outcome::Warning));
+                results.iter().any(|(_, result)| matches!(result.seen_outcome(), Outcome::Failed | Outcome::Warning));
             PromiseResult::NotJudged(NotJudged::Unconfirmed { has_failed })
         }
-        (None, None) if !seen.is_empty() => {
+        (None, None) if !results.is_empty() => {
             PromiseResult::NotJudged(NotJudged::Inconclusive { scenarios: scenarios(&|_, _| true) })
         }
-        (None, None) => PromiseResult::NotJudged(without_check(run, id)),
+        (None, None) => PromiseResult::NotJudged(why_not_checked(run, id)),
     }
 }
 
 /// The scenarios that check a promise and apply to the deployment, but left no result that counts.
-fn missing_judges<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str> {
-    let has_judged = |outcome: &&ScenarioOutcome| match &outcome.verdict {
+fn scenarios_without_result<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str> {
+    let has_result = |outcome: &&ScenarioOutcome| match &outcome.verdict {
         Verdict::Skipped { reason } => matches!(reason, SkipReason::NotApplicable { .. }),
         Verdict::Passed(_) => true,
         // The scenario may have ended before it checked this promise.
         _ => is_proven(outcome) && outcome.observations.checks.iter().any(|result| result.check.promise == id),
     };
     let done: BTreeSet<&str> =
-        run.outcomes.iter().filter(has_judged).map(|outcome| unnumbered(&outcome.scenario)).collect();
-    let judges = run.promise(id).into_iter().flat_map(|promised| &promised.judged_by);
-    judges.map(String::as_str).filter(|name| !done.contains(name)).collect()
+        run.outcomes.iter().filter(has_result).map(|outcome| base_name(&outcome.scenario)).collect();
+    let checking_scenarios = run.promise(id).into_iter().flat_map(|promised| &promised.judged_by);
+    checking_scenarios.map(String::as_str).filter(|name| !done.contains(name)).collect()
 }
 
 /// The name of a scenario without its version of Kubernetes and the number of its repetition.
-fn unnumbered(name: &str) -> &str {
+fn base_name(name: &str) -> &str {
     name.split(['@', '#']).next().unwrap_or(name)
 }
 
@@ -101,34 +104,39 @@ fn is_proven(outcome: &ScenarioOutcome) -> bool {
 }
 
 /// Why no scenario checked the promise. Reasons that another command or cluster can fix take precedence.
-fn without_check<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
+fn why_not_checked<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
     let Some(header) = &run.header else { return NotJudged::NoEntry };
     let Some(promised) = run.promise(id) else { return NotJudged::NoEntry };
     if let Some(system) = &promised.judged_in {
         return NotJudged::OtherSystem { system };
     }
-    let judges = &promised.judged_by;
-    if judges.is_empty() {
+    let checking_scenarios = &promised.judged_by;
+    if checking_scenarios.is_empty() {
         let program = promised.absent_program.as_deref();
         return program.map_or(NotJudged::NoEntry, |program| NotJudged::NeedsProgram { program });
     }
-    let is_judge = |name: &str| judges.contains(unnumbered(name));
-    let planned: BTreeSet<&str> = header.scenarios.iter().map(String::as_str).filter(|name| is_judge(name)).collect();
+    let checks_promise = |name: &str| checking_scenarios.contains(base_name(name));
+    let planned: BTreeSet<&str> =
+        header.scenarios.iter().map(String::as_str).filter(|name| checks_promise(name)).collect();
     if planned.is_empty() {
-        return NotJudged::NotSelected { scenarios: judges.iter().map(String::as_str).collect() };
+        return NotJudged::NotSelected { scenarios: checking_scenarios.iter().map(String::as_str).collect() };
     }
-    let ended: Vec<&ScenarioOutcome> = run.outcomes.iter().filter(|outcome| is_judge(&outcome.scenario)).collect();
-    let named = |is_meant: &dyn Fn(&Verdict) -> bool| -> BTreeSet<&'a str> {
-        let meant = ended.iter().filter(|outcome| is_meant(&outcome.verdict));
-        meant.map(|outcome| outcome.scenario.as_str()).collect()
+    let ended: Vec<&ScenarioOutcome> =
+        run.outcomes.iter().filter(|outcome| checks_promise(&outcome.scenario)).collect();
+    let scenarios_where = |predicate: &dyn Fn(&Verdict) -> bool| -> BTreeSet<&'a str> {
+        let matching = ended.iter().filter(|outcome| predicate(&outcome.verdict));
+        matching.map(|outcome| outcome.scenario.as_str()).collect()
     };
-    let inconclusive = named(&|verdict| matches!(verdict, Verdict::Inconclusive { .. }));
+    let inconclusive = scenarios_where(&|verdict| matches!(verdict, Verdict::Inconclusive { .. }));
     if !inconclusive.is_empty() {
         return NotJudged::Inconclusive { scenarios: inconclusive };
     }
     let missing: BTreeSet<Capability> = ended.iter().flat_map(|outcome| missing(&outcome.verdict)).collect();
     if !missing.is_empty() {
-        return NotJudged::Capabilities { scenarios: named(&|verdict| !self::missing(verdict).is_empty()), missing };
+        return NotJudged::Capabilities {
+            scenarios: scenarios_where(&|verdict| !self::missing(verdict).is_empty()),
+            missing,
+        };
     }
     let unreached: BTreeSet<&str> = planned.into_iter().filter(|name| run.outcome(name).is_none()).collect();
     if !unreached.is_empty() {
@@ -138,7 +146,7 @@ fn without_check<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
         Verdict::Skipped { reason } => Some(NotJudged::Skipped { scenario: &outcome.scenario, reason }),
         _ => None,
     });
-    skipped.unwrap_or_else(|| NotJudged::NothingFound { scenarios: named(&|_| true) })
+    skipped.unwrap_or_else(|| NotJudged::NothingFound { scenarios: scenarios_where(&|_| true) })
 }
 
 /// The capabilities that the cluster lacked for a scenario.

@@ -6,17 +6,17 @@ use gauntlet_core::checks::recheck::{Recheck, Row};
 use gauntlet_core::terminal::printable;
 use std::fmt::Write as _;
 
-/// Renders each rechecked scenario. `all` also lists unchanged results.
-pub fn render(scenarios: &[Recheck], all: bool) -> String {
+/// Renders each rechecked scenario. `lists_unchanged` also lists unchanged results.
+pub fn render(scenarios: &[Recheck], lists_unchanged: bool) -> String {
     let mut text = String::new();
     let (differ, same): (Vec<&Recheck>, Vec<&Recheck>) = scenarios.iter().partition(|recheck| recheck.differs());
     for recheck in differ.into_iter().chain(same) {
-        scenario(&mut text, recheck, all);
+        scenario(&mut text, recheck, lists_unchanged);
     }
     printable(&text)
 }
 
-fn scenario(text: &mut String, recheck: &Recheck, all: bool) {
+fn scenario(text: &mut String, recheck: &Recheck, lists_unchanged: bool) {
     let old = recheck.old.word();
     let new = recheck.new.word();
     let verdict = if old == new { format!("{new}, as before") } else { format!("{old} → {new}") };
@@ -24,11 +24,11 @@ fn scenario(text: &mut String, recheck: &Recheck, all: bool) {
     for (old, new) in &recheck.controls {
         let _ = writeln!(text, "  baseline: {} → {}", control(old), control(new));
     }
-    for row in recheck.rows.iter().filter(|row| all || row.differs()) {
+    for row in recheck.rows.iter().filter(|row| lists_unchanged || row.differs()) {
         result(text, row);
     }
     let same = recheck.rows.iter().filter(|row| !row.differs()).count();
-    if same > 0 && !all {
+    if same > 0 && !lists_unchanged {
         let _ = writeln!(text, "  {same} results are the same");
     }
     if recheck.rows.is_empty() && recheck.controls.is_empty() {
@@ -44,7 +44,7 @@ fn scenario(text: &mut String, recheck: &Recheck, all: bool) {
             text,
             "  {number} results were not rechecked, since no data was saved for them; promises: {promises}"
         );
-        for kept in recheck.kept.iter().filter(|_| all) {
+        for kept in recheck.kept.iter().filter(|_| lists_unchanged) {
             let _ = writeln!(text, "    {} ({})", kept.check.title(), word(kept));
         }
     }
@@ -56,10 +56,10 @@ fn result(text: &mut String, row: &Row) {
     let then = row.old.as_ref().map_or("not checked", word);
     let change = if row.differs() { format!("{then} → {now}") } else { now.to_owned() };
     let _ = writeln!(text, "  {}: {}: {change}", new.check.promise, new.check.title());
-    let seen = new.finding.to_string();
-    let _ = match row.old.as_ref().map(|old| old.finding.to_string()).filter(|then| *then != seen) {
-        Some(then) => writeln!(text, "    then: {then}\n    now: {seen}"),
-        None => writeln!(text, "    {seen}"),
+    let new_finding = new.finding.to_string();
+    let _ = match row.old.as_ref().map(|old| old.finding.to_string()).filter(|then| *then != new_finding) {
+        Some(then) => writeln!(text, "    then: {then}\n    now: {new_finding}"),
+        None => writeln!(text, "    {new_finding}"),
     };
 }
 

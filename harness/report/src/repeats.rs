@@ -56,17 +56,17 @@ impl Repeated {
 
 /// The Wilson score interval of the pass rate at 95 % confidence (Wilson 1927). Unlike the normal approximation, it
 /// works for rates of 0 or 100 % and for few repetitions.
-pub fn wilson(passed: u32, of: u32) -> (f64, f64) {
+pub fn wilson(passed: u32, total: u32) -> (f64, f64) {
     const Z: f64 = 1.959_964;
-    if of == 0 {
+    if total == 0 {
         return (0.0, 1.0);
     }
-    let n = f64::from(of);
-    let share = f64::from(passed) / f64::from(of);
-    let whole = 1.0 + Z * Z / n;
-    let centre = (share + Z * Z / (2.0 * n)) / whole;
-    let half = Z / whole * (share * (1.0 - share) / n + Z * Z / (4.0 * n * n)).sqrt();
-    ((centre - half).max(0.0), (centre + half).min(1.0))
+    let n = f64::from(total);
+    let share = f64::from(passed) / f64::from(total);
+    let denominator = 1.0 + Z * Z / n;
+    let centre = (share + Z * Z / (2.0 * n)) / denominator;
+    let half_width = Z / denominator * (share * (1.0 - share) / n + Z * Z / (4.0 * n * n)).sqrt();
+    ((centre - half_width).max(0.0), (centre + half_width).min(1.0))
 }
 
 /// The scenarios that ran more than once, in the order of their first repetition. The shards of a search do not count
@@ -95,11 +95,11 @@ fn repeated(name: &str, outcomes: &[&ScenarioOutcome]) -> Repeated {
         }
     }
     let count = |wanted: fn(&Verdict) -> bool| outcomes.iter().filter(|outcome| wanted(&outcome.verdict)).count();
-    let small = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
+    let to_u32 = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
     Repeated {
         scenario: name.to_owned(),
-        passed: small(count(|verdict| matches!(verdict, Verdict::Passed(_)))),
-        judged: small(count(|verdict| !matches!(verdict, Verdict::Skipped { .. }))),
+        passed: to_u32(count(|verdict| matches!(verdict, Verdict::Passed(_)))),
+        judged: to_u32(count(|verdict| !matches!(verdict, Verdict::Skipped { .. }))),
         repetitions: outcomes.iter().map(|outcome| repetition(outcome, &metrics)).collect(),
         metrics: metrics.into_iter().map(metric::title).collect(),
         differs: outcomes.windows(2).any(|pair| !ended_alike(pair[0], pair[1])),
@@ -109,11 +109,11 @@ fn repeated(name: &str, outcomes: &[&ScenarioOutcome]) -> Repeated {
 fn ended_alike(one: &ScenarioOutcome, other: &ScenarioOutcome) -> bool {
     match (&one.verdict, &other.verdict) {
         (Verdict::Passed(_), Verdict::Passed(_)) => true,
-        _ => one.verdict == other.verdict && broken_checks(one) == broken_checks(other),
+        _ => one.verdict == other.verdict && failed_checks(one) == failed_checks(other),
     }
 }
 
-fn broken_checks(outcome: &ScenarioOutcome) -> Vec<&Check> {
+fn failed_checks(outcome: &ScenarioOutcome) -> Vec<&Check> {
     outcome.observations.checks.iter().filter(|result| result.is_failed()).map(|result| &result.check).collect()
 }
 

@@ -41,10 +41,10 @@ pub fn applicable_count(run: &RunModel) -> usize {
     run.outcomes.len() - skipped(run, |reason| matches!(reason, SkipReason::NotApplicable { .. }))
 }
 
-fn skipped(run: &RunModel, is_meant: impl Fn(&SkipReason) -> bool) -> usize {
+fn skipped(run: &RunModel, predicate: impl Fn(&SkipReason) -> bool) -> usize {
     run.outcomes
         .iter()
-        .filter(|outcome| matches!(&outcome.verdict, Verdict::Skipped { reason } if is_meant(reason)))
+        .filter(|outcome| matches!(&outcome.verdict, Verdict::Skipped { reason } if predicate(reason)))
         .count()
 }
 
@@ -55,17 +55,22 @@ pub fn main_limit(run: &RunModel) -> Option<String> {
 }
 
 fn not_run(run: &RunModel) -> Option<String> {
-    let of_all =
+    let not_run_sentence =
         |count: usize, why: &str| (count > 0).then(|| format!("{} did not run: {why}", plural(count, "scenario")));
     let shard = run.header.as_ref()?.part_of.as_ref().map(|whole| whole.shard);
     let lacks_capability =
         |reason: &SkipReason| matches!(reason, SkipReason::MissingCapabilities { .. } | SkipReason::Unsuited { .. });
     run.interrupted
         .then(|| "the run was interrupted".to_owned())
-        .or_else(|| of_all(run.unjudged().len(), "the run ended early"))
-        .or_else(|| of_all(skipped(run, |reason| *reason == SkipReason::NotStarted), "the deployment does not come up"))
+        .or_else(|| not_run_sentence(run.unjudged().len(), "the run ended early"))
         .or_else(|| {
-            of_all(
+            not_run_sentence(
+                skipped(run, |reason| *reason == SkipReason::NotStarted),
+                "the deployment does not come up",
+            )
+        })
+        .or_else(|| {
+            not_run_sentence(
                 skipped(run, |reason| *reason == SkipReason::Stopped),
                 "the run stopped at the first scenario that did not pass",
             )
@@ -78,7 +83,7 @@ fn not_run(run: &RunModel) -> Option<String> {
         .or_else(|| {
             (!run.has_cluster()).then(|| "no cluster was started, so none of the deployment's programs ran".to_owned())
         })
-        .or_else(|| of_all(skipped(run, lacks_capability), "this cluster does not support what they need"))
+        .or_else(|| not_run_sentence(skipped(run, lacks_capability), "this cluster does not support what they need"))
 }
 
 fn substituted(run: &RunModel) -> Option<String> {
@@ -87,10 +92,13 @@ fn substituted(run: &RunModel) -> Option<String> {
     if header.is_of_manifests_only() {
         return Some("only the manifests were tested: stubs ran in place of the deployment's own programs".to_owned());
     }
-    let others = contents.containers - contents.real_containers;
+    let substituted_count = contents.containers - contents.real_containers;
     let what = if header.stubs.is_empty() { "packaged programs" } else { "stubs or packaged programs" };
-    (others > 0).then(|| {
-        format!("{what} ran in {others} of {}, in place of their images", plural(contents.containers, "container"))
+    (substituted_count > 0).then(|| {
+        format!(
+            "{what} ran in {substituted_count} of {}, in place of their images",
+            plural(contents.containers, "container")
+        )
     })
 }
 
@@ -101,15 +109,16 @@ fn not_judged(run: &RunModel) -> Option<String> {
         .map(|check| check.check.promise.as_str())
         .collect();
     let promises = promises::judge_all(run);
-    let open = promises.iter().filter(|promise| promise.is_of_overlay() && !promise.is_judged()).count();
-    let some = |count: usize, noun: &str, what: &str| (count > 0).then(|| format!("{} {what}", plural(count, noun)));
-    some(run.count("inconclusive"), "scenario", "ended as inconclusive")
+    let unchecked_count = promises.iter().filter(|promise| promise.is_of_overlay() && !promise.is_judged()).count();
+    let count_sentence =
+        |count: usize, noun: &str, what: &str| (count > 0).then(|| format!("{} {what}", plural(count, noun)));
+    count_sentence(run.count("inconclusive"), "scenario", "ended as inconclusive")
         .or_else(|| {
             (!expected_failures.is_empty())
                 .then(|| format!("failures are expected for {}", Vec::from_iter(expected_failures).join(", ")))
         })
         .or_else(|| coverage::gaps(run).into_iter().next())
-        .or_else(|| some(open, "promise", "of the contract remained unchecked"))
+        .or_else(|| count_sentence(unchecked_count, "promise", "of the contract remained unchecked"))
         .or_else(|| run.header.iter().flat_map(|header| &header.remarks).next().map(ToString::to_string))
 }
 

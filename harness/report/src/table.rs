@@ -17,23 +17,23 @@ use std::path::Path;
 use std::time::Duration;
 
 /// How many of the longest stages and phases are shown.
-const LONGEST: usize = 6;
+const MAX_TIME_ENTRIES: usize = 6;
 
 /// Maximum number of reasons per scenario, and of lines per reason. A reason may quote a diff or a log.
-const REASONS: usize = 10;
-const LINES_OF_REASON: usize = 12;
+const MAX_REASONS: usize = 10;
+const MAX_REASON_LINES: usize = 12;
 
 /// Maximum characters of one line of a reason, before it is wrapped. The HTML report has the full text.
-const OF_ONE_LINE: usize = 480;
+const MAX_LINE_CHARS: usize = 480;
 
 /// Maximum characters of a note: enough to name what ran in place of each image of a large system.
-const OF_ONE_NOTE: usize = 1600;
+const MAX_NOTE_CHARS: usize = 1600;
 
 /// The narrowest column in which a workload's faults are wrapped.
 const FAULTS_WIDTH: usize = 18;
 
 /// Options that the printed rerun command omits: comparisons with the first run, and defaults.
-const OPTIONAL: [&str; 3] = ["--expect-digest ", "--expect-placement ", "--cluster embedded "];
+const OMITTED_OPTIONS: [&str; 3] = ["--expect-digest ", "--expect-placement ", "--cluster embedded "];
 
 /// Renders the scenarios, the workloads and the report's path, and last the verdict. `colour` highlights the verdicts.
 pub fn render(run: &RunModel, directory: &Path, colour: bool) -> String {
@@ -55,7 +55,8 @@ pub fn render(run: &RunModel, directory: &Path, colour: bool) -> String {
 /// Renders what `--verbose` adds: every promise, the measurements, the faults of a search, and where the time went.
 pub fn details(run: &RunModel) -> String {
     let groups = text::promise::by_result(&promises::judge_all(run));
-    let times: Vec<String> = run.times.totals().into_iter().take(LONGEST).map(|(what, ms)| spent(what, ms)).collect();
+    let times: Vec<String> =
+        run.times.totals().into_iter().take(MAX_TIME_ENTRIES).map(|(what, ms)| spent(what, ms)).collect();
     paragraphs([
         promises(run),
         groups.iter().map(|group| prose(group, 0)).collect(),
@@ -71,7 +72,7 @@ fn paragraphs(sections: impl IntoIterator<Item = String>) -> String {
 }
 
 fn note(text: &str, indentation: usize) -> String {
-    prose(&shortened(text, OF_ONE_NOTE), indentation)
+    prose(&shortened(text, MAX_NOTE_CHARS), indentation)
 }
 
 /// How the deployment was run, where that differs from its manifests.
@@ -83,21 +84,23 @@ fn notes(run: &RunModel) -> String {
 
 /// A line for each scenario that ran, with the reasons why it did not pass, and then the scenarios that did not run.
 fn scenarios(run: &RunModel, directory: &Path, colour: bool) -> String {
-    let (skipped, tried): (Vec<&ScenarioOutcome>, Vec<&ScenarioOutcome>) =
+    let (skipped, executed): (Vec<&ScenarioOutcome>, Vec<&ScenarioOutcome>) =
         run.outcomes.iter().partition(|outcome| matches!(outcome.verdict, Verdict::Skipped { .. }));
-    let names = tried.iter().map(|outcome| outcome.scenario.len()).max().unwrap_or(0);
-    let words = tried.iter().map(|outcome| outcome.verdict.word().len()).max().unwrap_or(0);
+    let name_width = executed.iter().map(|outcome| outcome.scenario.len()).max().unwrap_or(0);
+    let verdict_width = executed.iter().map(|outcome| outcome.verdict.word().len()).max().unwrap_or(0);
     let mut text = String::new();
-    for outcome in tried {
-        let word = format!("{:words$}", outcome.verdict.word());
-        let word = if colour { format!("\x1b[{}m{word}\x1b[0m", paint(&outcome.verdict)) } else { word };
+    for outcome in executed {
+        let word = format!("{:verdict_width$}", outcome.verdict.word());
+        let word = if colour { format!("\x1b[{}m{word}\x1b[0m", ansi_colour(&outcome.verdict)) } else { word };
         let took = HumanDuration(Duration::from_millis(outcome.took_ms));
-        let _ = writeln!(text, "  {:names$}  {word}  {took}", printable(&outcome.scenario));
+        let _ = writeln!(text, "  {:name_width$}  {word}  {took}", printable(&outcome.scenario));
         text.push_str(&reasons(run, outcome, directory));
         text.push_str(&next_steps(outcome, directory));
     }
-    text.push_str(&reasons_of_skips(run, &skipped));
-    text.extend(run.unjudged().iter().map(|name| prose(&format!("{name:names$}  no verdict: the run ended early"), 2)));
+    text.push_str(&skipped_scenarios(run, &skipped));
+    text.extend(
+        run.unjudged().iter().map(|name| prose(&format!("{name:name_width$}  no verdict: the run ended early"), 2)),
+    );
     text
 }
 
@@ -105,11 +108,11 @@ fn reasons(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> Strin
     let mut reasons = outcome.brief_reasons(run, directory);
     reasons.extend(outcome.expected_failure_reasons(run));
     reasons.extend(outcome.unconfirmed());
-    if reasons.len() > REASONS {
-        let more = reasons.split_off(REASONS).len();
+    if reasons.len() > MAX_REASONS {
+        let more = reasons.split_off(MAX_REASONS).len();
         reasons.push(format!("and {more} more in the HTML report"));
     }
-    let lines = |reason: &String| first_lines(reason.lines().map(|line| shortened(line, OF_ONE_LINE)).collect());
+    let lines = |reason: &String| truncate_reason(reason.lines().map(|line| shortened(line, MAX_LINE_CHARS)).collect());
     reasons.iter().flat_map(lines).map(|line| prose(&line, 4)).collect()
 }
 
@@ -123,7 +126,7 @@ fn next_steps(outcome: &ScenarioOutcome, directory: &Path) -> String {
     let path = outcome.diagnostics.as_ref().map(|path| directory.join(path));
     let diagnostics = path.map_or(String::new(), |path| format!("    diagnostics: {}\n", path.display()));
     let mut arguments = wrap::arguments(&outcome.rerun);
-    arguments.retain(|argument| !OPTIONAL.iter().any(|option| format!("{argument} ").starts_with(option)));
+    arguments.retain(|argument| !OMITTED_OPTIONS.iter().any(|option| format!("{argument} ").starts_with(option)));
     printable(&(diagnostics + &wrap::command("    run again: ", &arguments, 6)))
 }
 
@@ -135,9 +138,10 @@ fn errors(run: &RunModel) -> String {
 
 /// The pass rates of repeated scenarios, the sum of a search's shards, and how many promises were checked.
 fn totals(run: &RunModel) -> String {
-    let rates = repeats::from_run(run).into_iter().map(|one| format!("{}: {}", one.scenario, one.rate()));
-    let judged = text::promise::headline(&promises::judge_all(run));
-    rates.chain(exposure::of_shards(run)).chain(judged).map(|line| prose(&line, 0)).collect()
+    let rates =
+        repeats::from_run(run).into_iter().map(|repeated| format!("{}: {}", repeated.scenario, repeated.rate()));
+    let promise_summary = text::promise::headline(&promises::judge_all(run));
+    rates.chain(exposure::of_shards(run)).chain(promise_summary).map(|line| prose(&line, 0)).collect()
 }
 
 /// What was tested of each workload, in aligned columns. The faults are wrapped within their column if it has room.
@@ -185,17 +189,17 @@ fn spent(what: &str, ms: u64) -> String {
     format!("{what} {}", HumanDuration(Duration::from_secs(ms.div_ceil(1000))))
 }
 
-/// Truncates a reason to [`LINES_OF_REASON`] lines. The end of a quoted log is kept, since it usually shows the cause.
-fn first_lines(mut lines: Vec<String>) -> Vec<String> {
-    let Some(more) = lines.len().checked_sub(LINES_OF_REASON).filter(|more| *more > 1) else { return lines };
-    let log = lines.iter().take(LINES_OF_REASON / 2).position(|line| line.ends_with("its last log lines:"));
-    let (from, word) = log.map_or((LINES_OF_REASON, "and"), |at| (at + 1, "after"));
-    lines.splice(from..from + more, [format!("    {word} {} in the HTML report", plural(more, "more line"))]);
+/// Truncates a reason to [`MAX_REASON_LINES`] lines. The end of a quoted log is kept, since it usually shows the cause.
+fn truncate_reason(mut lines: Vec<String>) -> Vec<String> {
+    let Some(excess) = lines.len().checked_sub(MAX_REASON_LINES).filter(|excess| *excess > 1) else { return lines };
+    let log_heading = lines.iter().take(MAX_REASON_LINES / 2).position(|line| line.ends_with("its last log lines:"));
+    let (from, word) = log_heading.map_or((MAX_REASON_LINES, "and"), |at| (at + 1, "after"));
+    lines.splice(from..from + excess, [format!("    {word} {} in the HTML report", plural(excess, "more line"))]);
     lines
 }
 
 /// Lists the skipped scenarios, with one line for all that do not apply and one for each other reason.
-fn reasons_of_skips(run: &RunModel, skipped: &[&ScenarioOutcome]) -> String {
+fn skipped_scenarios(run: &RunModel, skipped: &[&ScenarioOutcome]) -> String {
     let does_not_apply = |outcome: &ScenarioOutcome| {
         matches!(outcome.verdict, Verdict::Skipped { reason: SkipReason::NotApplicable { .. } })
     };
@@ -222,7 +226,7 @@ fn repetitions(repeated: &Repeated) -> String {
         let measured: Vec<String> = measured.map(|(name, value)| format!("{name} {value}")).collect();
         let line = format!("{}  {}  {}  {}", repetition.name, repetition.verdict, repetition.took, measured.join(", "));
         text.push_str(&prose(&line, 0));
-        text.extend(repetition.found.iter().map(|found| prose(&shortened(found, OF_ONE_LINE), 4)));
+        text.extend(repetition.found.iter().map(|found| prose(&shortened(found, MAX_LINE_CHARS), 4)));
     }
     text
 }
@@ -234,7 +238,7 @@ fn measurements(outcome: &ScenarioOutcome) -> String {
     if lines.is_empty() { lines } else { prose(&format!("measured in {}:", outcome.scenario), 0) + &lines }
 }
 
-fn paint(verdict: &Verdict) -> u8 {
+fn ansi_colour(verdict: &Verdict) -> u8 {
     match verdict {
         Verdict::Passed(_) => 32,
         Verdict::Failed => 31,
@@ -322,8 +326,9 @@ mod tests {
         for (first, last) in
             [("failed", "and 3 more lines in the HTML report"), ("etcd died; its last log lines:", "14")]
         {
-            let lines = first_lines([first.to_owned()].into_iter().chain((1..=14).map(|n| n.to_string())).collect());
-            assert_eq!((lines.len(), &*lines[0], lines[LINES_OF_REASON].trim()), (LINES_OF_REASON + 1, first, last));
+            let lines =
+                truncate_reason([first.to_owned()].into_iter().chain((1..=14).map(|n| n.to_string())).collect());
+            assert_eq!((lines.len(), &*lines[0], lines[MAX_REASON_LINES].trim()), (MAX_REASON_LINES + 1, first, last));
         }
     }
 }

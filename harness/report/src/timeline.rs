@@ -25,7 +25,7 @@ pub struct ScenarioTimeline {
     pub events: Vec<At<KubernetesEvent>>,
     pub actions: Vec<At<Action>>,
     pub notes: Vec<At<String>>,
-    /// When each result was recorded.
+    /// When the result of each check was recorded.
     pub recorded: Vec<At<Check>>,
     pub diagnostics: Vec<DiagnosticsFile>,
     pub matrices: Vec<Matrix>,
@@ -100,7 +100,7 @@ impl ScenarioTimeline {
         self.faults.first().map_or(self.from_ms, |fault| fault.from_ms)
     }
 
-    /// When that result was recorded.
+    /// When the result of this check was recorded.
     pub fn recorded_ms(&self, check: &Check) -> Option<u64> {
         self.recorded.iter().find(|(_, recorded)| recorded == check).map(|(at, _)| *at)
     }

@@ -13,7 +13,7 @@ pub struct Times {
     scenarios: BTreeMap<String, BTreeMap<Phase, u64>>,
     stages: BTreeMap<Stage, u64>,
     /// Phases that have not ended, and when they began.
-    open: BTreeMap<String, (Phase, u64)>,
+    current_phases: BTreeMap<String, (Phase, u64)>,
 }
 
 impl Times {
@@ -21,7 +21,7 @@ impl Times {
         match &record.event {
             Event::PhaseStarted { scenario, phase } => {
                 self.close(scenario, record.at_ms);
-                self.open.insert(scenario.clone(), (*phase, record.at_ms));
+                self.current_phases.insert(scenario.clone(), (*phase, record.at_ms));
             }
             Event::ScenarioFinished { scenario, .. }
             | Event::TrialFinished { scenario, .. }
@@ -32,7 +32,7 @@ impl Times {
     }
 
     fn close(&mut self, scenario: &str, at_ms: u64) {
-        let Some((phase, began_ms)) = self.open.remove(scenario) else { return };
+        let Some((phase, began_ms)) = self.current_phases.remove(scenario) else { return };
         let phases = self.scenarios.entry(scenario.to_owned()).or_default();
         *phases.entry(phase).or_default() += at_ms.saturating_sub(began_ms);
     }
@@ -44,12 +44,12 @@ impl Times {
 
     /// Phases and stages with their total time, longest first.
     pub fn totals(&self) -> Vec<(&'static str, u64)> {
-        let of_phases = PHASES.iter().map(|phase| {
+        let phase_totals = PHASES.iter().map(|phase| {
             let took = self.scenarios.values().filter_map(|phases| phases.get(phase)).sum();
             (phase.title(), took)
         });
-        let of_stages = self.stages.iter().map(|(stage, took)| (stage.title(), *took));
-        let mut all: Vec<(&str, u64)> = of_phases.chain(of_stages).filter(|(_, took)| *took > 0).collect();
+        let stage_totals = self.stages.iter().map(|(stage, took)| (stage.title(), *took));
+        let mut all: Vec<(&str, u64)> = phase_totals.chain(stage_totals).filter(|(_, took)| *took > 0).collect();
         all.sort_by_key(|(_, took)| std::cmp::Reverse(*took));
         all
     }

@@ -14,20 +14,20 @@ pub const LOG_WIDTH: usize = 160;
 pub fn prose(text: &str, indentation: usize) -> String {
     let wrapped = |line: &str| {
         let words = line.trim_start_matches(' ');
-        let first = " ".repeat(indentation + (line.len() - words.len()).min(WIDTH / 4));
-        hanging(&first, words, first.len() + 2)
+        let first_indent = " ".repeat(indentation + (line.len() - words.len()).min(WIDTH / 4));
+        hanging(&first_indent, words, first_indent.len() + 2)
     };
     printable(text).lines().map(wrapped).collect()
 }
 
 /// Wraps `text` after `start`. The lines that follow the first are indented by `indentation`.
 pub fn hanging(start: &str, text: &str, indentation: usize) -> String {
-    filled(start, text.split(' '), indentation, WIDTH).join("\n") + "\n"
+    fill_lines(start, text.split(' '), indentation, WIDTH).join("\n") + "\n"
 }
 
 /// Wraps a command after `start` with the shell's line continuations.
 pub fn command(start: &str, arguments: &[String], indentation: usize) -> String {
-    filled(start, arguments.iter().map(String::as_str), indentation, WIDTH - " \\".len()).join(" \\\n") + "\n"
+    fill_lines(start, arguments.iter().map(String::as_str), indentation, WIDTH - " \\".len()).join(" \\\n") + "\n"
 }
 
 /// Splits a command at the spaces outside of quotes. An option and its value are one argument.
@@ -40,7 +40,7 @@ pub fn arguments(command: &str) -> Vec<String> {
             (None | Some('"'), '\\') => is_escaped = true,
             (None, ' ') => return true,
             (None, '\'' | '"') => quote = Some(letter),
-            (Some(open), _) if open == letter => quote = None,
+            (Some(opening_quote), _) if opening_quote == letter => quote = None,
             _ => {}
         }
         false
@@ -62,7 +62,12 @@ pub fn fitting(text: &str) -> String {
     shortened(&printable(text).replace('\n', " "), LOG_WIDTH - 1)
 }
 
-fn filled<'a>(start: &str, mut words: impl Iterator<Item = &'a str>, indentation: usize, width: usize) -> Vec<String> {
+fn fill_lines<'a>(
+    start: &str,
+    mut words: impl Iterator<Item = &'a str>,
+    indentation: usize,
+    width: usize,
+) -> Vec<String> {
     let mut lines = Vec::new();
     let mut line = format!("{start}{}", words.next().unwrap_or_default());
     for word in words {

@@ -3,12 +3,12 @@
 /// Turns `web-98d69bb67-8kcb4` into `web-*`. Stable names are unchanged.
 pub(super) fn stable_name(name: &str) -> String {
     // The alphabet of Kubernetes' generated suffixes, chosen so that they form no words.
-    let random = |part: &str| part.chars().all(|c| "bcdfghjklmnpqrstvwxz2456789".contains(c));
-    let Some((owner, _)) = name.rsplit_once('-').filter(|(_, last)| last.len() == 5 && random(last)) else {
+    let is_generated = |part: &str| part.chars().all(|c| "bcdfghjklmnpqrstvwxz2456789".contains(c));
+    let Some((owner, _)) = name.rsplit_once('-').filter(|(_, last)| last.len() == 5 && is_generated(last)) else {
         return name.to_owned();
     };
-    let hash = |part: &str| (6..=10).contains(&part.len()) && random(part);
-    let owner = owner.rsplit_once('-').filter(|(_, part)| hash(part)).map_or(owner, |(owner, _)| owner);
+    let is_template_hash = |part: &str| (6..=10).contains(&part.len()) && is_generated(part);
+    let owner = owner.rsplit_once('-').filter(|(_, part)| is_template_hash(part)).map_or(owner, |(owner, _)| owner);
     format!("{owner}-*")
 }
 

@@ -11,10 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 /// Times within this tolerance count as equal, since timing varies between runs.
-const SAME_MS: i64 = 1000;
+const TOLERANCE_MS: i64 = 1000;
 
 /// Maximum number of actions and pod changes to list. The rest are counted.
-const SHOWN: usize = 40;
+const MAX_LISTED: usize = 40;
 
 /// Renders all faults, failed promises and unavailability, and the actions and pod changes that differ.
 pub fn render(text: &mut String, before: Side<'_>, after: Side<'_>) {
@@ -27,11 +27,11 @@ pub fn render(text: &mut String, before: Side<'_>, after: Side<'_>) {
     all.extend(pairs(&changes(before), &changes(after)));
     all.sort_by_key(|pair| pair.before.or(pair.after));
     let (same, differing): (Vec<Pair>, Vec<Pair>) = all.into_iter().partition(Pair::is_same);
-    for pair in differing.iter().take(SHOWN) {
+    for pair in differing.iter().take(MAX_LISTED) {
         let _ = writeln!(text, "  {}", pair.describe());
     }
-    if differing.len() > SHOWN {
-        let _ = writeln!(text, "  and {} more actions and pod changes that differ", differing.len() - SHOWN);
+    if differing.len() > MAX_LISTED {
+        let _ = writeln!(text, "  and {} more actions and pod changes that differ", differing.len() - MAX_LISTED);
     }
     if !same.is_empty() {
         let _ = writeln!(text, "  {} actions and pod changes occurred at the same time, within 1 s", same.len());
@@ -114,7 +114,7 @@ struct Pair {
 
 impl Pair {
     fn is_same(&self) -> bool {
-        self.before.zip(self.after).is_some_and(|(old, new)| (new - old).abs() < SAME_MS)
+        self.before.zip(self.after).is_some_and(|(old, new)| (new - old).abs() < TOLERANCE_MS)
     }
 
     fn describe(&self) -> String {
@@ -127,15 +127,15 @@ impl Pair {
 fn pairs(before: &Moments, after: &Moments) -> Vec<Pair> {
     let none = vec![];
     let nth_moment =
-        |moments: &Moments, what: &ComparableEvent, n: usize| moments.get(what).unwrap_or(&none).get(n).copied();
+        |moments: &Moments, event: &ComparableEvent, n: usize| moments.get(event).unwrap_or(&none).get(n).copied();
     let all: BTreeSet<&ComparableEvent> = before.keys().chain(after.keys()).collect();
     let mut pairs: Vec<Pair> = Vec::new();
-    for what in all {
-        let count = |moments: &Moments| moments.get(what).map_or(0, Vec::len);
+    for event in all {
+        let count = |moments: &Moments| moments.get(event).map_or(0, Vec::len);
         pairs.extend((0..count(before).max(count(after))).map(|n| Pair {
-            name: what.describe(),
-            before: nth_moment(before, what, n),
-            after: nth_moment(after, what, n),
+            name: event.describe(),
+            before: nth_moment(before, event, n),
+            after: nth_moment(after, event, n),
         }));
     }
     pairs.sort_by_key(|pair| pair.before.or(pair.after));
@@ -144,8 +144,8 @@ fn pairs(before: &Moments, after: &Moments) -> Vec<Pair> {
 
 fn moments_of(timeline: &ScenarioTimeline, list: impl Iterator<Item = (u64, ComparableEvent)>) -> Moments {
     let mut moments = Moments::new();
-    for (at_ms, what) in list {
-        moments.entry(what).or_default().push(since(at_ms, timeline.zero_ms()));
+    for (at_ms, event) in list {
+        moments.entry(event).or_default().push(since(at_ms, timeline.zero_ms()));
     }
     moments.values_mut().for_each(|times| times.sort_unstable());
     moments
@@ -182,26 +182,28 @@ fn changes(timeline: &ScenarioTimeline) -> Moments {
 /// A client's longest unavailability since the first fault: its duration, its start, and the operation group if only
 /// one was affected.
 #[derive(Debug, Clone, PartialEq)]
-struct Unserved {
+struct Unavailability {
     ms: u64,
     from: i64,
     group: Option<OperationGroup>,
 }
 
-impl Unserved {
+impl Unavailability {
     fn describe(&self) -> String {
         let group = self.group.as_ref().map_or(String::new(), |name| format!(" ({})", name.title()));
         format!("{} s from {}{group}", self.ms / 1000, offset_of(self.from))
     }
 }
 
+/// Writes the longest unavailability of each client in both runs.
 fn unserved(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline) {
     let old = longest(before);
     let new = longest(after);
     let clients: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     for client in clients {
-        let describe_longest =
-            |longest: &BTreeMap<String, Unserved>| longest.get(client).map_or("none".to_owned(), Unserved::describe);
+        let describe_longest = |longest: &BTreeMap<String, Unavailability>| {
+            longest.get(client).map_or("none".to_owned(), Unavailability::describe)
+        };
         let _ = writeln!(
             text,
             "  longest unavailability, {client}: {} → {}",
@@ -211,16 +213,17 @@ fn unserved(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeli
     }
 }
 
-fn longest(timeline: &ScenarioTimeline) -> BTreeMap<String, Unserved> {
+/// The longest period without a successful operation after the first fault, for each client.
+fn longest(timeline: &ScenarioTimeline) -> BTreeMap<String, Unavailability> {
     let zero_ms = timeline.zero_ms();
-    let mut longest: BTreeMap<String, Unserved> = BTreeMap::new();
+    let mut longest: BTreeMap<String, Unavailability> = BTreeMap::new();
     for series in &timeline.series {
         let mut ms = 0;
         for (n, ok) in series.ok.iter().enumerate() {
             let end_ms = series.from_ms + (n as u64 + 1) * series.step_ms;
             ms = if *ok > 0 || end_ms <= zero_ms { 0 } else { ms + series.step_ms };
-            if ms > longest.get(&series.client).map_or(0, |known| known.ms) {
-                let found = Unserved { ms, from: since(end_ms - ms, zero_ms), group: series.group.clone() };
+            if ms > longest.get(&series.client).map_or(0, |so_far| so_far.ms) {
+                let found = Unavailability { ms, from: since(end_ms - ms, zero_ms), group: series.group.clone() };
                 longest.insert(series.client.clone(), found);
             }
         }

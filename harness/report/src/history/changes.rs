@@ -6,7 +6,7 @@ use gauntlet_core::resolved_image::ResolvedImage;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The maximum number of objects that one change lists.
-const NAMED: usize = 6;
+const MAX_LISTED_OBJECTS: usize = 6;
 
 /// The inputs of a run. A value is absent if the run did not record it: for example, a run without a cluster records no
 /// images.
@@ -64,11 +64,15 @@ impl<'a> Inputs<'a> {
     /// Whether both runs deployed the same thing. Different commits count as a difference unless all image digests are
     /// known, since a commit may change something unrecorded, such as the image behind a tag.
     pub fn is_same(&self, other: &Self) -> bool {
-        let any_commit = self.knows_images && other.knows_images;
-        let is_known = self.objects.is_some() || self.overlay == other.overlay;
-        is_known && (any_commit || self.commit == other.commit) && self.deployed_changes(other).is_empty()
+        let may_ignore_commit = self.knows_images && other.knows_images;
+        // `deployed_changes` compares the digests of single objects. Without them, compare those of the whole overlays.
+        let are_manifests_comparable = self.objects.is_some() || self.overlay == other.overlay;
+        are_manifests_comparable
+            && (may_ignore_commit || self.commit == other.commit)
+            && self.deployed_changes(other).is_empty()
     }
 
+    /// The changes of options, objects, images and versions, without the commit.
     fn deployed_changes(&self, next: &Self) -> Vec<String> {
         let added = next.options.difference(&self.options).map(|option| format!("now with --{option}"));
         let removed = self.options.difference(&next.options).map(|option| format!("no longer with --{option}"));
@@ -88,8 +92,8 @@ fn changed_objects(old: &BTreeMap<String, String>, new: &BTreeMap<String, String
         (old, new) => (old != new).then(|| name.clone()),
     });
     let mut changed: Vec<String> = changed.collect();
-    if changed.len() > NAMED {
-        let more = changed.split_off(NAMED).len();
+    if changed.len() > MAX_LISTED_OBJECTS {
+        let more = changed.split_off(MAX_LISTED_OBJECTS).len();
         changed.push(format!("and {more} more"));
     }
     (!changed.is_empty()).then(|| format!("manifests: {}", changed.join(", ")))

@@ -20,10 +20,10 @@ pub fn render(histories: &[History]) -> Result<String, String> {
 
 /// The points of a line in a box of 120 by 20, whose bottom is zero.
 fn sparkline(trend: &Trend) -> String {
-    let most = trend.values.iter().flatten().fold(f64::MIN_POSITIVE, |most, value| most.max(*value));
+    let maximum = trend.values.iter().flatten().fold(f64::MIN_POSITIVE, |maximum, value| maximum.max(*value));
     let step = 120.0 / trend.values.len().saturating_sub(1).max(1) as f64;
-    let point = |(at, value): (usize, &Option<f64>)| {
-        Some(format!("{:.1},{:.1}", at as f64 * step, 20.0 - (*value)? / most * 20.0))
+    let point = |(index, value): (usize, &Option<f64>)| {
+        Some(format!("{:.1},{:.1}", index as f64 * step, 20.0 - (*value)? / maximum * 20.0))
     };
     trend.values.iter().enumerate().filter_map(point).collect::<Vec<String>>().join(" ")
 }

@@ -11,7 +11,9 @@ pub fn render(histories: &[History]) -> String {
     let mut text = String::new();
     for history in histories {
         let _ = writeln!(text, "## Gauntlet: history of {}\n", escaped(&history.title()));
-        findings(history).iter().for_each(|lines| text.push_str(&format!("- {}\n", escaped(&lines.join("; ")))));
+        regression_and_flake_lines(history)
+            .iter()
+            .for_each(|lines| text.push_str(&format!("- {}\n", escaped(&lines.join("; ")))));
         let numbers: String = (1..=history.runs.len()).map(|number| format!(" {number} |")).collect();
         let _ = writeln!(text, "\n| scenario |{numbers}\n|---|{}", "---|".repeat(history.runs.len()));
         for row in &history.scenarios {
@@ -65,12 +67,12 @@ pub fn plain(history: &History) -> String {
         };
         let _ = writeln!(text, "  {:width$} {}", row.scenario, row.verdicts.iter().map(sign).collect::<String>());
     }
-    findings(history).iter().for_each(|lines| text.push_str(&format!("{}\n", lines.join("\n  "))));
+    regression_and_flake_lines(history).iter().for_each(|lines| text.push_str(&format!("{}\n", lines.join("\n  "))));
     printable(&text)
 }
 
 /// The lines of each regression, and one that names the flaky scenarios.
-fn findings(history: &History) -> Vec<Vec<String>> {
+fn regression_and_flake_lines(history: &History) -> Vec<Vec<String>> {
     let regressions = history.scenarios.iter().flat_map(|row| {
         row.regressions.iter().map(move |regression| {
             vec![history.sentence(row, regression), regression.failure.clone(), history.changed(regression)]

@@ -52,7 +52,7 @@ pub struct Row {
     pub metrics: Vec<Trend>,
 }
 
-/// Failures in a row, without a pass in between. Runs are named by their ids.
+/// Consecutive failures of a scenario, without a pass in between. Runs are named by their ids.
 #[derive(Debug, Serialize)]
 pub struct Regression {
     pub first_bad: String,
@@ -61,6 +61,7 @@ pub struct Regression {
     /// What differs between the last good run and the first bad run.
     pub changes: Vec<String>,
     pub failure: String,
+    /// The first run in which the scenario passed again; `None` if it has not passed since.
     pub next_good: Option<String>,
 }
 
@@ -92,25 +93,31 @@ pub fn from_runs(mut runs: Vec<Recorded>, last: usize) -> Vec<History> {
     groups.into_iter().map(|(key, runs)| history(key, &runs, runs.len().saturating_sub(last))).collect()
 }
 
-fn history([system, overlay, provider]: [String; 3], runs: &[Recorded], from: usize) -> History {
+fn history([system, overlay, provider]: [String; 3], runs: &[Recorded], first_shown: usize) -> History {
     let inputs: Vec<Inputs<'_>> = runs.iter().map(|(run, _)| Inputs::from_run(run)).collect();
-    let column = |(at, (run, page)): (usize, &Recorded)| Run {
+    let column = |(index, (run, page)): (usize, &Recorded)| Run {
         id: id(run),
         date: scope::date(run.started_ms),
         page: page.clone(),
-        commit: inputs[at].commit.clone(),
-        changes: at.checked_sub(1).map(|before| inputs[before].changes(&inputs[at])).unwrap_or_default(),
+        commit: inputs[index].commit.clone(),
+        changes: index.checked_sub(1).map(|before| inputs[before].changes(&inputs[index])).unwrap_or_default(),
     };
     let applies = |outcome: &&ScenarioOutcome| {
         !matches!(outcome.verdict, Verdict::Skipped { reason: SkipReason::NotApplicable { .. } })
     };
     let names: BTreeSet<&str> =
-        runs[from..].iter().flat_map(|(run, _)| &run.outcomes).filter(applies).map(name).collect();
-    let mut scenarios: Vec<Row> = names.into_iter().map(|scenario| row(scenario, runs, &inputs, from)).collect();
+        runs[first_shown..].iter().flat_map(|(run, _)| &run.outcomes).filter(applies).map(name).collect();
+    let mut scenarios: Vec<Row> = names.into_iter().map(|scenario| row(scenario, runs, &inputs, first_shown)).collect();
     scenarios.sort_by_key(|row| {
         (row.regressions.iter().all(|regression| regression.next_good.is_some()), row.regressions.is_empty())
     });
-    History { system, overlay, provider, runs: runs.iter().enumerate().skip(from).map(column).collect(), scenarios }
+    History {
+        system,
+        overlay,
+        provider,
+        runs: runs.iter().enumerate().skip(first_shown).map(column).collect(),
+        scenarios,
+    }
 }
 
 fn id(run: &RunModel) -> String {
@@ -122,27 +129,28 @@ fn name(outcome: &ScenarioOutcome) -> &str {
     outcome.scenario.split('#').next().unwrap_or_default()
 }
 
-fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], from: usize) -> Row {
+fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], first_shown: usize) -> Row {
     let cells: Vec<Vec<&ScenarioOutcome>> =
         runs.iter().map(|(run, _)| run.outcomes.iter().filter(|outcome| name(outcome) == scenario).collect()).collect();
-    let has = |at: usize, word: &str| cells[at].iter().any(|outcome| outcome.verdict.word() == word);
-    let worst = |at| ["failed", "inconclusive", "passed", "skipped"].into_iter().find(|word| has(at, word));
-    let with = |word| (from..runs.len()).filter(move |at| has(*at, word));
-    let is_flaky = with("failed").any(|bad| with("passed").any(|good| inputs[good].is_same(&inputs[bad])));
+    let has_verdict = |index: usize, word: &str| cells[index].iter().any(|outcome| outcome.verdict.word() == word);
+    let worst_verdict =
+        |index| ["failed", "inconclusive", "passed", "skipped"].into_iter().find(|word| has_verdict(index, word));
+    let runs_with = |word| (first_shown..runs.len()).filter(move |index| has_verdict(*index, word));
+    let is_flaky = runs_with("failed").any(|bad| runs_with("passed").any(|good| inputs[good].is_same(&inputs[bad])));
     let mut regressions: Vec<Regression> = Vec::new();
     let mut last_good: Option<usize> = None;
-    for (at, (run, _)) in runs.iter().enumerate() {
-        let open = regressions.last_mut().filter(|regression| regression.next_good.is_none());
-        match (worst(at), open) {
-            (Some("passed"), open) => {
-                open.into_iter().for_each(|regression| regression.next_good = Some(id(run)));
-                last_good = Some(at);
+    for (index, (run, _)) in runs.iter().enumerate() {
+        let ongoing = regressions.last_mut().filter(|regression| regression.next_good.is_none());
+        match (worst_verdict(index), ongoing) {
+            (Some("passed"), ongoing) => {
+                ongoing.into_iter().for_each(|regression| regression.next_good = Some(id(run)));
+                last_good = Some(index);
             }
             (Some("failed"), None) => regressions.push(Regression {
                 first_bad: id(run),
                 last_good: last_good.map(|good| id(&runs[good].0)),
-                changes: last_good.map(|good| inputs[good].changes(&inputs[at])).unwrap_or_default(),
-                failure: cells[at]
+                changes: last_good.map(|good| inputs[good].changes(&inputs[index])).unwrap_or_default(),
+                failure: cells[index]
                     .iter()
                     .find(|outcome| outcome.verdict == Verdict::Failed)
                     .and_then(|outcome| outcome.reasons(run).into_iter().next())
@@ -152,33 +160,33 @@ fn row(scenario: &str, runs: &[Recorded], inputs: &[Inputs<'_>], from: usize) ->
             _ => {}
         }
     }
-    let is_shown = |good: &String| runs[from..].iter().any(|(run, _)| id(run) == *good);
+    let is_shown = |good: &String| runs[first_shown..].iter().any(|(run, _)| id(run) == *good);
     regressions.retain(|regression| regression.next_good.as_ref().is_none_or(is_shown));
     Row {
         scenario: scenario.to_owned(),
-        verdicts: (from..runs.len()).map(worst).collect(),
+        verdicts: (first_shown..runs.len()).map(worst_verdict).collect(),
         regressions,
         is_flaky,
-        metrics: trends(&cells[from..]),
+        metrics: trends(&cells[first_shown..]),
     }
 }
 
-/// The metrics of the outcomes that were judged.
+/// The trend of each metric over the outcomes that passed or failed. `cells` has one scenario's outcomes in each run.
 fn trends(cells: &[Vec<&ScenarioOutcome>]) -> Vec<Trend> {
     let mut trends: Vec<Trend> = Vec::new();
-    for (at, outcomes) in cells.iter().enumerate() {
+    for (run_index, outcomes) in cells.iter().enumerate() {
         for outcome in outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Passed(_) | Verdict::Failed))
         {
             let duration = Metric::seconds("duration", outcome.took_ms as f64 / 1000.0);
             // Ignore the duration of a failed scenario, which may have ended early.
-            let is_whole = outcome.took_ms > 0 && outcome.verdict != Verdict::Failed;
-            for metric in std::iter::once(&duration).filter(|_| is_whole).chain(&outcome.metrics) {
+            let ran_to_end = outcome.took_ms > 0 && outcome.verdict != Verdict::Failed;
+            for metric in std::iter::once(&duration).filter(|_| ran_to_end).chain(&outcome.metrics) {
                 let name = text::metric::title(metric);
-                let known = trends.iter().position(|trend| trend.name == name).unwrap_or_else(|| {
+                let trend_index = trends.iter().position(|trend| trend.name == name).unwrap_or_else(|| {
                     trends.push(Trend { name, unit: metric.unit, values: vec![None; cells.len()] });
                     trends.len() - 1
                 });
-                let value = &mut trends[known].values[at];
+                let value = &mut trends[trend_index].values[run_index];
                 *value = Some(value.map_or(metric.value, |other| other.max(metric.value)));
             }
         }

@@ -41,7 +41,7 @@ impl Citation {
 /// Every promise of the contract, and those that only a check names, so that each citation leads somewhere.
 pub fn passages(run: &RunModel) -> Vec<Passage> {
     let header = run.header.as_ref();
-    let document = header.and_then(|header| header.document.as_deref()).filter(|url| is_address(url));
+    let document = header.and_then(|header| header.document.as_deref()).filter(|url| is_web_url(url));
     let promised = header.iter().flat_map(|header| &header.promises).map(|promised| passage(promised, document));
     let mut passages: Vec<Passage> = promised.collect();
     for result in run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks) {
@@ -64,14 +64,15 @@ fn passage(promised: &Promised, document: Option<&str>) -> Passage {
         anchor: anchor(&promised.id),
         says: promised.says.clone(),
         reference: promised.reference.clone(),
-        address: match promised.at.as_deref().filter(|at| is_address(at)) {
-            Some(elsewhere) => Some(elsewhere.to_owned()),
+        address: match promised.at.as_deref().filter(|at| is_web_url(at)) {
+            Some(own_url) => Some(own_url.to_owned()),
             None => document.map(|url| address(url, promised.at.as_deref())),
         },
         unconfirmed: promised.unconfirmed,
     }
 }
 
+/// The passage for an id that a check names, but that the run's header does not list.
 fn unknown(id: &str, document: Option<&str>) -> Passage {
     Passage {
         id: id.to_owned(),
@@ -84,15 +85,15 @@ fn unknown(id: &str, document: Option<&str>) -> Passage {
 }
 
 /// Whether the URL is HTTP or HTTPS. Other schemes are unsafe in links.
-fn is_address(url: &str) -> bool {
+fn is_web_url(url: &str) -> bool {
     url.starts_with("https://") || url.starts_with("http://")
 }
 
 /// The document's URL with `at` as its fragment.
 fn address(url: &str, at: Option<&str>) -> String {
     let Some(at) = at else { return url.to_owned() };
-    let whole = url.split_once('#').map_or(url, |(whole, _)| whole);
-    format!("{whole}#{}", at.trim_start_matches('#'))
+    let without_fragment = url.split_once('#').map_or(url, |(without_fragment, _)| without_fragment);
+    format!("{without_fragment}#{}", at.trim_start_matches('#'))
 }
 
 /// The HTML id of a promise.

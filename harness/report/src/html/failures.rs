@@ -16,15 +16,19 @@ use gauntlet_core::{CheckResult, Verdict};
 /// One entry in the list of failures.
 #[derive(Default)]
 pub struct Failure {
+    /// The verdict, which selects the colour.
     pub word: &'static str,
     pub sentence: String,
     pub detail: String,
     /// Other failed results of the same promise in the same scenario.
     pub also: Vec<String>,
+    /// The promise's text from the contract.
     pub says: Option<String>,
     pub cited: Option<Citation>,
+    /// What the scenario did. For an error of Gauntlet, its hints.
     pub tried: Option<String>,
     pub anchor: Option<String>,
+    /// The time of the failure, relative to the first fault.
     pub when: Option<String>,
     pub scenario: Option<String>,
     pub explained: Explained,
@@ -49,7 +53,7 @@ pub struct LogEnd {
 const LOG_LINES: usize = 15;
 
 /// The maximum length, in characters, of a text at the top of the HTML report.
-const FIRST_SCREEN: usize = 180;
+const MAX_SUMMARY_CHARS: usize = 180;
 
 pub fn failures(run: &RunModel) -> Vec<Failure> {
     let failed = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Failed));
@@ -61,12 +65,12 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
         tried: (!error.hints.is_empty()).then(|| error.hints.join("; ")),
         ..Failure::default()
     });
-    let open = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Inconclusive { .. }));
-    let open = open.map(|outcome| Failure {
+    let inconclusive = run.outcomes.iter().filter(|o| matches!(o.verdict, Verdict::Inconclusive { .. }));
+    let inconclusive = inconclusive.map(|outcome| Failure {
         word: "inconclusive",
         sentence: format!("{} was inconclusive", outcome.scenario),
         detail: [outcome.of_search(), reasons(&outcome.verdict, &outcome.observations)].concat().join("\n"),
-        also: outcome.unconfirmed().iter().map(|line| first_screen(line)).collect(),
+        also: outcome.unconfirmed().iter().map(|line| truncate_summary(line)).collect(),
         tried: run
             .timeline(&outcome.scenario)
             .map(|timeline| sentence(&timeline.summary))
@@ -81,7 +85,7 @@ pub fn failures(run: &RunModel) -> Vec<Failure> {
         anchor: run.timeline(name).map(|timeline| anchor(&timeline.name)),
         ..Failure::default()
     });
-    failed.chain(errors).chain(open).chain(unjudged).collect()
+    failed.chain(errors).chain(inconclusive).chain(unjudged).collect()
 }
 
 /// The run's warnings, each as a sentence.
@@ -90,18 +94,18 @@ pub fn warnings(run: &RunModel) -> Vec<String> {
 }
 
 fn explained(run: &RunModel, failed: &FailedPromise<'_>) -> Explained {
-    let end = |file: &DiagnosticsFile| {
+    let log_end = |file: &DiagnosticsFile| {
         let lines: Vec<&str> = file.excerpt.lines().collect();
         let name = file.path.rsplit('/').next().unwrap_or_default();
-        let whose = match file.path.contains("/gone/") {
+        let log_owner = match file.path.contains("/gone/") {
             true => "a deleted pod",
             false if name.ends_with(".previous.log") => "a container before its restart",
             false => "a container",
         };
         let text = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
-        LogEnd { title: format!("Log of {whose}: {name}"), link: FileView::new(file).link, text }
+        LogEnd { title: format!("Log of {log_owner}: {name}"), link: FileView::new(file).link, text }
     };
-    let logs = failed.logs().into_iter().filter_map(|path| run.file(path)).map(end).collect();
+    let logs = failed.logs().into_iter().filter_map(|path| run.file(path)).map(log_end).collect();
     Explained {
         lost: failed.lost().map(|lost| sentence(&lost.message)),
         causes: failed.causes().into_iter().cloned().collect(),
@@ -143,14 +147,15 @@ fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
 /// What a check expected and what it saw, truncated. An example in the finding does not count towards the length limit.
 fn detail(result: &CheckResult) -> String {
     let example = result.finding.values.get("example").and_then(|example| example.as_str());
-    shortened(&sentence(&failed_promise::seen(result)), FIRST_SCREEN + example.map_or(0, str::len))
+    shortened(&sentence(&failed_promise::seen(result)), MAX_SUMMARY_CHARS + example.map_or(0, str::len))
 }
 
+/// The line for a further failed result of the same promise.
 fn also(result: &CheckResult) -> String {
-    first_screen(&summary(result).unwrap_or_else(|| sentence(&failed_promise::seen(result))))
+    truncate_summary(&summary(result).unwrap_or_else(|| sentence(&failed_promise::seen(result))))
 }
 
 /// Truncates a text for the top of the HTML report. The scenario's checks have the full text.
-fn first_screen(text: &str) -> String {
-    shortened(text, FIRST_SCREEN)
+fn truncate_summary(text: &str) -> String {
+    shortened(text, MAX_SUMMARY_CHARS)
 }

@@ -6,10 +6,10 @@ use gauntlet_core::words::shortened;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The height of a box with the gap below it, in pixels.
-const ROW: usize = 48;
+const ROW_HEIGHT: usize = 48;
 
 /// How many letters fit into a box.
-const LETTERS: usize = 34;
+const MAX_LABEL_CHARS: usize = 34;
 
 pub struct Drawing {
     pub height: usize,
@@ -37,7 +37,7 @@ impl Drawing {
         let edges = graph.edges();
         let callers = Vec::from_iter(edges.iter().map(|edge| &edge.from).collect::<BTreeSet<_>>());
         let mut peers = Vec::from_iter(edges.iter().map(|edge| &edge.to).collect::<BTreeSet<_>>());
-        let height = ROW * callers.len().max(peers.len());
+        let height = ROW_HEIGHT * callers.len().max(peers.len());
         let left = spread(&callers, height);
         // Fewer lines cross if a peer is at the mean height of its callers.
         peers.sort_by_cached_key(|peer| {
@@ -48,13 +48,14 @@ impl Drawing {
         let right = spread(&peers, height);
         let boxes = [(true, &left), (false, &right)].into_iter().flat_map(|(is_caller, column)| {
             column.iter().map(move |(peer, y)| {
-                let place = if peer.namespace.is_empty() { "" } else { " in " };
-                let detail = shortened(&format!("{}{place}{}", peer.kind, peer.namespace), LETTERS);
-                PeerBox { is_caller, y: *y, name: shortened(&peer.name, LETTERS), detail }
+                let separator = if peer.namespace.is_empty() { "" } else { " in " };
+                let detail = shortened(&format!("{}{separator}{}", peer.kind, peer.namespace), MAX_LABEL_CHARS);
+                PeerBox { is_caller, y: *y, name: shortened(&peer.name, MAX_LABEL_CHARS), detail }
             })
         });
         let line = |edge: &Edge| Line { from_y: left[&edge.from], to_y: right[&edge.to], edge: edge.clone() };
         let mut lines: Vec<Line> = edges.iter().map(line).collect();
+        // The lines of blocked connections come first.
         lines.sort_by_key(|line| line.edge.obstacles.is_empty());
         (!edges.is_empty()).then(|| Self { height, boxes: boxes.collect(), lines })
     }
@@ -64,6 +65,7 @@ impl Drawing {
     }
 }
 
+/// The vertical centre of each peer's box, when the boxes are spread evenly over `height`.
 fn spread<'a>(peers: &[&'a Peer], height: usize) -> BTreeMap<&'a Peer, usize> {
     peers.iter().enumerate().map(|(row, peer)| (*peer, (2 * row + 1) * height / (2 * peers.len()))).collect()
 }

@@ -9,14 +9,16 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 
 /// How many differences are listed above the grid, and how many more can be expanded. The grid has all of them.
-const LISTED: usize = 12;
-const UNFOLDED: usize = 200;
+const MAX_VISIBLE: usize = 12;
+const MAX_EXPANDABLE: usize = 200;
 
 pub struct MatrixView {
     pub counts: String,
+    /// The differences that are always visible.
     pub differing: Vec<Difference>,
+    /// Further differences, which the reader can expand.
     pub unfolded: Vec<Difference>,
-    /// How many differ beyond those listed.
+    /// How many differing cells are in neither list.
     pub unlisted: usize,
     /// Destinations with the number of columns that each has.
     pub destinations: Vec<(String, usize)>,
@@ -74,10 +76,10 @@ type Column<'a> = (&'a str, String);
 impl MatrixView {
     pub fn new(matrix: &Matrix) -> Self {
         let mut differing = differences(matrix);
-        let mut unfolded = differing.split_off(differing.len().min(LISTED));
-        let unlisted = unfolded.split_off(unfolded.len().min(UNFOLDED)).iter().map(|more| more.ports.len()).sum();
+        let mut unfolded = differing.split_off(differing.len().min(MAX_VISIBLE));
+        let unlisted = unfolded.split_off(unfolded.len().min(MAX_EXPANDABLE)).iter().map(|more| more.ports.len()).sum();
         let (sources, columns) = axes(matrix);
-        let grid = placed(matrix, &sources, &columns);
+        let grid = cell_grid(matrix, &sources, &columns);
         let sign_of = |row: &Vec<Option<&Cell>>| row.iter().map(|cell| cell.map(sign)).collect();
         let rows = sources.iter().zip(&grid);
         Self {
@@ -119,7 +121,7 @@ fn destinations(columns: &[Column<'_>]) -> Vec<(String, usize)> {
     together.map(|columns| (columns[0].0.to_owned(), columns.len())).collect()
 }
 
-fn placed<'a>(matrix: &'a Matrix, sources: &[&str], columns: &[Column<'_>]) -> Vec<Vec<Option<&'a Cell>>> {
+fn cell_grid<'a>(matrix: &'a Matrix, sources: &[&str], columns: &[Column<'_>]) -> Vec<Vec<Option<&'a Cell>>> {
     let rows: BTreeMap<&str, usize> = sources.iter().enumerate().map(|(row, from)| (*from, row)).collect();
     let places: BTreeMap<(&str, &str), usize> =
         columns.iter().enumerate().map(|(column, (to, port))| ((*to, port.as_str()), column)).collect();
@@ -134,6 +136,7 @@ fn placed<'a>(matrix: &'a Matrix, sources: &[&str], columns: &[Column<'_>]) -> V
     grid
 }
 
+/// A cell's CSS class and its label.
 fn verdict(cell: &Cell) -> (&'static str, &'static str) {
     match cell.outcome {
         Some(Outcome::Passed) => ("passed", "as expected"),
@@ -170,14 +173,15 @@ fn differences(matrix: &Matrix) -> Vec<Difference> {
     differing.sort_by_key(|cell| cell.outcome != Some(Outcome::Failed));
     let mut merged: Vec<Difference> = Vec::new();
     for cell in differing {
-        let this = difference(cell);
-        let alike = |other: &&mut Difference| {
-            (&other.from, &other.to, other.word) == (&this.from, &this.to, this.word)
-                && (&other.expected, &other.seen, &other.policies) == (&this.expected, &this.seen, &this.policies)
+        let current = difference(cell);
+        let has_same_difference = |other: &&mut Difference| {
+            (&other.from, &other.to, other.word) == (&current.from, &current.to, current.word)
+                && (&other.expected, &other.seen, &other.policies)
+                    == (&current.expected, &current.seen, &current.policies)
         };
-        match merged.iter_mut().find(alike) {
-            Some(other) => other.ports.extend(this.ports),
-            None => merged.push(this),
+        match merged.iter_mut().find(has_same_difference) {
+            Some(other) => other.ports.extend(current.ports),
+            None => merged.push(current),
         }
     }
     merged
@@ -200,11 +204,11 @@ fn difference(cell: &Cell) -> Difference {
 
 fn data(sources: &[&str], columns: &[Column<'_>], grid: &[Vec<Option<&Cell>>]) -> String {
     let mut texts: BTreeMap<String, usize> = BTreeMap::new();
-    let mut place = |text: String| {
+    let mut index = |text: String| {
         let next = texts.len();
         *texts.entry(text).or_insert(next)
     };
-    let mut texts_of = |cell: &'_ Cell| (place(expected(cell)), place(seen(cell)));
+    let mut texts_of = |cell: &'_ Cell| (index(expected(cell)), index(seen(cell)));
     let cells = grid.iter().map(|row| {
         let cells = row.iter().map(|cell| {
             let cell = (*cell)?;
@@ -214,12 +218,12 @@ fn data(sources: &[&str], columns: &[Column<'_>], grid: &[Vec<Option<&Cell>>]) -
         cells.collect()
     });
     let cells = cells.collect();
-    let mut by_place: Vec<(usize, String)> = texts.into_iter().map(|(text, place)| (place, text)).collect();
-    by_place.sort_unstable();
+    let mut by_index: Vec<(usize, String)> = texts.into_iter().map(|(text, index)| (index, text)).collect();
+    by_index.sort_unstable();
     let grid = Grid {
         columns: columns.iter().map(|(to, port)| format!("{to} {port}")).collect(),
         sources: sources.to_vec(),
-        texts: by_place.into_iter().map(|(_, text)| text).collect(),
+        texts: by_index.into_iter().map(|(_, text)| text).collect(),
         cells,
     };
     super::embedded(&grid)

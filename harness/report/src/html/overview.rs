@@ -8,7 +8,7 @@ use crate::timeline::{FaultWindow, ScenarioTimeline, moments};
 const STEPS: [u64; 12] = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600];
 
 /// The maximum number of labels on the time axis. More would overlap on a phone.
-const MOST_LABELS: u64 = 6;
+const MAX_LABELS: u64 = 6;
 
 pub struct Overview {
     /// In the order of the scenarios' sections, so that failed scenarios come first.
@@ -102,11 +102,11 @@ impl Axis {
     }
 }
 
-/// The shortest round distance between labels with which an axis of this length has at most [`MOST_LABELS`].
+/// The shortest round distance between labels with which an axis of this length has at most [`MAX_LABELS`].
 fn step_ms(length_ms: u64) -> u64 {
-    let least = length_ms.div_ceil(MOST_LABELS * 1000);
-    let longest = STEPS[STEPS.len() - 1];
-    STEPS.into_iter().find(|step| *step >= least).unwrap_or_else(|| least.next_multiple_of(longest)) * 1000
+    let min_step = length_ms.div_ceil(MAX_LABELS * 1000);
+    let largest_step = STEPS[STEPS.len() - 1];
+    STEPS.into_iter().find(|step| *step >= min_step).unwrap_or_else(|| min_step.next_multiple_of(largest_step)) * 1000
 }
 
 #[cfg(test)]

@@ -13,7 +13,9 @@ pub struct PromiseRow {
     pub id: String,
     pub says: String,
     pub cited: Citation,
+    /// The verdict that selects the colour.
     pub word: &'static str,
+    /// The label of the result.
     pub mark: &'static str,
     pub why: Option<String>,
     /// How many of the promise's checks passed.
@@ -64,21 +66,21 @@ pub struct Section {
 /// The contract's promises by document section, followed by the built-in checks that ran.
 pub fn sections(run: &RunModel) -> Vec<Section> {
     let promises = promises::judge_all(run);
-    let of_contract = by_section(&promises).into_iter().map(|(name, promises)| Section {
+    let contract_sections = by_section(&promises).into_iter().map(|(name, promises)| Section {
         name: name.to_owned(),
         promises: promises.iter().map(|promise| row(run, &promise.promised.id, &promise.result)).collect(),
     });
-    let mut sections: Vec<Section> = of_contract.collect();
-    let mut others: Vec<PromiseRow> = Vec::new();
+    let mut sections: Vec<Section> = contract_sections.collect();
+    let mut built_in_rows: Vec<PromiseRow> = Vec::new();
     for result in run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks) {
         let id = &result.check.promise;
-        let is_known = |rows: &[PromiseRow]| rows.iter().any(|row| row.id == *id);
-        if !is_known(&others) && !sections.iter().any(|section| is_known(&section.promises)) {
-            others.push(row(run, id, &promises::result(run, id)));
+        let has_row = |rows: &[PromiseRow]| rows.iter().any(|row| row.id == *id);
+        if !has_row(&built_in_rows) && !sections.iter().any(|section| has_row(&section.promises)) {
+            built_in_rows.push(row(run, id, &promises::result(run, id)));
         }
     }
-    if !others.is_empty() {
-        sections.push(Section { name: "Expected of every deployment".to_owned(), promises: others });
+    if !built_in_rows.is_empty() {
+        sections.push(Section { name: "Expected of every deployment".to_owned(), promises: built_in_rows });
     }
     sections
 }
@@ -90,8 +92,8 @@ fn row(run: &RunModel, id: &str, result: &PromiseResult<'_>) -> PromiseRow {
         for result in outcome.observations.checks.iter().filter(|result| result.check.promise == id) {
             checks.push(result);
             let link = Link::new(result, &outcome.scenario);
-            match scenarios.iter_mut().find(|known| known.name == link.name) {
-                Some(known) => known.add(link),
+            match scenarios.iter_mut().find(|existing| existing.name == link.name) {
+                Some(existing) => existing.add(link),
                 None => scenarios.push(link),
             }
         }

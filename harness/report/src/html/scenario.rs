@@ -21,7 +21,7 @@ use gauntlet_histories::history::OperationGroup;
 use std::time::Duration;
 
 /// With more scenarios than this, only those that need attention show their details at first.
-const UNFOLDED: usize = 3;
+const MAX_EXPANDED_SCENARIOS: usize = 3;
 
 pub struct Scenario {
     pub is_folded: bool,
@@ -39,10 +39,13 @@ pub struct Scenario {
     pub faults: Vec<FaultView>,
     /// Data of the charts; empty where there is nothing to draw.
     pub timeline: String,
+    /// For each client and part of the scenario: their names, and the numbers of successful, failed and unknown
+    /// operations.
     pub totals: Vec<(String, String, u64, u64, u64)>,
     pub moments: Vec<MomentView>,
     pub matrices: Vec<MatrixView>,
     pub files: Vec<FileView>,
+    /// How much of `files` the report's text search covers.
     pub searched: SearchCoverage,
     pub notes: Vec<(String, String)>,
     pub events: Vec<EventRow>,
@@ -77,6 +80,7 @@ pub struct MetricView {
     pub value: String,
     pub unit: String,
     pub limit: Option<String>,
+    /// Whether the value exceeds the limit.
     pub over: bool,
     /// Width of the bar and place of the limit, in percent.
     pub bar: Option<(String, String)>,
@@ -84,6 +88,7 @@ pub struct MetricView {
 
 pub struct CheckView {
     pub word: &'static str,
+    /// The label of the outcome. `word` only selects the colour.
     pub mark: &'static str,
     pub name: String,
     /// A one-sentence summary of the failure, if there is one.
@@ -109,6 +114,7 @@ pub struct MomentView {
     pub client: String,
     pub group: String,
     pub rows: Vec<OperationRow>,
+    /// How many operations around the failure are not in `rows`.
     pub left_out: u64,
     /// Whether the failure is a loss of writes, which has no exact time.
     pub is_loss: bool,
@@ -152,17 +158,17 @@ pub fn all(run: &RunModel) -> Vec<Scenario> {
     let unjudged = run.unjudged().into_iter().map(|name| scenario(run, name, None));
     let mut all: Vec<Scenario> = judged.chain(unjudged).collect();
     all.sort_by_key(|section| (section.word != "failed", section.word != "inconclusive"));
-    if all.len() > UNFOLDED {
+    if all.len() > MAX_EXPANDED_SCENARIOS {
         all.iter_mut().for_each(|section| section.is_folded = !section.needs_attention());
     }
     all
 }
 
 fn scenario(run: &RunModel, name: &str, outcome: Option<&ScenarioOutcome>) -> Scenario {
-    let nothing = ScenarioTimeline::default();
-    let timeline = run.timeline(name).unwrap_or(&nothing);
-    let none = Observations::default();
-    let observations = outcome.map_or(&none, |outcome| &outcome.observations);
+    let empty_timeline = ScenarioTimeline::default();
+    let timeline = run.timeline(name).unwrap_or(&empty_timeline);
+    let no_observations = Observations::default();
+    let observations = outcome.map_or(&no_observations, |outcome| &outcome.observations);
     let verdict = outcome.map(|outcome| &outcome.verdict);
     let reasons = match verdict {
         Some(verdict @ (Verdict::Inconclusive { .. } | Verdict::Skipped { .. })) => reasons(verdict, observations),
@@ -246,8 +252,8 @@ fn metric(metric: &Metric) -> MetricView {
 /// Percentages for a metric's bar, scaled to the larger of value and limit plus a margin. A limit of 0 is at the left
 /// end.
 fn bar(value: f64, limit: f64) -> (String, String) {
-    let whole = value.max(limit) * 1.05;
-    let share = |part: f64| if whole > 0.0 { (part / whole * 100.0).clamp(0.0, 100.0) } else { 0.0 };
+    let full_width = value.max(limit) * 1.05;
+    let share = |part: f64| if full_width > 0.0 { (part / full_width * 100.0).clamp(0.0, 100.0) } else { 0.0 };
     (format!("{:.1}", share(value)), format!("{:.1}", share(limit)))
 }
 
@@ -295,17 +301,17 @@ fn fault(fault: &FaultRecord) -> FaultView {
         fault: fault.description.clone(),
         pieces: pieces
             .into_iter()
-            .map(|(claim, shown, text)| ProofRow { label: claimed(claim), is_proven: shown, text })
+            .map(|(claim, is_proven, text)| ProofRow { label: claimed(claim), is_proven, text })
             .collect(),
     }
 }
 
 fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) -> MomentView {
     let zero_ms = timeline.zero_ms();
-    let mut passed = false;
+    let mut is_past_failure = false;
     let rows = moment.operations.shown.iter().map(|operation| {
-        let after = !passed && operation.at_ms >= moment.at_ms;
-        passed |= after;
+        let after = !is_past_failure && operation.at_ms >= moment.at_ms;
+        is_past_failure |= after;
         OperationRow {
             at: offset(operation.at_ms, zero_ms),
             took: operation.took_ms.map_or("no answer".to_owned(), |ms| format!("{ms:.1} ms")),
@@ -337,9 +343,9 @@ fn moment(timeline: &ScenarioTimeline, result: &CheckResult, moment: &Moment) ->
 
 impl FileView {
     pub fn new(file: &DiagnosticsFile) -> Self {
-        let plain = |c: char| c.is_ascii_alphanumeric() || "/._-".contains(c);
+        let is_url_safe = |c: char| c.is_ascii_alphanumeric() || "/._-".contains(c);
         let escaped = |c: char| {
-            if plain(c) {
+            if is_url_safe(c) {
                 return c.to_string();
             }
             c.to_string().bytes().map(|byte| format!("%{byte:02X}")).collect()

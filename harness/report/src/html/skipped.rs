@@ -20,8 +20,8 @@ pub struct SkippedScenario {
 
 /// Whether the scenario gets its own section: it was not skipped, or it recorded checks or faults.
 pub fn has_section(outcome: &ScenarioOutcome) -> bool {
-    let seen = &outcome.observations;
-    !is_skipped(outcome) || !seen.checks.is_empty() || !seen.faults.is_empty()
+    let observations = &outcome.observations;
+    !is_skipped(outcome) || !observations.checks.is_empty() || !observations.faults.is_empty()
 }
 
 /// The heading with the number of skipped scenarios, and their groups. `None` if none was skipped.

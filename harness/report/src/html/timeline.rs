@@ -102,7 +102,7 @@ impl Timeline {
         let (first, count) = axis.seconds(timeline);
         let seconds = (0..count).map(|n| axis.at(first + n as u64 * SECOND) as f64 / 1000.0).collect();
         let mut clients = clients(&timeline.series, first, count);
-        clients.iter_mut().for_each(|client| client.judge(results, &timeline.series, (first, count)));
+        clients.iter_mut().for_each(|client| client.mark_failures(results, &timeline.series, (first, count)));
         Self {
             zero_ms: axis.zero_ms,
             from: axis.at(timeline.from_ms),
@@ -130,6 +130,7 @@ struct Axis {
 }
 
 impl Axis {
+    /// Converts a Unix time in milliseconds to an offset from the zero point.
     fn at(&self, ms: u64) -> i64 {
         i64::try_from(ms).unwrap_or(i64::MAX) - i64::try_from(self.zero_ms).unwrap_or(0)
     }
@@ -176,21 +177,21 @@ impl Axis {
         spans
     }
 
-    fn pod(&self, namespace: &str, name: &str, seen: &[At<gauntlet_core::timeline::PodObservation>]) -> Pod {
-        let ends = seen.iter().skip(1).map(|(at, _)| *at).chain([self.end_ms]);
-        let span = |((at, seen), end): (&At<gauntlet_core::timeline::PodObservation>, u64)| PodSpan {
+    fn pod(&self, namespace: &str, name: &str, observations: &[At<gauntlet_core::timeline::PodObservation>]) -> Pod {
+        let ends = observations.iter().skip(1).map(|(at, _)| *at).chain([self.end_ms]);
+        let span = |((at, observations), end): (&At<gauntlet_core::timeline::PodObservation>, u64)| PodSpan {
             from: self.at(*at),
             to: self.at(end),
-            state: seen.state,
-            title: seen.state.title(),
-            detail: seen.detail.clone(),
-            node: seen.node.clone(),
+            state: observations.state,
+            title: observations.state.title(),
+            detail: observations.detail.clone(),
+            node: observations.node.clone(),
         };
         Pod {
             name: name.to_owned(),
             namespace: namespace.to_owned(),
-            changed: seen.len() > 1,
-            spans: seen.iter().zip(ends).map(span).collect(),
+            changed: observations.len() > 1,
+            spans: observations.iter().zip(ends).map(span).collect(),
         }
     }
 
@@ -211,11 +212,11 @@ impl Axis {
             exact: true,
         });
         let failed = results.iter().filter(|result| result.is_failed() && result.moment.is_none());
-        let found = failed.filter_map(|result| {
+        let detected = failed.filter_map(|result| {
             let at_ms = timeline.recorded_ms(&result.check)?;
             Some(Moment { at: self.at(at_ms), text: result.check.title(), exact: false })
         });
-        exact.chain(found).collect()
+        exact.chain(detected).collect()
     }
 
     fn actions(&self, timeline: &ScenarioTimeline) -> Vec<Tick> {
@@ -232,12 +233,12 @@ impl Axis {
 fn clients(series: &[Series], first_ms: u64, count: usize) -> Vec<Client> {
     let mut clients: Vec<Client> = Vec::new();
     let mut by_client: BTreeMap<(&str, Option<&OperationGroup>), Group> = BTreeMap::new();
-    for one in series {
-        if !clients.iter().any(|client| client.name == one.client) {
-            clients.push(Client { name: one.client.clone(), groups: vec![], lost: vec![], is_blamed: false });
+    for part in series {
+        if !clients.iter().any(|client| client.name == part.client) {
+            clients.push(Client { name: part.client.clone(), groups: vec![], lost: vec![], is_blamed: false });
         }
-        let group = by_client.entry((&one.client, one.group.as_ref())).or_insert_with(|| Group::new(one, count));
-        group.lay(one, first_ms);
+        let group = by_client.entry((&part.client, part.group.as_ref())).or_insert_with(|| Group::new(part, count));
+        group.merge_series(part, first_ms);
     }
     for ((name, _), group) in by_client {
         if let Some(client) = clients.iter_mut().find(|client| client.name == name) {
@@ -250,8 +251,8 @@ fn clients(series: &[Series], first_ms: u64, count: usize) -> Vec<Client> {
 impl Client {
     /// Marks this client's lost writes, and whether a failed check is about the client. The axis has `count` seconds
     /// from `first_ms`.
-    fn judge(&mut self, results: &[CheckResult], series: &[Series], (first_ms, count): (u64, usize)) {
-        let is_named = |name: &str| series.iter().any(|series| series.client == name);
+    fn mark_failures(&mut self, results: &[CheckResult], series: &[Series], (first_ms, count): (u64, usize)) {
+        let is_client_name = |name: &str| series.iter().any(|series| series.client == name);
         for result in results.iter().filter(|result| result.is_failed()) {
             let moment = result.moment.as_ref();
             let client = moment.and_then(|moment| moment.client.as_deref());
@@ -264,8 +265,9 @@ impl Client {
                 // A check that found wrong data is not about the client's failed requests, so do not highlight them.
             } else if let Some(name) = client.or_else(|| result.check.subject.as_ref()?.name()) {
                 // A single client, `services`, requests all Services, so a check of one Service does not name it.
-                let is_of_service = matches!(result.check.subject, Some(Subject::Client(_))) && !is_named(name);
-                self.is_blamed |= name == self.name || (is_of_service && self.name == "services");
+                let is_about_service =
+                    matches!(result.check.subject, Some(Subject::Client(_))) && !is_client_name(name);
+                self.is_blamed |= name == self.name || (is_about_service && self.name == "services");
             }
         }
     }
@@ -286,7 +288,7 @@ impl Group {
 
     /// Merges the series of one part of the scenario. Counts in an overlapping second add up; the later part's latency
     /// wins.
-    fn lay(&mut self, series: &Series, first_ms: u64) {
+    fn merge_series(&mut self, series: &Series, first_ms: u64) {
         for n in 0..series.ok.len() {
             let ms = series.from_ms + n as u64 * series.step_ms;
             let Ok(at) = usize::try_from(ms.saturating_sub(first_ms) / SECOND) else { continue };
@@ -312,9 +314,9 @@ impl Group {
     }
 }
 
-/// Totals of one client, for a table.
+/// For each client and part of the scenario: their names, and the numbers of successful, failed and unknown operations.
 pub fn totals(series: &[Series]) -> Vec<(String, String, u64, u64, u64)> {
     let sum = |list: &[u32]| list.iter().map(|n| u64::from(*n)).sum::<u64>();
-    let whole = series.iter().filter(|series| series.group.is_none());
-    whole.map(|s| (s.client.clone(), s.part.clone(), sum(&s.ok), sum(&s.failed), sum(&s.unknown))).collect()
+    let ungrouped = series.iter().filter(|series| series.group.is_none());
+    ungrouped.map(|s| (s.client.clone(), s.part.clone(), sum(&s.ok), sum(&s.failed), sum(&s.unknown))).collect()
 }

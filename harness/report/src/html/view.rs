@@ -52,6 +52,7 @@ pub struct HtmlReport {
     exposure: Vec<Grid>,
     /// The result of each promise, by document section.
     sections: Vec<Section>,
+    /// The id, text and citation of each promise or built-in check that has no row in `sections`.
     not_looked_at: Vec<(String, String, Citation)>,
     /// The document's passage for each promise.
     passages: Vec<Passage>,
@@ -103,8 +104,8 @@ impl HtmlReport {
         let overview = Overview::new(run, &scenarios);
         let (needing_attention, other_scenarios) = scenarios.into_iter().partition(Scenario::needs_attention);
         let sections = sections(run);
-        let looked_at = |id: &str| sections.iter().flat_map(|section| &section.promises).any(|row| row.id == id);
-        let promised = header.iter().flat_map(|header| &header.promises).filter(|promised| !looked_at(&promised.id));
+        let has_row = |id: &str| sections.iter().flat_map(|section| &section.promises).any(|row| row.id == id);
+        let promised = header.iter().flat_map(|header| &header.promises).filter(|promised| !has_row(&promised.id));
         let not_looked_at = promised.map(|p| (p.id.clone(), p.says.clone(), Citation::new(run, &p.id)));
         let not_looked_at = not_looked_at.collect();
         let setup_files: Vec<FileView> = run.diagnostics.iter().map(FileView::new).collect();
@@ -177,17 +178,17 @@ fn times(run: &RunModel, outcome: &ScenarioOutcome) -> TimesRow {
 }
 
 fn caveats(run: &RunModel) -> Vec<String> {
-    let known = run.caveats();
-    let notes = known.iter().map(String::as_str);
-    // The first unexpected input is shown as the main limit.
+    let run_caveats = run.caveats();
+    let notes = run_caveats.iter().map(String::as_str);
+    // The first difference from the expected digest is already shown as `limit`, so skip it here.
     run.unexpected().skip(1).chain(notes).map(sentence).collect()
 }
 
 fn filters(run: &RunModel) -> Vec<(&'static str, usize)> {
-    let open = run.count("inconclusive") + run.unjudged().len() + run.errors.len();
+    let inconclusive_count = run.count("inconclusive") + run.unjudged().len() + run.errors.len();
     let counts = [
         ("failed", run.count("failed")),
-        ("inconclusive", open),
+        ("inconclusive", inconclusive_count),
         ("warning", run.warnings().len()),
         ("passed", run.count("passed")),
     ];
@@ -260,13 +261,13 @@ fn is_only_configured(run: &RunModel, passing: &[&CheckResult]) -> bool {
 fn is_unconfirmed(run: &RunModel) -> bool {
     let mut judged =
         run.outcomes.iter().filter(|outcome| !matches!(outcome.verdict, Verdict::Skipped { .. })).peekable();
-    let nothing = |verdict: &Verdict| {
+    let has_nothing_confirmed = |verdict: &Verdict| {
         matches!(
             verdict,
             Verdict::Inconclusive { reasons } if *reasons == [Reason::NothingConfirmed]
         )
     };
-    judged.peek().is_some() && judged.all(|outcome| nothing(&outcome.verdict))
+    judged.peek().is_some() && judged.all(|outcome| has_nothing_confirmed(&outcome.verdict))
 }
 
 pub fn checks(outcome: &ScenarioOutcome, wanted: Outcome) -> impl Iterator<Item = &CheckResult> {
@@ -289,8 +290,8 @@ fn facts(run: &RunModel) -> Vec<(String, String)> {
         fact("started", at.map_or(String::new(), |at| at.format("%Y-%m-%d %H:%M:%S UTC").to_string()));
         fact("took", run.finished.map_or("never finished".to_owned(), |f| duration(f.took_ms)));
         fact("seed", header.seed.to_string());
-        for (image, runs) in header.stubs.iter().filter(|_| run.has_cluster()) {
-            fact(&format!("in place of {image}"), format!("{runs}; the real program was not run"));
+        for (image, substitute) in header.stubs.iter().filter(|_| run.has_cluster()) {
+            fact(&format!("in place of {image}"), format!("{substitute}; the real program was not run"));
         }
         for (image, resolved) in &run.resolved_images {
             fact(image, text::resolved_image::describe(resolved));

@@ -21,13 +21,13 @@ impl Report {
         }
         suite.add_test_cases(objects.into_iter().map(|(object, findings)| self.object_case(object, &findings)));
         suite.add_test_cases(self.gaps.iter().map(gap_case));
-        let unchecked = self.unchecked.iter().map(|open| format!("not checked: {}", self.message(open)));
+        let unchecked = self.unchecked.iter().map(|finding| format!("not checked: {}", self.message(finding)));
         suite.add_test_cases(unchecked.map(|name| case_without_file(&name, TestCaseStatus::skipped())));
-        let is_clean = |name: &&String| {
+        let has_no_findings_or_gaps = |name: &&String| {
             self.found.iter().all(|located| !located.applications.contains(name))
                 && self.gaps.iter().all(|gap| gap.application != **name)
         };
-        let clean = self.applications.iter().map(|application| &application.name).filter(is_clean);
+        let clean = self.applications.iter().map(|application| &application.name).filter(has_no_findings_or_gaps);
         suite.add_test_cases(clean.map(|name| case_without_file(name, TestCaseStatus::success())));
         serialize([suite])
     }

@@ -27,7 +27,7 @@ impl Report {
             }
         }
         lines.extend(self.remarks.iter().cloned());
-        lines.extend(self.unchecked.iter().map(|open| format!("not checked: {}", self.line(open))));
+        lines.extend(self.unchecked.iter().map(|unconfirmed| format!("not checked: {}", self.line(unconfirmed))));
         for gap in &self.gaps {
             lines.push(gap.to_string());
             lines.extend(gap.error.hints.iter().map(|hint| format!("  hint: {hint}")));
@@ -62,9 +62,14 @@ impl Report {
 
     fn table(&self) -> impl Iterator<Item = String> {
         /// The maximum width of the name column, so that one long name does not widen all lines.
-        const WIDEST: usize = 60;
-        let width =
-            self.applications.iter().map(|application| application.name.chars().count()).max().unwrap_or(0).min(WIDEST);
+        const MAX_NAME_WIDTH: usize = 60;
+        let width = self
+            .applications
+            .iter()
+            .map(|application| application.name.chars().count())
+            .max()
+            .unwrap_or(0)
+            .min(MAX_NAME_WIDTH);
         self.applications.iter().map(move |application| {
             let mut parts = self.counts(Some(&application.name));
             if parts.is_empty() && application.objects.is_some_and(|objects| objects > 0) {
@@ -77,29 +82,29 @@ impl Report {
 
     fn totals(&self) -> String {
         let objects = self.applications.iter().filter_map(|application| application.objects).sum();
-        let unread = self.applications.iter().filter(|application| application.objects.is_none()).count();
-        let is_whole = unread == 0 && self.gaps.iter().all(|gap| gap.kind == GapKind::Validation);
+        let unread_count = self.applications.iter().filter(|application| application.objects.is_none()).count();
+        let is_fully_read = unread_count == 0 && self.gaps.iter().all(|gap| gap.kind == GapKind::Validation);
         let mut parts = Vec::new();
         parts.extend((self.applications.len() > 1).then(|| plural(self.applications.len(), "application")));
         parts.push(plural(objects, "object"));
-        parts.extend((is_whole && self.found.is_empty()).then(|| "no findings".to_owned()));
+        parts.extend((is_fully_read && self.found.is_empty()).then(|| "no findings".to_owned()));
         parts.extend(self.counts(None));
-        parts.extend((unread > 0).then(|| format!("{} not read", plural(unread, "application"))));
+        parts.extend((unread_count > 0).then(|| format!("{} not read", plural(unread_count, "application"))));
         parts.join(", ") + if self.is_rules_only { " (rules only)" } else { "" }
     }
 
     /// The non-zero counts of findings, for one application or for all.
     fn counts(&self, application: Option<&String>) -> Vec<String> {
-        let is_own = |located: &&Located| application.is_none_or(|name| located.applications.contains(name));
-        let (expected, open): (Vec<_>, Vec<_>) =
-            self.found.iter().filter(is_own).partition(|located| located.expected_because.is_some());
-        let warnings = open.iter().filter(|located| located.problem.is_warning).count();
+        let is_in_application = |located: &&Located| application.is_none_or(|name| located.applications.contains(name));
+        let (expected, unexpected): (Vec<_>, Vec<_>) =
+            self.found.iter().filter(is_in_application).partition(|located| located.expected_because.is_some());
+        let warnings = unexpected.iter().filter(|located| located.problem.is_warning).count();
         let gaps = self.gaps.iter().filter(|gap| application.is_none_or(|name| gap.application == *name));
         let counts = [
-            (open.len() - warnings, "error", ""),
+            (unexpected.len() - warnings, "error", ""),
             (warnings, "warning", ""),
             (expected.len(), "finding", " expected"),
-            (self.unchecked.iter().filter(is_own).count(), "item", " not checked"),
+            (self.unchecked.iter().filter(is_in_application).count(), "item", " not checked"),
             (gaps.filter(|gap| matches!(gap.kind, GapKind::Setting { .. })).count(), "setting", " not understood"),
         ];
         counts.into_iter().filter(|(n, ..)| *n > 0).map(|(n, noun, state)| plural(n, noun) + state).collect()

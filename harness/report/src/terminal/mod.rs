@@ -53,7 +53,7 @@ pub struct Terminal {
     /// Milliseconds without output before the next waiting line.
     silence_ms: u64,
     /// Messages that were already printed, and are not repeated. See [`Self::is_repeated`].
-    said: BTreeSet<String>,
+    printed_messages: BTreeSet<String>,
     /// The run's header, once received.
     header: Option<RunHeader>,
     progress: Arc<Mutex<Progress>>,
@@ -72,7 +72,7 @@ impl Terminal {
             progress,
             last_line_ms: 0,
             silence_ms: FIRST_SILENCE_MS,
-            said: BTreeSet::new(),
+            printed_messages: BTreeSet::new(),
             header: None,
         }
     }
@@ -109,7 +109,7 @@ impl Terminal {
             }
             _ => return false,
         };
-        !self.said.insert(key)
+        !self.printed_messages.insert(key)
     }
 
     /// The text to print for the next event. Waiting lines are printed only after a period without output.
@@ -127,12 +127,13 @@ impl Terminal {
             Event::ScenarioFinished { .. } => !progress.is_search(),
             _ => false,
         };
-        let so_far = progress.text(record.at_ms).filter(|_| !self.style.live && is_milestone);
+        let progress_text = progress.text(record.at_ms).filter(|_| !self.style.live && is_milestone);
         drop(progress);
         let line = self.line(record)?;
-        let fitting =
-            so_far.map(|progress| format!("{line} ({progress})")).filter(|text| text.chars().count() < LOG_WIDTH);
-        let line = fitting.unwrap_or(line);
+        let line_with_progress = progress_text
+            .map(|progress| format!("{line} ({progress})"))
+            .filter(|text| text.chars().count() < LOG_WIDTH);
+        let line = line_with_progress.unwrap_or(line);
         self.last_line_ms = record.at_ms;
         if matches!(record.event, Event::Waiting { .. }) {
             self.silence_ms = (2 * self.silence_ms).min(LONGEST_SILENCE_MS);
@@ -204,6 +205,8 @@ impl Live {
         line
     }
 
+    /// Sets the text of a scenario's live line, or of the stage's line if `scenario` is `None`. Adds the line if
+    /// necessary.
     fn say(&mut self, scenario: Option<&str>, text: &str) {
         let lines = &self.lines;
         let is_shown = self.is_shown;

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 pub struct Progress {
     started_ms: u64,
     /// The expected time of each scenario without a verdict, and when it began.
-    open: BTreeMap<String, (u64, Option<u64>)>,
+    pending: BTreeMap<String, (u64, Option<u64>)>,
     done: usize,
     /// The total expected time of the finished scenarios.
     done_ms: u64,
@@ -24,13 +24,13 @@ impl Progress {
         match &record.event {
             Event::RunStarted(header) => {
                 self.started_ms = record.at_ms;
-                self.open = header.expected_ms.iter().map(|(name, ms)| (name.clone(), (*ms, None))).collect();
+                self.pending = header.expected_ms.iter().map(|(name, ms)| (name.clone(), (*ms, None))).collect();
             }
             Event::ScenarioStarted { scenario, .. } => self.begin(scenario, Some(record.at_ms)),
             Event::SearchAdvanced { status, .. } => self.search = Some((*status, record.at_ms)),
             Event::ScenarioPostponed { scenario } => self.begin(scenario, None),
             Event::ScenarioFinished { scenario, verdict, .. } => {
-                let expected = self.open.remove(scenario).filter(|_| !matches!(verdict, Verdict::Skipped { .. }));
+                let expected = self.pending.remove(scenario).filter(|_| !matches!(verdict, Verdict::Skipped { .. }));
                 self.done += usize::from(expected.is_some());
                 self.done_ms += expected.map_or(0, |(ms, _)| ms);
             }
@@ -39,7 +39,7 @@ impl Progress {
     }
 
     fn begin(&mut self, scenario: &str, at_ms: Option<u64>) {
-        if let Some((_, began)) = self.open.get_mut(scenario) {
+        if let Some((_, began)) = self.pending.get_mut(scenario) {
             *began = at_ms;
         }
     }
@@ -53,9 +53,9 @@ impl Progress {
         if let Some((status, at_ms)) = self.search {
             return Some(of_search(status, now_ms.saturating_sub(at_ms)));
         }
-        let all = self.done + self.open.len();
+        let all = self.done + self.pending.len();
         let left = match self.left_ms(now_ms) {
-            _ if self.open.is_empty() => String::new(),
+            _ if self.pending.is_empty() => String::new(),
             ..50_000 => ", less than a minute left".to_owned(),
             ms => format!(", about {}m left", (ms + 30_000) / 60_000),
         };
@@ -66,15 +66,16 @@ impl Progress {
     /// remaining scenario. The pace gains weight as the run goes on, since the startup of the first cluster says little
     /// about it.
     fn left_ms(&self, now_ms: u64) -> u64 {
-        const ASSUMED_MS: f64 = 120_000.0;
+        // Added to both the elapsed and the completed time, so that the pace starts near 1.
+        const PRIOR_MS: f64 = 120_000.0;
         // An overdue scenario is assumed to be 90 % done.
         let spent = |(expected, began): &(u64, Option<u64>)| {
             began.map_or(0, |at| now_ms.saturating_sub(at).min(expected * 9 / 10))
         };
-        let rests = || self.open.values().map(|open| open.0 - spent(open));
-        let achieved = self.done_ms + self.open.values().map(spent).sum::<u64>();
-        let pace = (now_ms.saturating_sub(self.started_ms) as f64 + ASSUMED_MS) / (achieved as f64 + ASSUMED_MS);
-        ((rests().sum::<u64>() as f64 * pace) as u64).max(rests().max().unwrap_or(0))
+        let remaining_times = || self.pending.values().map(|pending| pending.0 - spent(pending));
+        let completed_ms = self.done_ms + self.pending.values().map(spent).sum::<u64>();
+        let pace = (now_ms.saturating_sub(self.started_ms) as f64 + PRIOR_MS) / (completed_ms as f64 + PRIOR_MS);
+        ((remaining_times().sum::<u64>() as f64 * pace) as u64).max(remaining_times().max().unwrap_or(0))
     }
 }
 

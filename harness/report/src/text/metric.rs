@@ -80,12 +80,12 @@ pub fn with_limit(metric: &Metric) -> String {
     let unit = |symbol: &str| {
         if matches!(metric.unit, Unit::Seconds | Unit::Percent) { format!(" {symbol}") } else { String::new() }
     };
-    let rest = match metric.limit.filter(|limit| *limit > 0.0).map(|limit| scaled(limit, metric.unit, 2 * DIGITS)) {
-        Some((limit, of_limit)) if of_limit == symbol => format!(" of {limit}{}", unit(symbol)),
-        Some((limit, of_limit)) => format!(" {symbol} of {limit} {of_limit}"),
+    let suffix = match metric.limit.filter(|limit| *limit > 0.0).map(|limit| scaled(limit, metric.unit, 2 * DIGITS)) {
+        Some((limit, limit_symbol)) if limit_symbol == symbol => format!(" of {limit}{}", unit(symbol)),
+        Some((limit, limit_symbol)) => format!(" {symbol} of {limit} {limit_symbol}"),
         None => unit(symbol),
     };
-    format!("{} {value}{rest}", title(metric))
+    format!("{} {value}{suffix}", title(metric))
 }
 
 /// Whether the value is too small to deserve a place in a short list.

@@ -106,9 +106,9 @@ fn names(scenarios: &BTreeSet<&str>) -> String {
 
 /// States how many promises were checked. `None` if there are no promises.
 pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
-    let of_overlay = promises.iter().filter(|promise| promise.is_of_overlay()).count();
+    let applicable_count = promises.iter().filter(|promise| promise.is_of_overlay()).count();
     let judged = promises.iter().filter(|promise| promise.is_judged()).count();
-    let of_them = |(label, words): (&str, &str)| match promises
+    let count_clause = |(label, words): (&str, &str)| match promises
         .iter()
         .filter(|promise| group(&promise.result) == label)
         .count()
@@ -122,12 +122,15 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
         (IN_PART, IN_PART),
         (SETTINGS_ONLY, SETTINGS_ONLY),
     ];
-    let caveats = counted.map(of_them).concat();
-    let elsewhere = match promises.len() - of_overlay {
+    let caveats = counted.map(count_clause).concat();
+    let other_system_clause = match promises.len() - applicable_count {
         0 => String::new(),
         count => format!("; {count} more left to another system"),
     };
-    let headline = format!("{judged} of {} in the contract checked{caveats}{elsewhere}", plural(of_overlay, "promise"));
+    let headline = format!(
+        "{judged} of {} in the contract checked{caveats}{other_system_clause}",
+        plural(applicable_count, "promise")
+    );
     (!promises.is_empty()).then_some(headline)
 }
 
@@ -135,17 +138,17 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
 /// The last group is only counted if it is long.
 pub fn by_result(promises: &[JudgedPromise<'_>]) -> Vec<String> {
     /// About as many ids as fit on a line.
-    const LISTED: usize = 10;
+    const MAX_LISTED_IDS: usize = 10;
     let mut groups: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for promise in promises {
         groups.entry(group(&promise.result)).or_default().push(&promise.promised.id);
     }
     let mut groups: Vec<(String, Vec<&str>)> = groups.into_iter().collect();
     groups.sort_by_key(|(_, ids)| ids.len());
-    let rest = groups.pop_if(|(_, ids)| ids.len() > LISTED);
+    let largest_group = groups.pop_if(|(_, ids)| ids.len() > MAX_LISTED_IDS);
     let which = if groups.is_empty() { "all" } else { "the other" };
-    let rest = rest.map(|(label, ids)| format!("{label}: {which} {}", ids.len()));
-    groups.into_iter().map(|(label, ids)| format!("{label}: {}", ids.join(", "))).chain(rest).collect()
+    let largest_group = largest_group.map(|(label, ids)| format!("{label}: {which} {}", ids.len()));
+    groups.into_iter().map(|(label, ids)| format!("{label}: {}", ids.join(", "))).chain(largest_group).collect()
 }
 
 /// A short form of the reason. `None` if it would only repeat the label.

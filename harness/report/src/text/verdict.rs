@@ -5,41 +5,44 @@ use gauntlet_core::verdict::{Claim, Control, FaultRecord, Reason, SkipReason};
 use gauntlet_core::{Observations, Outcome, Verdict};
 
 /// Reasons why a scenario did not pass, one sentence each: errors and missing proofs, then checks that seem to fail.
-pub fn reasons(verdict: &Verdict, seen: &Observations) -> Vec<String> {
-    let results_with = |outcome: Outcome| seen.checks.iter().filter(move |result| result.outcome == outcome);
+pub fn reasons(verdict: &Verdict, observations: &Observations) -> Vec<String> {
+    let results_with = |outcome: Outcome| observations.checks.iter().filter(move |result| result.outcome == outcome);
     let failed = || results_with(Outcome::Failed).map(|result| format!("{}: {}", result.check.title(), result.finding));
     match verdict {
         Verdict::Passed(_) => vec![],
         Verdict::Failed => failed().collect(),
         Verdict::Inconclusive { reasons } => {
             let in_doubt_lines = failed().map(|failed| format!("inconclusive, may have failed: {failed}"));
-            reasons.iter().map(|reason| self::reason(reason, seen)).chain(in_doubt_lines).collect()
+            reasons.iter().map(|reason| self::reason(reason, observations)).chain(in_doubt_lines).collect()
         }
         Verdict::Skipped { reason } => vec![skipped(reason)],
     }
 }
 
 /// What remains unclear in a failed scenario: errors or missing proofs, and the failed checks that these may explain.
-pub fn left_open(seen: &Observations) -> Vec<String> {
-    let unproven = seen.unproven().into_iter().map(|why| format!("not completed: {}", reason(&why, seen)));
-    let in_doubt = seen.checks.iter().filter(|result| result.is_failed() && seen.is_in_doubt(result));
+pub fn left_open(observations: &Observations) -> Vec<String> {
+    let unproven =
+        observations.unproven().into_iter().map(|why| format!("not completed: {}", reason(&why, observations)));
+    let in_doubt = observations.checks.iter().filter(|result| result.is_failed() && observations.is_in_doubt(result));
     let in_doubt_lines =
         in_doubt.map(|result| format!("inconclusive, may have failed: {}: {}", result.check.title(), result.finding));
     unproven.chain(in_doubt_lines).collect()
 }
 
-fn reason(reason: &Reason, seen: &Observations) -> String {
+fn reason(reason: &Reason, observations: &Observations) -> String {
     match reason {
         Reason::Unproven { fault, claim } => {
-            let fault = seen.faults.iter().find(|record| record.id == *fault);
+            let fault = observations.faults.iter().find(|record| record.id == *fault);
             fault.map_or_else(|| claimed(*claim).to_owned(), |fault| unproven(fault, *claim))
         }
         Reason::NoFault => "no fault was injected, so nothing was tested".to_owned(),
         Reason::NoCheck => "no promise was checked".to_owned(),
         Reason::NothingConfirmed => "none of the checked promises is confirmed in the contract".to_owned(),
         Reason::Undecided { check } => {
-            let result =
-                seen.checks.iter().find(|result| result.check == *check && result.outcome == Outcome::Inconclusive);
+            let result = observations
+                .checks
+                .iter()
+                .find(|result| result.check == *check && result.outcome == Outcome::Inconclusive);
             if let Some(untested) = result.filter(|_| coverage::is_untested(check)) {
                 return untested.finding.to_string();
             }
