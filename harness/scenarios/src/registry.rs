@@ -30,18 +30,26 @@ const INSPECTIONS: &[&dyn Scenario] = &[
 
 /// All scenarios, in the order in which they can follow each other on one deployment.
 pub fn all() -> Vec<&'static dyn Scenario> {
-    let files = |list: &'static [BuiltIn]| list.iter().map(|scenario| scenario as &dyn Scenario).collect::<Vec<_>>();
+    let as_scenarios =
+        |list: &'static [BuiltIn]| list.iter().map(|scenario| scenario as &dyn Scenario).collect::<Vec<_>>();
     let (before_backups, after_backups) = built_in::around_backups();
-    [INSPECTIONS, &files(before_backups), OF_STORES, &[&BackupJobs, &custom::NO_TESTS], &files(after_backups)].concat()
+    [
+        INSPECTIONS,
+        &as_scenarios(before_backups),
+        OF_STORES,
+        &[&BackupJobs, &custom::NO_TESTS],
+        &as_scenarios(after_backups),
+    ]
+    .concat()
 }
 
 /// Like [`all`], with a deployment's custom tests in place of their placeholder scenario.
 pub fn with_tests(tests: &[&'static custom::Test]) -> Vec<&'static dyn Scenario> {
-    let own = |scenario: &'static dyn Scenario| match scenario.info().name {
+    let expand_placeholder = |scenario: &'static dyn Scenario| match scenario.info().name {
         custom::NAME if !tests.is_empty() => tests.iter().map(|test| *test as &dyn Scenario).collect(),
         _ => vec![scenario],
     };
-    all().into_iter().flat_map(own).collect()
+    all().into_iter().flat_map(expand_placeholder).collect()
 }
 
 /// As [`with_tests`], for the system in this directory.

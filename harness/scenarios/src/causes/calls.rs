@@ -18,14 +18,15 @@ findings! {
     };
 }
 
-/// The most calls of one workload. A program that cannot reach one peer often reaches none.
-const NAMED: usize = 2;
+/// The maximum number of failed calls to report for one workload. A program that cannot reach one peer often reaches
+/// none.
+const MAX_CALLS: usize = 2;
 
 pub(super) fn failed(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let is_failing = failed_check.is_of_pods() || failed_check.result.check.is(SERVICE_ANSWERS);
     let causes_for = |workload: &Workload<'_>| {
         let calls = failed_check.failure.facts.calls.iter();
-        let own = calls.filter(|call| {
+        let observed_calls = calls.filter(|call| {
             call.is_observed && call.from.name == workload.name && call.from.namespace == workload.namespace
         });
         let cause = |obstacle: &Finding| {
@@ -33,7 +34,7 @@ pub(super) fn failed(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
                 CallFails { caller: format!("{} {}", workload.kind, workload.name), obstacle: obstacle.clone() };
             Cause::new(finding, field(failed_check, workload, obstacle))
         };
-        own.flat_map(|call| &call.obstacles).take(NAMED).map(cause).collect::<Vec<Cause>>()
+        observed_calls.flat_map(|call| &call.obstacles).take(MAX_CALLS).map(cause).collect::<Vec<Cause>>()
     };
     failed_check.workloads.iter().filter(|_| is_failing).flat_map(causes_for).collect()
 }
@@ -46,14 +47,16 @@ pub(super) fn denied(failed_check: &FailedCheck<'_>, caller: &Manifest, finding:
     Some(Cause::new(lacks, field(failed_check, workload, finding)))
 }
 
+/// The manifest field that blocks a call: a NetworkPolicy's rules, a role's rules, or the setting with the wrong host.
 fn field(failed_check: &FailedCheck<'_>, workload: &Workload<'_>, obstacle: &Finding) -> Option<Field> {
     let text = |key: &str| obstacle.values.get(key)?.as_str();
-    if let Some(by) = text("by") {
-        let is_named = |policy: &&Manifest| by.split([' ', ',', '/', '(', ')']).any(|word| word == policy.name());
-        let policy = failed_check.manifests.by_kind("NetworkPolicy").find(is_named)?;
-        let is_of_caller =
-            workload.is_selected(&policy.object["spec"]["podSelector"]) && by.to_lowercase().contains("egress");
-        return Some(Field::new(policy, if is_of_caller { "spec.egress" } else { "spec.ingress" }));
+    if let Some(denying_rules) = text("by") {
+        let is_mentioned =
+            |policy: &&Manifest| denying_rules.split([' ', ',', '/', '(', ')']).any(|word| word == policy.name());
+        let policy = failed_check.manifests.by_kind("NetworkPolicy").find(is_mentioned)?;
+        let is_egress_of_caller = workload.is_selected(&policy.object["spec"]["podSelector"])
+            && denying_rules.to_lowercase().contains("egress");
+        return Some(Field::new(policy, if is_egress_of_caller { "spec.egress" } else { "spec.ingress" }));
     }
     if let Some(account) = text("account") {
         return Some(role_of(failed_check, account).map_or_else(
@@ -65,11 +68,11 @@ fn field(failed_check: &FailedCheck<'_>, workload: &Workload<'_>, obstacle: &Fin
     let has_host = |value: &str| {
         value.split(|character: char| !character.is_alphanumeric() && character != '-').any(|word| word == host)
     };
-    let settings = failed_check
+    let config_maps = failed_check
         .manifests
         .by_kind("ConfigMap")
         .filter(|map| workload.needs().iter().any(|need| need.name == map.name()));
-    [workload.manifest].into_iter().chain(settings).find_map(|manifest| with_value(manifest, &has_host))
+    [workload.manifest].into_iter().chain(config_maps).find_map(|manifest| with_value(manifest, &has_host))
 }
 
 /// The first role that is bound to a ServiceAccount.

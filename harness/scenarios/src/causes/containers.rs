@@ -37,7 +37,7 @@ struct Running<'a> {
 }
 
 /// Applies `rule` to each container of the workloads, and keeps the cause from the first pod that shows one.
-fn each(failed_check: &FailedCheck<'_>, rule: impl Fn(Running<'_>) -> Option<Cause>) -> Vec<Cause> {
+fn for_each_container(failed_check: &FailedCheck<'_>, rule: impl Fn(Running<'_>) -> Option<Cause>) -> Vec<Cause> {
     let mut causes = Vec::new();
     for workload in failed_check.workloads.iter().filter(|_| failed_check.is_of_pods()) {
         for spec in workload.all_containers() {
@@ -50,7 +50,7 @@ fn each(failed_check: &FailedCheck<'_>, rule: impl Fn(Running<'_>) -> Option<Cau
     causes
 }
 
-/// The reference to an object or an image that does not exist.
+/// Finds the field that refers to an object or an image that does not exist.
 pub(super) fn missing_object(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let name = match failed_check.result.finding.read::<NotStarted>().map(|not_started| not_started.cause) {
         Some(StartupCause::MissingObject { object }) => object.rsplit([' ', '/']).next().unwrap_or_default().to_owned(),
@@ -66,16 +66,16 @@ pub(super) fn missing_object(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
 }
 
 pub(super) fn out_of_memory(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
-    each(failed_check, |Running { workload, spec, pod, status }| {
+    for_each_container(failed_check, |Running { workload, spec, pod, status }| {
         let field = container_field(workload, spec, "resources.limits.memory");
         let limit = field.value.clone().filter(|_| was_oom_killed(pod, &status.name))?;
         Some(Cause::new(OverMemoryLimit { container: status.name.clone(), limit }, field))
     })
 }
 
-/// A container that has failed after it complained of a write that its security context forbids.
+/// Finds a container that failed after logging an error about a write that its security context forbids.
 pub(super) fn unwritable(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
-    each(failed_check, |Running { workload, spec, pod, status }| {
+    for_each_container(failed_check, |Running { workload, spec, pod, status }| {
         let logs =
             failed_check.logs_of(pod, &status.name).into_iter().filter(|_| !status.ready || status.restart_count > 0);
         // Each line begins with a timestamp.
@@ -107,19 +107,19 @@ pub(super) fn unwritable(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
 /// Finds a probe that has killed its container, or that fails while the container runs. A crashing container's probes
 /// are ignored, since they fail as a consequence.
 pub(super) fn probes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
-    each(failed_check, |Running { workload, spec, pod, status }| {
-        let about = format!("Pod/{}", pod.name_any());
-        let message = |start: &str| {
-            let mut events = failed_check.failure.facts.events.iter().filter(|event| event.about == about);
+    for_each_container(failed_check, |Running { workload, spec, pod, status }| {
+        let event_object = format!("Pod/{}", pod.name_any());
+        let last_event_starting_with = |start: &str| {
+            let mut events = failed_check.failure.facts.events.iter().filter(|event| event.about == event_object);
             events.rfind(|event| event.message.to_lowercase().starts_with(start)).map(|event| event.message.as_str())
         };
         let is_stuck = !status.ready && status.restart_count == 0 && is_running(status);
         ["liveness", "startup", "readiness"].into_iter().find_map(|probe| {
             let container = status.name.clone();
             let key = format!("{probe}Probe");
-            let has_killed = message(&format!("container {container} failed {probe} probe")).is_some();
+            let has_killed = last_event_starting_with(&format!("container {container} failed {probe} probe")).is_some();
             let is_cause = !spec[&key].is_null() && (has_killed || (is_stuck && probe != "liveness"));
-            let failure = message(&format!("{probe} probe ")).filter(|_| is_cause)?;
+            let failure = last_event_starting_with(&format!("{probe} probe ")).filter(|_| is_cause)?;
             let answer = failure.split_once(": ").map_or(failure, |(_, answer)| answer).trim().to_owned();
             let finding = ProbeFails { container, probe: probe.to_owned(), has_killed, answer };
             Some(Cause::new(finding, container_field(workload, spec, &key)))

@@ -33,19 +33,20 @@ findings! {
     };
 }
 
-/// Looks at the store that the check is about. Records and jobs may be in any store.
+/// Finds stores that did not keep their data. If the check names a store, only that store is examined. Otherwise all
+/// stores except caches are, since records and jobs may be in any of them.
 pub(super) fn not_kept(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let deployment = failed_check.failure.deployment;
     let subject = failed_check.result.check.subject.as_ref();
-    let named = subject.and_then(Subject::name).and_then(|name| deployment.store(name));
-    let is_of_dataset = matches!(subject, Some(Subject::Store(_))) && failed_check.result.check.is(DATA_KEPT);
-    if loss::lost_writes(failed_check).is_none() && !is_of_dataset {
+    let named_store = subject.and_then(Subject::name).and_then(|name| deployment.store(name));
+    let is_about_stored_data = matches!(subject, Some(Subject::Store(_))) && failed_check.result.check.is(DATA_KEPT);
+    if loss::lost_writes(failed_check).is_none() && !is_about_stored_data {
         return vec![];
     }
-    let stores = deployment
-        .stores()
-        .filter(|store| named.map_or(!store.is_cache(), |named| named.name.value == store.name.value));
-    stores.filter_map(|store| store_cause(failed_check, store, named.is_some())).collect()
+    let stores = deployment.stores().filter(|store| {
+        named_store.map_or(!store.is_cache(), |named_store| named_store.name.value == store.name.value)
+    });
+    stores.filter_map(|store| store_cause(failed_check, store, named_store.is_some())).collect()
 }
 
 /// Finds applications without a persistent volume whose pod was replaced right after the lost writes.
@@ -56,9 +57,10 @@ pub(super) fn not_passed_on(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
         return vec![];
     }
     let intervals = failed_check.failure.observations.faults.iter().flat_map(|fault| &fault.interval);
-    let replaced = intervals.flat_map(|interval| &interval.targets).filter(|target| target.impact.is_replacement());
-    let at_end_of_loss = replaced.filter(|target| loss::ends_at(loss, target.window.from_us / 1000));
-    at_end_of_loss.filter_map(|target| application_cause(failed_check, target)).collect()
+    let replaced_targets =
+        intervals.flat_map(|interval| &interval.targets).filter(|target| target.impact.is_replacement());
+    let replaced_when_loss_ended = replaced_targets.filter(|target| loss::ends_at(loss, target.window.from_us / 1000));
+    replaced_when_loss_ended.filter_map(|target| application_cause(failed_check, target)).collect()
 }
 
 fn application_cause(failed_check: &FailedCheck<'_>, target: &Target) -> Option<Cause> {
@@ -76,10 +78,12 @@ fn application_cause(failed_check: &FailedCheck<'_>, target: &Target) -> Option<
     Some(Cause::guess(finding, Field::new(workload.manifest, "volumes")))
 }
 
-fn store_cause(failed_check: &FailedCheck<'_>, store: &Store, is_named: bool) -> Option<Cause> {
+/// Why a store lost data when its container started again: its data directory did not survive, or it had not saved the
+/// data.
+fn store_cause(failed_check: &FailedCheck<'_>, store: &Store, is_check_subject: bool) -> Option<Cause> {
     let workload = failed_check.manifests.workloads.iter().find(|workload| workload.name == store.workload.value)?;
-    let main = failed_check.failure.deployment.workload(workload.name)?.main_container();
-    let container = workload.containers().find(|container| container["name"] == main)?;
+    let main_container = failed_check.failure.deployment.workload(workload.name)?.main_container();
+    let container = workload.containers().find(|container| container["name"] == main_container)?;
     let driver = driver::for_store(store);
     let name = store.name.value.clone();
     loss::starts(failed_check, workload).into_iter().find_map(|start| {
@@ -89,7 +93,7 @@ fn store_cause(failed_check: &FailedCheck<'_>, store: &Store, is_named: bool) ->
         let is_all_lost = loss::lost_writes(failed_check).is_none_or(|loss| start.divides(loss));
         let directory = driver.data_directory(status).filter(|_| is_all_lost);
         let unsaved = || {
-            let because = driver.unsaved(status).filter(|_| is_named && workload.replicas() == 1)?;
+            let because = driver.unsaved(status).filter(|_| is_check_subject && workload.replicas() == 1)?;
             Some(Cause::new(
                 DataNotSaved { store: name.clone(), because },
                 container_field(workload, container, "args"),

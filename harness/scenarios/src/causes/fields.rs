@@ -37,30 +37,31 @@ pub(super) fn spec_field(manifest: &Manifest, keys: &[&str]) -> Field {
     Field::new(manifest, format!("spec.{key}")).with_value(&spec[key])
 }
 
-/// A field of a container, by its keys.
+/// A field of a container. `path` has the field's keys, separated by dots.
 pub(super) fn container_field(workload: &Workload<'_>, container: &Value, path: &str) -> Field {
     let is_init =
         list(workload.spec(), "initContainers").any(|init_container| init_container["name"] == container["name"]);
-    let among = if is_init { "initContainers" } else { "containers" };
+    let list_name = if is_init { "initContainers" } else { "containers" };
     let name = container["name"].as_str().unwrap_or_default();
     let value = path.split('.').fold(container, |value, key| &value[key]);
-    Field::new(workload.manifest, format!("{among}[{name}].{path}")).with_value(value)
+    Field::new(workload.manifest, format!("{list_name}[{name}].{path}")).with_value(value)
 }
 
-/// The mount of a container that has this path.
+/// The container's innermost volume mount that contains this path.
 pub(super) fn mount_of<'a>(container: &'a Value, path: &str) -> Option<&'a Value> {
-    let at = |mount: &'a Value| mount["mountPath"].as_str().unwrap_or_default();
-    let covering = list(container, "volumeMounts").filter(|mount| std::path::Path::new(path).starts_with(at(mount)));
-    covering.max_by_key(|mount| at(mount).len())
+    let mount_path = |mount: &'a Value| mount["mountPath"].as_str().unwrap_or_default();
+    let covering =
+        list(container, "volumeMounts").filter(|mount| std::path::Path::new(path).starts_with(mount_path(mount)));
+    covering.max_by_key(|mount| mount_path(mount).len())
 }
 
 /// Whether a volume of the workload is a PVC, or a directory of the node.
 pub(super) fn outlasts_pod(workload: &Workload<'_>, volume: &Value) -> bool {
-    let own = list(workload.spec(), "volumes").find(|declared| declared["name"] == *volume);
+    let pod_volume = list(workload.spec(), "volumes").find(|declared| declared["name"] == *volume);
     // A StatefulSet's template takes the place of a volume of the same name.
     list(&workload.manifest.object["spec"], "volumeClaimTemplates")
         .any(|template| template["metadata"]["name"] == *volume)
-        || own.is_some_and(|declared| {
+        || pod_volume.is_some_and(|declared| {
             ["emptyDir", "ephemeral", "configMap", "secret", "projected"].iter().all(|key| declared[*key].is_null())
         })
 }

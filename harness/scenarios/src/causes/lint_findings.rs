@@ -20,7 +20,7 @@ findings! {
 }
 
 /// For findings whose values name no field: the findings' codes, and the keys of `spec` that they are about.
-const KEYS: [(&[&str], &[&str]); 4] = [
+const SPEC_KEYS_BY_CODE: [(&[&str], &[&str]); 4] = [
     (&["no-eviction", "no-eviction-at-minimum", "no-quorum"], &["minAvailable", "maxUnavailable"]),
     (
         &["selects-none", "two-pdbs", "uncounted-pods", "selects-unrelated-workload", "selects-other-release"],
@@ -55,14 +55,16 @@ pub(super) fn pdb_causes(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     if !failed_check.result.check.is(DRAIN_COMPLETES) {
         return vec![];
     }
-    let named = failed_check.result.finding.values.get("pdb");
-    let is_meant = |finding: &LintFinding<'_>| {
-        finding.breaks == DRAINS && named.is_none_or(|name| *name == finding.manifest.name())
+    let blocking_pdb = failed_check.result.finding.values.get("pdb");
+    let is_about_blocking_pdb = |finding: &LintFinding<'_>| {
+        finding.breaks == DRAINS && blocking_pdb.is_none_or(|name| *name == finding.manifest.name())
     };
-    let mut causes = matching(failed_check, is_meant);
-    let pdb =
-        failed_check.manifests.by_kind("PodDisruptionBudget").find(|pdb| named.is_some_and(|name| *name == pdb.name()));
-    causes.extend(pdb.filter(|_| causes.is_empty()).map(|pdb| Cause::at(spec_field(pdb, KEYS[0].1))));
+    let mut causes = matching(failed_check, is_about_blocking_pdb);
+    let pdb = failed_check
+        .manifests
+        .by_kind("PodDisruptionBudget")
+        .find(|pdb| blocking_pdb.is_some_and(|name| *name == pdb.name()));
+    causes.extend(pdb.filter(|_| causes.is_empty()).map(|pdb| Cause::at(spec_field(pdb, SPEC_KEYS_BY_CODE[0].1))));
     causes
 }
 
@@ -97,7 +99,7 @@ pub(super) fn matching(failed_check: &FailedCheck<'_>, accepts: impl Fn(&LintFin
 
 /// The field that the finding names, or that has one of its values. Without one, the whole object.
 fn field_of(manifest: &Manifest, finding: &Finding) -> Field {
-    if let Some((_, keys)) = KEYS.iter().find(|(codes, _)| codes.contains(&finding.code.as_str())) {
+    if let Some((_, keys)) = SPEC_KEYS_BY_CODE.iter().find(|(codes, _)| codes.contains(&finding.code.as_str())) {
         return spec_field(manifest, keys);
     }
     let text = |key: &str| {

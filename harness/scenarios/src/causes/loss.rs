@@ -28,7 +28,7 @@ findings! {
     };
 }
 
-/// The error of a container's start time, which is in whole seconds.
+/// The allowed inaccuracy of a container's start time, which Kubernetes reports in whole seconds.
 const TOLERANCE_MS: u64 = 2000;
 
 /// A container that has started during the scenario.
@@ -57,9 +57,10 @@ pub(super) fn starts(failed_check: &FailedCheck<'_>, workload: &Workload<'_>) ->
     let mut starts = Vec::new();
     for pod in pods_of(workload, &facts.after) {
         let old = facts.before.iter().find(|old| old.uid() == pod.uid());
-        let new = statuses(pod)
-            .filter(|status| old.is_none_or(|old| statuses(old).all(|own| own.container_id != status.container_id)));
-        let times = new.filter_map(|status| {
+        let restarted = statuses(pod).filter(|status| {
+            old.is_none_or(|old| statuses(old).all(|old_status| old_status.container_id != status.container_id))
+        });
+        let times = restarted.filter_map(|status| {
             Some(status.state.as_ref()?.running.as_ref()?.started_at.as_ref()?.0.as_millisecond())
         });
         starts.extend(times.map(|at| Start {
@@ -84,6 +85,8 @@ fn spans_a_fault(loss: &Loss, faults: &[FaultRecord]) -> bool {
     faults.iter().any(|fault| loss.from_ms < fault.at_ms && loss.to_ms > fault.at_ms + TOLERANCE_MS)
 }
 
+/// Describes which writes were lost, in relation to a restart or a fault. `None` if none were lost, or if neither
+/// occurred.
 pub(super) fn described(failed_check: &FailedCheck<'_>) -> Option<Finding> {
     let loss = lost_writes(failed_check)?;
     let starts = failed_check.workloads.iter().flat_map(|workload| starts(failed_check, workload));
@@ -96,24 +99,24 @@ pub(super) fn described(failed_check: &FailedCheck<'_>) -> Option<Finding> {
         return Some(LostBefore { event }.into());
     }
     let faults = &failed_check.failure.observations.faults;
-    let is_complete = loss.others_before + loss.others_among == 0;
-    if is_complete && loss.next_ms.is_none() && spans_a_fault(loss, faults) {
+    let lost_everything = loss.others_before + loss.others_among == 0;
+    if lost_everything && loss.next_ms.is_none() && spans_a_fault(loss, faults) {
         return Some(LostAll.into());
     }
-    let suspects = faults.iter().filter(|fault| loss.is_during(span(fault)));
-    let Some(fault) = suspects.min_by_key(|fault| fault.at_ms.abs_diff(loss.to_ms)) else {
+    let overlapping_faults = faults.iter().filter(|fault| loss.is_during(span(fault)));
+    let Some(fault) = overlapping_faults.min_by_key(|fault| fault.at_ms.abs_diff(loss.to_ms)) else {
         return (!faults.is_empty()).then(|| LostOutsideOfFaults { lost: loss.count() }.into());
     };
-    let is_all_before = is_complete && loss.from_ms < fault.at_ms;
-    let since = |at_ms: u64| at_ms.cast_signed() - fault.at_ms.cast_signed();
+    let is_all_before = lost_everything && loss.from_ms < fault.at_ms;
+    let since_fault = |at_ms: u64| at_ms.cast_signed() - fault.at_ms.cast_signed();
     Some(match loss.next_ms {
         Some(next) if is_all_before && next >= fault.at_ms && loss.to_ms <= fault.at_ms + TOLERANCE_MS => {
             LostBefore { event: format!("the fault `{}`", fault.description) }.into()
         }
         _ => {
             let lost = loss.count();
-            let from_ms = since(loss.from_ms);
-            let to_ms = since(loss.to_ms);
+            let from_ms = since_fault(loss.from_ms);
+            let to_ms = since_fault(loss.to_ms);
             LostAround { lost, of: lost + loss.others_among as u64, from_ms, to_ms, fault: fault.description.clone() }
                 .into()
         }

@@ -17,9 +17,10 @@ pub(super) fn refused(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let finding = &failed_check.result.finding;
     let Some(messages) = finding.values.get("messages").filter(|_| finding.is::<NotAccepted>()) else { return vec![] };
     let cause_for = |manifest: &&Manifest| {
-        let mut placed = manifest.object.clone();
-        placed["metadata"]["namespace"] = manifest.namespace().into();
-        let message = [&manifest.object, &placed].into_iter().find_map(|object| messages[name_of(object)].as_str())?;
+        let mut with_namespace = manifest.object.clone();
+        with_namespace["metadata"]["namespace"] = manifest.namespace().into();
+        let message =
+            [&manifest.object, &with_namespace].into_iter().find_map(|object| messages[name_of(object)].as_str())?;
         Some(Cause::at(Field::new(manifest, named_path(message).unwrap_or_default())))
     };
     failed_check.manifests.all.iter().filter_map(cause_for).collect()

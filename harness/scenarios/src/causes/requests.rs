@@ -46,14 +46,14 @@ pub(super) fn without_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
         let nodes =
             pods_of(server, &failed_check.failure.facts.before).filter_map(|pod| pod.spec.as_ref()?.node_name.clone());
         let [node] = <[String; 1]>::try_from(Vec::from_iter(nodes.collect::<BTreeSet<String>>())).ok()?;
-        let mut words =
+        let mut fault_words =
             failed_check.failure.observations.faults.iter().flat_map(|fault| fault.description.split([' ', ',']));
         let key = ["affinity", "nodeSelector", "topologySpreadConstraints"]
             .into_iter()
             .find(|key| !server.spec()[*key].is_null());
         let field =
             Field::new(server.manifest, format!("template.spec.{}", key.unwrap_or("topologySpreadConstraints")));
-        words.any(|word| word == node).then(|| Cause::new(AllOnOneNode { workload, node: node.clone() }, field))
+        fault_words.any(|word| word == node).then(|| Cause::new(AllOnOneNode { workload, node: node.clone() }, field))
     };
     failed_check.workloads.iter().filter_map(cause_for).collect()
 }

@@ -14,8 +14,8 @@ use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use kube::ResourceExt;
 use std::sync::Arc;
 
-/// The most logs of one explanation. Replicas write much the same.
-const LOGS: usize = 4;
+/// The maximum number of logs in one explanation. The logs of replicas are mostly alike.
+const MAX_LOGS: usize = 4;
 
 pub(super) struct FailedCheck<'a> {
     pub failure: Failure<'a>,
@@ -35,7 +35,8 @@ impl<'a> FailedCheck<'a> {
             let name =
                 endpoint.map_or_else(|| name.split([' ', ':']).next().unwrap_or(name), |endpoint| &endpoint.service);
             let is_named_service = |manifest: &&Manifest| {
-                manifest.name() == name && endpoint.is_none_or(|own| own.namespace == manifest.namespace())
+                manifest.name() == name
+                    && endpoint.is_none_or(|known_endpoint| known_endpoint.namespace == manifest.namespace())
             };
             failed_check.service = manifests.by_kind("Service").find(is_named_service);
         }
@@ -54,10 +55,9 @@ impl<'a> FailedCheck<'a> {
                 match (deployment.store(name), deployment.pipelines().find(|pipeline| pipeline.name.value == *name)) {
                     (Some(store), _) => store.involves(workload.name),
                     (None, Some(pipeline)) => pipeline.involves(workload.name),
-                    (None, None) => self
-                        .manifests
-                        .services(workload)
-                        .any(|service| self.service.is_some_and(|own| std::ptr::eq(own, service))),
+                    (None, None) => self.manifests.services(workload).any(|service| {
+                        self.service.is_some_and(|checked_service| std::ptr::eq(checked_service, service))
+                    }),
                 }
             }
             _ => {
@@ -82,7 +82,7 @@ impl<'a> FailedCheck<'a> {
         self.failure.deployment.records().any(|record| record.name.value == self.result.check.subject_name())
     }
 
-    /// The logs of one container of a pod: that before its last restart, and the present one.
+    /// The logs of one container of a pod: the log from before its last restart, and then the current log.
     pub fn logs_of(&self, pod: &Pod, container: &str) -> Vec<&'a DiagnosticsFile> {
         let name = format!("/logs/{}.{}.{container}", pod.namespace().unwrap_or_default(), pod.name_any());
         let last = |ending: &str| {
@@ -101,7 +101,7 @@ impl<'a> FailedCheck<'a> {
     }
 
     /// The fault targets that belong to the workload.
-    fn hits(&self, workload: &Workload<'a>) -> impl Iterator<Item = &'a Target> {
+    fn fault_targets(&self, workload: &Workload<'a>) -> impl Iterator<Item = &'a Target> {
         let intervals = self.failure.observations.faults.iter().flat_map(|fault| &fault.interval);
         let targets = intervals.flat_map(|interval| &interval.targets);
         targets.filter(|target| target.namespace == workload.namespace && target.workload == workload.name)
@@ -115,7 +115,10 @@ impl<'a> FailedCheck<'a> {
         }
         let (serving, others): (Vec<_>, Vec<_>) =
             self.manifests.workloads.iter().copied().partition(|workload| self.serves_records(workload));
-        serving.into_iter().chain(others.into_iter().filter(|workload| self.hits(workload).next().is_some())).collect()
+        serving
+            .into_iter()
+            .chain(others.into_iter().filter(|workload| self.fault_targets(workload).next().is_some()))
+            .collect()
     }
 
     /// The paths of the relevant logs: of deleted pods, of containers that crashed or are not ready, and of containers
@@ -123,10 +126,13 @@ impl<'a> FailedCheck<'a> {
     pub fn logs(&self) -> Vec<String> {
         let facts = self.failure.facts;
         let mut logs = Vec::new();
-        let named = self.result.finding.read::<NotStarted>().and_then(|not_started| not_started.container);
+        let unstarted_container =
+            self.result.finding.read::<NotStarted>().and_then(|not_started| not_started.container);
         for workload in &self.involved() {
             let is_suspect = |status: &&ContainerStatus| {
-                status.restart_count > 0 || named.as_ref() == Some(&status.name) || self.serves_records(workload)
+                status.restart_count > 0
+                    || unstarted_container.as_ref() == Some(&status.name)
+                    || self.serves_records(workload)
             };
             for pod in self.pods(workload) {
                 let is_stuck = self.result.check.is(STEADY_STATE) && !is_ready(pod);
@@ -134,14 +140,17 @@ impl<'a> FailedCheck<'a> {
                 logs.extend(suspects.filter_map(|suspect| self.logs_of(pod, &suspect.name).first().copied()));
             }
             // A pod that one fault has started may have been ended by the next.
-            let hit = self.hits(workload).flat_map(|target| target.pods.clone());
-            let names = pods_of(workload, &facts.before).map(ResourceExt::name_any).chain(hit);
-            let gone = Vec::from_iter(names.map(|name| format!("/logs/gone/{}.{name}.", workload.namespace)));
-            logs.extend(facts.files.iter().filter(|file| gone.iter().any(|name| file.path.contains(name))));
+            let targeted_pods = self.fault_targets(workload).flat_map(|target| target.pods.clone());
+            let names = pods_of(workload, &facts.before).map(ResourceExt::name_any).chain(targeted_pods);
+            let deleted_pod_prefixes =
+                Vec::from_iter(names.map(|name| format!("/logs/gone/{}.{name}.", workload.namespace)));
+            logs.extend(
+                facts.files.iter().filter(|file| deleted_pod_prefixes.iter().any(|name| file.path.contains(name))),
+            );
         }
         logs.into_iter()
             .filter(|file| !file.excerpt.trim().is_empty())
-            .take(LOGS)
+            .take(MAX_LOGS)
             .map(|file| file.path.clone())
             .collect()
     }
@@ -149,10 +158,13 @@ impl<'a> FailedCheck<'a> {
 
 pub(super) fn pods_of<'p>(workload: &Workload<'_>, pods: &'p [Arc<Pod>]) -> impl Iterator<Item = &'p Pod> + use<'p> {
     let labels = workload.labels().into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
-    let is_own = |pod: &&Pod| {
-        // Other workloads may have these labels and more.
-        let is_named = pod.name_any().starts_with(workload.name.get(..40).unwrap_or(workload.name));
-        is_named && pod.namespace().as_deref() == Some(workload.namespace) && selector::carries(pod.labels(), &labels)
+    let belongs_to_workload = |pod: &&Pod| {
+        // Other workloads may have these labels and more, so compare the name too. Only its start is used, since
+        // Kubernetes truncates long names in the names of pods.
+        let has_name_prefix = pod.name_any().starts_with(workload.name.get(..40).unwrap_or(workload.name));
+        has_name_prefix
+            && pod.namespace().as_deref() == Some(workload.namespace)
+            && selector::carries(pod.labels(), &labels)
     };
-    pods.iter().map(Arc::as_ref).filter(is_own).collect::<Vec<&Pod>>().into_iter()
+    pods.iter().map(Arc::as_ref).filter(belongs_to_workload).collect::<Vec<&Pod>>().into_iter()
 }

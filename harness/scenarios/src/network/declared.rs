@@ -21,6 +21,7 @@ findings! {
             only a warning";
 }
 
+/// What the manifests and the observed calls say about the deployment's connections, without the contract's table.
 pub struct Declared {
     pub needs: Vec<Need>,
     pub stores: Vec<Servers>,
@@ -61,10 +62,11 @@ impl Declared {
 fn additions(needs: &[Need], stores: &[Servers], manifests: &Manifests<'_>) -> Additions {
     let mut additions = Additions::default();
     for workload in &manifests.workloads {
-        let called = needs.iter().filter(|need| matches!(&need.to, Callee::Workload(to) if to == workload.name));
-        let known = manifests.ports(workload).into_iter().map(|(_, port)| port);
+        let incoming_needs =
+            needs.iter().filter(|need| matches!(&need.to, Callee::Workload(to) if to == workload.name));
+        let declared_ports = manifests.ports(workload).into_iter().map(|(_, port)| port);
         let ports = additions.ports.entry(workload.name.to_owned()).or_default();
-        ports.extend(known.chain(called.filter_map(|need| need.port)));
+        ports.extend(declared_ports.chain(incoming_needs.filter_map(|need| need.port)));
         for servers in stores.iter().filter(|store| store.workload == workload.name) {
             ports.extend(&servers.ports);
             additions.look_alikes.extend(look_alike(servers, workload, manifests));
@@ -73,20 +75,21 @@ fn additions(needs: &[Need], stores: &[Servers], manifests: &Manifests<'_>) -> A
     additions
 }
 
-/// A workload whose labels open a store to a pod of any namespace.
-fn look_alike(servers: &Servers, of: &Workload<'_>, manifests: &Manifests<'_>) -> Option<String> {
+/// The name of a workload whose labels let a pod of any namespace reach the store. The matrix then probes from a
+/// *look-alike*: a pod in another namespace that has those labels.
+fn look_alike(servers: &Servers, store_workload: &Workload<'_>, manifests: &Manifests<'_>) -> Option<String> {
     let policies = Policies::from_objects(manifests.all.iter().map(|manifest| &manifest.object));
-    let to = End::from_workload(of);
+    let to = End::from_workload(store_workload);
     let open_ports = |labels: Labels| {
         let from = End { pod: Some(Subject { labels, ..Subject::default() }), address: None };
         let effects = servers.ports.iter().flat_map(|port| policies.explain(&from, &to, *port, Protocol::Tcp));
         effects.filter(|effect| effect.effect == Effect::Allowed).count()
     };
-    let unlabelled = open_ports(Labels::new());
-    let opens = |workload: &&Workload<'_>| {
-        End::from_workload(workload).pod.is_some_and(|pod| open_ports(pod.labels) > unlabelled)
+    let open_without_labels = open_ports(Labels::new());
+    let labels_open_ports = |workload: &&Workload<'_>| {
+        End::from_workload(workload).pod.is_some_and(|pod| open_ports(pod.labels) > open_without_labels)
     };
-    manifests.workloads.iter().find(opens).map(|workload| workload.name.to_owned())
+    manifests.workloads.iter().find(labels_open_ports).map(|workload| workload.name.to_owned())
 }
 
 /// The peers to create probe pods for. Other namespaces are used only on Gauntlet's own clusters, which are the only

@@ -34,8 +34,8 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
     let entered = pods.map(async |(workload, pod)| {
         let namespace = pod.namespace().unwrap_or_default();
         let name = pod.name_any();
-        let before = pod.spec.iter().flat_map(|spec| spec.ephemeral_containers.iter().flatten()).count();
-        let container = format!("gauntlet-probe-{before}");
+        let ephemeral_count = pod.spec.iter().flat_map(|spec| spec.ephemeral_containers.iter().flatten()).count();
+        let container = format!("gauntlet-probe-{ephemeral_count}");
         let added = probe::add_container(ctx.access(), &namespace, &name, &container, image, LIVES_FOR).await;
         match added {
             Ok(()) => Ok(ProbeSource {
@@ -48,21 +48,26 @@ pub async fn enter_pods(ctx: &ScenarioContext) -> (Vec<ProbeSource>, Vec<Refused
             Err(why) => Err(Refused { workload, pod, why }),
         }
     });
-    let mut places = Vec::new();
+    let mut sources = Vec::new();
     let mut refused = Vec::new();
     for entered in join_all(entered).await {
         match entered {
-            Ok(place) => places.push(place),
+            Ok(source) => sources.push(source),
             Err(pod) => refused.push(pod),
         }
     }
-    (places, refused)
+    (sources, refused)
 }
 
 /// The first refused pod of each workload: one stub pod represents all of a workload's pods.
 pub fn one_of_each(refused: &[Refused]) -> impl Iterator<Item = &Refused> {
-    let is_first = |place: usize, of: &Refused| !refused[..place].iter().any(|other| other.workload == of.workload);
-    refused.iter().enumerate().filter(move |(place, of)| is_first(*place, of)).map(|(_, of)| of)
+    let is_first =
+        |index: usize, candidate: &Refused| !refused[..index].iter().any(|other| other.workload == candidate.workload);
+    refused
+        .iter()
+        .enumerate()
+        .filter(move |(index, candidate)| is_first(*index, candidate))
+        .map(|(_, candidate)| candidate)
 }
 
 impl Refused {

@@ -36,31 +36,32 @@ pub struct Judgement<'a> {
 impl Judgement<'_> {
     /// Records the results, and one matrix that shows them all.
     pub fn record(&self) {
-        let promised = self.by_contract();
+        let by_contract = self.by_contract();
         let mut shown = self.by_predictions();
-        let mut suspects: BTreeMap<Concern, Vec<Cell>> = BTreeMap::new();
+        let mut cells_by_concern: BTreeMap<Concern, Vec<Cell>> = BTreeMap::new();
         let cells = self.probe_plan.plan.cells.iter().zip(self.predictions);
-        for (((cell, prediction), promised), shown) in cells.zip(promised.cells).zip(&mut shown.cells) {
+        for (((cell, prediction), by_contract), shown) in cells.zip(by_contract.cells).zip(&mut shown.cells) {
             // A warning only guesses at the author's intent. A confirmed row states it.
-            let is_stated = !matches!(promised.outcome, None | Some(Outcome::Unconfirmed));
+            let has_confirmed_row = !matches!(by_contract.outcome, None | Some(Outcome::Unconfirmed));
             for (concern, meant) in &prediction.meant {
                 let mut judged = self.probed(cell, meant, |_| true).judged(self.enforcement);
-                if judged.outcome == Some(Outcome::Failed) && !is_stated {
+                if judged.outcome == Some(Outcome::Failed) && !has_confirmed_row {
                     judged.outcome = Some(Outcome::Warning);
-                    show_graver(shown, judged.clone());
+                    keep_worse(shown, judged.clone());
                 }
-                suspects.entry(concern.clone()).or_default().push(judged);
+                cells_by_concern.entry(concern.clone()).or_default().push(judged);
             }
-            if promised.outcome.is_some() {
-                show_graver(shown, promised);
+            if by_contract.outcome.is_some() {
+                keep_worse(shown, by_contract);
             }
         }
-        for (concern, cells) in suspects {
+        for (concern, cells) in cells_by_concern {
             self.ctx.check_input(Suspects::new(&concern, cells, |kind, promise| self.ctx.check(kind, promise)));
         }
         self.ctx.network_matrix(shown);
     }
 
+    /// Checks the probes against the rows of the contract's network table.
     fn by_contract(&self) -> Matrix {
         let ctx = self.ctx;
         let plan = self.probe_plan.plan;
@@ -72,6 +73,7 @@ impl Judgement<'_> {
         self.check(ctx.check(REACHABILITY, self.probe_plan.network.promise.as_str()), cells.collect())
     }
 
+    /// Checks the probes against what the deployment's policies and calls predict.
     fn by_predictions(&self) -> Matrix {
         let cells = self.probe_plan.plan.cells.iter().zip(self.predictions).map(|(cell, prediction)| {
             let is_denial = matches!(prediction.expected, Expected::Denied(_));
@@ -90,15 +92,15 @@ impl Judgement<'_> {
         if is_unconfirmed { matrix.unconfirmed() } else { matrix }
     }
 
-    /// The cell with the results of its probes, limited to the indexes that `counts` accepts.
-    fn probed(&self, cell: &Planned, expected: &Expected, counts: impl Fn(usize) -> bool) -> ProbedCell {
-        let none = ControlProbes { before: None, after: None };
+    /// The cell with the results of its probes, limited to the indexes that `includes_probe` accepts.
+    fn probed(&self, cell: &Planned, expected: &Expected, includes_probe: impl Fn(usize) -> bool) -> ProbedCell {
+        let no_controls = ControlProbes { before: None, after: None };
         let probes = self.probe_plan.probes(cell).into_iter().enumerate();
-        let probes: Vec<_> = probes.filter(|(index, _)| counts(*index)).map(|(_, probe)| probe).collect();
+        let probes: Vec<_> = probes.filter(|(index, _)| includes_probe(*index)).map(|(_, probe)| probe).collect();
         let results = probes.iter().map(|(prober, member, target, _)| Probed {
             way: format!("{} → {target}", member.pod),
             seen: self.sweep.result(*prober, target),
-            control: self.controls.get(target).copied().unwrap_or(none),
+            control: self.controls.get(target).copied().unwrap_or(no_controls),
         });
         let mut probed = ProbedCell {
             from: self.probe_plan.plan.sources[cell.source].name.clone(),
@@ -122,11 +124,11 @@ impl Judgement<'_> {
     }
 }
 
-/// Shows whichever cell has the worse outcome. On a tie, `other` wins.
-fn show_graver(shown: &mut Cell, other: Cell) {
+/// Replaces `shown` with `other` if the outcome of `other` is at least as bad.
+fn keep_worse(shown: &mut Cell, other: Cell) {
     let order = [Outcome::Passed, Outcome::Unconfirmed, Outcome::Warning, Outcome::Inconclusive, Outcome::Failed];
-    let gravity = |cell: &Cell| order.iter().position(|outcome| Some(*outcome) == cell.outcome);
-    if gravity(&other) >= gravity(shown) {
+    let severity = |cell: &Cell| order.iter().position(|outcome| Some(*outcome) == cell.outcome);
+    if severity(&other) >= severity(shown) {
         *shown = other;
     }
 }

@@ -50,9 +50,10 @@ const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 /// The contract's table, if it restricts something in this overlay.
 fn network<'a>(deployment: OverlayContract<'a>) -> Option<&'a Network> {
     let network = deployment.contract.network.as_ref()?;
-    let here = network.overlays.is_empty() || network.overlays.iter().any(|o| o.value == deployment.overlay_name);
+    let applies_to_overlay =
+        network.overlays.is_empty() || network.overlays.iter().any(|o| o.value == deployment.overlay_name);
     let restricts = !network.restricted_ingress.is_empty() || !network.restricted_egress.is_empty();
-    (here && restricts).then_some(network)
+    (applies_to_overlay && restricts).then_some(network)
 }
 
 impl Scenario for NetworkMatrix {
@@ -81,11 +82,11 @@ impl Scenario for NetworkMatrix {
     }
 }
 
-async fn run(ctx: &ScenarioContext, written: Option<&Network>) -> Result<(), Error> {
+async fn run(ctx: &ScenarioContext, contract_table: Option<&Network>) -> Result<(), Error> {
     let declared = Declared::read(ctx).await?;
     // An unconfirmed promise decides no verdict, so the outcome of each unconfirmed row can be reported too.
-    let assumed = written.filter(|network| ctx.is_unconfirmed(network.promise.as_str())).map(Network::assumed);
-    let network = assumed.as_ref().or(written).unwrap_or(&declared.network);
+    let assumed = contract_table.filter(|network| ctx.is_unconfirmed(network.promise.as_str())).map(Network::assumed);
+    let network = assumed.as_ref().or(contract_table).unwrap_or(&declared.network);
     // Connections between a store's members can fail even though policies allow them.
     check_replication(ctx).await?;
     // Policies that admit other scenarios' clients would also admit other pods, or isolate pods that are open.
@@ -112,10 +113,10 @@ async fn try_predictions(
     let policies = &Policies::from_objects(objects);
     let Declared { needs, stores, service_ports, .. } = declared;
     let predictions = Predictions { probe_plan, objects, policies, needs, stores, service_ports };
-    let left_out = declared.needs.iter().filter(|need| !predictions.is_probed(need));
-    let left_out: BTreeSet<String> = left_out.map(ToString::to_string).collect();
-    if !left_out.is_empty() {
-        ctx.remark(CallsNotProbed { calls: Vec::from_iter(left_out) });
+    let unprobed_needs = declared.needs.iter().filter(|need| !predictions.is_probed(need));
+    let unprobed_needs: BTreeSet<String> = unprobed_needs.map(ToString::to_string).collect();
+    if !unprobed_needs.is_empty() {
+        ctx.remark(CallsNotProbed { calls: Vec::from_iter(unprobed_needs) });
     }
     let cells = &probe_plan.plan.cells;
     let predictions: Vec<Prediction> = cells.iter().map(|cell| predictions.of(cell)).collect();
@@ -202,22 +203,24 @@ impl Trial<'_> {
         sweep
     }
 
+    /// The canary: a client pod and a server pod. A policy denies their connection, which proves that the cluster
+    /// enforces policies.
     fn canary(&self) -> Result<Canary, Error> {
-        let [asks, answers] = parties::CANARIES;
-        let answers =
-            self.probe_plan.members.named(answers).ok_or_else(|| Error::harness("the canary does not run"))?;
+        let [client_pod, server_pod] = parties::CANARIES;
+        let server_pod =
+            self.probe_plan.members.named(server_pod).ok_or_else(|| Error::harness("the canary does not run"))?;
         Ok(Canary {
             namespace: self.probe_plan.members.names.namespace.clone(),
-            pod: asks.to_owned(),
+            pod: client_pod.to_owned(),
             container: parties::CONTAINER.to_owned(),
-            target: Target::new(&answers.address, OWN_PORT, Protocol::Tcp),
+            target: Target::new(&server_pod.address, OWN_PORT, Protocol::Tcp),
         })
     }
 
-    async fn probe(&self, what: &str, wanted: &ProbeRequests, timeout: Duration) -> Sweep {
-        let sweep = sweeps::run(self.ctx.access(), &self.probe_plan.members.all, wanted, timeout).await;
+    async fn probe(&self, sweep_name: &str, requests: &ProbeRequests, timeout: Duration) -> Sweep {
+        let sweep = sweeps::run(self.ctx.access(), &self.probe_plan.members.all, requests, timeout).await;
         for error in &sweep.errors {
-            self.ctx.note(format!("{what}: {error}"));
+            self.ctx.note(format!("{sweep_name}: {error}"));
         }
         sweep
     }

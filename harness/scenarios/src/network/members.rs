@@ -39,6 +39,7 @@ pub struct Members {
     pub missing: Vec<(ProbeIdentity, String)>,
     pub(super) made_namespaces: Vec<String>,
     pub(super) harness_pods: Vec<(String, String)>,
+    /// The namespaces in which a ConfigMap was created to own the stub pods.
     pub(super) owners: Vec<String>,
 }
 
@@ -58,33 +59,34 @@ impl Members {
         let peers = parties::peers(network, plan, &names);
         let mut members = Self::none(names.clone());
         members.make_namespaces(ctx, &parties::namespaces(&parties, &peers, &names)).await?;
-        let (mut places, refused) = enter_pods(ctx).await;
-        let stubs = members.stubs(ctx, &refused, peers).await?;
+        let (mut sources, refused_pods) = enter_pods(ctx).await;
+        let stubs = members.stubs(ctx, &refused_pods, peers).await?;
         let image = ctx.cluster().agent_image();
-        let own = parties.iter().map(|party| party.pod(image)).chain(parties::canaries(image, &names)).collect();
-        let beside = stubs.iter().map(|(stub, uid)| stub.pod(image, (&names.owner(), uid))).collect();
-        let placed = members.apply(ctx, own, beside).await;
-        placed.map_err(|error| error.doing("cannot create the probe pods"))?;
-        let own = parties.into_iter().map(|party| (party.who, party.namespace, party.name, Role::Both));
+        let harness_pods =
+            parties.iter().map(|party| party.pod(image)).chain(parties::canaries(image, &names)).collect();
+        let stub_pods = stubs.iter().map(|(stub, uid)| stub.pod(image, (&names.owner(), uid))).collect();
+        let created = members.apply(ctx, harness_pods, stub_pods).await;
+        created.map_err(|error| error.doing("cannot create the probe pods"))?;
+        let harness_pods = parties.into_iter().map(|party| (party.who, party.namespace, party.name, Role::Both));
         let stubs = stubs.into_iter().map(|(stub, _)| (stub.who, stub.namespace, stub.name, Role::Source));
-        for (who, namespace, pod, role) in own.chain(stubs) {
-            places.push(ProbeSource::own(who, &namespace, &pod, role));
+        for (who, namespace, pod, role) in harness_pods.chain(stubs) {
+            sources.push(ProbeSource::own(who, &namespace, &pod, role));
             members.harness_pods.push((namespace, pod));
         }
-        places.extend(
+        sources.extend(
             parties::CANARIES.map(|name| ProbeSource::own(ProbeIdentity::Foreign, &names.namespace, name, Role::Both)),
         );
-        members.running(ctx, &places).await?;
-        members.all.extend(refused.iter().filter_map(Refused::member));
+        members.running(ctx, &sources).await?;
+        members.all.extend(refused_pods.iter().filter_map(Refused::member));
         Ok(members)
     }
 
     /// Creates pods in harness namespaces, and stub pods in the namespaces of the pods that they replace.
-    async fn apply(&self, ctx: &ScenarioContext, own: Vec<Value>, beside: Vec<Value>) -> Result<(), Error> {
+    async fn apply(&self, ctx: &ScenarioContext, harness_pods: Vec<Value>, stub_pods: Vec<Value>) -> Result<(), Error> {
         let access = ctx.access();
         let run = &ctx.run;
-        own_pods::create(access, run, own, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await?;
-        own_pods::create(access, run, beside, Namespaces::Any, RUNNING_WITHIN, ctx.progress()).await
+        own_pods::create(access, run, harness_pods, Namespaces::OfRun, RUNNING_WITHIN, ctx.progress()).await?;
+        own_pods::create(access, run, stub_pods, Namespaces::Any, RUNNING_WITHIN, ctx.progress()).await
     }
 
     async fn make_namespaces(&mut self, ctx: &ScenarioContext, names: &BTreeSet<&str>) -> Result<(), Error> {
@@ -133,6 +135,7 @@ impl Members {
         Ok(stubs)
     }
 
+    /// Creates the ConfigMap that owns the stub pods of a namespace, unless that has been done, and returns its uid.
     async fn owner(&mut self, ctx: &ScenarioContext, namespace: &str) -> Result<String, Error> {
         if !self.owners.iter().any(|owner| owner == namespace) {
             apply::apply_among_others(ctx.access(), &ctx.run, vec![parties::owner(&self.names.owner(), namespace)])
@@ -144,14 +147,15 @@ impl Members {
         owner.uid().ok_or_else(|| Error::harness("the owner of the stub pods has no uid"))
     }
 
-    async fn running(&mut self, ctx: &ScenarioContext, places: &[ProbeSource]) -> Result<(), Error> {
+    /// Waits until the probe containers of all `sources` run, and records them as members.
+    async fn running(&mut self, ctx: &ScenarioContext, sources: &[ProbeSource]) -> Result<(), Error> {
         let condition = |snapshot: &Snapshot| {
-            let members: Vec<Result<Member, String>> = places.iter().map(|place| member(snapshot, place)).collect();
-            let lacking: Vec<&str> = members.iter().filter_map(|m| m.as_ref().err().map(String::as_str)).collect();
-            if lacking.is_empty() {
+            let members: Vec<Result<Member, String>> = sources.iter().map(|source| member(snapshot, source)).collect();
+            let not_running: Vec<&str> = members.iter().filter_map(|m| m.as_ref().err().map(String::as_str)).collect();
+            if not_running.is_empty() {
                 return Ok(members.into_iter().filter_map(Result::ok).collect::<Vec<Member>>());
             }
-            Err(format!("{} of {} not running: {}", lacking.len(), places.len(), lacking[0]))
+            Err(format!("{} of {} not running: {}", not_running.len(), sources.len(), not_running[0]))
         };
         self.all = ctx.view().until("the probers to run", RUNNING_WITHIN, ctx.progress(), condition).await?;
         Ok(())
@@ -175,8 +179,8 @@ impl Members {
     }
 
     /// Whether the member at that index can probe.
-    pub fn can_probe(&self, place: usize) -> bool {
-        self.all.get(place).is_some_and(|member| member.role != Role::Destination)
+    pub fn can_probe(&self, index: usize) -> bool {
+        self.all.get(index).is_some_and(|member| member.role != Role::Destination)
     }
 
     pub fn named(&self, pod: &str) -> Option<&Member> {
@@ -189,23 +193,23 @@ impl Members {
     /// Some objects could not be deleted.
     pub async fn remove(&self, ctx: &ScenarioContext) -> Result<(), Error> {
         let client = &ctx.access().client;
-        let mut left = Vec::new();
+        let mut errors = Vec::new();
         for (namespace, name) in
             self.harness_pods.iter().filter(|(namespace, _)| !self.made_namespaces.contains(namespace))
         {
             let api: Api<Pod> = Api::namespaced(client.clone(), namespace);
-            left.extend(gone(api.delete(name, &DeleteParams::default()).await, name));
+            errors.extend(deletion_error(api.delete(name, &DeleteParams::default()).await, name));
         }
         for namespace in &self.owners {
             let api: Api<ConfigMap> = Api::namespaced(client.clone(), namespace);
-            left.extend(gone(api.delete(&self.names.owner(), &DeleteParams::default()).await, namespace));
+            errors.extend(deletion_error(api.delete(&self.names.owner(), &DeleteParams::default()).await, namespace));
         }
         let namespaces: Api<Namespace> = Api::all(client.clone());
         for namespace in &self.made_namespaces {
-            left.extend(gone(namespaces.delete(namespace, &DeleteParams::default()).await, namespace));
+            errors.extend(deletion_error(namespaces.delete(namespace, &DeleteParams::default()).await, namespace));
         }
-        if !left.is_empty() {
-            return Err(Error::harness(format!("cannot delete the network matrix's objects: {}", left.join("; "))));
+        if !errors.is_empty() {
+            return Err(Error::harness(format!("cannot delete the network matrix's objects: {}", errors.join("; "))));
         }
         let is_harness_pod = |pod: &Arc<Pod>| {
             let name = (pod.namespace().unwrap_or_default(), pod.name_any());
@@ -219,7 +223,7 @@ impl Members {
     }
 }
 
-fn gone<T>(deleted: Result<T, kube::Error>, what: &str) -> Option<String> {
+fn deletion_error<T>(deleted: Result<T, kube::Error>, what: &str) -> Option<String> {
     unless_missing(deleted).err().map(|error| format!("{what}: {}", error_message(&error)))
 }
 
@@ -246,13 +250,13 @@ async fn template(ctx: &ScenarioContext, workload: &WorkloadEntry) -> Result<Val
 ///
 /// # Errors
 /// The pod or container is not running yet.
-pub fn member(snapshot: &Snapshot, place: &ProbeSource) -> Result<Member, String> {
-    let ProbeSource { who, namespace, pod: name, container, role } = place;
+pub fn member(snapshot: &Snapshot, source: &ProbeSource) -> Result<Member, String> {
+    let ProbeSource { who, namespace, pod: name, container, role } = source;
     let pod = snapshot.pod(namespace, name).ok_or_else(|| format!("{namespace}/{name} does not exist"))?;
     let status = pod.status.as_ref().ok_or_else(|| format!("{namespace}/{name} has no status"))?;
     let statuses = status.container_statuses.iter().chain(&status.ephemeral_container_statuses).flatten();
-    let runs = statuses.into_iter().any(|status| status.name == *container && is_running(status));
-    let address = status.pod_ip.clone().filter(|_| runs);
+    let is_container_running = statuses.into_iter().any(|status| status.name == *container && is_running(status));
+    let address = status.pod_ip.clone().filter(|_| is_container_running);
     let address = address.ok_or_else(|| format!("{namespace}/{name} {container} does not run"))?;
     Ok(Member {
         who: who.clone(),

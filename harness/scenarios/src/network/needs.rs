@@ -54,17 +54,17 @@ impl fmt::Display for Need {
 
 pub fn find(graph: &Graph, stores: &[Servers], manifests: &Manifests<'_>) -> Vec<Need> {
     let policies = Policies::from_objects(manifests.all.iter().map(|manifest| &manifest.object));
-    let mut needs: Vec<Need> = stores.iter().flat_map(of_peers).collect();
+    let mut needs: Vec<Need> = stores.iter().flat_map(peer_port_needs).collect();
     for caller in &manifests.workloads {
         let peer = Peer::from_manifest(caller.manifest);
         let edges: Vec<&Edge> = graph.edges().iter().filter(|edge| edge.from == peer).collect();
-        needs.extend(edges.iter().filter(|edge| edge.to != Peer::dns()).map(|edge| of_call(edge, manifests)));
-        needs.extend(of_names(caller, &edges, manifests, &policies));
+        needs.extend(edges.iter().filter(|edge| edge.to != Peer::dns()).map(|edge| call_need(edge, manifests)));
+        needs.extend(dns_need(caller, &edges, manifests, &policies));
     }
     needs
 }
 
-fn of_peers(servers: &Servers) -> Vec<Need> {
+fn peer_port_needs(servers: &Servers) -> Vec<Need> {
     let need = |from: &String, port: &u16| Need {
         from: from.clone(),
         to: Callee::Workload(servers.workload.clone()),
@@ -81,11 +81,11 @@ fn callee<'m, 'a>(edge: &Edge, manifests: &'m Manifests<'a>) -> Option<&'m Workl
 
 fn is_only_udp(workload: &Workload<'_>, port: u16) -> bool {
     let ports = workload.all_containers().flat_map(|container| list(container, "ports"));
-    let mut same = ports.filter(|container_port| container_port["containerPort"] == port).peekable();
-    same.peek().is_some() && !same.any(is_tcp)
+    let mut with_that_number = ports.filter(|container_port| container_port["containerPort"] == port).peekable();
+    with_that_number.peek().is_some() && !with_that_number.any(is_tcp)
 }
 
-fn of_call(edge: &Edge, manifests: &Manifests<'_>) -> Need {
+fn call_need(edge: &Edge, manifests: &Manifests<'_>) -> Need {
     let to = match callee(edge, manifests) {
         Some(callee) if !edge.port.is_some_and(|port| is_only_udp(callee, port)) => {
             Callee::Workload(callee.name.to_owned())
@@ -111,24 +111,24 @@ fn of_call(edge: &Edge, manifests: &Manifests<'_>) -> Need {
 
 /// The caller's need for DNS. A blocked lookup alone is not a failure: many servers look up names that they can do
 /// without.
-fn of_names(caller: &Workload<'_>, edges: &[&Edge], manifests: &Manifests<'_>, policies: &Policies) -> Option<Need> {
-    if edges.is_empty() || ["None", "Default"].iter().any(|own| caller.spec()["dnsPolicy"] == *own) {
+fn dns_need(caller: &Workload<'_>, edges: &[&Edge], manifests: &Manifests<'_>, policies: &Policies) -> Option<Need> {
+    if edges.is_empty() || ["None", "Default"].iter().any(|policy| caller.spec()["dnsPolicy"] == *policy) {
         return None;
     }
     let is_blocked = edges.iter().any(|edge| edge.to == Peer::dns() && !edge.obstacles.is_empty());
-    let needed = why_names_are_needed(caller, edges, manifests, policies);
-    let if_denied = match (is_blocked, &needed) {
+    let reason = why_dns_is_needed(caller, edges, manifests, policies);
+    let if_denied = match (is_blocked, &reason) {
         (false, _) => IfDenied::Nothing,
         (true, None) => IfDenied::Warning,
         (true, Some(_)) => IfDenied::Failure,
     };
-    let why = needed.unwrap_or_else(|| "it may have to resolve names".to_owned());
+    let why = reason.unwrap_or_else(|| "it may have to resolve names".to_owned());
     Some(Need { from: caller.name.to_owned(), to: Callee::Dns, port: None, why, if_denied })
 }
 
 /// Why a call that was never made needs DNS. Two of these three signs must apply: the call's host name is in the
 /// settings, an egress rule allows the call, and the pods have tried lookups.
-fn why_names_are_needed(
+fn why_dns_is_needed(
     caller: &Workload<'_>,
     edges: &[&Edge],
     manifests: &Manifests<'_>,
@@ -144,12 +144,12 @@ fn why_names_are_needed(
     let has_looked_up = lookups.iter().any(|edge| edge.is_observed)
         && !calls.iter().any(|edge| edge.is_observed)
         && !caller.containers().any(is_store);
-    let is_meant = |edge: &&&Edge| {
+    let is_intended_call = |edge: &&&Edge| {
         let Some(to) = callee(edge, manifests).filter(|_| !edge.is_observed) else { return false };
         let is_allowed = edge.obstacles.is_empty() && edge.port.is_some_and(|port| has_rule(to, port));
         is_allowed || (has_looked_up && edge.to != edge.from)
     };
-    if let Some(setting) = calls.iter().filter(is_meant).find_map(|edge| edge.setting.as_ref()) {
+    if let Some(setting) = calls.iter().filter(is_intended_call).find_map(|edge| edge.setting.as_ref()) {
         return Some(format!("it must resolve the name in its {setting}"));
     }
     if !has_looked_up {

@@ -36,13 +36,13 @@ impl Names {
     }
 
     /// The name of an object in a namespace that Gauntlet may not own.
-    fn beside(&self, what: &str) -> String {
+    fn prefixed(&self, what: &str) -> String {
         format!("{}{what}", self.prefix)
     }
 
     /// The name of the ConfigMap that controls stub pods.
     pub fn owner(&self) -> String {
-        self.beside("stubs")
+        self.prefixed("stubs")
     }
 }
 
@@ -94,7 +94,7 @@ pub fn for_plan(deployment: OverlayContract<'_>, plan: &Plan, names: &Names) -> 
     for source in &plan.sources {
         if let ProbeIdentity::Stranger(namespace) = &source.who {
             let namespace = namespace.clone();
-            let name = names.beside("stranger");
+            let name = names.prefixed("stranger");
             parties.push(Party {
                 who: source.who.clone(),
                 namespace,
@@ -109,16 +109,16 @@ pub fn for_plan(deployment: OverlayContract<'_>, plan: &Plan, names: &Names) -> 
 
 /// Stub pods for peers, whose namespaces may already exist and contain other pods.
 pub fn peers(network: &Network, plan: &Plan, names: &Names) -> Vec<StubPod> {
-    let called = plan.sources.iter().filter_map(|source| match &source.who {
+    let peer_names = plan.sources.iter().filter_map(|source| match &source.who {
         ProbeIdentity::Peer(name) => Some(name),
         _ => None,
     });
-    let peers = called.filter_map(|name| plan::peer(network, name));
+    let peers = peer_names.filter_map(|name| plan::peer(network, name));
     peers
         .map(|peer| StubPod {
             who: ProbeIdentity::Peer(peer.name.value.clone()),
             namespace: peer.namespace.clone(),
-            name: names.beside(&peer.name.value),
+            name: names.prefixed(&peer.name.value),
             labels: peer.labels.clone(),
             account: None,
         })
@@ -127,15 +127,15 @@ pub fn peers(network: &Network, plan: &Plan, names: &Names) -> Vec<StubPod> {
 
 /// The canaries, as pods.
 pub fn canaries(image: &str, names: &Names) -> Vec<Value> {
-    let [asks, answers] = CANARIES;
+    let [client, server] = CANARIES;
     let canary = |name, labels: Labels, listen: &[u16]| pod(image, &names.namespace, name, &labels, listen);
-    vec![canary(asks, Labels::new(), &[]), canary(answers, canary_labels(), &[OWN_PORT])]
+    vec![canary(client, Labels::new(), &[]), canary(server, canary_labels(), &[OWN_PORT])]
 }
 
 /// Namespaces that the harness pods need.
 pub fn namespaces<'a>(parties: &'a [Party], peers: &'a [StubPod], names: &'a Names) -> BTreeSet<&'a str> {
-    let own = parties.iter().map(|party| party.namespace.as_str());
-    own.chain(peers.iter().map(|peer| peer.namespace.as_str())).chain([names.namespace.as_str()]).collect()
+    let party_namespaces = parties.iter().map(|party| party.namespace.as_str());
+    party_namespaces.chain(peers.iter().map(|peer| peer.namespace.as_str())).chain([names.namespace.as_str()]).collect()
 }
 
 impl Party {
@@ -162,8 +162,8 @@ impl StubPod {
         Self {
             who,
             namespace: namespace.to_owned(),
-            name: names.beside(&format!("stub-{workload}")),
-            labels: labels.into_iter().filter(|(key, _)| !is_of_controllers(key)).collect(),
+            name: names.prefixed(&format!("stub-{workload}")),
+            labels: labels.into_iter().filter(|(key, _)| !is_controller_label(key)).collect(),
             account: Some(service_account(&template["spec"])).filter(|name| *name != "default").map(str::to_owned),
         }
     }
@@ -183,8 +183,8 @@ impl StubPod {
 }
 
 /// Whether a label is one that controllers add to their pods.
-fn is_of_controllers(key: &str) -> bool {
-    const THEIRS: [&str; 6] = [
+fn is_controller_label(key: &str) -> bool {
+    const CONTROLLER_LABELS: [&str; 6] = [
         "pod-template-hash",
         "controller-revision-hash",
         "controller-uid",
@@ -192,7 +192,7 @@ fn is_of_controllers(key: &str) -> bool {
         "statefulset.kubernetes.io/pod-name",
         "apps.kubernetes.io/pod-index",
     ];
-    THEIRS.contains(&key) || key.starts_with("batch.kubernetes.io/")
+    CONTROLLER_LABELS.contains(&key) || key.starts_with("batch.kubernetes.io/")
 }
 
 /// The ConfigMap that controls stub pods.

@@ -98,10 +98,10 @@ pub struct Destination {
 }
 
 impl Destination {
-    fn with_ports_of(&self, more: &Additions) -> Self {
+    fn with_ports_of(&self, additions: &Additions) -> Self {
         let mut extended = self.clone();
         if let DestinationKind::Pods(ProbeIdentity::Pods(workload)) = &self.what {
-            let ports = more.ports.get(workload).into_iter().flatten().map(|port| (*port, Protocol::Tcp));
+            let ports = additions.ports.get(workload).into_iter().flatten().map(|port| (*port, Protocol::Tcp));
             extended.ports.extend(ports.filter(|port| !self.ports.contains(port)));
         }
         extended
@@ -117,6 +117,7 @@ pub struct ExternalHost {
     pub tcp: Vec<u16>,
 }
 
+/// One cell of the matrix. `source` and `destination` are indexes into the lists of the [`Plan`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Planned {
     pub source: usize,
@@ -137,11 +138,16 @@ pub struct Plan {
 
 impl Plan {
     /// The matrix of a deployment, on a cluster that has these hosts outside of it.
-    pub fn new(deployment: OverlayContract<'_>, network: &Network, beyond: &[ExternalHost], more: &Additions) -> Self {
-        let undocumented = undocumented(deployment, more);
-        let sources = sources(deployment, network, more);
-        let documented = destinations(deployment, network, beyond, undocumented);
-        let destinations: Vec<Destination> = documented.iter().map(|to| to.with_ports_of(more)).collect();
+    pub fn new(
+        deployment: OverlayContract<'_>,
+        network: &Network,
+        external_hosts: &[ExternalHost],
+        additions: &Additions,
+    ) -> Self {
+        let undocumented = undocumented(deployment, additions);
+        let sources = sources(deployment, network, additions);
+        let documented = destinations(deployment, network, external_hosts, undocumented);
+        let destinations: Vec<Destination> = documented.iter().map(|to| to.with_ports_of(additions)).collect();
         let mut cells = Vec::new();
         for (source, from) in sources.iter().enumerate() {
             for (destination, to) in destinations.iter().enumerate() {
@@ -183,10 +189,11 @@ impl Plan {
     }
 }
 
-fn undocumented(deployment: OverlayContract<'_>, more: &Additions) -> u16 {
+/// A port that no workload is known to listen on.
+fn undocumented(deployment: OverlayContract<'_>, additions: &Additions) -> u16 {
     let mut documented: BTreeSet<u16> =
         deployment.workloads().flat_map(|workload| workload.ports.iter().map(|port| port.port.value)).collect();
-    documented.extend(more.ports.values().flatten());
+    documented.extend(additions.ports.values().flatten());
     UNDOCUMENTED.into_iter().find(|port| !documented.contains(port)).unwrap_or(UNDOCUMENTED[0])
 }
 
@@ -199,11 +206,11 @@ fn namespaces<'a>(deployment: OverlayContract<'a>) -> BTreeSet<&'a str> {
 fn worth_imitating_as_source<'a>(
     deployment: OverlayContract<'a>,
     network: &Network,
-    more: &Additions,
+    additions: &Additions,
 ) -> Vec<&'a WorkloadEntry> {
     let rules = network.ingress.iter().filter(|rule| rule.to.iter().any(|to| network.restricts_ingress(&to.value)));
     let mut names: BTreeSet<&str> = rules.flat_map(|rule| &rule.from).map(|name| name.value.as_str()).collect();
-    names.extend(more.look_alikes.iter().map(String::as_str));
+    names.extend(additions.look_alikes.iter().map(String::as_str));
     deployment.workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
 }
 
@@ -230,8 +237,8 @@ fn namespace_wide_peer(network: &Network, namespace: &str) -> Option<String> {
 
 const FOREIGN_NAME: &str = "a foreign pod";
 
-fn sources(deployment: OverlayContract<'_>, network: &Network, more: &Additions) -> Vec<Source> {
-    let own = deployment.workloads().map(|workload| {
+fn sources(deployment: OverlayContract<'_>, network: &Network, additions: &Additions) -> Vec<Source> {
+    let workload_sources = deployment.workloads().map(|workload| {
         let name = workload.name.value.clone();
         let who = if workload.kind.is_serving() {
             ProbeIdentity::Pods(name.clone())
@@ -240,26 +247,26 @@ fn sources(deployment: OverlayContract<'_>, network: &Network, more: &Additions)
         };
         Source { known_as: Some(name.clone()), name, who }
     });
-    let unknown = |name: String, who: ProbeIdentity| Source { name, known_as: None, who };
+    let unlisted_source = |name: String, who: ProbeIdentity| Source { name, known_as: None, who };
     let strangers = namespaces(deployment).into_iter().map(|namespace| Source {
         known_as: namespace_wide_peer(network, namespace),
-        ..unknown(stranger_name(namespace), ProbeIdentity::Stranger(namespace.to_owned()))
+        ..unlisted_source(stranger_name(namespace), ProbeIdentity::Stranger(namespace.to_owned()))
     });
-    let foreign = std::iter::once(unknown(FOREIGN_NAME.to_owned(), ProbeIdentity::Foreign));
-    let imitators = worth_imitating_as_source(deployment, network, more)
-        .into_iter()
-        .map(|workload| unknown(look_alike_name(workload), ProbeIdentity::LookAlike(workload.name.value.clone())));
+    let foreign = std::iter::once(unlisted_source(FOREIGN_NAME.to_owned(), ProbeIdentity::Foreign));
+    let look_alikes = worth_imitating_as_source(deployment, network, additions).into_iter().map(|workload| {
+        unlisted_source(look_alike_name(workload), ProbeIdentity::LookAlike(workload.name.value.clone()))
+    });
     let peers = network.peers.iter().map(|peer| {
         let name = peer.name.value.clone();
         Source { known_as: Some(name.clone()), who: ProbeIdentity::Peer(name.clone()), name }
     });
-    own.chain(strangers).chain(foreign).chain(imitators).chain(peers).collect()
+    workload_sources.chain(strangers).chain(foreign).chain(look_alikes).chain(peers).collect()
 }
 
 fn destinations(
     deployment: OverlayContract<'_>,
     network: &Network,
-    beyond: &[ExternalHost],
+    external_hosts: &[ExternalHost],
     undocumented: u16,
 ) -> Vec<Destination> {
     let tcp = |port: u16| (port, Protocol::Tcp);
@@ -279,37 +286,44 @@ fn destinations(
             all.push(Destination { name: format!("service {service}"), known_as, what, ports: documented(workload) });
         }
     }
-    let unknown = |name: String, who: ProbeIdentity, ports: Vec<(u16, Protocol)>| Destination {
+    let unlisted_destination = |name: String, who: ProbeIdentity, ports: Vec<(u16, Protocol)>| Destination {
         name,
         known_as: None,
         what: DestinationKind::Pods(who),
         ports,
     };
     for namespace in namespaces(deployment) {
-        let stranger =
-            unknown(stranger_name(namespace), ProbeIdentity::Stranger(namespace.to_owned()), vec![tcp(OWN_PORT)]);
+        let stranger = unlisted_destination(
+            stranger_name(namespace),
+            ProbeIdentity::Stranger(namespace.to_owned()),
+            vec![tcp(OWN_PORT)],
+        );
         all.push(Destination { known_as: namespace_wide_peer(network, namespace), ..stranger });
     }
-    all.push(unknown(FOREIGN_NAME.to_owned(), ProbeIdentity::Foreign, vec![tcp(OWN_PORT)]));
+    all.push(unlisted_destination(FOREIGN_NAME.to_owned(), ProbeIdentity::Foreign, vec![tcp(OWN_PORT)]));
     for workload in worth_imitating_as_destination(deployment, network) {
         let who = ProbeIdentity::LookAlike(workload.name.value.clone());
-        all.push(unknown(look_alike_name(workload), who, documented(workload)));
+        all.push(unlisted_destination(look_alike_name(workload), who, documented(workload)));
     }
-    let known = |name: &str, what: DestinationKind, ports: Vec<(u16, Protocol)>| Destination {
+    let named_destination = |name: &str, what: DestinationKind, ports: Vec<(u16, Protocol)>| Destination {
         name: name.to_owned(),
         known_as: Some(name.to_owned()),
         what,
         ports,
     };
-    all.push(known("dns", DestinationKind::Dns, vec![(DNS_PORT, Protocol::Udp), (DNS_PORT, Protocol::Tcp)]));
-    all.push(known("api-server", DestinationKind::ApiServer, vec![tcp(API_PORT)]));
-    all.push(known("nodes", DestinationKind::Nodes, vec![tcp(NODE_PORT)]));
-    for (place, host) in beyond.iter().enumerate() {
+    all.push(named_destination(
+        "dns",
+        DestinationKind::Dns,
+        vec![(DNS_PORT, Protocol::Udp), (DNS_PORT, Protocol::Tcp)],
+    ));
+    all.push(named_destination("api-server", DestinationKind::ApiServer, vec![tcp(API_PORT)]));
+    all.push(named_destination("nodes", DestinationKind::Nodes, vec![tcp(NODE_PORT)]));
+    for (index, host) in external_hosts.iter().enumerate() {
         if host.is_private && !network.excludes_private_ranges {
             continue;
         }
         let ports = host.tcp.iter().copied().map(tcp).collect();
-        all.push(known(&host.name, DestinationKind::Outside(place), ports));
+        all.push(named_destination(&host.name, DestinationKind::Outside(index), ports));
     }
     all
 }

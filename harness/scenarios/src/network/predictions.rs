@@ -34,9 +34,9 @@ pub struct Predictions<'a> {
 impl Predictions<'_> {
     pub fn of(&self, cell: &Planned) -> Prediction {
         let rulings = self.rulings(cell, cell.port);
-        let needs = self.needs.iter().filter(|need| self.is_for(need, cell));
-        let need = needs.max_by_key(|need| need.if_denied).cloned().or_else(|| self.long_answers(cell));
-        let need = self.by_service_port(cell, &rulings).or(need);
+        let needs = self.needs.iter().filter(|need| self.need_matches_cell(need, cell));
+        let need = needs.max_by_key(|need| need.if_denied).cloned().or_else(|| self.dns_over_tcp_need(cell));
+        let need = self.target_port_need(cell, &rulings).or(need);
         let expected = expect(&rulings, need.as_ref());
         let is_in_doubt = !matches!(expected, Expected::Allowed(_)) && !rulings.iter().any(Ruling::passes);
         let call = need.filter(|need| is_in_doubt && need.if_denied > IfDenied::Nothing);
@@ -48,7 +48,7 @@ impl Predictions<'_> {
     /// Whether some probe tries this need, or there is nothing to try, as between a pod and itself.
     pub fn is_probed(&self, need: &Need) -> bool {
         let plan = self.probe_plan;
-        let mut cells = plan.plan.cells.iter().filter(|cell| self.is_for(need, cell));
+        let mut cells = plan.plan.cells.iter().filter(|cell| self.need_matches_cell(need, cell));
         cells.any(|cell| !plan.probes(cell).is_empty() || plan.not_probed(cell).is_some())
     }
 
@@ -63,7 +63,7 @@ impl Predictions<'_> {
         let (_, to) = self.parties(cell);
         let is_defined = matches!(to, DestinationKind::Pods(_) | DestinationKind::Dns | DestinationKind::Outside(_));
         let rulings = self.probe_plan.probes(cell).into_iter().map(|(_, member, _, reached)| {
-            let other = reached.and_then(|place| self.probe_plan.members.all.get(place));
+            let other = reached.and_then(|index| self.probe_plan.members.all.get(index));
             if !is_defined || member.is_opaque || other.is_some_and(|other| other.is_opaque) {
                 return Ruling::Unclear;
             }
@@ -72,7 +72,7 @@ impl Predictions<'_> {
         rulings.collect()
     }
 
-    fn is_for(&self, need: &Need, cell: &Planned) -> bool {
+    fn need_matches_cell(&self, need: &Need, cell: &Planned) -> bool {
         let (from, to) = self.parties(cell);
         let is_callee = match (&need.to, to) {
             (Callee::Workload(name), DestinationKind::Pods(ProbeIdentity::Pods(pods))) => {
@@ -87,12 +87,14 @@ impl Predictions<'_> {
     }
 
     /// The need of a source that policies admit to a Service's port, but not to its target port.
-    fn by_service_port(&self, cell: &Planned, rulings: &[Ruling]) -> Option<Need> {
+    fn target_port_need(&self, cell: &Planned, rulings: &[Ruling]) -> Option<Need> {
         let (from, DestinationKind::Pods(ProbeIdentity::Pods(to))) = self.parties(cell) else { return None };
         let is_denied = cell.protocol == Protocol::Tcp && rulings.iter().all(|ruling| ruling.denial().is_some());
-        let is_admitted = |named: &&ServicePort| {
-            let mut rulings = self.rulings(cell, named.port).into_iter();
-            named.workload == *to && named.target_port == cell.port && rulings.all(|ruling| ruling.passes())
+        let is_admitted = |service_port: &&ServicePort| {
+            let mut rulings = self.rulings(cell, service_port.port).into_iter();
+            service_port.workload == *to
+                && service_port.target_port == cell.port
+                && rulings.all(|ruling| ruling.passes())
         };
         let why = self.service_ports.iter().filter(|_| is_denied).find(is_admitted)?.reason();
         let from = from.workload().unwrap_or_default().to_owned();
@@ -100,14 +102,16 @@ impl Predictions<'_> {
     }
 
     /// The need for DNS over TCP, for a workload that needs and is allowed DNS over UDP.
-    fn long_answers(&self, cell: &Planned) -> Option<Need> {
+    fn dns_over_tcp_need(&self, cell: &Planned) -> Option<Need> {
         let udp = Planned { protocol: Protocol::Udp, ..cell.clone() };
-        let need = self.needs.iter().find(|need| need.to == Callee::Dns && self.is_for(need, &udp))?;
+        let need = self.needs.iter().find(|need| need.to == Callee::Dns && self.need_matches_cell(need, &udp))?;
         let why = "resolvers ask over TCP when an answer is too long for UDP".to_owned();
         let has_udp = self.rulings(&udp, udp.port).iter().all(Ruling::passes);
         has_udp.then(|| Need { why, if_denied: IfDenied::Warning, ..need.clone() })
     }
 
+    /// Expects a denial, for a warning, if a policy seems intended to separate a workload from foreign pods but does
+    /// not.
     fn restriction(&self, cell: &Planned, rulings: &[Ruling]) -> Option<(Concern, Expected)> {
         let (workload, end) = match self.parties(cell) {
             (ProbeIdentity::Foreign, DestinationKind::Pods(to)) => (to.workload()?, ConnectionEnd::Destination),
@@ -122,6 +126,8 @@ impl Predictions<'_> {
         Some((Concern::Restriction(workload.to_owned()), Expected::Denied(opening.void_restriction(self.objects)?)))
     }
 
+    /// Expects a denial, for a warning, if the cell leads from a pod that is not part of the deployment to a store's
+    /// port.
     fn store(&self, cell: &Planned, rulings: &[Ruling]) -> Option<(Concern, Expected)> {
         use ProbeIdentity::{Foreign, LookAlike, Pods, Stranger};
         let (Stranger(_) | Foreign | LookAlike(_), DestinationKind::Pods(Pods(to))) = self.parties(cell) else {
@@ -129,7 +135,7 @@ impl Predictions<'_> {
         };
         let servers = self.stores.iter().find(|store| store.workload == *to && store.ports.contains(&cell.port))?;
         let why = match rulings.iter().find(|ruling| ruling.passes()) {
-            Some(Ruling::Allowed(by)) => format!("{by} lets a stranger reach this store"),
+            Some(Ruling::Allowed(policy_names)) => format!("{policy_names} lets a stranger reach this store"),
             Some(_) => "the deployment has NetworkPolicies, but none restricts the ingress of this store".to_owned(),
             None => "a stranger should not reach a store".to_owned(),
         };
@@ -148,7 +154,7 @@ fn expect(rulings: &[Ruling], need: Option<&Need>) -> Expected {
     match (rulings.iter().find_map(Ruling::denial), first) {
         (Some(rules), _) => Expected::Denied(rules.to_owned()),
         _ if !all_pass => Expected::Open("it depends on the network of the cluster".to_owned()),
-        (None, Ruling::Allowed(by)) => Expected::Allowed(by.clone()),
+        (None, Ruling::Allowed(policy_names)) => Expected::Allowed(policy_names.clone()),
         (None, _) => Expected::Open("no policy selects either end".to_owned()),
     }
 }

@@ -16,7 +16,7 @@ pub struct Member {
     pub address: String,
     pub node: String,
     pub subject: Subject,
-    /// See [`is_opaque`].
+    /// Whether probes say nothing about the pod's policies. See [`is_opaque`].
     pub is_opaque: bool,
     pub role: Role,
 }
@@ -47,7 +47,7 @@ pub enum Role {
     Destination,
 }
 
-/// A pod, and the container in it that is awaited.
+/// A pod and its probe container. It becomes a [`Member`] once that container runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ProbeSource {
     pub who: ProbeIdentity,

@@ -25,7 +25,8 @@ pub struct MatrixProbePlan<'a> {
 }
 
 impl MatrixProbePlan<'_> {
-    /// Every probe of a cell, with its source and target.
+    /// Every probe of a cell: the index of the probing member, that member, the target, and the index of the target's
+    /// member if it is one.
     pub fn probes(&self, cell: &Planned) -> Vec<(usize, &Member, Target, Option<usize>)> {
         let resolved = &self.resolved[cell.destination];
         let mut probes = Vec::new();
@@ -40,29 +41,30 @@ impl MatrixProbePlan<'_> {
     /// The destination of a probe as policies see it. `reached` is its index among the members, if it is one.
     pub fn end(&self, cell: &Planned, reached: Option<usize>) -> End {
         let resolved = &self.resolved[cell.destination];
-        let member = reached.or(resolved.behind.first().copied()).and_then(|place| self.members.all.get(place));
+        let member = reached.or(resolved.behind.first().copied()).and_then(|index| self.members.all.get(index));
         member.map_or_else(|| resolved.end.clone(), Member::end)
     }
 
+    /// The probes of all cells.
     pub fn everything(&self) -> ProbeRequests {
-        let mut wanted = ProbeRequests::new();
+        let mut requests = ProbeRequests::new();
         for (prober, _, target, _) in self.plan.cells.iter().flat_map(|cell| self.probes(cell)) {
-            wanted.entry(prober).or_default().insert(target);
+            requests.entry(prober).or_default().insert(target);
         }
-        wanted
+        requests
     }
 
     /// The control probes: from sources allowed to reach a target, from every pod to itself, and from a pod without
     /// policies to targets other than restricted pods.
     pub fn controls(&self, judged: &[Planned]) -> ProbeRequests {
-        let mut wanted = ProbeRequests::new();
+        let mut requests = ProbeRequests::new();
         for cell in judged.iter().filter(|cell| matches!(cell.expected, Expected::Allowed(_))) {
             for (prober, _, target, _) in self.probes(cell) {
-                wanted.entry(prober).or_default().insert(target);
+                requests.entry(prober).or_default().insert(target);
             }
         }
-        for (place, destination) in self.plan.destinations.iter().enumerate() {
-            let resolved = &self.resolved[place];
+        for (index, destination) in self.plan.destinations.iter().enumerate() {
+            let resolved = &self.resolved[index];
             let needs_foreign_probe = match &destination.what {
                 DestinationKind::Pods(_) => false,
                 DestinationKind::Service { workload, .. } => !self.network.restricts_ingress(workload),
@@ -74,23 +76,23 @@ impl MatrixProbePlan<'_> {
             for (port, protocol) in destination.ports.iter().copied() {
                 for way in &resolved.ways {
                     if let Some(pod) = way.pod.filter(|pod| self.members.can_probe(*pod)) {
-                        wanted.entry(pod).or_default().insert(targets::target(way, port, protocol));
+                        requests.entry(pod).or_default().insert(targets::target(way, port, protocol));
                     }
                     if needs_foreign_probe {
                         for (foreign_prober, _) in self.members.probers(&ProbeIdentity::Foreign) {
-                            wanted.entry(foreign_prober).or_default().insert(targets::target(way, port, protocol));
+                            requests.entry(foreign_prober).or_default().insert(targets::target(way, port, protocol));
                         }
                     }
                 }
             }
         }
-        wanted
+        requests
     }
 
     /// The probes to retry with a longer timeout: allowed ones that timed out or were refused, since policies admit new
     /// pods with a delay, and those whose name did not resolve.
     pub fn retry_candidates(&self, judged: &[Planned], sweep: &Sweep) -> ProbeRequests {
-        let mut wanted = ProbeRequests::new();
+        let mut requests = ProbeRequests::new();
         for cell in judged {
             let retry_on = match cell.expected {
                 Expected::Allowed(_) => {
@@ -101,11 +103,11 @@ impl MatrixProbePlan<'_> {
             };
             for (prober, _, target, _) in self.probes(cell) {
                 if retry_on.contains(&sweep.result(prober, &target)) {
-                    wanted.entry(prober).or_default().insert(target);
+                    requests.entry(prober).or_default().insert(target);
                 }
             }
         }
-        wanted
+        requests
     }
 
     /// How every target answered a client that may reach it, before and after.
@@ -113,8 +115,8 @@ impl MatrixProbePlan<'_> {
         let before = answered(before);
         let after = answered(after);
         let mut controls: BTreeMap<Target, ControlProbes> = BTreeMap::new();
-        for (place, destination) in self.plan.destinations.iter().enumerate() {
-            let resolved = &self.resolved[place];
+        for (index, destination) in self.plan.destinations.iter().enumerate() {
+            let resolved = &self.resolved[index];
             for (port, protocol) in destination.ports.iter().copied() {
                 let behind = resolved.behind.iter().filter_map(|pod| self.members.all.get(*pod));
                 let behind: Vec<Target> = behind.map(|member| Target::new(&member.address, port, protocol)).collect();
@@ -156,8 +158,8 @@ pub fn must_listen(deployment: OverlayContract<'_>, objects: &[Value], what: &De
     };
     let mut documented = deployment.workload(workload).into_iter().flat_map(|workload| &workload.ports);
     let is_documented = documented.any(|documented| documented.port.value == port);
-    let own = objects.iter().filter(|object| object["metadata"]["name"] == workload.as_str());
-    let containers: Vec<&Value> = own.flat_map(images::containers).collect();
+    let workload_objects = objects.iter().filter(|object| object["metadata"]["name"] == workload.as_str());
+    let containers: Vec<&Value> = workload_objects.flat_map(images::containers).collect();
     let declares = |container: &&Value| container_ports(container).any(|(_, declared)| declared == port);
     is_documented
         && (containers.iter().any(declares) || !containers.iter().any(|container| images::is_listener(container)))
@@ -166,8 +168,8 @@ pub fn must_listen(deployment: OverlayContract<'_>, objects: &[Value], what: &De
 /// The best result for each target in a sweep of control probes, from any source.
 fn answered(sweep: &Sweep) -> BTreeMap<Target, ProbeResult> {
     let mut answers = BTreeMap::new();
-    for ((_, target), seen) in &sweep.seen {
-        match seen {
+    for ((_, target), result) in &sweep.seen {
+        match result {
             ProbeResult::Open => drop(answers.insert(target.clone(), ProbeResult::Open)),
             ProbeResult::Refused => drop(answers.entry(target.clone()).or_insert(ProbeResult::Refused)),
             ProbeResult::Timeout | ProbeResult::Unresolved | ProbeResult::ProbeFailed => {}

@@ -27,40 +27,45 @@ impl Opening<'_> {
         let is_ingress = self.end == ConnectionEnd::Destination;
         let (rules, kind) = if is_ingress { ("ingress", "Ingress") } else { ("egress", "Egress") };
         let lacks_type = |policy: &&Value| {
-            let mut typed = (*policy).clone();
-            typed["spec"]["policyTypes"] = json!([kind]);
-            list(&policy["spec"], rules).next().is_some() && !denies(policy) && denies(&typed)
+            let mut with_type = (*policy).clone();
+            with_type["spec"]["policyTypes"] = json!([kind]);
+            list(&policy["spec"], rules).next().is_some() && !denies(policy) && denies(&with_type)
         };
         if let Some(policy) = policies().find(lacks_type).map(name) {
             return Some(format!("NetworkPolicy {policy} has {rules} rules, but {kind} is not among its policyTypes"));
         }
         // Exempting a workload from the egress rules of its namespace is usual.
-        let open = policies().find(|policy| is_ingress && self.effect(policy, objects) == Some(Effect::Allowed))?;
+        let allowing_policy =
+            policies().find(|policy| is_ingress && self.effect(policy, objects) == Some(Effect::Allowed))?;
         // Gauntlet's own policies open the replacements of outside hosts on purpose.
-        let opener = Some(name(open)).filter(|name| !name.starts_with("gauntlet-"))?;
-        if denies(&with_peers(open, join_selectors)) {
+        let allowing_name = Some(name(allowing_policy)).filter(|name| !name.starts_with("gauntlet-"))?;
+        if denies(&with_peers(allowing_policy, join_selectors)) {
             return Some(format!(
-                "NetworkPolicy {opener} has `namespaceSelector: {{}}` and a podSelector as two peers, \
+                "NetworkPolicy {allowing_name} has `namespaceSelector: {{}}` and a podSelector as two peers, \
                  and the first admits everybody"
             ));
         }
-        let closed = name(policies().find(|policy| denies(policy) && self.is_meant_by(policy, objects))?);
-        Some(format!("NetworkPolicy {closed} restricts it, but NetworkPolicy {opener} opens it to everybody"))
+        let denying_name =
+            name(policies().find(|policy| denies(policy) && self.is_meant_to_be_denied_by(policy, objects))?);
+        Some(format!(
+            "NetworkPolicy {denying_name} restricts it, but NetworkPolicy {allowing_name} opens it to everybody"
+        ))
     }
 
     /// Whether `policy` is meant to deny this connection. Opening single ports is the normal use of a default-deny
     /// policy, so an open port counts only against a rule that restricts the sources of that port or workload.
-    fn is_meant_by(self, policy: &Value, objects: &[Value]) -> bool {
+    fn is_meant_to_be_denied_by(self, policy: &Value, objects: &[Value]) -> bool {
         let for_everybody = with_peers(policy, Vec::clear);
         let has_rule = |port| Self { port, ..self }.effect(&for_everybody, objects) == Some(Effect::Allowed);
         let names_pods = policy["spec"]["podSelector"].as_object().is_some_and(|selector| !selector.is_empty());
         self.port == self.unused_port || (has_rule(self.port) && (names_pods || !has_rule(self.unused_port)))
     }
 
+    /// The effect that `policy` would have on this connection if it were the only policy.
     fn effect(self, policy: &Value, objects: &[Value]) -> Option<Effect> {
         let namespaces = objects.iter().filter(|object| object["kind"] == "Namespace");
-        let alone = Policies::from_objects(namespaces.chain([policy]));
-        let effects = alone.explain(self.from, self.to, self.port, Protocol::Tcp);
+        let single_policy = Policies::from_objects(namespaces.chain([policy]));
+        let effects = single_policy.explain(self.from, self.to, self.port, Protocol::Tcp);
         effects.into_iter().find(|effect| effect.end == self.end).map(|effect| effect.effect)
     }
 }
@@ -69,7 +74,7 @@ fn name(policy: &Value) -> &str {
     policy["metadata"]["name"].as_str().unwrap_or_default()
 }
 
-/// The policy with other peers in its ingress rules.
+/// A copy of the policy in which `change` has been applied to the `from` list of each ingress rule.
 fn with_peers(policy: &Value, change: fn(&mut Vec<Value>)) -> Value {
     let mut changed = policy.clone();
     let rules = changed["spec"]["ingress"].as_array_mut().into_iter().flatten();

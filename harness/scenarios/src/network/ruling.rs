@@ -19,12 +19,12 @@ pub enum Ruling {
 impl Ruling {
     /// Plugins differ in whether an `ipBlock` covers pods, so a ruling must not depend on a pod's address.
     pub fn new(policies: &Policies, from: &End, to: &End, port: u16, protocol: Protocol) -> Self {
-        let anywhere = |end: &End| End { address: end.address.filter(|_| end.pod.is_none()), ..end.clone() };
-        let is_denied_here = policies.denial(from, to, port, protocol).is_some();
-        let from = anywhere(from);
-        let to = anywhere(to);
+        let without_pod_address = |end: &End| End { address: end.address.filter(|_| end.pod.is_none()), ..end.clone() };
+        let is_denied_with_addresses = policies.denial(from, to, port, protocol).is_some();
+        let from = without_pod_address(from);
+        let to = without_pod_address(to);
         if let Some(rules) = policies.denial(&from, &to, port, protocol) {
-            return if is_denied_here { Self::Denied(rules) } else { Self::Unclear };
+            return if is_denied_with_addresses { Self::Denied(rules) } else { Self::Unclear };
         }
         let effects = policies.explain(&from, &to, port, protocol);
         if effects.iter().any(|effect| effect.effect == Effect::Unclear) {

@@ -38,13 +38,15 @@ pub fn find(manifests: &Manifests<'_>) -> Vec<ServicePort> {
     found
 }
 
-/// A policy for several workloads may name the port for another one.
+/// Whether a policy for the workload names `port`, although no workload that it selects listens on that port. All
+/// selected workloads count, since a policy for several workloads may name the port for any of them.
 fn is_only_for_service<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, port: u16) -> bool {
     let names_port = |policy: &&Manifest| {
         let rules = list(&policy.object["spec"], "ingress");
-        selects(policy, workload) && rules.flat_map(|rule| list(rule, "ports")).any(|named| named["port"] == port)
+        selects(policy, workload)
+            && rules.flat_map(|rule| list(rule, "ports")).any(|rule_port| rule_port["port"] == port)
     };
-    let has_port = |other: &&Workload<'a>| manifests.ports(other).iter().any(|(_, own)| *own == port);
+    let has_port = |other: &&Workload<'a>| manifests.ports(other).iter().any(|(_, number)| *number == port);
     let policies: Vec<&Manifest> = manifests.by_kind("NetworkPolicy").filter(names_port).collect();
     let mut listeners = manifests.workloads.iter().filter(has_port);
     !policies.is_empty() && !listeners.any(|other| policies.iter().any(|policy| selects(policy, other)))

@@ -21,26 +21,26 @@ pub struct Servers {
     pub peers: BTreeSet<String>,
 }
 
-/// The servers of all stores, also of those that clients cannot use or that have no driver.
+/// The servers of all stores, including stores that clients cannot use or that have no driver.
 pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
     let deployment = ctx.overlay_contract();
     let mut all = Vec::new();
     for store in deployment.stores() {
         let roles_change = !store.managers().is_empty() || deployment.consensus(&store.name).is_some();
-        all.extend(of_store(store, roles_change, manifests));
+        all.extend(servers_of_store(store, roles_change, manifests));
     }
     for (store, _) in
         ctx.unusable_stores().iter().filter(|(_, why)| matches!(why, Unusable::Untestable(_) | Unusable::Split(_)))
     {
         // The pods may be unrelated servers, which do not call each other's client port.
-        for mut servers in of_store(store, false, manifests) {
+        for mut servers in servers_of_store(store, false, manifests) {
             servers.peer_ports.remove(&store.port.value);
             all.push(servers);
         }
     }
     for workload in &manifests.workloads {
-        let was_asked = ctx.unusable_stores().iter().any(|(store, _)| store.runs_in(workload.name));
-        let is_known = was_asked || all.iter().any(|servers| servers.workload == workload.name);
+        let is_unusable_store = ctx.unusable_stores().iter().any(|(store, _)| store.runs_in(workload.name));
+        let is_known = is_unusable_store || all.iter().any(|servers| servers.workload == workload.name);
         if let Some(found) = manifests::stores::recognise(manifests, workload).filter(|_| !is_known) {
             let ports = container_ports(found.container).filter(|(name, _)| !name.contains("metrics"));
             let ports = ports.map(|(_, port)| port).collect();
@@ -56,7 +56,9 @@ pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
     all
 }
 
-fn of_store(store: &Store, roles_change: bool, manifests: &Manifests<'_>) -> Vec<Servers> {
+/// One entry for each workload of a store, including its managers: workloads without data that direct failovers, such
+/// as Redis Sentinel. `roles_change` says whether a replica can become the primary.
+fn servers_of_store(store: &Store, roles_change: bool, manifests: &Manifests<'_>) -> Vec<Servers> {
     let managers: BTreeSet<String> = store.managers().iter().map(|manager| manager.workload.clone()).collect();
     let members: BTreeSet<String> = store.workloads().map(str::to_owned).chain(managers.clone()).collect();
     let mut all = Vec::new();

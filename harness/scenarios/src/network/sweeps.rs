@@ -27,18 +27,19 @@ impl Sweep {
 }
 
 /// Runs all requested probes, each on a new connection.
-pub async fn run(access: &Access, members: &[Member], wanted: &ProbeRequests, timeout: Duration) -> Sweep {
-    let asked = wanted.iter().filter(|(_, targets)| !targets.is_empty()).filter_map(|(prober, targets)| {
+pub async fn run(access: &Access, members: &[Member], requests: &ProbeRequests, timeout: Duration) -> Sweep {
+    let probe_runs = requests.iter().filter(|(_, targets)| !targets.is_empty()).filter_map(|(prober, targets)| {
         let member = members.get(*prober)?;
         let targets: Vec<Target> = targets.iter().cloned().collect();
         Some(async move {
-            let place = ContainerRef { namespace: &member.namespace, pod: &member.pod, container: &member.container };
-            let answers = probe::probe(access, place, &targets, timeout).await;
+            let container =
+                ContainerRef { namespace: &member.namespace, pod: &member.pod, container: &member.container };
+            let answers = probe::probe(access, container, &targets, timeout).await;
             (*prober, targets, answers)
         })
     });
     let mut sweep = Sweep::default();
-    for (prober, targets, answers) in join_all(asked).await {
+    for (prober, targets, answers) in join_all(probe_runs).await {
         match answers {
             Ok(answers) => sweep.seen.extend(targets.into_iter().map(|target| (prober, target)).zip(answers)),
             Err(error) => sweep.errors.push(error.message),

@@ -54,31 +54,36 @@ pub fn external_hosts(ctx: &ScenarioContext) -> Vec<ExternalHost> {
 pub async fn resolve(ctx: &ScenarioContext, plan: &Plan, members: &Members) -> Result<Vec<Resolved>, Error> {
     let mut resolved = Vec::new();
     for destination in &plan.destinations {
-        resolved.push(one(ctx, destination, members).await?);
+        resolved.push(resolve_destination(ctx, destination, members).await?);
     }
     Ok(resolved)
 }
 
-async fn one(ctx: &ScenarioContext, destination: &Destination, members: &Members) -> Result<Resolved, Error> {
-    let plain = |host: String| Way { host, pod: None, node: None, ports: None };
-    let only = |host: Option<String>| Resolved { ways: host.map(plain).into_iter().collect(), ..Resolved::default() };
+async fn resolve_destination(
+    ctx: &ScenarioContext,
+    destination: &Destination,
+    members: &Members,
+) -> Result<Resolved, Error> {
+    let way_to = |host: String| Way { host, pod: None, node: None, ports: None };
+    let single_host =
+        |host: Option<String>| Resolved { ways: host.map(way_to).into_iter().collect(), ..Resolved::default() };
     Ok(match &destination.what {
         DestinationKind::Pods(who) => {
             let pods: Vec<(usize, &Member)> = members.reached(who).collect();
-            let way = |(place, member): &(usize, &Member)| Way { pod: Some(*place), ..plain(member.address.clone()) };
+            let way = |(index, member): &(usize, &Member)| Way { pod: Some(*index), ..way_to(member.address.clone()) };
             Resolved { ways: pods.iter().map(way).collect(), ..Resolved::default() }
         }
         DestinationKind::Service { workload, service } => {
             let who = super::plan::ProbeIdentity::Pods(workload.clone());
             let pods: Vec<(usize, &Member)> = members.reached(&who).collect();
             let namespace = ctx.overlay_contract().workload(workload).map_or("default", |w| &w.namespace.value);
-            let found = get(ctx, namespace, service).await?;
+            let found = get_service(ctx, namespace, service).await?;
             let subject = pods.first().map(|(_, member)| &member.subject);
             let pod = pods.first().map(|(_, member)| member.address.as_str());
-            let way = found.map(|found| Way { ports: Some(ports(&found, subject)), ..plain(host(&found, pod)) });
+            let way = found.map(|found| Way { ports: Some(ports(&found, subject)), ..way_to(host(&found, pod)) });
             Resolved {
                 ways: way.into_iter().collect(),
-                behind: pods.into_iter().map(|(place, _)| place).collect(),
+                behind: pods.into_iter().map(|(index, _)| index).collect(),
                 ..Resolved::default()
             }
         }
@@ -86,32 +91,32 @@ async fn one(ctx: &ScenarioContext, destination: &Destination, members: &Members
         DestinationKind::Dns => {
             let host = dns(ctx).await?;
             let address = host.as_ref().and_then(|host| host.parse().ok());
-            Resolved { end: End { pod: Some(Subject::dns()), address }, ..only(host) }
+            Resolved { end: End { pod: Some(Subject::dns()), address }, ..single_host(host) }
         }
         DestinationKind::ApiServer => {
-            only(get(ctx, "default", "kubernetes").await?.map(|service| host(&service, None)))
+            single_host(get_service(ctx, "default", "kubernetes").await?.map(|service| host(&service, None)))
         }
         DestinationKind::Nodes => {
             let nodes = ctx.view().snapshot().nodes;
             let way = |node: &std::sync::Arc<k8s_openapi::api::core::v1::Node>| {
                 let addresses = node.status.as_ref()?.addresses.as_ref()?;
                 let address = addresses.iter().find(|address| address.type_ == "InternalIP")?;
-                Some(Way { node: Some(node.name_any()), ..plain(address.address.clone()) })
+                Some(Way { node: Some(node.name_any()), ..way_to(address.address.clone()) })
             };
             let mut ways: Vec<Way> = nodes.iter().filter_map(way).collect();
             ways.sort_by(|a, b| a.node.cmp(&b.node));
             let address = ways.first().and_then(|way| way.host.parse().ok());
             Resolved { ways, end: End { pod: None, address }, ..Resolved::default() }
         }
-        DestinationKind::Outside(place) => {
-            let address = ctx.cluster().outside_hosts().get(*place).map(|host| host.address);
+        DestinationKind::Outside(index) => {
+            let address = ctx.cluster().outside_hosts().get(*index).map(|host| host.address);
             let end = End { pod: None, address };
-            Resolved { end, ..only(address.map(|address| address.to_string())) }
+            Resolved { end, ..single_host(address.map(|address| address.to_string())) }
         }
     })
 }
 
-async fn get(ctx: &ScenarioContext, namespace: &str, name: &str) -> Result<Option<Service>, Error> {
+async fn get_service(ctx: &ScenarioContext, namespace: &str, name: &str) -> Result<Option<Service>, Error> {
     let api: Api<Service> = Api::namespaced(ctx.access().client.clone(), namespace);
     api.get_opt(name).await.with_context(|| format!("cannot look for Service {namespace}/{name}"))
 }
@@ -132,19 +137,19 @@ fn host(service: &Service, pod: Option<&str>) -> String {
     address.unwrap_or_else(named)
 }
 
-/// The ports of the pods behind a Service, each with the one on which it is reached.
-/// A headless Service only names the pods, so their own ports count.
+/// Maps each port of the pods behind a Service to the Service's port that leads to it. A headless Service does not
+/// translate ports, so each port maps to itself.
 fn ports(service: &Service, subject: Option<&Subject>) -> BTreeMap<u16, u16> {
     let is_headless = service.spec.as_ref().is_some_and(|spec| spec.cluster_ip.as_deref() == Some("None"));
     let ports = service.spec.iter().flat_map(|spec| spec.ports.iter().flatten());
     let pair = |port: &ServicePort| {
-        let own = u16::try_from(port.port).ok()?;
+        let service_port = u16::try_from(port.port).ok()?;
         let target = match &port.target_port {
             Some(IntOrString::Int(number)) => u16::try_from(*number).ok()?,
             Some(IntOrString::String(name)) => *subject?.ports.get(name)?,
-            None => own,
+            None => service_port,
         };
-        Some((target, if is_headless { target } else { own }))
+        Some((target, if is_headless { target } else { service_port }))
     };
     ports.filter_map(pair).collect()
 }
@@ -155,9 +160,9 @@ pub fn ways_from<'a>(resolved: &'a Resolved, prober: usize, member: &Member, por
     if resolved.behind.contains(&prober) {
         return vec![];
     }
-    let there = |way: &&Way| way.ports.as_ref().is_none_or(|ports| ports.contains_key(&port));
-    let foreign = |way: &&Way| way.pod != Some(prober) && way.node.as_ref() != Some(&member.node);
-    let all = resolved.ways.iter().filter(there).filter(foreign);
+    let offers_port = |way: &&Way| way.ports.as_ref().is_none_or(|ports| ports.contains_key(&port));
+    let leads_elsewhere = |way: &&Way| way.pod != Some(prober) && way.node.as_ref() != Some(&member.node);
+    let all = resolved.ways.iter().filter(offers_port).filter(leads_elsewhere);
     let is_node = resolved.ways.iter().any(|way| way.node.is_some());
     all.take(if is_node { 1 } else { usize::MAX }).collect()
 }

@@ -54,7 +54,7 @@ impl Suspects {
         if let Some(first) = suspect.next().cloned() {
             return Some(self.check.warning(SuspectConnections { first, more: suspect.count() }));
         }
-        let have_held = self.cells.iter().all(|cell| cell.outcome == Some(Outcome::Passed));
-        have_held.then(|| self.check.passed(NoSuspectConnection { probed: self.cells.len() }))
+        let all_passed = self.cells.iter().all(|cell| cell.outcome == Some(Outcome::Passed));
+        all_passed.then(|| self.check.passed(NoSuspectConnection { probed: self.cells.len() }))
     }
 }
