@@ -223,13 +223,14 @@ impl Cluster for Running {
             CrashContainer, DelayTraffic, DrainNodes, EnforcePolicies, EnterPods, FillVolumes, LoadPods, LoseUnsynced,
             MakeVolumes, MeasureProcessors, RestoreData, ShapeNetwork, StopApi, StopNode,
         };
-        let of_nodes =
+        let node_capabilities =
             [CrashContainer, StopNode, LoseUnsynced, DrainNodes, ShapeNetwork, DelayTraffic, EnforcePolicies];
-        let others = [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, MakeVolumes, FillVolumes];
+        let other_capabilities =
+            [StopApi, EnterPods, LoadPods, RestoreData, MeasureProcessors, MakeVolumes, FillVolumes];
         let with_cgroups = self.info.enforces_limits.then_some(Capability::StressContainer);
-        of_nodes
+        node_capabilities
             .into_iter()
-            .chain(others)
+            .chain(other_capabilities)
             .chain([Capability::DivertHosts, Capability::MapImages])
             .chain(with_cgroups)
             .collect()
@@ -254,8 +255,8 @@ impl Cluster for Running {
     async fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay> {
         let doing = format!("cannot read the simulated delays of {namespace}/{pod}");
         // Delays only explain a failure. If they cannot be read, the failure is still reported.
-        let met = with_timeout(doing, self.admin().met_delays(namespace, pod)).await.unwrap_or_default();
-        met.into_iter().map(delay).collect()
+        let delays = with_timeout(doing, self.admin().met_delays(namespace, pod)).await.unwrap_or_default();
+        delays.into_iter().map(delay).collect()
     }
 
     async fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String> {
@@ -364,17 +365,17 @@ impl Cluster for Running {
 
     async fn ended(&self, progress: &dyn Progress) -> Error {
         let admin = self.admin();
-        let gone = async {
+        let server_exit = async {
             if admin.ended().await.is_err() {
                 // Later requests will detect the termination.
                 std::future::pending::<()>().await;
             }
         };
         // An error also counts as a response.
-        let ask = || async { drop(admin.info().await) };
+        let send_probe = || async { drop(admin.info().await) };
         tokio::select! {
-            () = gone => self.why_ended().await,
-            () = silence::await_unresponsive(ask, progress) => silence::error(),
+            () = server_exit => self.why_ended().await,
+            () = silence::await_unresponsive(send_probe, progress) => silence::error(),
             error = program_replaced() => error,
         }
     }

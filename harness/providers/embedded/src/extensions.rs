@@ -39,14 +39,16 @@ pub fn served(objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
 fn can_serve(manifests: &Manifests<'_>, images: &[Image], object: &Value, client: &Value) -> bool {
     let mut annotations = object["metadata"]["annotations"].as_object().into_iter().flatten();
     let has_injector = manifests.workloads.iter().any(|workload| workload.name.contains("cainjector"));
-    let lacks_authority = annotations.any(|(name, _)| name.starts_with("cert-manager.io/inject-")) && !has_injector;
+    let lacks_ca_bundle = annotations.any(|(name, _)| name.starts_with("cert-manager.io/inject-")) && !has_injector;
     let is_called_service = |manifest: &Manifest| {
         client["service"]["name"] == manifest.name() && client["service"]["namespace"] == manifest.namespace()
     };
-    let behind = manifests.workloads.iter().filter(|workload| manifests.services(workload).any(is_called_service));
-    let mut names =
-        behind.flat_map(|workload| workload.containers()).filter_map(|container| container["image"].as_str());
-    client["url"].is_null() && !lacks_authority && !names.any(|name| has_stub(name, images))
+    let backend_workloads =
+        manifests.workloads.iter().filter(|workload| manifests.services(workload).any(is_called_service));
+    let mut image_names = backend_workloads
+        .flat_map(|workload| workload.containers())
+        .filter_map(|container| container["image"].as_str());
+    client["url"].is_null() && !lacks_ca_bundle && !image_names.any(|name| has_stub(name, images))
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ pub const USUAL: u32 = 65_535;
 
 /// Keywords of lines that name a user or group, such as `chown 100000 /data`, `PUID=100000` and `setpriv --reuid
 /// 100000`.
-const NAMING: [&str; 10] =
+const ID_KEYWORDS: [&str; 10] =
     ["uid", "gid", "chown", "chgrp", "gosu", "su-exec", "adduser", "addgroup", "useradd", "groupadd"];
 
 /// Configures the ids that the cluster's pods need.
@@ -21,76 +21,78 @@ const NAMING: [&str; 10] =
 /// # Errors
 /// The cluster cannot map all ids that the security contexts request.
 pub fn configure(config: &mut Config, objects: &[Value]) -> Result<(), Error> {
-    let ids = objects.iter().flat_map(asked).filter_map(|(_, id)| u32::try_from(id).ok());
-    let asked: BTreeSet<u32> = ids.collect();
-    // Ids that scripts switch to are not declared. Mapping a number that is not an id has no effect.
-    config.ids = asked.iter().copied().chain(objects.iter().flat_map(named)).collect();
+    let ids = objects.iter().flat_map(declared_ids).filter_map(|(_, id)| u32::try_from(id).ok());
+    let declared: BTreeSet<u32> = ids.collect();
+    // Scripts may switch to ids that no security context declares, so first try to map every number that may be an id.
+    // If those are too many, map only the declared ids.
+    config.ids = declared.iter().copied().chain(objects.iter().flat_map(mentioned_ids)).collect();
     if preflight::has_ids(config) {
         return Ok(());
     }
-    config.ids = asked.into_iter().collect();
+    config.ids = declared.into_iter().collect();
     if preflight::has_ids(config) {
         return Ok(());
     }
-    beyond(objects, preflight::highest_ids()).map_or(Ok(()), Err)
+    unmappable_id_error(objects, preflight::highest_ids()).map_or(Ok(()), Err)
 }
 
 /// Ids above [`USUAL`] that appear in commands, environment variables and ConfigMaps.
-fn named(object: &Value) -> BTreeSet<u32> {
+fn mentioned_ids(object: &Value) -> BTreeSet<u32> {
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let of_container = |container: &Value| {
-        let words = ["command", "args"].into_iter().filter_map(|list| container[list].as_array()).flatten();
-        let command = words.map(text).collect::<Vec<String>>().join(" ");
+    let container_texts = |container: &Value| {
+        let arguments = ["command", "args"].into_iter().filter_map(|list| container[list].as_array()).flatten();
+        let command = arguments.map(text).collect::<Vec<String>>().join(" ");
         let variables = container["env"].as_array().into_iter().flatten();
         let variables = variables.map(|variable| format!("{}={}", text(&variable["name"]), text(&variable["value"])));
         variables.chain([command]).collect::<Vec<String>>()
     };
     let data = object["data"].as_object().filter(|_| object["kind"] == "ConfigMap").into_iter().flatten();
     let data = data.map(|(key, value)| format!("{key}={}", text(value)));
-    containers(object).flat_map(of_container).chain(data).flat_map(|text| named_in(&text)).collect()
+    containers(object).flat_map(container_texts).chain(data).flat_map(|text| ids_in_text(&text)).collect()
 }
 
-fn named_in(text: &str) -> BTreeSet<u32> {
-    let names_one = |line: &&str| {
+fn ids_in_text(text: &str) -> BTreeSet<u32> {
+    let has_id_keyword = |line: &&str| {
         let line = line.to_lowercase();
-        NAMING.iter().any(|word| line.contains(word))
+        ID_KEYWORDS.iter().any(|word| line.contains(word))
     };
     // Digits within a word are part of a name, not an id.
-    let words = text.lines().filter(names_one).flat_map(|line| line.split(|c: char| !c.is_ascii_alphanumeric()));
+    let words = text.lines().filter(has_id_keyword).flat_map(|line| line.split(|c: char| !c.is_ascii_alphanumeric()));
     let ids = words.filter_map(|word| word.parse::<u32>().ok());
     ids.filter(|id| *id > USUAL && i32::try_from(*id).is_ok()).collect()
 }
 
 /// An error for the first id above `highest`, which holds the maximum user and group id.
-fn beyond(objects: &[Value], highest: [u64; 2]) -> Option<Error> {
+fn unmappable_id_error(objects: &[Value], highest: [u64; 2]) -> Option<Error> {
     let [highest_user, highest_group] = highest;
     objects.iter().find_map(|object| {
-        let mut asked = asked(object).into_iter().map(|(field, id)| match field {
+        let mut declared = declared_ids(object).into_iter().map(|(field, id)| match field {
             "runAsUser" => (field, id, "user", highest_user),
             _ => (field, id, "group", highest_group),
         });
-        let (field, id, of, highest) = asked.find(|(_, id, _, highest)| id > highest)?;
+        let (field, id, id_kind, highest) = declared.find(|(_, id, _, highest)| id > highest)?;
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
         let kind = object["kind"].as_str().unwrap_or_default();
         let message = format!(
-            "{kind} {name} has {field} {id}, but {of} ids end at {highest} here, and too few are free to map it"
+            "{kind} {name} has {field} {id}, but {id_kind} ids end at {highest} here, and too few are free to map it"
         );
         Some(Error::harness(message).hint("run as root on the host, or use a cluster that has them: --cluster kind"))
     })
 }
 
 /// The ids that an object's pods run with, each with its field name.
-fn asked(object: &Value) -> Vec<(&'static str, u64)> {
+fn declared_ids(object: &Value) -> Vec<(&'static str, u64)> {
     let Some(spec) = spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
-    let of_pod = &spec["securityContext"];
-    let of_containers = containers(object).flat_map(|container| {
+    let pod_context = &spec["securityContext"];
+    let container_ids = containers(object).flat_map(|container| {
         ["runAsUser", "runAsGroup"].map(|field| {
-            let own = &container["securityContext"][field];
-            (field, if own.is_null() { &of_pod[field] } else { own })
+            let container_value = &container["securityContext"][field];
+            (field, if container_value.is_null() { &pod_context[field] } else { container_value })
         })
     });
-    let further = of_pod["supplementalGroups"].as_array().into_iter().flatten().map(|id| ("supplementalGroups", id));
-    let all = of_containers.chain([("fsGroup", &of_pod["fsGroup"])]).chain(further);
+    let supplemental_groups =
+        pod_context["supplementalGroups"].as_array().into_iter().flatten().map(|id| ("supplementalGroups", id));
+    let all = container_ids.chain([("fsGroup", &pod_context["fsGroup"])]).chain(supplemental_groups);
     all.filter_map(|(field, id)| Some((field, id.as_u64()?))).collect()
 }
 
@@ -110,13 +112,13 @@ mod tests {
             ("PUID=4294967295", &[]),
             (r#""uid": "b1e8f123456c""#, &[]),
         ] {
-            assert_eq!(named_in(text), expected.iter().copied().collect(), "{text}");
+            assert_eq!(ids_in_text(text), expected.iter().copied().collect(), "{text}");
         }
         let container = json!({"command": ["chown", "100000", "/data"], "env": [{"name": "PGID", "value": "100001"}]});
         let pod = json!({"kind": "Pod", "spec": {"initContainers": [container]}});
-        assert_eq!(named(&pod), [100_000, 100_001].into());
+        assert_eq!(mentioned_ids(&pod), [100_000, 100_001].into());
         let script = json!({"kind": "ConfigMap", "data": {"start.sh": "set -e\nchown 100002 /data\n"}});
-        assert_eq!(named(&script), [100_002].into());
+        assert_eq!(mentioned_ids(&script), [100_002].into());
     }
 
     #[test]
@@ -136,7 +138,7 @@ mod tests {
             let spec = json!({"securityContext": of_pod, "containers": [container]});
             let object =
                 json!({"kind": "Deployment", "metadata": {"name": "web"}, "spec": {"template": {"spec": spec}}});
-            let error = beyond(std::slice::from_ref(&object), [65535, 69999]);
+            let error = unmappable_id_error(std::slice::from_ref(&object), [65535, 69999]);
             assert_eq!(error.is_some(), expected.is_some(), "{object}");
             let Some((error, expected)) = error.zip(expected) else { continue };
             assert!(error.message.contains(expected), "{error}");

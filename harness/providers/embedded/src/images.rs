@@ -9,15 +9,15 @@ use std::path::Path;
 
 /// Recipes for the system's images and for Gauntlet's own tool images. The first one that matches a name runs.
 pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
-    let runs = |name: &str, arguments: Vec<String>| ImageSpec {
+    let recipe_with_arguments = |name: &str, arguments: Vec<String>| ImageSpec {
         images: vec![format!("{name}:*")],
         entrypoint: std::iter::once(PROGRAM.to_owned()).chain(arguments).collect(),
         user: "65532:65532".to_owned(),
         files: vec![RecipeFile { host: program.to_owned(), container: PROGRAM.into() }],
         ..ImageSpec::default()
     };
-    let agent = |name: &str| runs(name, vec!["agent".to_owned()]);
-    let own = [
+    let agent = |name: &str| recipe_with_arguments(name, vec!["agent".to_owned()]);
+    let tool_recipes = [
         // Matches in any registry, so that `--agent-image` can name this image when an embedded cluster is used through
         // its kubeconfig.
         ImageSpec {
@@ -48,9 +48,9 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
     for image in images {
         match &image.runs {
             ImageSource::Stub(service) => {
-                recipes.push(runs(&image.name.value, vec!["stub".to_owned(), service.clone()]));
+                recipes.push(recipe_with_arguments(&image.name.value, vec!["stub".to_owned(), service.clone()]));
             }
-            ImageSource::Listener(ports) => recipes.push(runs(&image.name.value, listener(ports))),
+            ImageSource::Listener(ports) => recipes.push(recipe_with_arguments(&image.name.value, listener(ports))),
             // The cluster has a recipe of its own.
             ImageSource::Program => {}
             ImageSource::Nearest(program) => recipes.push(nearest::recipe(*program, &image.name.value)),
@@ -58,7 +58,7 @@ pub fn recipes(images: &[Image], program: &Path) -> Vec<ImageSpec> {
             ImageSource::Image(_) => {}
         }
     }
-    recipes.extend(own);
+    recipes.extend(tool_recipes);
     recipes
 }
 

@@ -58,20 +58,20 @@ const READY_WITHIN: Duration = Duration::from_secs(120);
 const ENDED_WITHIN: Duration = Duration::from_secs(60);
 
 /// Maximum number of concurrent clusters. More would only contend for the disk.
-const MOST_AT_ONCE: usize = 8;
+const MAX_CLUSTERS: usize = 8;
 
 /// CPUs that one cluster uses while its stores are under load. More concurrent clusters would not finish sooner, and
 /// each would be slower than its promises allow.
-const BUSY_PROCESSORS: usize = 2;
+const CPUS_PER_BUSY_CLUSTER: usize = 2;
 
 /// Clusters that one CPU serves while their scenarios mostly wait.
-const WAITING_PER_PROCESSOR: usize = 4;
+const WAITING_CLUSTERS_PER_CPU: usize = 4;
 
 /// How many clusters this machine can run concurrently. Without stores, clients only probe Services and scenarios
 /// mostly wait.
 pub fn clusters_at_once(with_stores: bool) -> usize {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
-    (processors / if with_stores { BUSY_PROCESSORS } else { 1 }).clamp(1, MOST_AT_ONCE)
+    (processors / if with_stores { CPUS_PER_BUSY_CLUSTER } else { 1 }).clamp(1, MAX_CLUSTERS)
 }
 
 /// Minimum interval between updates of Service rules: kube-proxy's default `minSyncPeriod`.
@@ -96,7 +96,7 @@ const POD_START_MILLISECONDS: u32 = 1000;
 /// configures.
 const DNS_CACHE_SECONDS: RangeInclusive<u32> = 5..=30;
 
-/// The reserved node, as the embedded cluster names it.
+/// The name of the node that is reserved for Gauntlet's own pods, and is not among the workers.
 const RESERVED_NODE: &str = "control-plane";
 
 /// Clusters of the embedded Kubernetes.
@@ -147,7 +147,7 @@ impl Provider for Embedded {
 
     fn adapt(&self, objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
         let mut objects = extensions::served(objects, images);
-        objects.iter_mut().filter(|object| object["kind"] == "StorageClass").for_each(provision_here);
+        objects.iter_mut().filter(|object| object["kind"] == "StorageClass").for_each(use_embedded_provisioner);
         // All nodes are alike, so any of them may run a pod.
         objects.iter_mut().for_each(|object| drop(place_anywhere(object)));
         gauntlet_cluster::images::listening(objects, images).into_iter().map(on_pod_network).collect()
@@ -159,7 +159,7 @@ impl Provider for Embedded {
     }
 
     fn parallelism(&self, requested: Option<usize>) -> Result<usize, Error> {
-        Ok(requested.unwrap_or_else(|| (clusters_at_once(false) * WAITING_PER_PROCESSOR).min(MOST_AT_ONCE)))
+        Ok(requested.unwrap_or_else(|| (clusters_at_once(false) * WAITING_CLUSTERS_PER_CPU).min(MAX_CLUSTERS)))
     }
 
     async fn versions(&self, system: &Contract) -> Result<BTreeMap<String, String>, Error> {
@@ -183,15 +183,15 @@ impl Provider for Embedded {
         gauntlet_embedded::preflight::check(&config).map_err(convert_error)
     }
 
-    async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
-        let config = self.config(&wanted).await?;
+    async fn launch(&self, spec: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
+        let config = self.config(&spec).await?;
         let dns_cache_seconds = Some(config.dns_cache_seconds);
         let handle = gauntlet_embedded::launch(config, READY_WITHIN).await.map_err(convert_error)?;
         let info = handle.info().clone();
         let access = match Access::from_kubeconfig(&info.kubeconfig).await {
             Ok(access) => access,
             Err(failure) => {
-                self.discard(&wanted.id).await?;
+                self.discard(&spec.id).await?;
                 return Err(failure);
             }
         };
@@ -199,14 +199,15 @@ impl Provider for Embedded {
         Ok(Box::new(Running { handle, dns_cache_seconds, ..self.running(info, access) }))
     }
 
-    async fn fixed_settings(&self, wanted: &ClusterSpec) -> Result<Vec<(&'static str, Value)>, Error> {
-        let config = self.config(wanted).await?;
+    async fn fixed_settings(&self, spec: &ClusterSpec) -> Result<Vec<(&'static str, Value)>, Error> {
+        let config = self.config(spec).await?;
         let program = startable(std::env::current_exe())?;
-        let written = program.metadata().and_then(|metadata| metadata.modified());
-        let written = written.map_err(|error| Error::harness(format!("cannot read {}: {error}", program.display())))?;
+        let modified_at = program.metadata().and_then(|metadata| metadata.modified());
+        let modified_at =
+            modified_at.map_err(|error| Error::harness(format!("cannot read {}: {error}", program.display())))?;
         let options = json!([self.host_access, self.ideal, self.dns_ttl, self.allowed_hosts, config.pulls.is_some()]);
         Ok(vec![
-            ("the program gauntlet", json!(format!("{program:?} {written:?}"))),
+            ("the program gauntlet", json!(format!("{program:?} {modified_at:?}"))),
             ("the version of Kubernetes", json!(config.kubernetes)),
             ("the number or size of nodes", json!(config.nodes)),
             ("an option of the cluster", options),
@@ -215,8 +216,8 @@ impl Provider for Embedded {
         ])
     }
 
-    async fn renew_images(&self, wanted: &ClusterSpec) -> Result<(), Error> {
-        let config = self.config(wanted).await?;
+    async fn renew_images(&self, spec: &ClusterSpec) -> Result<(), Error> {
+        let config = self.config(spec).await?;
         gauntlet_embedded::images::start_service(&config).map_err(convert_error)?;
         let admin = gauntlet_embedded::admin::Client::new(config.paths().admin_socket());
         cluster::with_timeout("cannot renew the images".to_owned(), admin.set_images(config.pulled)).await
@@ -257,7 +258,7 @@ impl Provider for Embedded {
 const KNOWN_PROVISIONERS: [&str; 2] = ["kubernetes.io/no-provisioner", gauntlet_embedded::LOCAL_PROVISIONER];
 
 /// Replaces a StorageClass's unknown provisioner with the embedded cluster's own.
-fn provision_here(class: &mut Value) {
+fn use_embedded_provisioner(class: &mut Value) {
     if !KNOWN_PROVISIONERS.iter().any(|known| class["provisioner"] == *known) {
         class["provisioner"] = gauntlet_embedded::PROVISIONER.into();
         class.as_object_mut().map(|class| class.remove("parameters"));
@@ -300,8 +301,8 @@ impl Embedded {
     ///
     /// # Errors
     /// The cache cannot be used. Invalid input: an archive is damaged or unsafe.
-    pub async fn pull(&self, wanted: RequiredImages, settings: Settings) -> Result<(), Error> {
-        let pulled = Pulled::pull(wanted, settings, &self.state_dir, self.host_access).await?;
+    pub async fn pull(&self, spec: RequiredImages, settings: Settings) -> Result<(), Error> {
+        let pulled = Pulled::pull(spec, settings, &self.state_dir, self.host_access).await?;
         self.pulled.0.get_or_init(|| pulled);
         Ok(())
     }
@@ -341,14 +342,14 @@ impl Embedded {
         (cleaned, errors.into_iter().map(convert_error).collect())
     }
 
-    async fn config(&self, wanted: &ClusterSpec) -> Result<Config, Error> {
+    async fn config(&self, spec: &ClusterSpec) -> Result<Config, Error> {
         let program = startable(std::env::current_exe())?;
-        let mut config = Config::new(&wanted.id, wanted.workers).with_control_plane();
-        let capacity = room::capacity(Amounts::requested(&wanted.objects));
+        let mut config = Config::new(&spec.id, spec.workers).with_control_plane();
+        let capacity = room::capacity(Amounts::requested(&spec.objects));
         config.nodes.iter_mut().for_each(|node| node.capacity.clone_from(&capacity));
         config.state_dir.clone_from(&self.state_dir);
-        config.detached = wanted.detached;
-        config.kubernetes = self.control_plane.programs(wanted.kubernetes).await?;
+        config.detached = spec.detached;
+        config.kubernetes = self.control_plane.programs(spec.kubernetes).await?;
         let tools = gauntlet_programs::releases::tools().map(|release| release.programs).concat();
         config.programs = tools.iter().filter_map(|name| Some(((*name).to_owned(), programs::find(name)?))).collect();
         // Containers see the host's /usr anyway. `mc` is kept because its recipe needs it at a fixed path.
@@ -360,20 +361,20 @@ impl Embedded {
             config.peer_delay_milliseconds = PEER_DELAY_MILLISECONDS;
             config.image_pull_milliseconds = IMAGE_PULL_MILLISECONDS;
             config.pod_start_milliseconds = POD_START_MILLISECONDS;
-            config.seed = wanted.seed.0;
+            config.seed = spec.seed.0;
         }
-        config.dns_cache_seconds = self.dns_cache_seconds(wanted.seed);
+        config.dns_cache_seconds = self.dns_cache_seconds(spec.seed);
         config.zones = true;
-        config.separate_volumes = wanted.has_separate_volumes;
-        config.images = images::recipes(&wanted.images, &program);
+        config.separate_volumes = spec.has_separate_volumes;
+        config.images = images::recipes(&spec.images, &program);
         if let Some(pulled) = self.pulled.0.get() {
-            (config.pulled, config.pulls) = (pulled.for_cluster(&wanted.images), pulled.settings.clone());
+            (config.pulled, config.pulls) = (pulled.for_cluster(&spec.images), pulled.settings.clone());
         }
         // A cluster without a deployment may later be asked to run any image.
-        config.needs_layers = wanted.objects.is_empty() || config.pulled.values().any(Option::is_some);
+        config.needs_layers = spec.objects.is_empty() || config.pulled.values().any(Option::is_some);
         config.allowed_hosts.clone_from(&self.allowed_hosts);
         gauntlet_embedded::preflight::check(&config).map_err(convert_error)?;
-        ids::configure(&mut config, &wanted.objects)?;
+        ids::configure(&mut config, &spec.objects)?;
         Ok(config)
     }
 
@@ -479,7 +480,7 @@ mod tests {
             ("ebs.csi.aws.com", gauntlet_embedded::PROVISIONER),
         ] {
             let mut class = json!({"kind": "StorageClass", "provisioner": provisioner});
-            provision_here(&mut class);
+            use_embedded_provisioner(&mut class);
             assert_eq!(class["provisioner"], expected);
         }
     }

@@ -27,7 +27,7 @@ pub struct RequiredImages {
     /// By name, each with the contents of the pull secrets of its pods.
     wanted: BTreeMap<String, Vec<String>>,
     /// The images that Gauntlet may replace with a command of its own.
-    imitated: Vec<String>,
+    replaceable: Vec<String>,
 }
 
 impl RequiredImages {
@@ -35,25 +35,26 @@ impl RequiredImages {
     /// only listens on ports would take no backup.
     pub fn allow_own_commands(&mut self, objects: &[Value]) {
         let names = objects.iter().filter(|object| object["kind"] == "CronJob").flat_map(images::names);
-        self.imitated.extend(names.filter(|name| is_available_locally(name)).map(str::to_owned));
+        self.replaceable.extend(names.filter(|name| is_available_locally(name)).map(str::to_owned));
     }
 
     /// Adds the images of objects that are adapted to embedded clusters, apart from those that `entries` replace.
     pub fn add(&mut self, objects: &[Value], entries: &[Entry]) {
-        // An entry with a `program` does not count as replaced: whether its stub runs depends on what is installed
+        // An image whose entry has a `program` is still pulled: whether its stub runs depends on what is installed
         // later.
-        let is_replaced = |name: &&str| {
+        let has_fixed_stub = |name: &&str| {
             images::entry(name, entries).is_some_and(|entry| entry.stub().is_some() && entry.program.is_none())
         };
         for object in objects {
-            for name in images::names(object).filter(|name| !is_replaced(name)) {
+            for name in images::names(object).filter(|name| !has_fixed_stub(name)) {
                 self.wanted.entry(name.to_owned()).or_default().extend(pull_secrets(object, objects));
             }
         }
     }
 }
 
-/// The pull secrets of an object's pods, or else of their service account, as far as the manifests have them.
+/// The contents of the pull secrets of an object's pods, or else of their service account. Secrets that are not in the
+/// manifests are left out.
 fn pull_secrets(object: &Value, objects: &[Value]) -> Vec<String> {
     let Some(spec) = spec_path(object).and_then(|path| object.pointer(path)) else { return vec![] };
     let find = |kind: &str, name: &str| {
@@ -80,7 +81,7 @@ pub(crate) struct Pulled {
     /// `None` if there is no source of images.
     pub settings: Option<Settings>,
     images: BTreeMap<String, Result<Image, Failure>>,
-    imitated: Vec<String>,
+    replaceable: Vec<String>,
     _puller: Option<Puller>,
 }
 
@@ -88,19 +89,19 @@ impl Pulled {
     /// # Errors
     /// The cache cannot be used. Invalid input: an archive, or an image in it, is damaged or unsafe.
     pub async fn pull(
-        RequiredImages { wanted, imitated }: RequiredImages,
+        RequiredImages { wanted, replaceable }: RequiredImages,
         settings: Settings,
         state_dir: &Path,
         host_access: bool,
     ) -> Result<Self, Error> {
         if !settings.has_source() {
-            let none = || {
+            let no_source_error = || {
                 Err(Failure::Unavailable("the contract has `packagedPrograms`, and there is none for it".to_owned()))
             };
             return Ok(Self {
                 settings: None,
-                images: wanted.into_keys().map(|name| (name, none())).collect(),
-                imitated,
+                images: wanted.into_keys().map(|name| (name, no_source_error())).collect(),
+                replaceable,
                 _puller: None,
             });
         }
@@ -128,7 +129,7 @@ impl Pulled {
                     .hint("save it again if it is damaged; otherwise build it without what is named"));
             }
         }
-        Ok(Self { settings: Some(settings), images, imitated, _puller: Some(puller) })
+        Ok(Self { settings: Some(settings), images, replaceable, _puller: Some(puller) })
     }
 
     /// The names of the real images: those for which no stub or packaged program runs.
@@ -150,7 +151,7 @@ impl Pulled {
     /// programs, this applies only to images that consist of nothing but that program.
     fn is_packaged(&self, name: &str, failure: &Failure) -> bool {
         let is_asked_for = self.settings.as_ref().is_none_or(|settings| !settings.asks_engines);
-        let is_asked_for = is_asked_for || self.imitated.iter().any(|imitated| imitated == name);
+        let is_asked_for = is_asked_for || self.replaceable.iter().any(|replaceable| replaceable == name);
         let has_recipe = || is_available_locally(name) || Catalogue::new(vec![]).find(name).is_some();
         matches!(failure, Failure::Unavailable(_)) && (is_packaged(name) || (is_asked_for && has_recipe()))
     }

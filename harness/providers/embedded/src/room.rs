@@ -13,13 +13,13 @@ findings! {
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
 /// Half of the default node capacity, in cores and bytes. A larger request leaves too little for other pods.
-const HALF: Amounts = Amounts { cpu: 4.0, memory: 8.0 * GIB };
+const HALF_DEFAULT_CAPACITY: Amounts = Amounts { cpu: 4.0, memory: 8.0 * GIB };
 
 /// Requests above the size of large machines are mistakes and stay unschedulable.
-const MOST: Amounts = Amounts { cpu: 512.0, memory: 4096.0 * GIB };
+const MAX_CAPACITY: Amounts = Amounts { cpu: 512.0, memory: 4096.0 * GIB };
 
 /// How many of the largest pods fit on one node: autoscalers add pods, and drains leave few nodes.
-const PODS: f64 = 16.0;
+const PODS_PER_NODE: f64 = 16.0;
 
 /// Cores and bytes.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -49,30 +49,31 @@ fn total_memory(text: &str) -> Option<f64> {
 }
 
 /// Whether a request of this size raises the advertised capacity.
-fn is_claimed(asked: f64, half: f64, most: f64) -> bool {
-    asked > half && asked <= most
+fn raises_capacity(request: f64, half: f64, maximum: f64) -> bool {
+    request > half && request <= maximum
 }
 
 /// The capacity that each node advertises, given the largest pod requests.
-pub fn capacity(asked: Amounts) -> Capacity {
+pub fn capacity(request: Amounts) -> Capacity {
     let mut capacity = Capacity::default();
-    let claimed = |asked: f64, most: f64| format!("{:.0}", (asked * PODS).min(most).ceil());
-    if is_claimed(asked.cpu, HALF.cpu, MOST.cpu) {
-        capacity.cpu = claimed(asked.cpu, MOST.cpu);
+    let raised_capacity = |request: f64, maximum: f64| format!("{:.0}", (request * PODS_PER_NODE).min(maximum).ceil());
+    if raises_capacity(request.cpu, HALF_DEFAULT_CAPACITY.cpu, MAX_CAPACITY.cpu) {
+        capacity.cpu = raised_capacity(request.cpu, MAX_CAPACITY.cpu);
     }
-    if is_claimed(asked.memory, HALF.memory, MOST.memory) {
-        capacity.memory = claimed(asked.memory, MOST.memory);
+    if raises_capacity(request.memory, HALF_DEFAULT_CAPACITY.memory, MAX_CAPACITY.memory) {
+        capacity.memory = raised_capacity(request.memory, MAX_CAPACITY.memory);
     }
     capacity
 }
 
 /// The remark for pods that request more than this machine has.
-pub fn shortage(asked: Amounts, machine: Amounts) -> Option<Finding> {
-    let cpu = is_claimed(asked.cpu, HALF.cpu, MOST.cpu) && asked.cpu > machine.cpu;
-    let memory = is_claimed(asked.memory, HALF.memory, MOST.memory) && asked.memory > machine.memory;
-    // The amounts are positive and at most `MOST`.
-    let cpus = cpu.then(|| asked.cpu.ceil() as u64);
-    let memory_gib = memory.then(|| (asked.memory / GIB).ceil() as u64);
+pub fn shortage(request: Amounts, machine: Amounts) -> Option<Finding> {
+    let cpu = raises_capacity(request.cpu, HALF_DEFAULT_CAPACITY.cpu, MAX_CAPACITY.cpu) && request.cpu > machine.cpu;
+    let memory = raises_capacity(request.memory, HALF_DEFAULT_CAPACITY.memory, MAX_CAPACITY.memory)
+        && request.memory > machine.memory;
+    // The amounts are positive and at most `MAX_CAPACITY`.
+    let cpus = cpu.then(|| request.cpu.ceil() as u64);
+    let memory_gib = memory.then(|| (request.memory / GIB).ceil() as u64);
     (cpu || memory).then_some(Finding::from(MachineTooSmall { cpus, memory_gib }))
 }
 

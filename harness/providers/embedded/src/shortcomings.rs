@@ -33,12 +33,13 @@ const SYSTEM_PATHS: [&str; 13] = [
     "/var/run",
 ];
 
-/// Phrases, in lower case, with which programs report a forbidden operation or an unusable file.
-const REFUSED: [&str; 4] = ["not permitted", "permission denied", "read-only file system", "are you root"];
-const ABSENT: [&str; 10] =
+/// Phrases, in lower case, with which programs report a forbidden operation.
+const DENIAL_PHRASES: [&str; 4] = ["not permitted", "permission denied", "read-only file system", "are you root"];
+/// Phrases, in lower case, with which programs report a missing or unusable file.
+const MISSING_FILE_PHRASES: [&str; 10] =
     ["no such", "not found", "not exist", "a directory", "missing", "cannot", "can't", "could not", "failed", "unable"];
 
-const REAL_NODES: &str = "use real nodes: --cluster kind, or an existing cluster with --cluster kubeconfig";
+const REAL_NODES_HINT: &str = "use real nodes: --cluster kind, or an existing cluster with --cluster kubeconfig";
 
 /// What the nodes of a cluster give to containers.
 #[derive(Clone, Copy)]
@@ -55,20 +56,25 @@ impl Nodes {
     /// See [`gauntlet_cluster::Cluster::shortcoming`].
     pub fn shortcoming(self, spec: &Value, container: &Value, lines: &[String]) -> Option<Error> {
         let mut lines = lines.iter().map(|line| line.to_lowercase());
-        lines.find_map(|line| self.of_machine(spec, &line).or_else(|| self.of_isolation(spec, container, &line)))
+        lines.find_map(|line| {
+            self.machine_limit_error(spec, &line).or_else(|| self.isolation_error(spec, container, &line))
+        })
     }
 
     /// The limit of this machine that a lower-case log line reports, if any.
-    fn of_machine(self, spec: &Value, line: &str) -> Option<Error> {
-        let names_limit = says(line, &["open files", "file descriptors", "nofile", "ulimit"]);
-        let is_short = says(line, &["too many", "too low", "at least", "not permitted"]);
-        if self.open_files < USUAL_OPEN_FILES && names_limit && is_short {
+    fn machine_limit_error(self, spec: &Value, line: &str) -> Option<Error> {
+        let names_limit = contains_any(line, &["open files", "file descriptors", "nofile", "ulimit"]);
+        let is_limit_too_low = contains_any(line, &["too many", "too low", "at least", "not permitted"]);
+        if self.open_files < USUAL_OPEN_FILES && names_limit && is_limit_too_low {
             let error = Error::harness(format!("this machine lets it open only {} files", self.open_files));
             return Some(error.hint("raise the hard limit: `ulimit -Hn`, LimitNOFILE of systemd, --ulimit of Docker"));
         }
         // Only volumes in memory have a size of their own.
         let has_memory_volume = list(spec, "volumes").any(|volume| volume["emptyDir"]["medium"] == "Memory");
-        if line.contains("no space left on device") && !has_memory_volume && !says(line, &["shm", "shared memory"]) {
+        if line.contains("no space left on device")
+            && !has_memory_volume
+            && !contains_any(line, &["shm", "shared memory"])
+        {
             let error = Error::harness("the disk of this machine has no room for its files");
             return Some(error.hint("free some space, or name a directory on another disk in GAUNTLET_STATE_DIR"));
         }
@@ -83,24 +89,24 @@ impl Nodes {
     }
 
     /// The file or privilege of the node that a lower-case log line reports as missing, if any.
-    fn of_isolation(self, spec: &Value, container: &Value, line: &str) -> Option<Error> {
-        let is_refused = says(line, &REFUSED);
-        if self.has_host_access || !(is_refused || says(line, &ABSENT)) {
+    fn isolation_error(self, spec: &Value, container: &Value, line: &str) -> Option<Error> {
+        let is_refused = contains_any(line, &DENIAL_PHRASES);
+        if self.has_host_access || !(is_refused || contains_any(line, &MISSING_FILE_PHRASES)) {
             return None;
         }
         let devices = (container["securityContext"]["privileged"] == true).then_some(("/dev", "/dev/"));
         let mut mounts = system_mounts(spec, container).chain(devices);
         if let Some((path, _)) = mounts.find(|(_, target)| line.contains(&target.to_lowercase())) {
             let message = format!("it uses the node's {path}, where embedded nodes lack the files of real ones");
-            return Some(Error::harness(message).hint(REAL_NODES));
+            return Some(Error::harness(message).hint(REAL_NODES_HINT));
         }
         (is_refused && (administers_node(container) || line.contains("mknod")))
-            .then(|| Error::harness("embedded nodes give it no privileges beyond its container").hint(REAL_NODES))
+            .then(|| Error::harness("embedded nodes give it no privileges beyond its container").hint(REAL_NODES_HINT))
     }
 }
 
-fn says(line: &str, any: &[&str]) -> bool {
-    any.iter().any(|words| line.contains(words))
+fn contains_any(line: &str, phrases: &[&str]) -> bool {
+    phrases.iter().any(|phrase| line.contains(phrase))
 }
 
 /// The paths of the node's system that a container mounts, each with its path in the container.

@@ -13,15 +13,15 @@ const PROBE_INTERVAL: Duration = Duration::from_secs(2);
 const WARN_AFTER: Duration = Duration::from_secs(6);
 
 /// The server counts as hung after this time without a response.
-const GIVEN_UP_AFTER: Duration = Duration::from_secs(60);
+const HUNG_AFTER: Duration = Duration::from_secs(60);
 
-/// Returns once a probe has had no response for [`GIVEN_UP_AFTER`]. `ask` sends one probe and awaits its response.
-pub async fn await_unresponsive<F: Future<Output = ()>>(ask: impl Fn() -> F, progress: &dyn Progress) {
+/// Returns once a probe has had no response for [`HUNG_AFTER`]. `send_probe` sends one probe and awaits its response.
+pub async fn await_unresponsive<F: Future<Output = ()>>(send_probe: impl Fn() -> F, progress: &dyn Progress) {
     loop {
-        let mut answer = pin!(ask());
+        let mut answer = pin!(send_probe());
         if timeout(WARN_AFTER, answer.as_mut()).await.is_err() {
             progress.note("the server of the embedded cluster does not answer on its admin socket");
-            if timeout(GIVEN_UP_AFTER.saturating_sub(WARN_AFTER), answer).await.is_err() {
+            if timeout(HUNG_AFTER.saturating_sub(WARN_AFTER), answer).await.is_err() {
                 return;
             }
             progress.note("the server of the embedded cluster answers again");
@@ -31,7 +31,7 @@ pub async fn await_unresponsive<F: Future<Output = ()>>(ask: impl Fn() -> F, pro
 }
 
 pub fn error() -> Error {
-    let seconds = GIVEN_UP_AFTER.as_secs();
+    let seconds = HUNG_AFTER.as_secs();
     Error::harness(format!("the server of the embedded cluster has not answered on its admin socket for {seconds} s"))
         .hint("check whether the process was stopped or the machine is low on memory")
 }
