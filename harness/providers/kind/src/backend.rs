@@ -13,7 +13,7 @@ use std::path::PathBuf;
 
 /// The backend of a kind cluster.
 pub(crate) struct KindBackend {
-    pub by: Kind,
+    pub provider: Kind,
     pub docker: PathBuf,
     pub api_servers: ApiServers,
     pub pod_metrics: PodMetrics,
@@ -50,7 +50,7 @@ impl ClusterBackend for KindBackend {
     }
 
     async fn shutdown(&self, _: &Access, id: &str) -> Result<(), Error> {
-        self.by.discard(id).await
+        self.provider.discard(id).await
     }
 }
 

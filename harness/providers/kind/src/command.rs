@@ -20,19 +20,19 @@ use tokio::process::Command;
 const TAIL_LINES: usize = 8;
 
 /// Starts a program with the shell's standard input moved to descriptor 9, which the program and its children inherit.
-const HOLDING: &str = r#"exec "$0" "$@" 9<&0 < /dev/null"#;
+const HOLD_FILE_SCRIPT: &str = r#"exec "$0" "$@" 9<&0 < /dev/null"#;
 
 /// One call of a program.
 pub struct Call {
     program: PathBuf,
     arguments: Vec<OsString>,
     within: Duration,
-    held: Option<File>,
+    held_file: Option<File>,
 }
 
 impl Call {
     pub fn new<A: AsRef<OsStr>>(program: &Path, arguments: impl IntoIterator<Item = A>, within: Duration) -> Self {
-        Self { program: program.to_owned(), arguments: vec![], within, held: None }.with(arguments)
+        Self { program: program.to_owned(), arguments: vec![], within, held_file: None }.with(arguments)
     }
 
     pub fn with<A: AsRef<OsStr>>(mut self, arguments: impl IntoIterator<Item = A>) -> Self {
@@ -43,18 +43,18 @@ impl Call {
     /// The program and all its descendants hold the file open while they live. Cleanup finds and kills them through the
     /// file, so dropping this call does not kill them.
     pub fn holding(mut self, file: File) -> Self {
-        self.held = Some(file);
+        self.held_file = Some(file);
         self
     }
 
     fn command_line(&self) -> String {
         let name = self.program.file_name().unwrap_or(self.program.as_os_str()).to_string_lossy();
-        let words: Vec<_> = self.arguments.iter().map(|argument| argument.to_string_lossy()).collect();
-        format!("`{name} {}`", words.join(" "))
+        let arguments: Vec<_> = self.arguments.iter().map(|argument| argument.to_string_lossy()).collect();
+        format!("`{name} {}`", arguments.join(" "))
     }
 
     fn command(self) -> Command {
-        let mut command = match self.held {
+        let mut command = match self.held_file {
             None => {
                 let mut command = Command::new(&self.program);
                 command.stdin(Stdio::null()).kill_on_drop(true);
@@ -62,7 +62,7 @@ impl Call {
             }
             Some(file) => {
                 let mut command = Command::new("/bin/sh");
-                command.args(["-c", HOLDING]).arg(&self.program).stdin(Stdio::from(file));
+                command.args(["-c", HOLD_FILE_SCRIPT]).arg(&self.program).stdin(Stdio::from(file));
                 command
             }
         };
@@ -77,7 +77,7 @@ impl Call {
     pub async fn run(self) -> Result<String, Error> {
         let command_line = self.command_line();
         let within = self.within;
-        let holds_file = self.held.is_some();
+        let holds_file = self.held_file.is_some();
         // Drop the command at once: it would keep open the file that only the program should hold.
         let child = self.command().spawn();
         let child = child.map_err(|error| Error::harness(format!("cannot run {command_line}: {error}")))?;
@@ -91,7 +91,7 @@ impl Call {
             }
             Ok(output) => output.with_context(|| format!("cannot wait for {command_line}"))?,
         };
-        group.has_ended();
+        group.disarm();
         if !output.status.success() {
             return Err(Error::harness(format!("{command_line} failed ({}):{}", output.status, output_tail(&output))));
         }
@@ -107,7 +107,8 @@ impl Group {
         Self(leader.and_then(|leader| i32::try_from(leader).ok()).map(Pid::from_raw))
     }
 
-    fn has_ended(&mut self) {
+    /// Keeps the group from being killed on drop, since its leader has exited.
+    fn disarm(&mut self) {
         self.0 = None;
     }
 }

@@ -14,11 +14,11 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(120);
 /// How long containers may remain listed, or newly appear, during removal.
 const GONE_WITHIN: Duration = Duration::from_secs(30);
 
-/// How long the list must stay empty if the engine may still be creating a container: its client is dead, so there is
-/// no other way to know when it is done.
+/// How long the list of containers must stay empty if the Docker engine may still be creating one. The client that
+/// requested the container is dead, so there is no other way to know when the engine is done.
 pub const STILL_FOR: Duration = Duration::from_secs(5);
 
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The label by which kind identifies a cluster's containers.
 const CLUSTER_LABEL: &str = "io.x-k8s.kind.cluster";
@@ -82,15 +82,15 @@ pub async fn ports(docker: &Path, name: &str) -> Result<String, Error> {
 /// # Errors
 /// No control plane node is running. The error has the nodes' states, and the commands that start them.
 pub fn can_answer(name: &str, containers: &[Container]) -> Result<(), Error> {
-    let leading: Vec<&Container> = containers.iter().filter(|container| container.is_control_plane()).collect();
-    if leading.iter().any(|container| container.state == "running") {
+    let control_plane: Vec<&Container> = containers.iter().filter(|container| container.is_control_plane()).collect();
+    if control_plane.iter().any(|container| container.state == "running") {
         return Ok(());
     }
     let states: Vec<String> =
-        leading.iter().map(|container| format!("{} is {}", container.name, container.state)).collect();
+        control_plane.iter().map(|container| format!("{} is {}", container.name, container.state)).collect();
     let states = if states.is_empty() { "there is none".to_owned() } else { states.join(", ") };
     let error = Error::harness(format!("no node of the control plane of {name} runs: {states}"));
-    Err(leading.iter().fold(error, |error, container| error.hint(format!("`{}`", container.remedy()))))
+    Err(control_plane.iter().fold(error, |error, container| error.hint(format!("`{}`", container.remedy()))))
 }
 
 /// Removes a cluster's containers until none has been listed for `still_for`.
@@ -98,34 +98,35 @@ pub fn can_answer(name: &str, containers: &[Container]) -> Result<(), Error> {
 /// # Errors
 /// The engine cannot be queried; or containers remain, with the command that removes them.
 pub async fn remove(docker: &Path, name: &str, still_for: Duration) -> Result<(), Error> {
-    let until = Instant::now() + GONE_WITHIN;
-    let mut still_since = None;
+    let deadline = Instant::now() + GONE_WITHIN;
+    let mut empty_since = None;
     loop {
         let found = in_cluster(docker, name).await?;
         let now = Instant::now();
         if found.is_empty() {
-            if now - *still_since.get_or_insert(now) >= still_for {
+            if now - *empty_since.get_or_insert(now) >= still_for {
                 return Ok(());
             }
         } else {
-            still_since = None;
+            empty_since = None;
             let names = found.iter().map(|container| &container.name);
             let removed = Call::new(docker, ["rm", "--force", "--volumes"], ANSWERS_WITHIN).with(names).run().await;
             // Only the next listing counts: another process may be removing them too.
-            if now >= until {
-                return Err(left(&found, removed.err()));
+            if now >= deadline {
+                return Err(leftover_error(&found, removed.err()));
             }
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-fn left(found: &[Container], refused: Option<Error>) -> Error {
+fn leftover_error(found: &[Container], removal_error: Option<Error>) -> Error {
     let listed: Vec<String> =
         found.iter().map(|container| format!("{} ({})", container.name, container.state)).collect();
     let names: Vec<&str> = found.iter().map(|container| container.name.as_str()).collect();
-    let refused = refused.map(|error| format!("; {}", error.message)).unwrap_or_default();
-    let listed = format!("containers are left after {}: {}{refused}", HumanDuration(GONE_WITHIN), listed.join(", "));
+    let removal_error = removal_error.map(|error| format!("; {}", error.message)).unwrap_or_default();
+    let listed =
+        format!("containers are left after {}: {}{removal_error}", HumanDuration(GONE_WITHIN), listed.join(", "));
     Error::harness(listed).hint(format!("remove them with `docker rm --force --volumes {}`", names.join(" ")))
 }
 
@@ -158,7 +159,7 @@ mod tests {
     #[test]
     fn leftover_containers_are_reported_with_a_removal_command() {
         let found = containers(&["c removing control-plane", "w created worker"]);
-        let error = left(&found, Some(Error::harness("docker is busy")));
+        let error = leftover_error(&found, Some(Error::harness("docker is busy")));
         assert_eq!(error.message, "containers are left after 30s: c (removing), w (created); docker is busy");
         assert_eq!(error.hints, ["remove them with `docker rm --force --volumes c w`"]);
     }

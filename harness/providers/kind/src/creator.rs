@@ -22,7 +22,7 @@ const ENDS_WITHIN: Duration = Duration::from_secs(10);
 /// How long killed processes may take to exit.
 const KILLED_WITHIN: Duration = Duration::from_secs(30);
 
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How the creating processes terminated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,39 +41,42 @@ pub async fn end(lock: &Path) -> Result<Ending, Error> {
     end_within(lock, ENDS_WITHIN).await
 }
 
-async fn end_within(lock: &Path, patience: Duration) -> Result<Ending, Error> {
+async fn end_within(lock: &Path, time_limit: Duration) -> Result<Ending, Error> {
     let file = match File::open(lock) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Ending::Done),
         file => file.with_context(|| format!("cannot open {}", lock.display()))?,
     };
-    // kind leads its own process group, and the Docker clients that it starts are members of that group.
-    holders(lock)?.into_iter().filter(|holder| getpgid(Some(*holder)) == Ok(*holder)).for_each(end_one);
-    if is_free_within(&file, lock, patience).await? {
+    // Kill only kind for now. It is the one holder that leads a process group; its Docker clients are members of that
+    // group.
+    holders(lock)?.into_iter().filter(|holder| getpgid(Some(*holder)) == Ok(*holder)).for_each(kill_holder);
+    if is_free_within(&file, lock, time_limit).await? {
         return Ok(Ending::Done);
     }
-    holders(lock)?.into_iter().for_each(end_one);
+    holders(lock)?.into_iter().for_each(kill_holder);
     if is_free_within(&file, lock, KILLED_WITHIN).await? {
         return Ok(Ending::BrokenOff);
     }
-    let left: Vec<String> = holders(lock)?.iter().map(Pid::to_string).collect();
-    let left = left.join(" ");
+    let survivors: Vec<String> = holders(lock)?.iter().map(Pid::to_string).collect();
+    let survivors = survivors.join(" ");
     let within = HumanDuration(KILLED_WITHIN);
-    Err(Error::harness(format!("`kind create cluster` did not exit within {within} of being killed: processes {left}"))
-        .hint(format!("check what these processes are waiting for: `ps -fp {left}`")))
+    Err(Error::harness(format!(
+        "`kind create cluster` did not exit within {within} of being killed: processes {survivors}"
+    ))
+    .hint(format!("check what these processes are waiting for: `ps -fp {survivors}`")))
 }
 
-fn end_one(holder: Pid) {
+fn kill_holder(holder: Pid) {
     // The process may have just exited.
     let _ = kill(holder, Signal::SIGKILL);
 }
 
-async fn is_free_within(file: &File, lock: &Path, patience: Duration) -> Result<bool, Error> {
-    let until = Instant::now() + patience;
+async fn is_free_within(file: &File, lock: &Path, time_limit: Duration) -> Result<bool, Error> {
+    let deadline = Instant::now() + time_limit;
     loop {
         match file.try_lock() {
             Ok(()) => return Ok(true),
-            Err(TryLockError::WouldBlock) if Instant::now() >= until => return Ok(false),
-            Err(TryLockError::WouldBlock) => tokio::time::sleep(LOOK_EVERY).await,
+            Err(TryLockError::WouldBlock) if Instant::now() >= deadline => return Ok(false),
+            Err(TryLockError::WouldBlock) => tokio::time::sleep(POLL_INTERVAL).await,
             Err(TryLockError::Error(error)) => {
                 return Err(error).with_context(|| format!("cannot lock {}", lock.display()));
             }
@@ -85,10 +88,10 @@ async fn is_free_within(file: &File, lock: &Path, patience: Duration) -> Result<
 fn holders(file: &Path) -> Result<Vec<Pid>, Error> {
     let doing = || format!("cannot find the processes that hold {}", file.display());
     let file = file.canonicalize().with_context(doing)?;
-    let own = Pid::this();
+    let this_process = Pid::this();
     let processes = std::fs::read_dir("/proc").with_context(doing)?.flatten();
     let processes = processes.filter_map(|entry| Some(Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)));
-    Ok(processes.filter(|process| *process != own && has_open(*process, &file)).collect())
+    Ok(processes.filter(|process| *process != this_process && has_open(*process, &file)).collect())
 }
 
 /// Whether a process has a file open. False for exited processes and those of other users.
@@ -122,7 +125,7 @@ mod tests {
             let call = Call::new(Path::new("/bin/sh"), ["-c", &script, client], LONG).holding(file);
             let call = tokio::spawn(call.run());
             while creating.read("client").is_empty() {
-                tokio::time::sleep(LOOK_EVERY).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
             call.abort();
             let _ = call.await;
@@ -156,7 +159,7 @@ mod tests {
         let lock = creating.lock();
         let ending = tokio::spawn(async move { end_within(&lock, LONG).await });
         while creating.runs("leader") {
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         assert!(creating.runs("client"));
         std::fs::write(creating.directory.path().join("go"), "").unwrap();

@@ -82,8 +82,8 @@ pub struct Kind {
     /// The search path for programs.
     pub path: OsString,
     /// Guards records and built images: deleting one cluster must not remove an image that another needs to start.
-    changing: Arc<Mutex<()>>,
-    /// The images that are certainly not loaded. Their containers keep their pull policy.
+    records_lock: Arc<Mutex<()>>,
+    /// The images that nodes must pull, because Gauntlet does not load them. Their containers keep their pull policy.
     pulled: OnceLock<Vec<String>>,
 }
 
@@ -97,7 +97,7 @@ impl Kind {
             archives,
             ready_within: READY_WITHIN,
             path,
-            changing: Arc::default(),
+            records_lock: Arc::default(),
             pulled: OnceLock::new(),
         }
     }
@@ -133,14 +133,14 @@ impl Kind {
         images
     }
 
-    async fn bring_up(&self, programs: &Programs, wanted: &ClusterSpec) -> Result<RemoteCluster, Error> {
-        let record = Record::new(&self.state_dir, &wanted.id);
-        let name = cluster_name(&wanted.id);
-        let (mut config, node_count) = self.topology.cluster(&name, wanted.workers);
+    async fn bring_up(&self, programs: &Programs, spec: &ClusterSpec) -> Result<RemoteCluster, Error> {
+        let record = Record::new(&self.state_dir, &spec.id);
+        let name = cluster_name(&spec.id);
+        let (mut config, node_count) = self.topology.cluster(&name, spec.workers);
         {
-            let _changing = self.changing.lock().await;
+            let _records_lock = self.records_lock.lock().await;
             record.adopt()?;
-            self.ensure_agent(programs, &record, run_of(&wanted.id)).await?;
+            self.ensure_agent(programs, &record, run_of(&spec.id)).await?;
         }
         volumes::share(&programs.docker, &name, &mut config).await?;
         record.create(&config)?;
@@ -150,20 +150,20 @@ impl Kind {
         let what = format!("the nodes of {name}");
         let ready = |snapshot: &gauntlet_cluster::view::Snapshot| nodes::all_ready(&snapshot.nodes, node_count);
         View::watch(&access).until(&what, self.ready_within, &Logged, ready).await?;
-        let onto = load::Nodes { programs, cluster: &name, scratch: &record.archive() };
+        let target_nodes = load::Nodes { programs, cluster: &name, scratch: &record.archive() };
         for archive in &self.archives {
-            onto.load_archive(archive).await?;
+            target_nodes.load_archive(archive).await?;
         }
-        for image in self.images(&wanted.objects) {
+        for image in self.images(&spec.objects) {
             match load::local(&programs.docker, &image).await {
-                Some(local) => onto.load_image(&image, &local).await?,
+                Some(local) => target_nodes.load_image(&image, &local).await?,
                 None => tracing::info!(image, cluster = name, "not in the local engine: left to the nodes to pull"),
             }
         }
-        let agents = NodeAgents::deploy_within(&access, &wanted.run, self.agent.name(), self.ready_within).await;
+        let agents = NodeAgents::deploy_within(&access, &spec.run, self.agent.name(), self.ready_within).await;
         let agents = agents.map_err(|error| error.doing("cannot deploy the node agents"))?;
-        volumes::serve(&access, &wanted.run, self.agent.name(), self.ready_within).await?;
-        self.running(programs, wanted.id.clone(), access, Some(agents)).await
+        volumes::serve(&access, &spec.run, self.agent.name(), self.ready_within).await?;
+        self.running(programs, spec.id.clone(), access, Some(agents)).await
     }
 
     async fn ensure_agent(&self, programs: &Programs, record: &Record, run: &str) -> Result<(), Error> {
@@ -229,7 +229,7 @@ impl Kind {
             agent_image: self.agent.name().to_owned(),
             may_drain: true,
             agents,
-            backend: Box::new(KindBackend { by: self.clone(), docker, api_servers, pod_metrics }),
+            backend: Box::new(KindBackend { provider: self.clone(), docker, api_servers, pod_metrics }),
         })
     }
 
@@ -250,7 +250,7 @@ impl Kind {
             errors.push(error);
         }
         errors.extend(volumes::remove(&programs.docker, &name).await.err());
-        let _changing = self.changing.lock().await;
+        let _records_lock = self.records_lock.lock().await;
         let run = run_of(id);
         let is_last = Record::ids(&self.state_dir)?.iter().all(|other| other == id || run_of(other) != run);
         if is_last {
@@ -266,11 +266,11 @@ impl Kind {
     }
 }
 
-/// Clusters are named after the run that they are for.
-const NAMED: &str = "gauntlet-";
+/// A cluster's name is this prefix followed by its id, which begins with the id of its run.
+const CLUSTER_NAME_PREFIX: &str = "gauntlet-";
 
 fn cluster_name(id: &str) -> String {
-    format!("{NAMED}{id}")
+    format!("{CLUSTER_NAME_PREFIX}{id}")
 }
 
 async fn create(programs: &Programs, record: &Record, name: &str) -> Result<(), Error> {
@@ -309,24 +309,24 @@ impl Provider for Kind {
         Ok(())
     }
 
-    async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
+    async fn launch(&self, spec: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
         let interrupted = || Error::harness("interrupted");
         let programs = tokio::select! {
             biased;
-            () = wanted.interrupted.cancelled() => return Err(interrupted()),
+            () = spec.interrupted.cancelled() => return Err(interrupted()),
             programs = self.programs(self.topology.oldest_kind) => programs?,
         };
         let brought_up = tokio::select! {
             biased;
-            () = wanted.interrupted.cancelled() => Err(interrupted()),
-            brought_up = self.bring_up(&programs, &wanted) => brought_up,
+            () = spec.interrupted.cancelled() => Err(interrupted()),
+            brought_up = self.bring_up(&programs, &spec) => brought_up,
         };
         match brought_up {
             Ok(running) => Ok(Box::new(running)),
             Err(mut error) => {
-                if let Err(left) = self.delete(&programs, &wanted.id).await {
-                    error.message = format!("{}; and then: {}", error.message, left.message);
-                    error.hints.extend(left.hints);
+                if let Err(cleanup_error) = self.delete(&programs, &spec.id).await {
+                    error.message = format!("{}; and then: {}", error.message, cleanup_error.message);
+                    error.hints.extend(cleanup_error.hints);
                 }
                 Err(error)
             }
@@ -346,12 +346,12 @@ impl Provider for Kind {
         let nodes = found.into_iter().filter(Container::is_control_plane).map(|container| container.name).collect();
         let api_servers = ApiServers { nodes, docker: programs.docker.clone() };
         api_servers.start_api().await?;
-        let look = async || match access.readiness().await {
+        let check_readiness = async || match access.readiness().await {
             Readiness::Ready => Ok(()),
             Readiness::Unready(why) | Readiness::Refused(why) | Readiness::Unreachable(why) => Err(why),
         };
-        let ready = poll_until(&Logged, "the API server to be ready", self.ready_within, look).await;
-        ready.map_err(|late| Error::harness(late.to_string()))
+        let ready = poll_until(&Logged, "the API server to be ready", self.ready_within, check_readiness).await;
+        ready.map_err(|timeout| Error::harness(timeout.to_string()))
     }
 
     async fn discard(&self, id: &str) -> Result<(), Error> {

@@ -83,7 +83,7 @@ impl Nodes<'_> {
     /// # Errors
     /// The Docker or kind command failed.
     pub async fn load_image(&self, image: &str, local: &Local) -> Result<(), Error> {
-        let save = saving(local, self.programs.docker_version);
+        let save = save_arguments(local, self.programs.docker_version);
         let save = Call::new(&self.programs.docker, save, LOADED_WITHIN).with(["--output"]).with([self.scratch]);
         let load = async {
             save.with(["--", image]).run().await?;
@@ -100,7 +100,7 @@ impl Nodes<'_> {
         let doing = || format!("cannot load {}", archive.display());
         let from = archive.to_owned();
         let to = self.scratch.to_owned();
-        let expanded = tokio::task::spawn_blocking(move || expand(&from, &to)).await.with_context(doing)?;
+        let expanded = tokio::task::spawn_blocking(move || decompress(&from, &to)).await.with_context(doing)?;
         match expanded.with_context(doing)? {
             true => self.import_scratch().await.map_err(|cause| cause.doing(doing())),
             false => self.import(archive).await,
@@ -120,7 +120,7 @@ impl Nodes<'_> {
 }
 
 /// Decompresses an archive into `to`, since nodes refuse compressed ones. Returns whether it was compressed.
-fn expand(archive: &Path, to: &Path) -> std::io::Result<bool> {
+fn decompress(archive: &Path, to: &Path) -> std::io::Result<bool> {
     let Decompressed { mut content, is_compressed } = decompressed(File::open(archive)?)?;
     if is_compressed {
         std::io::copy(&mut content, &mut File::create(to)?)?;
@@ -132,7 +132,7 @@ fn expand(archive: &Path, to: &Path) -> std::io::Result<bool> {
 const SAVES_PLATFORMS: Version = (28, 0, 0);
 
 /// The arguments that save an image without listing platforms whose content is missing.
-fn saving(local: &Local, engine: Version) -> Vec<&str> {
+fn save_arguments(local: &Local, engine: Version) -> Vec<&str> {
     let mut arguments = vec!["image", "save"];
     if engine >= SAVES_PLATFORMS && !local.platform.is_empty() {
         arguments.extend(["--platform", &local.platform]);
@@ -210,9 +210,9 @@ mod tests {
     #[test]
     fn one_platform_is_saved_alone_where_the_engine_can() {
         let local = Local { platform: "linux/arm64/v8".to_owned() };
-        assert_eq!(saving(&local, (29, 1, 0)), ["image", "save", "--platform", "linux/arm64/v8"]);
-        assert_eq!(saving(&local, (28, 0, 0)).len(), 4);
-        assert_eq!(saving(&local, (27, 5, 1)), ["image", "save"]);
+        assert_eq!(save_arguments(&local, (29, 1, 0)), ["image", "save", "--platform", "linux/arm64/v8"]);
+        assert_eq!(save_arguments(&local, (28, 0, 0)).len(), 4);
+        assert_eq!(save_arguments(&local, (27, 5, 1)), ["image", "save"]);
     }
 
     #[test]
@@ -220,9 +220,9 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let [plain, compressed, expanded] = ["a", "a.gz", "b"].map(|name| directory.path().join(name));
         std::fs::write(&plain, "images").unwrap();
-        assert!(!expand(&plain, &expanded).unwrap());
+        assert!(!decompress(&plain, &expanded).unwrap());
         assert!(std::process::Command::new("gzip").arg(plain).status().unwrap().success());
-        assert!(expand(&compressed, &expanded).unwrap());
+        assert!(decompress(&compressed, &expanded).unwrap());
         assert_eq!(std::fs::read(expanded).unwrap(), b"images");
     }
 

@@ -4,7 +4,7 @@
 use crate::command::Call;
 use crate::programs::Programs;
 use crate::record::Record;
-use crate::{Kind, NAMED, containers, programs};
+use crate::{CLUSTER_NAME_PREFIX, Kind, containers, programs};
 use gauntlet_cluster::provider::run_of;
 use gauntlet_core::Error;
 use std::time::Duration;
@@ -19,10 +19,11 @@ impl Kind {
     /// The engine cannot be queried, or the records cannot be read.
     pub async fn lost(&self) -> Result<Vec<String>, Error> {
         let Some(docker) = programs::on_path(&self.path, "docker") else { return Ok(vec![]) };
-        let there = containers::clusters(&docker).await?;
+        let in_docker = containers::clusters(&docker).await?;
         // Read the records second: a cluster is recorded before it is created.
-        let on_record = Record::ids(&self.state_dir)?;
-        let ids = there.iter().filter_map(|name| id_of(name)).filter(|id| !on_record.iter().any(|known| known == id));
+        let recorded_ids = Record::ids(&self.state_dir)?;
+        let ids =
+            in_docker.iter().filter_map(|name| id_of(name)).filter(|id| !recorded_ids.iter().any(|known| known == id));
         Ok(ids.map(str::to_owned).collect())
     }
 
@@ -35,9 +36,9 @@ impl Kind {
     }
 }
 
-/// The id of the cluster of a run, by its name.
+/// The id in a cluster's name: a run's id followed by numbers. `None` if Gauntlet would not have chosen this name.
 fn id_of(name: &str) -> Option<&str> {
-    let id = name.strip_prefix(NAMED)?;
+    let id = name.strip_prefix(CLUSTER_NAME_PREFIX)?;
     let numbers = id.strip_prefix(run_of(id))?;
     (numbers.split('-').skip(1).all(|number| number.parse::<u32>().is_ok()) && !numbers.is_empty()).then_some(id)
 }

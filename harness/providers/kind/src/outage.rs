@@ -16,7 +16,7 @@ const DONE_WITHIN: Duration = Duration::from_secs(60);
 const NETWORK_VARIABLE: &str = "KIND_EXPERIMENTAL_DOCKER_NETWORK";
 
 /// The file in which a node stores the address that it was configured for.
-const CONFIGURED_FOR: &str = "/kind/old-ipv4";
+const CONFIGURED_ADDRESS_FILE: &str = "/kind/old-ipv4";
 
 /// An iptables rule that drops whatever reaches a node or its pods. A paused container shares this machine's kernel,
 /// which would go on accepting connections for it.
@@ -24,38 +24,38 @@ const DROP_RULE: &str = "PREROUTING -t mangle ! -i lo -m comment --comment gaunt
 
 /// Powers a node off, without a graceful shutdown.
 pub async fn stop(docker: &Path, node: &str) -> Result<(), Error> {
-    reach(docker, node, Goal::Stopped).await.map(drop)
+    bring_to(docker, node, Goal::Stopped).await.map(drop)
 }
 
 /// Drops the traffic to a node, and suspends all its processes.
 pub async fn freeze(docker: &Path, node: &str) -> Result<(), Error> {
-    reach(docker, node, Goal::Frozen).await.map(drop)
+    bring_to(docker, node, Goal::Frozen).await.map(drop)
 }
 
 /// Disconnects a node from its network. Its processes keep running.
 pub async fn disconnect(docker: &Path, node: &str) -> Result<(), Error> {
-    reach(docker, node, Goal::Disconnected).await.map(drop)
+    bring_to(docker, node, Goal::Disconnected).await.map(drop)
 }
 
 /// Restores a node from any outage.
 pub async fn restore(docker: &Path, node: &str) -> Result<(), Error> {
-    let steps = reach(docker, node, Goal::Healthy).await?;
+    let steps = bring_to(docker, node, Goal::Healthy).await?;
     // A starting node detects an address change by itself.
     if steps.contains(&Step::Start) {
         return Ok(());
     }
-    // Also for a node that is not paused: a process may have died between the two steps of a freeze.
+    // Remove the drop rule even if the node was not paused: Gauntlet may have died between the two steps of a freeze.
     let accept = format!("! iptables -w -C {DROP_RULE} 2> /dev/null || iptables -w -D {DROP_RULE}");
     run_docker(docker, &["exec", node, "sh", "-c", &accept]).await?;
-    settle(docker, node, &network()).await
+    restart_if_address_changed(docker, node, &network()).await
 }
 
 /// Restarts a node whose address has changed. A reconnected node gets any free address, and a kind node reconfigures
 /// itself only at startup. Also covers a node reconnected by a process that has since died.
-async fn settle(docker: &Path, node: &str, network: &str) -> Result<(), Error> {
+async fn restart_if_address_changed(docker: &Path, node: &str, network: &str) -> Result<(), Error> {
     let format = format!("{{{{(index .NetworkSettings.Networks \"{network}\").IPAddress}}}}");
     let address = run_docker(docker, &["inspect", "--format", &format, node]).await?;
-    let configured = run_docker(docker, &["exec", node, "cat", CONFIGURED_FOR]).await?;
+    let configured = run_docker(docker, &["exec", node, "cat", CONFIGURED_ADDRESS_FILE]).await?;
     if address.trim() == configured.trim() {
         return Ok(());
     }
@@ -143,16 +143,16 @@ impl fmt::Display for State {
 }
 
 /// Brings a node from any state to `goal`. Returns the steps that were needed.
-async fn reach(docker: &Path, node: &str, goal: Goal) -> Result<Vec<Step>, Error> {
+async fn bring_to(docker: &Path, node: &str, goal: Goal) -> Result<Vec<Step>, Error> {
     let network = network();
     let steps = state(docker, node, &network).await?.steps(goal);
     let result = run_steps(docker, node, &network, &steps).await;
-    let now = state(docker, node, &network).await?;
-    match (now.steps(goal).is_empty(), result) {
+    let final_state = state(docker, node, &network).await?;
+    match (final_state.steps(goal).is_empty(), result) {
         // Docker also fails if another process made the change first.
         (true, _) => Ok(steps),
-        (false, Err(refused)) => Err(refused),
-        (false, Ok(())) => Err(Error::harness(format!("{node} is {now}, though Docker did all of {steps:?}"))),
+        (false, Err(error)) => Err(error),
+        (false, Ok(())) => Err(Error::harness(format!("{node} is {final_state}, though Docker did all of {steps:?}"))),
     }
 }
 

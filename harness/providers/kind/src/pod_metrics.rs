@@ -128,14 +128,15 @@ impl Publisher {
         join_all(writes.collect::<Vec<_>>()).await.into_iter().collect()
     }
 
-    /// An autoscaler counts once its controller has seen it: by then, a metrics server that was applied with it exists.
+    /// The namespaces that have an autoscaler. An autoscaler counts only once its controller has set its conditions: by
+    /// then, a metrics server that was applied together with it exists.
     async fn autoscaled_namespaces(&self) -> Result<BTreeSet<String>, Error> {
         let api: Api<HorizontalPodAutoscaler> = Api::all(self.access.client.clone());
         let autoscalers = api.list(&ListParams::default()).await.with_context(|| "cannot list autoscalers")?.items;
-        let is_seen = |autoscaler: &&HorizontalPodAutoscaler| {
+        let has_conditions = |autoscaler: &&HorizontalPodAutoscaler| {
             autoscaler.status.as_ref().is_some_and(|status| status.conditions.is_some())
         };
-        Ok(autoscalers.iter().filter(is_seen).filter_map(ResourceExt::namespace).collect())
+        Ok(autoscalers.iter().filter(has_conditions).filter_map(ResourceExt::namespace).collect())
     }
 
     /// Defines the custom resource. Returns false if a metrics server serves its group.

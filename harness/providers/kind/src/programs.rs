@@ -29,7 +29,7 @@ pub struct Programs {
 }
 
 /// A required program.
-struct Needed {
+struct RequiredProgram {
     name: &'static str,
     arguments: &'static [&'static str],
     oldest: Version,
@@ -43,24 +43,24 @@ const GET_DOCKER: &str = "install Docker Engine (https://docs.docker.com/engine/
 const GET_KIND: &str = "install kind from https://kind.sigs.k8s.io/docs/user/quick-start/#installation";
 const GET_KUBECTL: &str = "install kubectl from https://kubernetes.io/docs/tasks/tools/";
 
-fn needed(oldest_kind: Version) -> [Needed; 3] {
+fn needed(oldest_kind: Version) -> [RequiredProgram; 3] {
     let (major, minor) = OLDEST_KUBECTL;
     [
-        Needed {
+        RequiredProgram {
             name: "docker",
             arguments: &["version", "--format", "{{.Server.Version}}"],
             oldest: OLDEST_DOCKER,
             because: "node images need it".to_owned(),
             remedy: GET_DOCKER,
         },
-        Needed {
+        RequiredProgram {
             name: "kind",
             arguments: &["version"],
             oldest: oldest_kind,
             because: "the node image was built for it; --kubernetes and --node-image choose another".to_owned(),
             remedy: GET_KIND,
         },
-        Needed {
+        RequiredProgram {
             name: "kubectl",
             arguments: &["version", "--client", "--output=json"],
             oldest: (major, minor, 0),
@@ -76,7 +76,8 @@ fn needed(oldest_kind: Version) -> [Needed; 3] {
 /// Everything that is missing or too old, each with its remedy.
 pub async fn find(path: &OsStr, oldest_kind: Version) -> Result<Programs, Error> {
     let [docker, kind, kubectl] = needed(oldest_kind);
-    let found = tokio::join!(look(path, &docker), look(path, &kind), look(path, &kubectl));
+    let found =
+        tokio::join!(locate_and_check(path, &docker), locate_and_check(path, &kind), locate_and_check(path, &kubectl));
     match found {
         (Ok((docker, engine)), Ok((kind, release)), Ok(_)) => {
             let versions = [("docker", engine), ("kind", release)]
@@ -84,41 +85,41 @@ pub async fn find(path: &OsStr, oldest_kind: Version) -> Result<Programs, Error>
             Ok(Programs { docker, kind, docker_version: engine, versions: versions.into() })
         }
         (docker, kind, kubectl) => {
-            let gaps: Vec<Gap> = [docker.err(), kind.err(), kubectl.err()].into_iter().flatten().collect();
-            Err(gaps_error(&gaps))
+            let gaps: Vec<ProgramProblem> = [docker.err(), kind.err(), kubectl.err()].into_iter().flatten().collect();
+            Err(problems_error(&gaps))
         }
     }
 }
 
 /// What is wrong with a program, and what to do about it.
 #[derive(Debug, PartialEq, Eq)]
-struct Gap {
+struct ProgramProblem {
     problem: String,
     remedy: &'static str,
 }
 
-fn gaps_error(gaps: &[Gap]) -> Error {
+fn problems_error(gaps: &[ProgramProblem]) -> Error {
     let problems: Vec<&str> = gaps.iter().map(|gap| gap.problem.as_str()).collect();
     let error = Error::input(format!("cannot create kind clusters on this machine:\n  {}", problems.join("\n  ")));
     gaps.iter().fold(error, |error, gap| error.hint(gap.remedy))
 }
 
-/// Searches only `path`: other locations are for distribution packages.
+/// Finds a program in the directories of `path`, and nowhere else.
 pub(crate) fn on_path(path: &OsStr, name: &str) -> Option<PathBuf> {
     std::env::split_paths(path).map(|directory| directory.join(name)).find(|program| program.is_file())
 }
 
 /// Locates a program and checks its version.
-async fn look(path: &OsStr, needed: &Needed) -> Result<(PathBuf, Version), Gap> {
-    let gap = |problem: String| Gap { problem, remedy: needed.remedy };
+async fn locate_and_check(path: &OsStr, needed: &RequiredProgram) -> Result<(PathBuf, Version), ProgramProblem> {
+    let gap = |problem: String| ProgramProblem { problem, remedy: needed.remedy };
     let program = on_path(path, needed.name).ok_or_else(|| gap(format!("{} is not installed", needed.name)))?;
     let answer = Call::new(&program, needed.arguments, ANSWERS_WITHIN).run().await;
     let text = answer.map_err(|error| gap(error.message))?;
-    let version = judge(needed, &text).map_err(gap)?;
+    let version = check_version(needed, &text).map_err(gap)?;
     Ok((program, version))
 }
 
-fn judge(needed: &Needed, text: &str) -> Result<Version, String> {
+fn check_version(needed: &RequiredProgram, text: &str) -> Result<Version, String> {
     let name = needed.name;
     let found = version_in(text).ok_or_else(|| format!("{name} printed no version, only: {}", text.trim()))?;
     if found < needed.oldest {
@@ -157,17 +158,20 @@ mod tests {
             ),
             (&kubectl, r#"{"clientVersion": {"major": "1", "gitVersion": "v1.36.2"}}"#, None),
         ] {
-            assert_eq!(judge(needed, text).err().as_deref(), problem, "{text}");
+            assert_eq!(check_version(needed, text).err().as_deref(), problem, "{text}");
         }
     }
 
     #[test]
     fn all_problems_are_reported_together_with_remedies() {
         let gaps = ["docker is not installed", "kind is not installed"]
-            .map(|problem| Gap { problem: problem.to_owned(), remedy: "get it" });
-        let gaps_error = gaps_error(&gaps);
-        assert!(gaps_error.message.ends_with("docker is not installed\n  kind is not installed"), "{gaps_error}");
-        assert_eq!(gaps_error.hints.len(), 2);
-        assert_eq!(gaps_error.exit_code(), gauntlet_core::ExitCode::BadInput);
+            .map(|problem| ProgramProblem { problem: problem.to_owned(), remedy: "get it" });
+        let problems_error = problems_error(&gaps);
+        assert!(
+            problems_error.message.ends_with("docker is not installed\n  kind is not installed"),
+            "{problems_error}"
+        );
+        assert_eq!(problems_error.hints.len(), 2);
+        assert_eq!(problems_error.exit_code(), gauntlet_core::ExitCode::BadInput);
     }
 }

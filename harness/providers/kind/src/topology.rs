@@ -66,8 +66,8 @@ impl Topology {
         Ok(Self { config, scales: file.is_none(), oldest_kind })
     }
 
-    /// The configuration of one cluster with that many workers, where its number of workers is not fixed; and how many
-    /// nodes it has in all.
+    /// The configuration of one cluster, and its total number of nodes. `workers` is ignored if the user's file fixes
+    /// the nodes.
     pub fn cluster(&self, name: &str, workers: u8) -> (Value, usize) {
         let mut config = self.config.clone();
         config["name"] = name.into();
@@ -86,9 +86,9 @@ fn read(file: &str) -> Result<String, Error> {
 
 fn parse(name: &str, text: &str) -> Result<Value, Error> {
     let config: Value = yaml::parse(name, text).map_err(|problem| Error::input(problem.to_string()))?;
-    let is_kinds = config["kind"] == "Cluster"
+    let is_kind_config = config["kind"] == "Cluster"
         && config["apiVersion"].as_str().is_some_and(|version| version.starts_with("kind.x-k8s.io/"));
-    if !is_kinds {
+    if !is_kind_config {
         return Err(Error::input(format!("{name} is not a kind configuration"))
             .hint("it must have `kind: Cluster` and `apiVersion: kind.x-k8s.io/v1alpha4`"));
     }
@@ -109,19 +109,19 @@ fn is_worker(node: &Value) -> bool {
 
 /// Leaves out workers, or repeats the last one, until there are `wanted`.
 fn scale(nodes: &mut Vec<Value>, wanted: usize) {
-    let mut have = 0;
+    let mut worker_count = 0;
     nodes.retain(|node| {
-        have += usize::from(is_worker(node));
-        !is_worker(node) || have <= wanted
+        worker_count += usize::from(is_worker(node));
+        !is_worker(node) || worker_count <= wanted
     });
     if let Some(last) = nodes.iter().rfind(|node| is_worker(node)).cloned() {
-        nodes.extend(std::iter::repeat_n(last, wanted.saturating_sub(have)));
+        nodes.extend(std::iter::repeat_n(last, wanted.saturating_sub(worker_count)));
     }
 }
 
 /// Sets the nodes' images. Returns the oldest kind that supports the pinned image, or any version if no node uses it.
 fn set_images(nodes: &mut [Value], image: NodeImage<'_>) -> Result<Version, Error> {
-    let (version, keeps_named) = match image {
+    let (version, keeps_configured_images) = match image {
         NodeImage::Own(own) => {
             nodes.iter_mut().for_each(|node| node["image"] = own.into());
             return Ok(ANY_KIND);
@@ -131,7 +131,7 @@ fn set_images(nodes: &mut [Value], image: NodeImage<'_>) -> Result<Version, Erro
     };
     let pinned = pinned(version)?;
     let mut oldest_kind = ANY_KIND;
-    for node in nodes.iter_mut().filter(|node| !keeps_named || node["image"].is_null()) {
+    for node in nodes.iter_mut().filter(|node| !keeps_configured_images || node["image"].is_null()) {
         node["image"] = pinned.image.as_str().into();
         oldest_kind = version_in(&pinned.kind).unwrap_or_default();
     }

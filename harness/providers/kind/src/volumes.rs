@@ -26,7 +26,7 @@ const NAME: &str = "gauntlet-provisioner";
 const NAMESPACE: &str = "kube-system";
 
 /// Where the node images of the kind project run their provisioner.
-const NAMESPACE_OF_LOCAL: &str = "local-path-storage";
+const LOCAL_PROVISIONER_NAMESPACE: &str = "local-path-storage";
 
 /// Creates the cluster's Docker volume, and mounts it in the nodes of its configuration. A host directory would not do:
 /// an ordinary user could not remove the files that pods create in it.
@@ -48,15 +48,16 @@ pub async fn remove(docker: &Path, cluster: &str) -> Result<(), Error> {
 
 /// Starts the provisioner, and waits until it runs.
 pub async fn serve(access: &Access, run: &str, image: &str, within: Duration) -> Result<(), Error> {
-    let of_local = Api::<Namespace>::all(access.client.clone()).get_opt(NAMESPACE_OF_LOCAL).await;
-    let serves_local = of_local.with_context(|| "cannot look for kind's provisioner of volumes")?.is_none();
+    let local_namespace = Api::<Namespace>::all(access.client.clone()).get_opt(LOCAL_PROVISIONER_NAMESPACE).await;
+    // If the node image has no local-path provisioner, Gauntlet's provisioner serves that class too.
+    let serves_local = local_namespace.with_context(|| "cannot look for kind's provisioner of volumes")?.is_none();
     apply::apply(access, run, objects(image, serves_local)).await?;
-    let runs = |snapshot: &Snapshot| {
+    let provisioner_is_ready = |snapshot: &Snapshot| {
         let pod = snapshot.pods.iter().find(|pod| pod.name_any().starts_with(NAME)).ok_or("it has no pod")?;
         let problem = || ready::pod_problem(pod).unwrap_or_else(|| "its pod is not ready".to_owned());
         ready::is_ready(pod).then_some(()).ok_or_else(problem)
     };
-    View::watch(access).until("the provisioner of volumes to run", within, &Logged, runs).await?;
+    View::watch(access).until("the provisioner of volumes to run", within, &Logged, provisioner_is_ready).await?;
     Ok(())
 }
 
@@ -99,15 +100,16 @@ fn objects(image: &str, serves_local: bool) -> Vec<Value> {
     ]
 }
 
-/// Hands the storage classes that nothing on the cluster would serve to the provisioner. A deployment is taken to bring
-/// a class's provisioner if it has a CSIDriver of that name, or a container that is given the name.
+/// Assigns Gauntlet's provisioner to the storage classes that nothing else on the cluster would serve. A deployment is
+/// assumed to include a class's provisioner if a CSIDriver, or a container's arguments or variables, contain its name.
 pub fn adopt_classes(objects: &mut [Value]) {
     let drivers = objects.iter().filter(|object| object["kind"] == "CSIDriver");
     let containers = objects.iter().flat_map(gauntlet_cluster::images::containers);
     let settings = containers.flat_map(|container| [&container["args"], &container["env"]]);
-    let brought: String = drivers.chain(settings).map(Value::to_string).collect();
-    let is_served =
-        |name: &str| [LOCAL_PROVISIONER, "kubernetes.io/no-provisioner"].contains(&name) || brought.contains(name);
+    let driver_and_container_text: String = drivers.chain(settings).map(Value::to_string).collect();
+    let is_served = |name: &str| {
+        [LOCAL_PROVISIONER, "kubernetes.io/no-provisioner"].contains(&name) || driver_and_container_text.contains(name)
+    };
     for class in objects.iter_mut().filter(|object| object["kind"] == "StorageClass") {
         if !class["provisioner"].as_str().is_none_or(is_served) {
             class["provisioner"] = PROVISIONER.into();
