@@ -23,13 +23,13 @@ const SELECTOR: &str = "k8s-app=kube-dns";
 /// DNS pods exist but none is ready, or they cannot be listed.
 pub async fn check(access: &Access) -> Result<(), Error> {
     let api: Api<Pod> = Api::namespaced(access.client.clone(), "kube-system");
-    let look = async || match api.list(&ListParams::default().labels(SELECTOR)).await {
+    let check_pods = async || match api.list(&ListParams::default().labels(SELECTOR)).await {
         Ok(pods) => serves(&pods.items),
         Err(kube::Error::Api(status)) if status.code == 403 => Ok(()),
         Err(error) => Err(format!("its pods cannot be listed: {error}")),
     };
-    poll_until(&Quiet, "the cluster's DNS", READY_WITHIN, look).await.map_err(|late| {
-        Error::harness(format!("the cluster's DNS does not run: {}", late.last_seen))
+    poll_until(&Quiet, "the cluster's DNS", READY_WITHIN, check_pods).await.map_err(|timeout| {
+        Error::harness(format!("the cluster's DNS does not run: {}", timeout.last_seen))
             .hint(format!("see why with: kubectl describe pods --namespace kube-system --selector {SELECTOR}"))
     })
 }

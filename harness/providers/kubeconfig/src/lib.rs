@@ -59,7 +59,7 @@ impl Kubeconfig {
 
     /// The needed capabilities, without node faults unless those are allowed.
     pub fn capabilities(&self, needs: &BTreeSet<Capability>) -> BTreeSet<Capability> {
-        needs.iter().copied().filter(|power| self.node_faults || !NODE_FAULTS.contains(power)).collect()
+        needs.iter().copied().filter(|capability| self.node_faults || !NODE_FAULTS.contains(capability)).collect()
     }
 
     /// The cleanup command. Not `kubectl`, which would miss objects outside the run's namespaces, and whose current
@@ -130,28 +130,28 @@ impl Provider for Kubeconfig {
         self.access().await?.check_version().await
     }
 
-    async fn launch(&self, wanted: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
+    async fn launch(&self, spec: ClusterSpec) -> Result<Box<dyn Cluster>, Error> {
         let access = self.access().await?;
         access.check_version().await?;
-        let made: Vec<&Value> = wanted.beforehand.iter().chain(&wanted.objects).collect();
-        let mut capabilities = self.capabilities(&wanted.needs);
-        let denials = permissions::check(&access, &made, &capabilities).await?;
-        capabilities.retain(|power| !denials.contains_key(power));
-        let mut namespaces = ownership::namespaces(&wanted.objects);
-        namespaces.extend(wanted.namespaces);
+        let objects_to_create: Vec<&Value> = spec.beforehand.iter().chain(&spec.objects).collect();
+        let mut capabilities = self.capabilities(&spec.needs);
+        let denials = permissions::check(&access, &objects_to_create, &capabilities).await?;
+        capabilities.retain(|capability| !denials.contains_key(capability));
+        let mut namespaces = ownership::namespaces(&spec.objects);
+        namespaces.extend(spec.namespaces);
         ownership::check_free(&access, &namespaces).await?;
-        storage::check(&access, &made).await?;
-        let asked = wanted.interrupted.run_until_cancelled(dns::check(&access)).await;
-        asked.unwrap_or_else(|| Err(Error::harness("interrupted")))?;
-        let mut running = self.running(wanted.id, access, None, denials).await?;
+        storage::check(&access, &objects_to_create).await?;
+        let dns_check = spec.interrupted.run_until_cancelled(dns::check(&access)).await;
+        dns_check.unwrap_or_else(|| Err(Error::harness("interrupted")))?;
+        let mut running = self.running(spec.id, access, None, denials).await?;
         if running.nodes.workers.is_empty() {
             return Err(Error::input(format!("no node of context {} is schedulable", self.context)));
         }
-        if node_agent::GIVE.iter().any(|power| capabilities.contains(power)) {
+        if node_agent::GIVE.iter().any(|capability| capabilities.contains(capability)) {
             let deployed = tokio::select! {
                 biased;
-                () = wanted.interrupted.cancelled() => Err(Error::harness("interrupted")),
-                deployed = NodeAgents::deploy(&running.access, &wanted.run, &self.agent_image) => deployed,
+                () = spec.interrupted.cancelled() => Err(Error::harness("interrupted")),
+                deployed = NodeAgents::deploy(&running.access, &spec.run, &self.agent_image) => deployed,
             };
             match deployed {
                 Ok(agents) => running.agents = Some(agents),
@@ -181,7 +181,7 @@ async fn roll_back_agents(running: &RemoteCluster, error: Error) -> Error {
     let error = error.doing("cannot deploy the node agents");
     match remove_run(&running.access, &running.id).await {
         Ok(()) => error,
-        Err(left) => error.hint(format!("some of them are left: {}", left.message)),
+        Err(cleanup_error) => error.hint(format!("some of them are left: {}", cleanup_error.message)),
     }
 }
 
@@ -200,8 +200,8 @@ struct SharedBackend {
 
 #[async_trait]
 impl ClusterBackend for SharedBackend {
-    fn denies(&self, power: Capability) -> Option<String> {
-        self.denials.get(&power).cloned()
+    fn denies(&self, capability: Capability) -> Option<String> {
+        self.denials.get(&capability).cloned()
     }
 
     fn ended_by(&self, _id: &str) -> String {

@@ -31,7 +31,7 @@ pub async fn check(access: &Access, objects: &[&Value]) -> Result<(), Error> {
     }
     let classes: Api<StorageClass> = Api::all(access.client.clone());
     let classes = classes.list(&ListParams::default()).await.with_context(|| "cannot list storage classes")?;
-    let wanted = by_hand(&pvcs, &[classes.items, parse_kind(objects)].concat());
+    let wanted = statically_provisioned(&pvcs, &[classes.items, parse_kind(objects)].concat());
     if wanted.is_empty() {
         return Ok(());
     }
@@ -42,7 +42,7 @@ pub async fn check(access: &Access, objects: &[&Value]) -> Result<(), Error> {
         Err(kube::Error::Api(status)) if status.code == 403 => vec![],
         Err(error) => return Err(error).with_context(|| "cannot list volumes"),
     };
-    enough(&wanted, &free(&existing, &parse_kind(objects)))
+    check_enough_volumes(&wanted, &free(&existing, &parse_kind(objects)))
 }
 
 /// The objects of one kind. Invalid ones are left out: the API will refuse them.
@@ -55,12 +55,14 @@ fn parse_kind<K: k8s_openapi::Resource + DeserializeOwned>(objects: &[&Value]) -
 }
 
 /// The available volumes of the cluster, and those that the system brings.
-fn free(existing: &[PersistentVolume], own: &[PersistentVolume]) -> Counts {
+fn free(existing: &[PersistentVolume], from_manifests: &[PersistentVolume]) -> Counts {
     let is_available = |volume: &&PersistentVolume| {
         volume.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Available")
     };
     let class = |volume: &PersistentVolume| volume.spec.as_ref()?.storage_class_name.clone();
-    count(existing.iter().filter(is_available).chain(own).map(|volume| (class(volume).unwrap_or_default(), 1)))
+    count(
+        existing.iter().filter(is_available).chain(from_manifests).map(|volume| (class(volume).unwrap_or_default(), 1)),
+    )
 }
 
 /// PVCs that an object creates.
@@ -86,12 +88,12 @@ fn pvcs(object: &Value) -> Vec<Pvcs> {
 }
 
 /// The PVCs that no storage class provisions dynamically.
-fn by_hand(pvcs: &[Pvcs], classes: &[StorageClass]) -> Counts {
-    let is_made = |pvc: &&Pvcs| match &pvc.class {
+fn statically_provisioned(pvcs: &[Pvcs], classes: &[StorageClass]) -> Counts {
+    let is_dynamic = |pvc: &&Pvcs| match &pvc.class {
         Some(name) => classes.iter().any(|class| class.name_any() == *name),
         None => classes.iter().any(is_default),
     };
-    let others = pvcs.iter().filter(|pvc| !is_made(pvc));
+    let others = pvcs.iter().filter(|pvc| !is_dynamic(pvc));
     count(others.map(|pvc| (pvc.class.clone().unwrap_or_default(), pvc.number)))
 }
 
@@ -102,7 +104,7 @@ fn count(each: impl Iterator<Item = (String, u64)>) -> Counts {
     })
 }
 
-fn enough(wanted: &Counts, free: &Counts) -> Result<(), Error> {
+fn check_enough_volumes(wanted: &Counts, free: &Counts) -> Result<(), Error> {
     let lacks: Vec<String> = wanted
         .iter()
         .map(|(class, wanted)| (class, wanted, free.get(class).copied().unwrap_or(0)))
@@ -171,7 +173,7 @@ mod tests {
             (vec![class("fast", "false")], counts(&[("", 11)])),
             (vec![class("fast", "true")], counts(&[("", 1)])),
         ] {
-            assert_eq!(by_hand(&wanted, &classes), expected, "{classes:?}");
+            assert_eq!(statically_provisioned(&wanted, &classes), expected, "{classes:?}");
         }
     }
 
@@ -182,7 +184,7 @@ mod tests {
             (counts(&[("", 20), ("fast", 2)]), Some("3 PVCs name the class `fast`, and 2 free volumes")),
             (counts(&[("fast", 3)]), Some("11 PVCs get no class, and 0 free volumes")),
         ] {
-            let error = enough(&counts(&[("", 11), ("fast", 3)]), &free).err();
+            let error = check_enough_volumes(&counts(&[("", 11), ("fast", 3)]), &free).err();
             assert_eq!(error.is_some(), problem.is_some(), "{free:?}");
             if let Some(error) = error
                 && let Some(problem) = problem
@@ -202,7 +204,7 @@ mod tests {
             "provisioner": "p"});
         let own = [&class, &volume(json!("fast"), Value::Null)];
         let wanted = ["files", "fast"].map(|class| Pvcs { class: Some(class.to_owned()), number: 2 });
-        assert_eq!(by_hand(&wanted, &parse_kind(&own)), counts(&[("fast", 2)]));
+        assert_eq!(statically_provisioned(&wanted, &parse_kind(&own)), counts(&[("fast", 2)]));
         let existing = [
             &volume(Value::Null, json!("Available")),
             &volume(json!("fast"), json!("Available")),

@@ -18,10 +18,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 /// The number of concurrent access reviews.
-const AT_ONCE: usize = 8;
+const CONCURRENT_REVIEWS: usize = 8;
 
 /// The text before the list of missing permissions.
-const DENIED: &str = "the cluster does not allow you to";
+const DENIED_PREFIX: &str = "the cluster does not allow you to";
 
 /// One permission, required in every namespace.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -63,46 +63,50 @@ pub async fn check(access: &Access, objects: &[&Value], capabilities: &BTreeSet<
     let kinds = access.kinds().await;
     let kinds =
         kinds.map_err(|error| Error::input(format!("cannot discover the API's kinds: {}", error_message(&error))))?;
-    let mut always = table::always();
-    always.extend(for_objects(&kinds, objects));
+    let mut base_needs = table::always();
+    base_needs.extend(for_objects(&kinds, objects));
     let capabilities: BTreeMap<Capability, BTreeSet<Need>> =
         capabilities.iter().map(|capability| (*capability, table::for_capability(*capability))).collect();
-    let asked: BTreeSet<Need> = capabilities.values().flatten().chain(&always).cloned().collect();
-    let denied: BTreeSet<Need> = futures::stream::iter(asked)
+    let all_needs: BTreeSet<Need> = capabilities.values().flatten().chain(&base_needs).cloned().collect();
+    let denied: BTreeSet<Need> = futures::stream::iter(all_needs)
         .map(async |need| Ok::<_, Error>((!is_allowed(access, &need).await?).then_some(need)))
-        .buffered(AT_ONCE)
+        .buffered(CONCURRENT_REVIEWS)
         .try_filter_map(async |denied| Ok(denied))
         .try_collect()
         .await?;
-    judge(&always, &capabilities, &denied)
+    denied_capabilities(&base_needs, &capabilities, &denied)
 }
 
-fn judge(
-    always: &BTreeSet<Need>,
+/// The capabilities that lack a permission. Returns an error if a permission in `base_needs` is denied.
+fn denied_capabilities(
+    base_needs: &BTreeSet<Need>,
     capabilities: &BTreeMap<Capability, BTreeSet<Need>>,
     denied: &BTreeSet<Need>,
 ) -> Result<Denials, Error> {
-    if denied.iter().any(|need| always.contains(need)) {
-        return Err(Error::input(format!("{DENIED}:\n  {}", gaps(always, capabilities, denied).join("\n  ")))
-            .hint("ask for a role that allows it, or name a context with one"));
+    if denied.iter().any(|need| base_needs.contains(need)) {
+        return Err(Error::input(format!(
+            "{DENIED_PREFIX}:\n  {}",
+            gaps(base_needs, capabilities, denied).join("\n  ")
+        ))
+        .hint("ask for a role that allows it, or name a context with one"));
     }
-    let of_power = |(capability, needs): (&Capability, &BTreeSet<Need>)| {
+    let denial_of = |(capability, needs): (&Capability, &BTreeSet<Need>)| {
         let gaps: Vec<String> = needs.iter().filter(|need| denied.contains(need)).map(ToString::to_string).collect();
-        (!gaps.is_empty()).then(|| (*capability, format!("{DENIED}: {}", gaps.join(", "))))
+        (!gaps.is_empty()).then(|| (*capability, format!("{DENIED_PREFIX}: {}", gaps.join(", "))))
     };
-    Ok(capabilities.iter().filter_map(of_power).collect())
+    Ok(capabilities.iter().filter_map(denial_of).collect())
 }
 
 /// One line per resource: the denied verbs and, for optional ones, the capabilities that need them.
 fn gaps(
-    always: &BTreeSet<Need>,
+    base_needs: &BTreeSet<Need>,
     capabilities: &BTreeMap<Capability, BTreeSet<Need>>,
     denied: &BTreeSet<Need>,
 ) -> Vec<String> {
     let only_for = |need: &Need| {
-        let takers = capabilities.iter().filter(|(_, needs)| needs.contains(need) && !always.contains(need));
-        let takers: Vec<String> = takers.map(|(capability, _)| capability.to_string()).collect();
-        if takers.is_empty() { String::new() } else { format!(", only for {}", takers.join(" and ")) }
+        let needed_by = capabilities.iter().filter(|(_, needs)| needs.contains(need) && !base_needs.contains(need));
+        let needed_by: Vec<String> = needed_by.map(|(capability, _)| capability.to_string()).collect();
+        if needed_by.is_empty() { String::new() } else { format!(", only for {}", needed_by.join(" and ")) }
     };
     let mut lines: BTreeMap<(String, String), Vec<&str>> = BTreeMap::new();
     for need in denied {
@@ -178,7 +182,7 @@ mod tests {
             [DrainNodes, EnterPods].map(|capability| (capability, table::for_capability(capability))).into();
         let denied: BTreeSet<Need> =
             denied.iter().map(|(verb, resource, subresource)| Need::new(verb, "", resource, subresource)).collect();
-        judge(&table::always(), &capabilities, &denied)
+        denied_capabilities(&table::always(), &capabilities, &denied)
     }
 
     #[test]

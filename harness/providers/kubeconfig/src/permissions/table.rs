@@ -80,12 +80,12 @@ const VOLUMES: &[Row] = &[(&OWNED, "", "persistentvolumeclaims", ""), (&["get", 
 
 /// What every run needs.
 pub fn always() -> BTreeSet<Need> {
-    each(ALWAYS)
+    needs_of(ALWAYS)
 }
 
 /// The extra permissions that a capability needs. Capabilities that do not use the Kubernetes API need none.
 pub fn for_capability(capability: Capability) -> BTreeSet<Need> {
-    each(match capability {
+    needs_of(match capability {
         Capability::DrainNodes => DRAINS,
         Capability::CrashContainer | Capability::ShapeNetwork => AGENTS,
         Capability::EnterPods => ENTERS,
@@ -105,7 +105,7 @@ pub fn for_capability(capability: Capability) -> BTreeSet<Need> {
     })
 }
 
-fn each(rows: &[Row]) -> BTreeSet<Need> {
+fn needs_of(rows: &[Row]) -> BTreeSet<Need> {
     let needs = rows.iter().flat_map(|(verbs, group, resource, subresource)| {
         verbs.iter().map(|verb| Need::new(verb, group, resource, subresource))
     });
