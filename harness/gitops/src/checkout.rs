@@ -73,7 +73,7 @@ pub(crate) fn existing(checkout: &dyn Checkout, path: PathBuf) -> Result<PathBuf
 }
 
 pub fn has_extension(file: &Path, extensions: &[&str]) -> bool {
-    file.extension().is_some_and(|own| extensions.iter().any(|extension| own == *extension))
+    file.extension().is_some_and(|actual| extensions.iter().any(|extension| actual == *extension))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! What the object that declares an application says, whichever controller it is for.
+//! Reads *declarations*: the objects of Flux or Argo CD that declare an application, such as a HelmRelease.
 
 use crate::identity::Mention;
 use crate::kinds::Tool;
@@ -39,7 +39,7 @@ pub fn resolve(declaration: &Manifest, context: &Context<'_>) -> (Resolution, Re
     (resolution, sources)
 }
 
-/// The objects that [`resolve`] looks up, which another application may have.
+/// The sources, ConfigMaps and Secrets that [`resolve`] looks up. Another application may deploy them.
 pub fn references(declaration: &Manifest) -> Vec<Reference> {
     let spec = &declaration.object["spec"];
     let sources = [&spec["sourceRef"], &spec["chartRef"], &spec["chart"]["spec"]["sourceRef"]];
@@ -70,10 +70,10 @@ pub fn destination(declaration: &Manifest) -> Option<String> {
 
 /// The paths in Git repositories that the declarations among these manifests read.
 pub fn mentions(manifests: &[Manifest], objects: &Objects) -> Vec<Mention> {
-    let of_one = |manifest: &Manifest| match Tool::of(manifest) {
+    let mentions_of = |manifest: &Manifest| match Tool::of(manifest) {
         Some(Tool::ArgoCd) => argo::mentions(&manifest.object["spec"]),
         Some(_) => flux::source::mention(manifest, objects).into_iter().collect(),
         None => vec![],
     };
-    manifests.iter().flat_map(of_one).collect()
+    manifests.iter().flat_map(mentions_of).collect()
 }

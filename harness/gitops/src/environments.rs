@@ -7,7 +7,7 @@ use gauntlet_core::manifests::workload::Workload;
 use std::collections::BTreeSet;
 
 /// Directories whose subdirectories are environments.
-const PARENTS: [&str; 4] = ["clusters", "overlays", "environments", "envs"];
+const ENVIRONMENT_PARENTS: [&str; 4] = ["clusters", "overlays", "environments", "envs"];
 
 /// What environments are often called.
 pub const USUAL_NAMES: [&str; 8] = ["dev", "development", "qa", "uat", "stage", "staging", "prod", "production"];
@@ -15,31 +15,39 @@ pub const USUAL_NAMES: [&str; 8] = ["dev", "development", "qa", "uat", "stage", 
 /// The environment of each overlay, given its path and manifests. Variants of one application never share an
 /// environment. The name is empty for an overlay that may be deployed together with any other.
 pub fn assign(overlays: &[(&str, &[Manifest])]) -> Vec<String> {
-    let marks: Vec<_> = overlays.iter().map(|(_, manifests)| marks(manifests)).collect();
+    let identities: Vec<_> = overlays.iter().map(|(_, manifests)| identities(manifests)).collect();
     let paths: Vec<Vec<&str>> = overlays.iter().map(|(path, _)| path.split('/').collect()).collect();
-    let all = || 0..overlays.len();
-    let variants: Vec<Vec<usize>> =
-        all().map(|n| all().filter(|other| *other != n && !marks[n].is_disjoint(&marks[*other])).collect()).collect();
-    let distinction = |n: usize| {
-        let shared = |other: &usize| paths[n].iter().zip(&paths[*other]).take_while(|(a, b)| a == b).count();
-        paths[n].get(variants[n].iter().map(shared).max()?).or(paths[n].last()).copied()
+    let indexes = || 0..overlays.len();
+    let variants: Vec<Vec<usize>> = indexes()
+        .map(|n| indexes().filter(|other| *other != n && !identities[n].is_disjoint(&identities[*other])).collect())
+        .collect();
+    // The first directory in which an overlay's path differs from the paths of all its variants.
+    let distinguishing_directory = |n: usize| {
+        let common_prefix_length =
+            |other: &usize| paths[n].iter().zip(&paths[*other]).take_while(|(a, b)| a == b).count();
+        paths[n].get(variants[n].iter().map(common_prefix_length).max()?).or(paths[n].last()).copied()
     };
-    let own: Vec<Option<&str>> = all().map(|n| by_convention(&paths[n]).or_else(|| distinction(n))).collect();
-    let joined = |n: usize| own[n].or_else(|| paths[n].iter().copied().rfind(|name| own.contains(&Some(name))));
-    let name = |n: usize| match variants[n].iter().any(|other| own[*other] == own[n]) {
+    let own_environments: Vec<Option<&str>> =
+        indexes().map(|n| by_convention(&paths[n]).or_else(|| distinguishing_directory(n))).collect();
+    // An overlay without an environment of its own joins one whose name occurs in its path.
+    let own_or_shared_environment = |n: usize| {
+        own_environments[n].or_else(|| paths[n].iter().copied().rfind(|name| own_environments.contains(&Some(name))))
+    };
+    // If a variant has the same environment, the overlay's whole path serves as its environment instead.
+    let name = |n: usize| match variants[n].iter().any(|other| own_environments[*other] == own_environments[n]) {
         true => overlays[n].0.to_owned(),
-        false => joined(n).unwrap_or_default().to_owned(),
+        false => own_or_shared_environment(n).unwrap_or_default().to_owned(),
     };
-    all().map(name).collect()
+    indexes().map(name).collect()
 }
 
 fn by_convention<'a>(path: &[&'a str]) -> Option<&'a str> {
-    let below_parent = path.windows(2).find(|pair| PARENTS.contains(&pair[0])).map(|pair| pair[1]);
+    let below_parent = path.windows(2).find(|pair| ENVIRONMENT_PARENTS.contains(&pair[0])).map(|pair| pair[1]);
     below_parent.or_else(|| path.iter().copied().find(|name| USUAL_NAMES.contains(name)))
 }
 
-/// The marks by which two overlays are recognised as variants: a shared workload or declaration, or the file of one.
-fn marks(manifests: &[Manifest]) -> BTreeSet<[&str; 3]> {
+/// Keys that identify an overlay's workloads and declarations, and their files. Overlays that share a key are variants.
+fn identities(manifests: &[Manifest]) -> BTreeSet<[&str; 3]> {
     let main =
         manifests.iter().filter(|manifest| Tool::of(manifest).is_some() || Workload::from_manifest(manifest).is_some());
     main.flat_map(|manifest| {

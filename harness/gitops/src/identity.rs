@@ -27,7 +27,9 @@ impl Mention {
 /// The addresses of the repository.
 #[derive(Default)]
 pub struct Identity {
+    /// The addresses of the checkout's remotes and of Flux's bootstrap source.
     certain: BTreeSet<String>,
+    /// The addresses that [`Self::learn`] takes to mean this repository.
     assumed: BTreeSet<String>,
 }
 
@@ -50,19 +52,25 @@ impl Identity {
         if !self.assumed.is_empty() {
             return;
         }
-        let may_be_own = |address: &str| {
+        let may_be_this_repository = |address: &str| {
             self.certain.is_empty()
                 || self.certain.iter().any(|known| known.rsplit('/').next() == address.rsplit('/').next())
         };
         let mut paths: BTreeMap<String, BTreeSet<&Path>> = BTreeMap::new();
-        for (address, mention) in addressed().filter(|(address, mention)| may_be_own(address) && mention.fits(checkout))
+        for (address, mention) in
+            addressed().filter(|(address, mention)| may_be_this_repository(address) && mention.fits(checkout))
         {
             paths.entry(address).or_default().insert(&mention.path);
         }
-        let most = paths.values().map(BTreeSet::len).max();
-        paths.retain(|_, own| Some(own.len()) == most);
-        let is_undisputed = |own: &BTreeSet<&Path>| paths.values().filter(|other| !other.is_disjoint(own)).count() == 1;
-        self.assumed = paths.iter().filter(|(_, own)| is_undisputed(own)).map(|(address, _)| address.clone()).collect();
+        let max_path_count = paths.values().map(BTreeSet::len).max();
+        paths.retain(|_, url_paths| Some(url_paths.len()) == max_path_count);
+        let is_undisputed =
+            |url_paths: &BTreeSet<&Path>| paths.values().filter(|other| !other.is_disjoint(url_paths)).count() == 1;
+        self.assumed = paths
+            .iter()
+            .filter(|(_, url_paths)| is_undisputed(url_paths))
+            .map(|(address, _)| address.clone())
+            .collect();
     }
 
     pub(crate) fn is_certain(&self, url: &str) -> bool {

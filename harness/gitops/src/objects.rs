@@ -65,16 +65,16 @@ impl Objects {
             self.data.insert(secret, Data { values, is_complete: source.is_complete });
         }
         for manifest in manifests {
-            let own = Reference::to(manifest);
+            let reference = Reference::to(manifest);
             let spec = &manifest.object["spec"];
             match manifest.kind() {
-                "ConfigMap" | "Secret" => drop(self.data.insert(own, data(manifest))),
+                "ConfigMap" | "Secret" => drop(self.data.insert(reference, data(manifest))),
                 "CustomResourceDefinition" => self.api_versions.extend(api_versions(spec)),
                 "ArtifactGenerator" => self.sources.extend(list(spec, "artifacts").map(|artifact| {
                     let kind = "ExternalArtifact".to_owned();
                     (Reference { kind, ..Reference::written(artifact, manifest) }, manifest.clone())
                 })),
-                _ if is_source(manifest) => drop(self.sources.insert(own, manifest.clone())),
+                _ if is_source(manifest) => drop(self.sources.insert(reference, manifest.clone())),
                 _ => {}
             }
         }
@@ -87,12 +87,13 @@ impl Objects {
     /// The source that a reference names. For an ExternalArtifact, returns its generator.
     pub(crate) fn source(&self, reference: &Reference) -> Option<&Manifest> {
         self.sources.get(reference).or_else(|| {
-            let named = self
+            let same_name = self
                 .elsewhere
                 .iter()
                 .filter(|manifest| manifest.kind() == reference.kind && manifest.name() == reference.name);
-            let mut found =
-                named.filter(|manifest| manifest.stated_namespace().is_none_or(|own| own == reference.namespace));
+            let mut found = same_name.filter(|manifest| {
+                manifest.stated_namespace().is_none_or(|namespace| namespace == reference.namespace)
+            });
             let first = found.next()?;
             found.all(|other| other.object["spec"] == first.object["spec"]).then_some(first)
         })

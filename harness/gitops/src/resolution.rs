@@ -53,7 +53,7 @@ pub struct Context<'a> {
 }
 
 impl Context<'_> {
-    /// Refuses the URL of another repository.
+    /// Returns an error unless the URL means this repository.
     pub(crate) fn check_own(&self, url: &str) -> Result<(), NotRead> {
         if self.identity.is_own(url) {
             return Ok(());
@@ -152,7 +152,7 @@ pub struct Resolution {
 }
 
 impl Resolution {
-    /// Does what the controller does to the rendered objects.
+    /// Does what the controller does to the rendered objects: substitutes variables, and sets the default namespace.
     ///
     /// # Errors
     /// Variables cannot be substituted.

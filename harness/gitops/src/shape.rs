@@ -63,10 +63,10 @@ pub(crate) fn entries(value: &Value) -> impl Iterator<Item = (&String, &Value)> 
 /// A copy in which each text and each key is replaced.
 pub(crate) fn map_texts<E>(value: &Value, change: &mut dyn FnMut(&str) -> Result<Value, E>) -> Result<Value, E> {
     match value {
-        Value::String(own) => change(own),
+        Value::String(string) => change(string),
         Value::Array(items) => items.iter().map(|item| map_texts(item, change)).collect(),
-        Value::Object(all) => {
-            all.iter().map(|(key, child)| Ok((text(&change(key)?), map_texts(child, change)?))).collect()
+        Value::Object(fields) => {
+            fields.iter().map(|(key, child)| Ok((text(&change(key)?), map_texts(child, change)?))).collect()
         }
         other => Ok(other.clone()),
     }

@@ -6,10 +6,10 @@ use gauntlet_core::manifests::Manifest;
 use serde_json::Value;
 
 /// Keys by which objects find each other. An unknown value below one of them can affect any object.
-const LINKS: [&str; 5] = ["labels", "selector", "matchLabels", "ports", "namespace"];
+const LINKING_KEYS: [&str; 5] = ["labels", "selector", "matchLabels", "ports", "namespace"];
 
 /// Keys below which any text is valid, or is quoted by the finding that it causes.
-const TEXTS: [&str; 9] =
+const FREE_TEXT_KEYS: [&str; 9] =
     ["value", "args", "command", "image", "annotations", "stringData", "host", "hosts", "hostnames"];
 
 /// A setting whose effect is unknown. The objects that it affects are not checked.
@@ -66,31 +66,30 @@ impl Unknown {
     pub(crate) fn narrow(&mut self, all: &[Manifest]) {
         let Some(placeholder) = &self.placeholder else { return };
         let encoded = BASE64_STANDARD.encode(placeholder);
-        let shows =
+        let contains_placeholder =
             |manifest: &&Manifest| has_text(&manifest.object, &|text| text.contains(placeholder) || text == encoded);
-        let showing: Vec<&Manifest> = all.iter().filter(shows).collect();
-        if !showing.is_empty() {
-            self.limit(&showing, all);
+        let with_placeholder: Vec<&Manifest> = all.iter().filter(contains_placeholder).collect();
+        if !with_placeholder.is_empty() {
+            self.limit(&with_placeholder, all);
         }
     }
 
     /// Limits the setting's effect to the objects that have the value, and to the readers of any ConfigMaps among them.
-    pub(crate) fn limit(&mut self, having: &[&Manifest], all: &[Manifest]) {
+    pub(crate) fn limit(&mut self, with_value: &[&Manifest], all: &[Manifest]) {
         let Some(placeholder) = &self.placeholder else { return };
-        if having
-            .iter()
-            .any(|manifest| manifest.name().contains(placeholder) || is_in_link(&manifest.object, placeholder))
-        {
+        if with_value.iter().any(|manifest| {
+            manifest.name().contains(placeholder) || occurs_below_linking_key(&manifest.object, placeholder)
+        }) {
             return;
         }
-        self.is_only_text = having.iter().all(|manifest| {
+        self.is_only_text = with_value.iter().all(|manifest| {
             has_text(&manifest.object, &|text| text.contains(placeholder))
-                && (manifest.kind() == "ConfigMap" || !is_outside_of_texts(&manifest.object, placeholder))
+                && (manifest.kind() == "ConfigMap" || !occurs_outside_free_text(&manifest.object, placeholder))
         });
-        let is_map =
-            |name: &str| having.iter().any(|manifest| manifest.kind() == "ConfigMap" && manifest.name() == name);
-        let readers = all.iter().filter(|manifest| has_text(&manifest.object["spec"], &is_map));
-        let affected = having.iter().copied().chain(readers);
+        let is_affected_config_map =
+            |name: &str| with_value.iter().any(|manifest| manifest.kind() == "ConfigMap" && manifest.name() == name);
+        let readers = all.iter().filter(|manifest| has_text(&manifest.object["spec"], &is_affected_config_map));
+        let affected = with_value.iter().copied().chain(readers);
         self.objects = Some(affected.map(|manifest| [manifest.kind(), manifest.name()].map(str::to_owned)).collect());
     }
 }
@@ -109,23 +108,23 @@ fn has_text(value: &Value, is_wanted: &dyn Fn(&str) -> bool) -> bool {
     }
 }
 
-fn is_outside_of_texts(value: &Value, placeholder: &str) -> bool {
+fn occurs_outside_free_text(value: &Value, placeholder: &str) -> bool {
     match value {
         Value::String(text) => text.contains(placeholder),
-        Value::Array(items) => items.iter().any(|item| is_outside_of_texts(item, placeholder)),
-        _ => {
-            entries(value).any(|(key, child)| !TEXTS.contains(&key.as_str()) && is_outside_of_texts(child, placeholder))
-        }
+        Value::Array(items) => items.iter().any(|item| occurs_outside_free_text(item, placeholder)),
+        _ => entries(value).any(|(key, child)| {
+            !FREE_TEXT_KEYS.contains(&key.as_str()) && occurs_outside_free_text(child, placeholder)
+        }),
     }
 }
 
-fn is_in_link(value: &Value, placeholder: &str) -> bool {
-    let is_below = |(key, value): (&String, &Value)| match LINKS.contains(&key.as_str()) {
+fn occurs_below_linking_key(value: &Value, placeholder: &str) -> bool {
+    let is_below = |(key, value): (&String, &Value)| match LINKING_KEYS.contains(&key.as_str()) {
         true => has_text(value, &|text| text.contains(placeholder)),
-        false => is_in_link(value, placeholder),
+        false => occurs_below_linking_key(value, placeholder),
     };
     entries(value).any(is_below)
-        || value.as_array().into_iter().flatten().any(|element| is_in_link(element, placeholder))
+        || value.as_array().into_iter().flatten().any(|element| occurs_below_linking_key(element, placeholder))
 }
 
 #[cfg(test)]

@@ -12,25 +12,25 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The label or annotation that exempts an object.
-const SWITCH: &str = "kustomize.toolkit.fluxcd.io/substitute";
+const SUBSTITUTE_KEY: &str = "kustomize.toolkit.fluxcd.io/substitute";
 
 /// How deep defaults may nest.
-const DEPTH: u8 = 8;
+const MAX_DEPTH: u8 = 8;
 
 /// The length in bytes beyond which no object can be stored.
-const LONGEST: usize = 3 << 20;
+const MAX_BYTES: usize = 3 << 20;
 
 #[derive(Default)]
 pub(crate) struct Variables {
     /// Each variable's value, or the object in which the value is hidden, such as an encrypted Secret.
     values: BTreeMap<String, Result<String, Reference>>,
     /// An object with unknown keys, which may set any further variable.
-    open: Option<Reference>,
+    incomplete_object: Option<Reference>,
 }
 
 /// The variables that had no value.
 #[derive(Default)]
-struct Gaps {
+struct MissingVariables {
     /// The name of each unknown variable, with a sentence that explains why it is unknown.
     unknown: BTreeSet<(String, String)>,
     unset: BTreeSet<String>,
@@ -48,7 +48,7 @@ impl Variables {
                 variables.values.insert(name.clone(), value.clone().ok_or_else(|| reference.clone()));
             }
             if data.map_or(entry["optional"] != true, |data| !data.is_complete) {
-                variables.open = Some(reference);
+                variables.incomplete_object = Some(reference);
             }
         }
         variables.values.extend(entries(&settings["substitute"]).map(|(name, value)| (name.clone(), Ok(text(value)))));
@@ -58,19 +58,19 @@ impl Variables {
     /// Returns the variables with unknown values, and the names of those that are set nowhere.
     /// Without any variable Flux substitutes nothing, not even defaults.
     pub fn substitute(&self, manifests: &mut [Manifest]) -> Result<(Vec<Unknown>, BTreeSet<String>), Error> {
-        let is_active = !self.values.is_empty() || self.open.is_some();
-        let mut gaps = Gaps::default();
+        let is_active = !self.values.is_empty() || self.incomplete_object.is_some();
+        let mut missing = MissingVariables::default();
         let mut users: BTreeMap<(String, String), Vec<usize>> = BTreeMap::new();
         for (index, manifest) in
             manifests.iter_mut().enumerate().filter(|(_, manifest)| is_active && !is_exempt(manifest))
         {
-            let changed = map_texts(&manifest.object, &mut |text| self.scalar(text, &mut gaps));
+            let changed = map_texts(&manifest.object, &mut |text| self.scalar(text, &mut missing));
             manifest.object = changed.map_err(|error| {
-                error
-                    .doing(format!("cannot substitute variables in {}", manifest.origin()))
-                    .hint(format!("write `$${{` for a literal `${{`, or annotate the object with `{SWITCH}: disabled`"))
+                error.doing(format!("cannot substitute variables in {}", manifest.origin())).hint(format!(
+                    "write `$${{` for a literal `${{`, or annotate the object with `{SUBSTITUTE_KEY}: disabled`"
+                ))
             })?;
-            std::mem::take(&mut gaps.unknown)
+            std::mem::take(&mut missing.unknown)
                 .into_iter()
                 .for_each(|variable| users.entry(variable).or_default().push(index));
         }
@@ -79,12 +79,12 @@ impl Variables {
             unknown.limit(&users.into_iter().map(|index| &manifests[index]).collect::<Vec<_>>(), manifests);
             unknown
         };
-        Ok((users.into_iter().map(unknown).collect(), gaps.unset))
+        Ok((users.into_iter().map(unknown).collect(), missing.unset))
     }
 
     /// Flux substitutes in YAML that has quotes only where they are needed, so the result may have another type.
-    fn scalar(&self, text: &str, gaps: &mut Gaps) -> Result<Value, Error> {
-        let expanded = self.expanded(text, DEPTH, gaps)?;
+    fn scalar(&self, text: &str, missing: &mut MissingVariables) -> Result<Value, Error> {
+        let expanded = self.expanded(text, MAX_DEPTH, missing)?;
         if expanded == text || needs_quotes(text) {
             return Ok(expanded.into());
         }
@@ -93,19 +93,19 @@ impl Variables {
         Ok(parsed.map_err(|_| Error::input("a value is no longer valid YAML"))?["value"].take())
     }
 
-    fn expanded(&self, mut rest: &str, depth: u8, gaps: &mut Gaps) -> Result<String, Error> {
+    fn expanded(&self, mut rest: &str, depth: u8, missing: &mut MissingVariables) -> Result<String, Error> {
         let mut result = String::new();
         while let Some((before, after)) = rest.split_once('$') {
             result.push_str(before);
             if let Some(inner) = after.strip_prefix('{') {
                 let end = closing_brace(inner).ok_or_else(|| Error::input("a `${` has no closing brace"))?;
-                result.push_str(&self.evaluated(&inner[..end], depth, gaps)?);
+                result.push_str(&self.evaluated(&inner[..end], depth, missing)?);
                 rest = &inner[end + 1..];
             } else {
                 result.push('$');
                 rest = after.strip_prefix('$').unwrap_or(after);
             }
-            if result.len() > LONGEST {
+            if result.len() > MAX_BYTES {
                 return Err(Error::input("a value becomes too large"));
             }
         }
@@ -113,37 +113,37 @@ impl Variables {
     }
 
     /// Evaluates the expression inside `${...}`.
-    fn evaluated(&self, expression: &str, depth: u8, gaps: &mut Gaps) -> Result<String, Error> {
+    fn evaluated(&self, expression: &str, depth: u8, missing: &mut MissingVariables) -> Result<String, Error> {
         let end = expression.find(|letter: char| !letter.is_alphanumeric() && letter != '_');
         let (name, operation) = expression.split_at(end.unwrap_or(expression.len()));
         let default = [":=", ":-", "="].iter().find_map(|sign| operation.strip_prefix(sign)).filter(|_| depth > 0);
         let mut unknown = |why: String| {
-            gaps.unknown.insert((name.to_owned(), format!("the variable ${{{name}}} {why}")));
+            missing.unknown.insert((name.to_owned(), format!("the variable ${{{name}}} {why}")));
             placeholder(name)
         };
-        let value = match (self.values.get(name), &self.open) {
+        let value = match (self.values.get(name), &self.incomplete_object) {
             (Some(Ok(value)), _) => value.replace('\n', ""),
             (Some(Err(owner)), _) => return Ok(unknown(format!("is in {owner}, whose values cannot be read"))),
             (None, Some(owner)) => {
                 let placeholder = unknown(format!("may be in {owner}, whose keys are not in the manifests"));
-                return default.map_or(Ok(placeholder), |default| self.expanded(default, depth - 1, gaps));
+                return default.map_or(Ok(placeholder), |default| self.expanded(default, depth - 1, missing));
             }
             (None, None) => {
-                gaps.unset.extend(operation.is_empty().then(|| name.to_owned()));
+                missing.unset.extend(operation.is_empty().then(|| name.to_owned()));
                 String::new()
             }
         };
         match default {
-            Some(default) if value.is_empty() => self.expanded(default, depth - 1, gaps),
+            Some(default) if value.is_empty() => self.expanded(default, depth - 1, missing),
             Some(_) => Ok(value),
-            None => Ok(operated(&value, operation)
+            None => Ok(apply_operation(&value, operation)
                 .unwrap_or_else(|| unknown("has an operation that is not understood".to_owned()))),
         }
     }
 }
 
 /// A value after `:position:length`, `/old/new`, `//old/new` or a change of case. `None` for other operations.
-fn operated(value: &str, operation: &str) -> Option<String> {
+fn apply_operation(value: &str, operation: &str) -> Option<String> {
     if operation.contains(['$', '\\', '#', '%']) {
         return None;
     }
@@ -155,17 +155,17 @@ fn operated(value: &str, operation: &str) -> Option<String> {
         [""] => Some(value.to_owned()),
         ["^^"] => Some(value.to_uppercase()),
         [",,"] => Some(value.to_lowercase()),
-        ["", "", old, new] if value.len() * new.len() <= LONGEST => Some(value.replace(old, new)),
+        ["", "", old, new] if value.len() * new.len() <= MAX_BYTES => Some(value.replace(old, new)),
         ["", old, new] if !old.is_empty() => Some(value.replacen(old, new, 1)),
         _ => None,
     }
 }
 
 fn closing_brace(text: &str) -> Option<usize> {
-    let mut open = 1;
+    let mut depth = 1;
     let closes = |(at, brace): &(usize, &str)| {
-        open += if *brace == "}" { -1 } else { i32::from(text[..*at].ends_with('$')) };
-        open == 0
+        depth += if *brace == "}" { -1 } else { i32::from(text[..*at].ends_with('$')) };
+        depth == 0
     };
     text.match_indices(['{', '}']).find(closes).map(|(at, _)| at)
 }
@@ -178,7 +178,7 @@ fn needs_quotes(text: &str) -> bool {
 }
 
 fn is_exempt(manifest: &Manifest) -> bool {
-    ["labels", "annotations"].iter().any(|key| manifest.object["metadata"][key][SWITCH] == "disabled")
+    ["labels", "annotations"].iter().any(|key| manifest.object["metadata"][key][SUBSTITUTE_KEY] == "disabled")
 }
 
 #[cfg(test)]
@@ -228,7 +228,7 @@ mod tests {
 
     #[test]
     fn an_annotation_exempts_an_object() {
-        let object = json!({"metadata": {"annotations": {SWITCH: "disabled"}}, "spec": "${A}"});
+        let object = json!({"metadata": {"annotations": {SUBSTITUTE_KEY: "disabled"}}, "spec": "${A}"});
         assert_eq!(substituted(&json!({"substitute": {"A": "a"}}), object).0, "${A}");
     }
 }

@@ -47,49 +47,58 @@ pub fn sources(
         let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata});
         resolution.created = Some(Manifest { object, file: application.file.clone() });
     }
-    let mut written: Vec<&Value> = list(spec, "sources").collect();
-    if written.is_empty() {
-        written.push(&spec["source"]);
+    let mut declared_sources: Vec<&Value> = list(spec, "sources").collect();
+    if declared_sources.is_empty() {
+        declared_sources.push(&spec["source"]);
     }
-    written.retain(|source| stated(&source["path"]).or(stated(&source["chart"])).is_some());
-    if written.is_empty() {
+    declared_sources.retain(|source| stated(&source["path"]).or(stated(&source["chart"])).is_some());
+    if declared_sources.is_empty() {
         return Err(Error::input("it has no source with a path or a chart").hint("add spec.source.path").into());
     }
-    written.into_iter().map(|source| resolved(Environment { application, source }, context, resolution)).collect()
+    declared_sources
+        .into_iter()
+        .map(|source| resolved(Environment { application, source }, context, resolution))
+        .collect()
 }
 
-fn resolved(own: Environment<'_>, context: &Context<'_>, resolution: &mut Resolution) -> Result<Source, NotRead> {
-    let url = text(&own.source["repoURL"]);
-    let revision = stated(&own.source["targetRevision"]);
-    if let Some(name) = stated(&own.source["chart"]) {
+fn resolved(
+    environment: Environment<'_>,
+    context: &Context<'_>,
+    resolution: &mut Resolution,
+) -> Result<Source, NotRead> {
+    let url = text(&environment.source["repoURL"]);
+    let revision = stated(&environment.source["targetRevision"]);
+    if let Some(name) = stated(&environment.source["chart"]) {
         let repository = if url.contains("://") { url } else { format!("oci://{url}") };
         let location = Location::Remote { repository, name: name.to_owned(), version: revision.map(str::to_owned) };
-        return helm::source(location, own, context, resolution);
+        return helm::source(location, environment, context, resolution);
     }
-    let directory = inside(Path::new(""), &text(&own.source["path"]))?;
+    let directory = inside(Path::new(""), &text(&environment.source["path"]))?;
     resolution.use_checkout(&url, revision.unwrap_or_default(), context).map_err(|why| {
-        NotRead::Unavailable(why.error().clone().doing(format!("cannot read the path {}", text(&own.source["path"]))))
+        NotRead::Unavailable(
+            why.error().clone().doing(format!("cannot read the path {}", text(&environment.source["path"]))),
+        )
     })?;
     let directory = resolution.directory(context.checkout, directory)?;
-    let source = &overridden(&directory, own, context, resolution)?;
-    let own = Environment { source, ..own };
+    let source = &with_override_files(&directory, environment, context, resolution)?;
+    let environment = Environment { source, ..environment };
     match source_type(&directory, source, context)? {
-        "helm" => helm::source(Location::Local(directory), own, context, resolution),
-        "kustomize" => Ok(kustomize::source(directory, own, context, resolution)?),
-        "plugin" => Ok(Source::Plugin { directory, application: own.application.name().to_owned() }),
+        "helm" => helm::source(Location::Local(directory), environment, context, resolution),
+        "kustomize" => Ok(kustomize::source(directory, environment, context, resolution)?),
+        "plugin" => Ok(Source::Plugin { directory, application: environment.application.name().to_owned() }),
         _ => Ok(directory::source(directory, &source["directory"], context.checkout)?),
     }
 }
 
 /// The source with the options of its directory's `.argocd-source` files.
-fn overridden(
+fn with_override_files(
     directory: &Path,
-    own: Environment<'_>,
+    environment: Environment<'_>,
     context: &Context<'_>,
     resolution: &mut Resolution,
 ) -> Result<Value, Error> {
-    let mut source = own.source.clone();
-    for name in [".argocd-source.yaml".to_owned(), format!(".argocd-source-{}.yaml", own.application.name())] {
+    let mut source = environment.source.clone();
+    for name in [".argocd-source.yaml".to_owned(), format!(".argocd-source-{}.yaml", environment.application.name())] {
         let file = inside(directory, &name)?;
         if context.checkout.exists(&file) {
             let options = context.checkout.mapping(&file)?;

@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 pub const OPTIONS: Shape = Keys(&[("recurse", Flag), ("include exclude", Text), ("jsonnet", Any)]);
 
 /// Argo CD skips a file that has this text.
-const SKIP: &str = "+argocd:skip-file-rendering";
+const SKIP_MARKER: &str = "+argocd:skip-file-rendering";
 
 /// How many patterns the braces of one option may stand for.
-const ALTERNATIVES: usize = 1000;
+const MAX_ALTERNATIVES: usize = 1000;
 
 pub fn source(directory: PathBuf, options: &Value, checkout: &dyn Checkout) -> Result<Source, Error> {
     let include = patterns(stated(&options["include"]).unwrap_or("*"))?;
@@ -33,7 +33,7 @@ pub fn source(directory: PathBuf, options: &Value, checkout: &dyn Checkout) -> R
         if has_extension(&file, &["jsonnet"]) {
             return Ok(Source::Jsonnet(file));
         }
-        if !checkout.text(&file)?.contains(SKIP) {
+        if !checkout.text(&file)?.contains(SKIP_MARKER) {
             files.push(file);
         }
     }
@@ -47,12 +47,14 @@ pub fn source(directory: PathBuf, options: &Value, checkout: &dyn Checkout) -> R
 /// One pattern for each alternative in braces. `*` matches slashes too, so `**` means the same.
 fn patterns(option: &str) -> Result<Vec<Pattern>, Error> {
     let invalid = || Error::harness(format!("the pattern {option} is not understood"));
-    let mut open = vec![option.replace("**", "*")];
+    let mut unexpanded = vec![option.replace("**", "*")];
     let mut patterns = Vec::new();
-    while let Some(text) = open.pop() {
+    while let Some(text) = unexpanded.pop() {
         match text.split_once('}').and_then(|(start, end)| Some((start.rsplit_once('{')?, end))) {
-            Some(((start, inner), end)) => open.extend(inner.split(',').map(|part| format!("{start}{part}{end}"))),
-            None if patterns.len() < ALTERNATIVES => patterns.push(Pattern::new(&text).map_err(|_| invalid())?),
+            Some(((start, inner), end)) => {
+                unexpanded.extend(inner.split(',').map(|part| format!("{start}{part}{end}")))
+            }
+            None if patterns.len() < MAX_ALTERNATIVES => patterns.push(Pattern::new(&text).map_err(|_| invalid())?),
             None => return Err(invalid()),
         }
     }

@@ -8,7 +8,8 @@ use crate::unknown::{Unknown, placeholder};
 use gauntlet_core::manifests::Manifest;
 use serde_json::Value;
 
-/// One source of an application.
+/// One source of an Application, with that Application. Together they determine the values of Argo CD's build
+/// environment.
 #[derive(Clone, Copy)]
 pub struct Environment<'a> {
     pub application: &'a Manifest,
@@ -16,7 +17,7 @@ pub struct Environment<'a> {
 }
 
 impl Environment<'_> {
-    /// An option with the values of `$NAME` and `${NAME}`. `$$` is a dollar sign.
+    /// Replaces `$NAME` and `${NAME}` in an option with their values. `$$` is a dollar sign.
     pub fn expanded(self, option: &Value, resolution: &mut Resolution) -> String {
         let option = text(option);
         let mut rest = option.as_str();

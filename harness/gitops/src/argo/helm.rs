@@ -26,13 +26,13 @@ pub const OPTIONS: Shape = Keys(&[
 /// `parameters` override `valuesObject` or else `values`, which override `valueFiles`.
 pub fn source(
     location: Location,
-    own: Environment<'_>,
+    environment: Environment<'_>,
     context: &Context<'_>,
     resolution: &mut Resolution,
 ) -> Result<Source, NotRead> {
-    let options = &own.source["helm"];
+    let options = &environment.source["helm"];
     let mut chart = Chart {
-        release_name: stated(&options["releaseName"]).unwrap_or(own.application.name()).to_owned(),
+        release_name: stated(&options["releaseName"]).unwrap_or(environment.application.name()).to_owned(),
         namespace: stated(&options["namespace"]).map(str::to_owned).or(resolution.namespace.clone()),
         api_versions: list(options, "apiVersions").map(text).chain(context.objects.api_versions.clone()).collect(),
         kube_version: stated(&options["kubeVersion"]).map(str::to_owned),
@@ -42,7 +42,7 @@ pub fn source(
     };
     for name in list(options, "valueFiles") {
         let is_read = |file: &PathBuf| options["ignoreMissingValueFiles"] != true || context.checkout.exists(file);
-        if let Some(file) = file(name, &location, own, context, resolution)?.filter(is_read) {
+        if let Some(file) = file(name, &location, environment, context, resolution)?.filter(is_read) {
             chart.values.push(context.checkout.mapping(&existing(context.checkout, file)?)?);
         }
     }
@@ -52,14 +52,14 @@ pub fn source(
         _ => {}
     }
     for parameter in list(options, "parameters") {
-        let value = own.expanded(&parameter["value"], resolution);
+        let value = environment.expanded(&parameter["value"], resolution);
         let is_list = value.starts_with('{') && value.ends_with('}');
         let value = if is_list { value } else { value.replace("\\,", ",").replace(',', "\\,") };
         let option = if parameter["forceString"] == true { &mut chart.set_string } else { &mut chart.set };
         option.push(format!("{}={value}", text(&parameter["name"])));
     }
     for parameter in list(options, "fileParameters") {
-        if let Some(file) = file(&parameter["path"], &location, own, context, resolution)? {
+        if let Some(file) = file(&parameter["path"], &location, environment, context, resolution)? {
             let content = context.checkout.text(&existing(context.checkout, file)?)?;
             let escaped = content.replace('\\', "\\\\").replace(',', "\\,").replace('{', "\\{");
             chart.set_string.push(format!("{}={escaped}", text(&parameter["name"])));
@@ -68,11 +68,12 @@ pub fn source(
     Ok(Source::Chart(location, Box::new(chart)))
 }
 
-/// The file that an option names. `None` if it is not in the checkout, which is recorded.
+/// The file that an option names. `None` if it is not in the checkout; `resolution` then records that its values are
+/// unknown.
 fn file(
     option: &Value,
     location: &Location,
-    own: Environment<'_>,
+    environment: Environment<'_>,
     context: &Context<'_>,
     resolution: &mut Resolution,
 ) -> Result<Option<PathBuf>, NotRead> {
@@ -82,8 +83,8 @@ fn file(
         resolution.unknowns.push(Unknown::new(format!("the values in {} are not read", shown.trim_end_matches('/'))));
         return Ok(None);
     }
-    if let Some((source, path)) = referred(&own.application.object["spec"], &written) {
-        let file = inside(Path::new(""), &own.expanded(&path.into(), resolution))?;
+    if let Some((source, path)) = referred(&environment.application.object["spec"], &written) {
+        let file = inside(Path::new(""), &environment.expanded(&path.into(), resolution))?;
         resolution.use_checkout(&text(&source["repoURL"]), &text(&source["targetRevision"]), context)?;
         return Ok(Some(file));
     }
@@ -91,7 +92,7 @@ fn file(
         let error = Error::input(format!("{written} begins with the `ref` of no source"));
         return Err(error.hint("give that `ref` to one of spec.sources").into());
     }
-    let name = own.expanded(option, resolution);
+    let name = environment.expanded(option, resolution);
     let Location::Local(directory) = location else {
         resolution.packaged_values(&name);
         return Ok(None);

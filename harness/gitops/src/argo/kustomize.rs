@@ -22,11 +22,11 @@ pub const OPTIONS: Shape = Keys(&[
 
 pub fn source(
     directory: PathBuf,
-    own: Environment<'_>,
+    environment: Environment<'_>,
     context: &Context<'_>,
     resolution: &mut Resolution,
 ) -> Result<Source, Error> {
-    let options = &own.source["kustomize"];
+    let options = &environment.source["kustomize"];
     let file = context.checkout.kustomization(&directory).ok_or_else(|| {
         Error::input(format!("{} has no kustomization.yaml", directory.display()))
             .hint("add one, or remove `kustomize`")
@@ -36,7 +36,7 @@ pub fn source(
         edits::set(&mut content, key, &options[key]);
     }
     for written in list(options, "images") {
-        let image = image(&own.expanded(written, resolution), &content);
+        let image = image(&environment.expanded(written, resolution), &content);
         edits::replace(&mut content, "images", image);
     }
     for entry in list(options, "replicas") {
@@ -44,7 +44,7 @@ pub fn source(
         edits::replace(&mut content, "replicas", json!({"name": entry["name"], "count": count}));
     }
     for (key, value) in entries(&options["commonLabels"]) {
-        let pairs = json!({key: own.expanded(value, resolution)});
+        let pairs = json!({key: environment.expanded(value, resolution)});
         if options["labelWithoutSelector"] == true {
             let label = json!({"pairs": pairs, "includeTemplates": options["labelIncludeTemplates"] == true});
             edits::append(&mut content, "labels", [label]);
@@ -54,7 +54,7 @@ pub fn source(
     }
     for (key, value) in entries(&options["commonAnnotations"]) {
         let is_expanded = options["commonAnnotationsEnvsubst"] == true;
-        let value = if is_expanded { own.expanded(value, resolution) } else { text(value) };
+        let value = if is_expanded { environment.expanded(value, resolution) } else { text(value) };
         merge(&mut content["commonAnnotations"], &json!({key: value}));
     }
     edits::append(&mut content, "patches", list(options, "patches").cloned());
@@ -62,7 +62,7 @@ pub fn source(
     Ok(Source::Kustomization { directory, content, ignore: Ignore::default() })
 }
 
-/// The entry for `[NAME=]IMAGE[:TAG][@DIGEST]`. A part that is `*` stays as the kustomization has it.
+/// The entry of `images` for `[NAME=]IMAGE[:TAG][@DIGEST]`. A part that is `*` keeps its value from the kustomization.
 fn image(written: &str, kustomization: &Value) -> Value {
     let (old, rest) = written.split_once('=').map_or((None, written), |(old, rest)| (Some(old), rest));
     let (rest, digest) = rest.split_once('@').map_or((rest, None), |(rest, digest)| (rest, Some(digest)));

@@ -27,17 +27,18 @@ pub const WAVE: &str = "argocd.argoproj.io/sync-wave";
 /// The paths beside each `repoURL` in a value, up to their first wildcard or placeholder.
 pub fn mentions(value: &Value) -> Vec<Mention> {
     let mention = |source: &Value, path: &str| {
-        let fixed = path.split_once(['*', '{']).map_or(Some(path), |(start, _)| Some(start.rsplit_once('/')?.0))?;
+        let literal_prefix =
+            path.split_once(['*', '{']).map_or(Some(path), |(start, _)| Some(start.rsplit_once('/')?.0))?;
         let url = stated(&source["repoURL"]).filter(|url| !url.contains("{{"))?.to_owned();
-        Some(Mention { url: Some(url), path: inside(Path::new(""), fixed).ok()?, is_bootstrap: false })
+        Some(Mention { url: Some(url), path: inside(Path::new(""), literal_prefix).ok()?, is_bootstrap: false })
     };
-    let own = [value].into_iter().chain(list(value, "directories")).chain(list(value, "files"));
-    let own = own.filter_map(|source| mention(value, stated(&source["path"])?));
+    let direct_mentions = [value].into_iter().chain(list(value, "directories")).chain(list(value, "files"));
+    let direct_mentions = direct_mentions.filter_map(|source| mention(value, stated(&source["path"])?));
     let files = list(value, "sources").flat_map(|source| list(&source["helm"], "valueFiles"));
     let referred =
         files.filter_map(|file| referred(value, &text(file)).and_then(|(source, path)| mention(source, path)));
-    let below = entries(value).map(|(_, child)| child).chain(value.as_array().into_iter().flatten());
-    own.chain(referred).chain(below.flat_map(mentions)).collect()
+    let children = entries(value).map(|(_, child)| child).chain(value.as_array().into_iter().flatten());
+    direct_mentions.chain(referred).chain(children.flat_map(mentions)).collect()
 }
 
 /// The source and the path that `$REF/PATH` means.

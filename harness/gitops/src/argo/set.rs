@@ -34,11 +34,11 @@ const GENERATOR: Shape =
     Keys(&[("list", Keys(&[("elements", List(&Map))])), ("git", GIT), ("matrix", Keys(&[("generators", List(&Map))]))]);
 
 /// How many combinations a matrix may have.
-const COMBINATIONS: usize = 1000;
+const MAX_COMBINATIONS: usize = 1000;
 
 pub fn applications(set: &Manifest, context: &Context<'_>) -> Vec<Result<Manifest, NotRead>> {
     let spec = &set.object["spec"];
-    let of_generator = |generator: &Value| -> Result<Vec<Manifest>, NotRead> {
+    let applications_of = |generator: &Value| -> Result<Vec<Manifest>, NotRead> {
         check_keys(&SPEC, "spec", spec)?;
         generated(generator, &Parameters::new(), context)?
             .iter()
@@ -47,14 +47,14 @@ pub fn applications(set: &Manifest, context: &Context<'_>) -> Vec<Result<Manifes
     };
     let mut all = Vec::new();
     for generator in list(spec, "generators") {
-        match of_generator(generator) {
+        match applications_of(generator) {
             Ok(applications) => all.extend(applications.into_iter().map(Ok)),
             Err(why) => all.push(Err(why)),
         }
     }
     let mut names = BTreeSet::new();
-    let twin = all.iter().flatten().map(Manifest::name).find(|name| !names.insert(*name)).map(str::to_owned);
-    if let Some(name) = twin {
+    let duplicate_name = all.iter().flatten().map(Manifest::name).find(|name| !names.insert(*name)).map(str::to_owned);
+    if let Some(name) = duplicate_name {
         let error =
             Error::input(format!("it generates several Applications with the name {name}, which Argo CD refuses"));
         all.push(Err(error.hint("add a parameter that tells them apart to the template's name").into()));
@@ -72,7 +72,8 @@ fn check_keys(shape: &Shape, path: &str, value: &Value) -> Result<(), NotRead> {
     Err(NotRead::Unavailable(error.hint("argocd appset generate FILE -o yaml | gauntlet lint -")))
 }
 
-/// An Application has the namespace and the wave of its set.
+/// Fills in the set's template with one set of parameters. The Application gets the namespace and the sync wave of its
+/// set.
 fn application(set: &Manifest, parameters: &Parameters) -> Result<Manifest, NotRead> {
     let mut object = filled(&set.object["spec"]["template"], parameters)?;
     let annotations = json!({WAVE: set.object["metadata"]["annotations"][WAVE]});
@@ -95,8 +96,8 @@ fn generated(generator: &Value, outer: &Parameters, context: &Context<'_>) -> Re
     for factor in list(&generator["matrix"], "generators") {
         for row in std::mem::take(&mut rows) {
             rows.extend(generated(factor, &row, context)?);
-            if rows.len() > COMBINATIONS {
-                return Err(NotRead::unavailable(format!("its matrix has more than {COMBINATIONS} combinations")));
+            if rows.len() > MAX_COMBINATIONS {
+                return Err(NotRead::unavailable(format!("its matrix has more than {MAX_COMBINATIONS} combinations")));
             }
         }
     }
@@ -112,10 +113,11 @@ fn from_git(git: &Value, outer: &Parameters, context: &Context<'_>) -> Result<Ve
     let directories =
         directories.into_iter().filter(|directory| directory.file_name().is_some()).filter(is_visible).collect();
     let directories = matching(directories, &filled(&git["directories"], outer)?, BY_SEGMENT)?;
-    let mut rows: Vec<Parameters> = directories.into_iter().map(|directory| of_directory(&prefix, directory)).collect();
+    let mut rows: Vec<Parameters> =
+        directories.into_iter().map(|directory| directory_parameters(&prefix, directory)).collect();
     let files = files.iter().map(PathBuf::as_path).collect();
     for file in matching(files, &filled(&git["files"], outer)?, MatchOptions::new())? {
-        rows.extend(of_file(&prefix, file, &context.checkout.text(file)?)?);
+        rows.extend(file_parameters(&prefix, file, &context.checkout.text(file)?)?);
     }
     for row in &mut rows {
         row.extend(outer.clone());
@@ -134,34 +136,37 @@ fn matching<'a>(mut paths: Vec<&'a Path>, entries: &Value, options: MatchOptions
     }
     paths.retain(|path| {
         let matching = patterns.iter().filter(|(pattern, _)| pattern.matches_path_with(path, options));
+        // `true` is the greater value, so this requires at least one match, and no match that excludes.
         matching.map(|(_, excludes)| *excludes).max() == Some(false)
     });
     Ok(paths)
 }
 
 /// The parameters of a directory, under their names in both kinds of templates.
-fn of_directory(prefix: &str, directory: &Path) -> Parameters {
+fn directory_parameters(prefix: &str, directory: &Path) -> Parameters {
     let path = directory.to_string_lossy();
     let segments: Vec<&str> = path.split('/').collect();
     let name = segments.last().copied().unwrap_or_default();
-    let own = json!({"path": path, "basename": name, "basenameNormalized": normalized(name), "segments": segments});
-    let mut all = parameters(prefix, &own);
+    let path_values =
+        json!({"path": path, "basename": name, "basenameNormalized": normalized(name), "segments": segments});
+    let mut all = parameters(prefix, &path_values);
     all.extend(segments.iter().enumerate().map(|(n, segment)| (format!("{prefix}[{n}]"), (*segment).to_owned())));
     all.insert(prefix.to_owned(), path.to_string());
     all
 }
 
-/// A file has one mapping of parameters, or a list of them.
-fn of_file(prefix: &str, file: &Path, text: &str) -> Result<Vec<Parameters>, Error> {
+/// The parameter sets of a file, which contains one mapping or a list of mappings. Each also gets the file's path
+/// parameters.
+fn file_parameters(prefix: &str, file: &Path, text: &str) -> Result<Vec<Parameters>, Error> {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
-    let mut own = of_directory(prefix, file.parent().unwrap_or(file));
-    own.extend(parameters(prefix, &json!({"filename": name, "filenameNormalized": normalized(&name)})));
+    let mut path_parameters = directory_parameters(prefix, file.parent().unwrap_or(file));
+    path_parameters.extend(parameters(prefix, &json!({"filename": name, "filenameNormalized": normalized(&name)})));
     let documents = yaml::parse_all(&file.to_string_lossy(), text).map_err(|error| Error::input(error.to_string()))?;
     let rows = match documents.into_iter().next().unwrap_or_default() {
         Value::Array(rows) => rows,
         row => vec![row],
     };
-    Ok(rows.iter().map(|row| parameters("", row).into_iter().chain(own.clone()).collect()).collect())
+    Ok(rows.iter().map(|row| parameters("", row).into_iter().chain(path_parameters.clone()).collect()).collect())
 }
 
 fn normalized(name: &str) -> String {

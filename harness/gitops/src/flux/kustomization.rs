@@ -44,8 +44,8 @@ pub fn source(declaration: &Manifest, context: &Context<'_>, resolution: &mut Re
     resolution.variables = Variables::new(declaration, context.objects);
     let reference = Reference::written(&spec["sourceRef"], declaration);
     let path = inside(Path::new(""), &text(&spec["path"]))?;
-    let top = source::top(&reference, &path, context, resolution)?;
-    let directory = resolution.directory(context.checkout, top.join(path))?;
+    let source_root = source::top(&reference, &path, context, resolution)?;
+    let directory = resolution.directory(context.checkout, source_root.join(path))?;
     let mut files = context.checkout.files(&directory)?;
     let mut ignore = exclusions(&directory, &files, context.checkout)?;
     if let Some(source) = context.objects.source(&reference) {
@@ -61,8 +61,10 @@ pub fn source(declaration: &Manifest, context: &Context<'_>, resolution: &mut Re
         Some(file) => context.checkout.mapping(&file)?,
         None => generated(&directory, &files, context.checkout),
     };
-    for (key, own) in [("namespace", "targetNamespace"), ("namePrefix", "namePrefix"), ("nameSuffix", "nameSuffix")] {
-        edits::set(&mut content, key, &spec[own]);
+    for (key, spec_key) in
+        [("namespace", "targetNamespace"), ("namePrefix", "namePrefix"), ("nameSuffix", "nameSuffix")]
+    {
+        edits::set(&mut content, key, &spec[spec_key]);
     }
     patches::add(&mut content, spec);
     edits::append(&mut content, "components", context.components(&directory, spec)?);
@@ -85,13 +87,14 @@ fn exclusions(directory: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> R
 /// The kustomization of a directory that has none: all YAML files, and subdirectories with a kustomization as a whole.
 fn generated(directory: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> Value {
     let resource = |file: &PathBuf| {
-        let own = file.strip_prefix(directory).ok()?;
-        let base = own
+        let relative_path = file.strip_prefix(directory).ok()?;
+        let base = relative_path
             .ancestors()
             .skip(1)
             .filter(|ancestor| checkout.kustomization(&directory.join(ancestor)).is_some())
             .last();
-        base.or(has_extension(own, &["yaml", "yml"]).then_some(own)).map(|path| format!("./{}", path.display()))
+        base.or(has_extension(relative_path, &["yaml", "yml"]).then_some(relative_path))
+            .map(|path| format!("./{}", path.display()))
     };
     json!({"resources": files.iter().filter_map(resource).collect::<BTreeSet<String>>()})
 }

@@ -41,7 +41,7 @@ const SPEC: Shape = Keys(&[
 ]);
 
 /// Helm's limit for the name of a release.
-const LONGEST_NAME: usize = 53;
+const MAX_NAME_LENGTH: usize = 53;
 
 pub fn source(declaration: &Manifest, context: &Context<'_>, resolution: &mut Resolution) -> Result<Source, NotRead> {
     let spec = &declaration.object["spec"];
@@ -56,7 +56,7 @@ pub fn source(declaration: &Manifest, context: &Context<'_>, resolution: &mut Re
         let object = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}});
         resolution.created = Some(Manifest { object, file: declaration.file.clone() });
     }
-    let (location, values) = located(declaration, context, resolution)?;
+    let (location, values) = locate_chart(declaration, context, resolution)?;
     let mut chart = Chart {
         release_name: release_name(declaration),
         namespace: resolution.namespace.clone(),
@@ -73,14 +73,14 @@ pub fn source(declaration: &Manifest, context: &Context<'_>, resolution: &mut Re
 }
 
 /// Where the chart is, and the values of its `valuesFiles`.
-fn located(
+fn locate_chart(
     release: &Manifest,
     context: &Context<'_>,
     resolution: &mut Resolution,
 ) -> Result<(Location, Vec<Value>), NotRead> {
     let spec = &release.object["spec"];
     if spec["chartRef"].is_null() {
-        return in_source(&spec["chart"]["spec"], release, context, resolution);
+        return locate_in_source(&spec["chart"]["spec"], release, context, resolution);
     }
     let reference = Reference::written(&spec["chartRef"], release);
     let found = context.objects.source(&reference).ok_or_else(|| source::absent(&reference))?;
@@ -88,7 +88,7 @@ fn located(
     match (found.kind(), text(&spec["url"]).trim_end_matches('/').rsplit_once('/')) {
         ("HelmChart", _) => {
             resolution.check_keys(found, &CHART);
-            in_source(spec, found, context, resolution)
+            locate_in_source(spec, found, context, resolution)
         }
         ("OCIRepository", Some((repository, name))) => {
             let digest = stated(&spec["ref"]["digest"]);
@@ -101,8 +101,8 @@ fn located(
     }
 }
 
-/// As [`located`], for the `spec` of a HelmChart.
-fn in_source(
+/// As [`locate_chart`], for the `spec` of a HelmChart.
+fn locate_in_source(
     spec: &Value,
     owner: &Manifest,
     context: &Context<'_>,
@@ -118,9 +118,9 @@ fn in_source(
         return Ok((Location::Remote { repository: text(&found.object["spec"]["url"]), name, version }, vec![]));
     }
     let path = inside(Path::new(""), &name)?;
-    let top = source::top(&reference, &path, context, resolution)?;
-    let directory = resolution.directory(context.checkout, top.join(path))?;
-    let mut files = names.map(|name| inside(&top, name)).collect::<Result<Vec<_>, _>>()?;
+    let source_root = source::top(&reference, &path, context, resolution)?;
+    let directory = resolution.directory(context.checkout, source_root.join(path))?;
+    let mut files = names.map(|name| inside(&source_root, name)).collect::<Result<Vec<_>, _>>()?;
     files.retain(|file| spec["ignoreMissingValuesFiles"] != true || context.checkout.exists(file));
     let values = values::in_place_of_defaults(&directory, files, context.checkout)?;
     Ok((Location::Local(directory), values))
@@ -134,7 +134,7 @@ fn release_name(release: &Manifest) -> String {
         (None, Some(namespace)) => format!("{namespace}-{}", release.name()),
         (None, None) => release.name().to_owned(),
     };
-    if name.len() <= LONGEST_NAME {
+    if name.len() <= MAX_NAME_LENGTH {
         return name;
     }
     let hash: Vec<String> = Sha256::digest(name.as_bytes()).iter().take(6).map(|byte| format!("{byte:02x}")).collect();

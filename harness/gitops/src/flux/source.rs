@@ -29,11 +29,11 @@ pub fn top(
     context: &Context<'_>,
     resolution: &mut Resolution,
 ) -> Result<PathBuf, NotRead> {
-    let is_here = || path.file_name().is_some() && context.checkout.exists(path);
+    let checkout_has_path = || path.file_name().is_some() && context.checkout.exists(path);
     match (reference.kind.as_str(), context.objects.source(reference)) {
         ("ExternalArtifact", Some(generator)) => {
             let layout = || NotRead::unavailable(format!("the layout of {reference} is not understood"));
-            let (origin, directory) = copied(generator, &reference.name).ok_or_else(layout)?;
+            let (origin, directory) = artifact_origin(generator, &reference.name).ok_or_else(layout)?;
             top(&origin, &directory, context, resolution)?;
             return Ok(directory);
         }
@@ -46,7 +46,7 @@ pub fn top(
         }
         (_, None) if is_in_wrong_namespace(reference, context.objects) => return Err(absent(reference)),
         ("GitRepository", None) if reference.name == BOOTSTRAP => {}
-        (kind, _) if is_here() && (reference.name == BOOTSTRAP || is_only_source(kind, context.objects)) => {
+        (kind, _) if checkout_has_path() && (reference.name == BOOTSTRAP || is_only_source(kind, context.objects)) => {
             resolution.remark(format!("{reference} is taken for this repository, which has its path"));
         }
         (_, Some(source)) => {
@@ -61,11 +61,13 @@ pub fn top(
     Ok(PathBuf::new())
 }
 
-/// An object without a namespace may get the right one when it is applied.
+/// Whether the missing source exists in `flux-system`, so that the reference names the wrong namespace. `default` does
+/// not count: an object without a namespace may get the right one when it is applied.
 fn is_in_wrong_namespace(reference: &Reference, objects: &Objects) -> bool {
     reference.namespace != "default" && objects.has(&Reference { namespace: BOOTSTRAP.to_owned(), ..reference.clone() })
 }
 
+/// Whether a missing source of this kind would be the only Git source, and so probably means this repository.
 fn is_only_source(kind: &str, objects: &Objects) -> bool {
     kind == "GitRepository" && !objects.has_git_source()
 }
@@ -80,7 +82,7 @@ pub fn absent(reference: &Reference) -> NotRead {
 
 /// The Git source and directory of a generated artifact, if the artifact only copies parts of that one directory and
 /// keeps their relative paths.
-fn copied(generator: &Manifest, name: &str) -> Option<(Reference, PathBuf)> {
+fn artifact_origin(generator: &Manifest, name: &str) -> Option<(Reference, PathBuf)> {
     let spec = &generator.object["spec"];
     let origin = |copy: &Value| {
         let (alias, from) = copy["from"].as_str()?.strip_prefix('@')?.strip_suffix("**")?.split_once('/')?;
@@ -107,7 +109,7 @@ pub fn mention(declaration: &Manifest, objects: &Objects) -> Option<Mention> {
     let reference = Reference::written(&spec["sourceRef"], owner);
     let (reference, top) = match reference.kind.as_str() {
         "GitRepository" => (reference, PathBuf::new()),
-        _ => copied(objects.source(&reference)?, &reference.name)?,
+        _ => artifact_origin(objects.source(&reference)?, &reference.name)?,
     };
     let url = objects.source(&reference).map(|source| text(&source.object["spec"]["url"]));
     Some(Mention { url, path: inside(&top, &text(&spec[key])).ok()?, is_bootstrap: reference.name == BOOTSTRAP })
