@@ -60,15 +60,15 @@ fn compare_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
     for route in &promised.routes {
         let mut paths = rules.iter().flat_map(|rule| list(&rule["http"], "paths"));
         let backend = paths.find(|path| path["path"] == route.path.as_str()).map(|path| &path["backend"]["service"]);
-        let leads_there = backend.is_some_and(|backend| leads_to(context, found, backend, route));
+        let reaches_workload = backend.is_some_and(|backend| leads_to(context, found, backend, route));
         let expected = format!("{}:{}", route.workload.value, route.port.value);
         let found = or_absent(backend.map(|backend| format!("{}:{}", backend["name"], backend["port"])));
-        comparison.expect(format!("route {}", route.path), leads_there, expected, found);
+        comparison.expect(format!("route {}", route.path), reaches_workload, expected, found);
     }
     for (annotation, value) in &promised.annotations {
         let found = found.object["metadata"]["annotations"][annotation].as_str();
-        let is_there = found.is_some_and(|found| pattern::matches(value, found));
-        comparison.expect(annotation, is_there, value.as_str(), or_absent(found));
+        let has_value = found.is_some_and(|found| pattern::matches(value, found));
+        comparison.expect(annotation, has_value, value.as_str(), or_absent(found));
     }
     comparison
 }
@@ -81,14 +81,14 @@ fn leads_to(context: &Context<'_>, ingress: &Manifest, backend: &Value, route: &
     };
     let workload = context.manifests.workloads.iter().find(|workload| workload.name == route.workload.value);
     let Some(workload) = workload else { return false };
-    let is_in_front =
+    let selects_workload =
         context.manifests.services(workload).any(|selecting| selecting.object["metadata"] == service["metadata"]);
     let port = list(&service["spec"], "ports").find(|port| match &backend["port"]["name"] {
         Value::Null => port["port"] == backend["port"]["number"],
         name => port["name"] == *name,
     });
     let target = port.map(|port| if port["targetPort"].is_null() { &port["port"] } else { &port["targetPort"] });
-    is_in_front && target.and_then(|target| workload.port(target)) == Some(route.port.value)
+    selects_workload && target.and_then(|target| workload.port(target)) == Some(route.port.value)
 }
 
 /// Compares how Prometheus discovers a target; `None` if discovery needs nothing in the manifests.
@@ -136,10 +136,15 @@ fn compare_monitor(context: &Context<'_>, promised: &Target) -> Comparison {
 fn compare_alert(context: &Context<'_>, promised: &Alert) -> Comparison {
     let Some(found) = identity::alert(context.manifests, promised) else { return Comparison::missing("alert rule") };
     let mut comparison = Comparison::default();
-    let squeezed = |text: &str| text.split_whitespace().collect::<Vec<&str>>().join(" ");
+    let collapse_whitespace = |text: &str| text.split_whitespace().collect::<Vec<&str>>().join(" ");
     let expression = found["expr"].as_str();
     let is_same = expression.is_some_and(|expression| promql::is_same(expression, &promised.expression));
-    comparison.expect("expression", is_same, squeezed(&promised.expression), or_absent(expression.map(squeezed)));
+    comparison.expect(
+        "expression",
+        is_same,
+        collapse_whitespace(&promised.expression),
+        or_absent(expression.map(collapse_whitespace)),
+    );
     comparison.equal("severity", &promised.severity, found["labels"]["severity"].as_str());
     let waits = !found["for"].is_null() && found["for"] != "0";
     let pending_for = if waits { duration(&found["for"]) } else { Some(HumanDuration::default().to_string()) };

@@ -11,17 +11,17 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// Fields that an API server picks anew each time.
-const ALLOCATED: [&str; 4] = ["clusterIP", "clusterIPs", "healthCheckNodePort", "nodePort"];
+const ALLOCATED_FIELDS: [&str; 4] = ["clusterIP", "clusterIPs", "healthCheckNodePort", "nodePort"];
 
 /// Security settings that containers inherit from their pod.
-const INHERITED: [&str; 4] = ["runAsUser", "runAsGroup", "runAsNonRoot", "seccompProfile"];
+const INHERITED_SETTINGS: [&str; 4] = ["runAsUser", "runAsGroup", "runAsNonRoot", "seccompProfile"];
 
 /// Adds the fields that an API server has stored and the manifest omits.
 pub fn add_defaults(written: &mut Value, stored: &Value) {
     match (written, stored) {
         (written @ Value::Null, _) => *written = stored.clone(),
         (Value::Object(written), Value::Object(stored)) => {
-            for (key, stored) in stored.iter().filter(|(key, _)| !ALLOCATED.contains(&key.as_str())) {
+            for (key, stored) in stored.iter().filter(|(key, _)| !ALLOCATED_FIELDS.contains(&key.as_str())) {
                 add_defaults(written.entry(key).or_insert(Value::Null), stored);
             }
         }
@@ -89,7 +89,7 @@ fn add_implied_to_pod(context: &Context<'_>, namespace: &str, pod: &mut Value) {
     let inherited = pod["securityContext"].clone();
     for pointer in ["/containers", "/initContainers"] {
         for container in items(pod, pointer) {
-            for key in INHERITED.into_iter().filter(|key| !inherited[key].is_null()) {
+            for key in INHERITED_SETTINGS.into_iter().filter(|key| !inherited[key].is_null()) {
                 add_defaults(container, &json!({"securityContext": {key: inherited[key]}}));
             }
             resolve_probes(container);
@@ -97,7 +97,7 @@ fn add_implied_to_pod(context: &Context<'_>, namespace: &str, pod: &mut Value) {
             add_variables(context, namespace, container);
         }
     }
-    for key in INHERITED {
+    for key in INHERITED_SETTINGS {
         let all = list(pod, "containers").chain(list(pod, "initContainers"));
         let mut values: Vec<Value> = all.map(|container| container["securityContext"][key].clone()).collect();
         values.dedup();
@@ -110,7 +110,9 @@ fn add_implied_to_pod(context: &Context<'_>, namespace: &str, pod: &mut Value) {
 /// A probe can name only the ports of its own container.
 fn resolve_probes(container: &mut Value) {
     let ports: BTreeMap<String, u16> = container_ports(container).collect();
-    for pointer in PROBES.iter().flat_map(|probe| ["httpGet", "tcpSocket"].map(|by| format!("/{probe}/{by}/port"))) {
+    for pointer in
+        PROBES.iter().flat_map(|probe| ["httpGet", "tcpSocket"].map(|handler| format!("/{probe}/{handler}/port")))
+    {
         if let Some(port) = container.pointer_mut(&pointer)
             && let Some(number) = port.as_str().and_then(|name| ports.get(name))
         {
@@ -119,16 +121,19 @@ fn resolve_probes(container: &mut Value) {
     }
 }
 
-/// A pod's requests default to its limits, and then both to those of a LimitRange.
+/// Fills in a container's resources: its requests default to its limits, and then both default to those of a
+/// LimitRange.
 fn add_resources(context: &Context<'_>, namespace: &str, container: &mut Value) {
     if let Some(limits) = container.pointer("/resources/limits").cloned() {
         add_defaults(container, &json!({"resources": {"requests": limits}}));
     }
     let ranges = context.manifests.by_kind("LimitRange").filter(|range| range.namespace() == namespace);
     for item in ranges.flat_map(|range| list(&range.object["spec"], "limits")) {
-        for (of, resource) in [("requests", "cpu"), ("requests", "memory"), ("limits", "cpu"), ("limits", "memory")] {
-            let Some(amount) = default_of(item, of, resource) else { continue };
-            add_defaults(container, &json!({"resources": {of: {resource: amount}}}));
+        for (section, resource) in
+            [("requests", "cpu"), ("requests", "memory"), ("limits", "cpu"), ("limits", "memory")]
+        {
+            let Some(amount) = default_of(item, section, resource) else { continue };
+            add_defaults(container, &json!({"resources": {section: {resource: amount}}}));
         }
     }
 }
@@ -161,10 +166,11 @@ fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) 
 /// count as a forbidden one.
 pub fn add_implied(context: &Context<'_>, manifest: &Manifest, object: &mut Value) {
     if let Some(pod) = spec_path(object).and_then(|path| object.pointer_mut(path)) {
-        let apart = &pod["affinity"]["podAntiAffinity"];
+        let anti_affinity = &pod["affinity"]["podAntiAffinity"];
         let preferred =
-            list(apart, "preferredDuringSchedulingIgnoredDuringExecution").map(|term| &term["podAffinityTerm"]);
-        let terms = list(apart, "requiredDuringSchedulingIgnoredDuringExecution").chain(preferred).cloned().collect();
+            list(anti_affinity, "preferredDuringSchedulingIgnoredDuringExecution").map(|term| &term["podAffinityTerm"]);
+        let terms =
+            list(anti_affinity, "requiredDuringSchedulingIgnoredDuringExecution").chain(preferred).cloned().collect();
         append(pod, "topologySpreadConstraints", terms);
     }
     if manifest.kind() == "NetworkPolicy" && object["spec"].is_object() {
@@ -172,16 +178,19 @@ pub fn add_implied(context: &Context<'_>, manifest: &Manifest, object: &mut Valu
     }
 }
 
-/// Policies that select the same pods add up.
+/// Policies that select the same pods add up, so this replaces the rules in `spec` with those of all such policies.
 fn add_policies(context: &Context<'_>, policy: &Manifest, spec: &mut Value) {
     let selected = |policy: &Manifest| -> Vec<&str> {
         let selector = &policy.object["spec"]["podSelector"];
         context.manifests.selected(policy.namespace(), selector).map(|workload| workload.name).collect()
     };
-    let own = selected(policy);
-    let same = context.manifests.by_kind("NetworkPolicy").filter(|other| !own.is_empty() && selected(other) == own);
-    let same: Vec<&Value> = same.map(|other| &other.object["spec"]).collect();
-    if same.len() < 2 {
+    let selected_workloads = selected(policy);
+    let equivalent_specs = context
+        .manifests
+        .by_kind("NetworkPolicy")
+        .filter(|other| !selected_workloads.is_empty() && selected(other) == selected_workloads);
+    let equivalent_specs: Vec<&Value> = equivalent_specs.map(|other| &other.object["spec"]).collect();
+    if equivalent_specs.len() < 2 {
         return;
     }
     spec["policyTypes"] = json!([]);
@@ -190,8 +199,9 @@ fn add_policies(context: &Context<'_>, policy: &Manifest, spec: &mut Value) {
             Some(_) => list(spec, "policyTypes").any(|policy_type| policy_type == direction),
             None => key == "ingress" || list(spec, key).next().is_some(),
         };
-        spec[key] = same.iter().copied().filter(restricts).flat_map(|policy| list(policy, key)).cloned().collect();
-        if same.iter().any(restricts) {
+        spec[key] =
+            equivalent_specs.iter().copied().filter(restricts).flat_map(|policy| list(policy, key)).cloned().collect();
+        if equivalent_specs.iter().any(restricts) {
             append(spec, "policyTypes", vec![json!(direction)]);
         }
     }

@@ -11,7 +11,7 @@ use gauntlet_core::manifests::{Manifest, Manifests, entries, list, target_port};
 use serde_json::{Value, json};
 
 /// Kinds that no object refers to by name, each with the field of its `spec` that says what it applies to.
-const APPLY_TO: [(&str, &str); 6] = [
+const TARGET_FIELDS: [(&str, &str); 6] = [
     ("HorizontalPodAutoscaler", "scaleTargetRef"),
     ("NetworkPolicy", "podSelector"),
     ("PodDisruptionBudget", "selector"),
@@ -28,34 +28,37 @@ pub fn objects<'a>(
     entry: &ObjectFields,
 ) -> Vec<&'a Manifest> {
     let kind = entry.kind.as_str();
-    let named: Vec<_> = manifests
+    let by_name: Vec<_> = manifests
         .by_kind(kind)
         .filter(|manifest| entry.refers_to(kind, manifest.namespace(), manifest.name()))
         .collect();
-    let Some(name) = entry.name.as_deref().filter(|_| named.is_empty() && !entry.absent) else { return named };
+    let Some(name) = entry.name.as_deref().filter(|_| by_name.is_empty() && !entry.absent) else { return by_name };
     let serves_purpose = |found: &&Manifest| {
-        let naming = |name| {
+        let entries_named = |name| {
             deployment
                 .objects()
                 .filter(move |entry| entry.name.is_some() && entry.refers_to(kind, found.namespace(), name))
         };
-        let mut promised = naming(name).flat_map(|entry| [&entry.has, &entry.exactly]);
-        let has = |fields: Value| Matching::new(manifests, found).matches("", &fields, &found.object);
+        let mut promised = entries_named(name).flat_map(|entry| [&entry.has, &entry.exactly]);
+        let has_fields = |fields: Value| Matching::new(manifests, found).matches("", &fields, &found.object);
         let has_same_target = match kind {
             "LimitRange" | "ResourceQuota" => entry.namespace.is_some(),
-            "RoleBinding" | "ClusterRoleBinding" => promised
-                .any(|fields| fields["roleRef"]["name"].is_string() && has(json!({"roleRef": fields["roleRef"]}))),
+            "RoleBinding" | "ClusterRoleBinding" => promised.any(|fields| {
+                fields["roleRef"]["name"].is_string() && has_fields(json!({"roleRef": fields["roleRef"]}))
+            }),
             "Ingress" => {
                 let entries = deployment.ingresses().filter(|ingress| ingress.name.value == name);
                 entries.flat_map(|entry| ingresses(manifests, entry)).any(|ingress| std::ptr::eq(ingress, *found))
             }
-            _ => APPLY_TO.into_iter().find(|(known, _)| *known == kind).is_some_and(|(_, field)| {
+            _ => TARGET_FIELDS.into_iter().find(|(known, _)| *known == kind).is_some_and(|(_, field)| {
                 promised.any(|fields| {
-                    !fields["spec"][field].is_null() && has(json!({"spec": {field: fields["spec"][field]}}))
+                    !fields["spec"][field].is_null() && has_fields(json!({"spec": {field: fields["spec"][field]}}))
                 })
             }),
         };
-        has_same_target && entry.refers_to(kind, found.namespace(), name) && naming(found.name()).next().is_none()
+        has_same_target
+            && entry.refers_to(kind, found.namespace(), name)
+            && entries_named(found.name()).next().is_none()
     };
     manifests.by_kind(kind).filter(serves_purpose).collect()
 }
@@ -86,12 +89,12 @@ pub fn ingresses<'a>(manifests: &Manifests<'a>, entry: &Ingress) -> Vec<&'a Mani
 
 /// The rules that receive requests for a host: exact matches, or else wildcard matches. All rules if `host` is `None`.
 pub(super) fn rules_for<'a>(ingress: &'a Manifest, host: Option<&str>) -> Vec<&'a Value> {
-    let with = |fits: fn(&str, &str) -> bool| {
+    let rules_matching = |fits: fn(&str, &str) -> bool| {
         let is_for_host = |rule: &&Value| host.is_none_or(|host| fits(rule["host"].as_str().unwrap_or_default(), host));
         list(&ingress.object["spec"], "rules").filter(is_for_host).collect::<Vec<_>>()
     };
-    let named = with(str::eq_ignore_ascii_case);
-    if named.is_empty() { with(dns::matches_host) } else { named }
+    let exact_matches = rules_matching(str::eq_ignore_ascii_case);
+    if exact_matches.is_empty() { rules_matching(dns::matches_host) } else { exact_matches }
 }
 
 /// The ServiceMonitors that scrape a target's port, each with its endpoint. The one with the promised names is first.
@@ -137,12 +140,12 @@ fn is_monitored(service: &Manifest, monitor: &Manifest) -> bool {
 pub(super) fn alert<'a>(manifests: &Manifests<'a>, promised: &Alert) -> Option<&'a Value> {
     let groups = manifests.by_kind("PrometheusRule").flat_map(|rule| list(&rule.object["spec"], "groups"));
     let alerts = groups.flat_map(|group| list(group, "rules")).filter(|rule| rule["alert"].is_string());
-    let is_named = |rule: &Value| rule["alert"] == promised.name.as_str();
-    let is_same = |rule: &Value| {
+    let has_promised_name = |rule: &Value| rule["alert"] == promised.name.as_str();
+    let has_promised_expression = |rule: &Value| {
         rule["expr"].as_str().is_some_and(|expression| promql::is_same(expression, &promised.expression))
     };
-    let candidates = alerts.filter(|rule| is_named(rule) || is_same(rule));
-    candidates.min_by_key(|rule| (!is_named(rule), rule["labels"]["severity"] != promised.severity.as_str()))
+    let candidates = alerts.filter(|rule| has_promised_name(rule) || has_promised_expression(rule));
+    candidates.min_by_key(|rule| (!has_promised_name(rule), rule["labels"]["severity"] != promised.severity.as_str()))
 }
 
 /// The promised monitoring, with the names that its ServiceMonitors and alerts have in the manifests.
@@ -153,11 +156,11 @@ pub fn monitoring(manifests: &Manifests<'_>, promised: &Monitoring) -> Monitorin
             monitor.name().clone_into(&mut target.name);
         }
     }
-    for own in &mut found.alerts {
-        if let Some(name) = alert(manifests, own).and_then(|rule| rule["alert"].as_str()) {
-            name.clone_into(&mut own.name);
+    for promised_alert in &mut found.alerts {
+        if let Some(name) = alert(manifests, promised_alert).and_then(|rule| rule["alert"].as_str()) {
+            name.clone_into(&mut promised_alert.name);
         }
-        if let Some(target) = &mut own.target
+        if let Some(target) = &mut promised_alert.target
             && let Some(at) = promised.targets.iter().position(|listed| listed.name == target.value)
         {
             target.value.clone_from(&found.targets[at].name);

@@ -66,13 +66,13 @@ pub fn depends_on_defaults(deployment: OverlayContract<'_>, objects: &[Value]) -
 pub fn mismatches(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<(String, PropertyDifference)> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);
-    let mut misfits = workload::mismatches(&Context { scenario: "", deployment, manifests: &manifests });
-    let is_there = |name: &str| manifests.by_kind("Service").any(|service| service.name() == name);
+    let mut differences = workload::mismatches(&Context { scenario: "", deployment, manifests: &manifests });
+    let has_service = |name: &str| manifests.by_kind("Service").any(|service| service.name() == name);
     let services = deployment.endpoints().filter_map(Serving::service);
-    misfits.extend(services.filter(|name| !is_there(name)).flat_map(|name| {
+    differences.extend(services.filter(|name| !has_service(name)).flat_map(|name| {
         Comparison::missing("Service").differences.into_iter().map(|difference| (name.to_owned(), difference))
     }));
-    misfits
+    differences
 }
 
 /// Workloads that have fewer replicas than promised, as failed results of that scenario.

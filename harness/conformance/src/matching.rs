@@ -97,25 +97,27 @@ impl<'a> Matching<'a> {
         let [wanted, text] =
             [expected, found].map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned));
         let means_the_same = match (self.manifest.kind(), key) {
-            (_, "image") => self.is_image(&wanted, &text),
+            (_, "image") => self.is_same_image(&wanted, &text),
             ("Ingress", "host" | "hosts") => dns::matches_host(&text, &wanted),
-            ("Service", "targetPort") => self.is_port("selector", expected, found),
-            ("NetworkPolicy", _) if path == "spec.ingress.ports.port" => self.is_port("podSelector", expected, found),
+            ("Service", "targetPort") => self.is_same_port("selector", expected, found),
+            ("NetworkPolicy", _) if path == "spec.ingress.ports.port" => {
+                self.is_same_port("podSelector", expected, found)
+            }
             (_, "port") => {
                 self.workload().and_then(|workload| workload.port(expected)).is_some_and(|port| *found == port)
             }
-            (_, "maxSurge" | "maxUnavailable" | "minAvailable") => self.is_share(key, &wanted, &text),
+            (_, "maxSurge" | "maxUnavailable" | "minAvailable") => self.is_same_pod_count(key, &wanted, &text),
             // Argo Rollouts and Traefik read a number as seconds.
-            ("Rollout", "duration") | ("Middleware", "period") => both(&wanted, &text, |duration| {
+            ("Rollout", "duration") | ("Middleware", "period") => equal_by(&wanted, &text, |duration| {
                 HumanDuration::parse(duration).or_else(|| duration.parse().ok().map(HumanDuration::from_secs))
             }),
-            _ => both(wanted.as_str(), &text, HumanDuration::parse),
+            _ => equal_by(wanted.as_str(), &text, HumanDuration::parse),
         };
         let is_pattern = wanted.len() > 1 && wanted.contains('*') && found.is_string();
         means_the_same || quantity::is_same(&wanted, &text) || (is_pattern && pattern::matches(&wanted, &text))
     }
 
-    fn is_image(self, wanted: &str, found: &str) -> bool {
+    fn is_same_image(self, wanted: &str, found: &str) -> bool {
         let [wanted, found] = [wanted, found].map(|name| {
             let name = name.strip_prefix("docker.io/").unwrap_or(name);
             name.strip_prefix("library/").unwrap_or(name)
@@ -127,22 +129,22 @@ impl<'a> Matching<'a> {
         } else if found == name {
             pattern::matches(wanted, &format!("{name}:latest"))
         } else {
-            let is_tag_open = wanted.ends_with(":*") || (self.assumed >= Assumed::Tags && !wanted.contains('@'));
-            is_tag_open && pattern::matches(image::without_tag(wanted), name)
+            let accepts_any_tag = wanted.ends_with(":*") || (self.assumed >= Assumed::Tags && !wanted.contains('@'));
+            accepts_any_tag && pattern::matches(image::without_tag(wanted), name)
         }
     }
 
     /// Whether a name and a number are the same port in all pods that a field of the `spec` selects.
-    fn is_port(self, selector: &str, one: &Value, other: &Value) -> bool {
+    fn is_same_port(self, selector: &str, one: &Value, other: &Value) -> bool {
         let selected = self.selected(&self.manifest.object["spec"][selector]);
-        !selected.is_empty() && selected.iter().all(|workload| both(one, other, |port| workload.port(port)))
+        !selected.is_empty() && selected.iter().all(|workload| equal_by(one, other, |port| workload.port(port)))
     }
 
     /// Whether a number and a percentage mean the same number of pods at every size of a Deployment. 0 always equals
     /// 0%.
-    fn is_share(self, key: &str, one: &str, other: &str) -> bool {
+    fn is_same_pod_count(self, key: &str, one: &str, other: &str) -> bool {
         let is_same_at = |replicas: u64| {
-            both(one, other, |amount| {
+            equal_by(one, other, |amount| {
                 let Some(percent) = amount.strip_suffix('%') else { return amount.parse().ok() };
                 let hundredths = replicas.saturating_mul(percent.parse().ok()?);
                 Some(if key == "maxSurge" { hundredths.div_ceil(100) } else { hundredths / 100 })
@@ -157,10 +159,11 @@ impl<'a> Matching<'a> {
     /// Whether these are selectors with the same meaning: in any cluster, or for the workloads of
     /// the object's namespace.
     pub fn selects_the_same(self, path: &str, expected: &Value, found: &Value) -> bool {
+        // Without its first letter, the suffix matches both `selector` and keys such as `podSelector`.
         if !path.ends_with("elector") || !found.is_object() {
             return false;
         }
-        let is_of_own_pods = match self.manifest.kind() {
+        let selects_local_pods = match self.manifest.kind() {
             "Service" | "PodDisruptionBudget" => path == "spec.selector",
             "NetworkPolicy" => path == "spec.podSelector",
             _ => path.ends_with(".labelSelector") && self.workload().is_some(),
@@ -169,7 +172,7 @@ impl<'a> Matching<'a> {
             let names: Vec<&str> = self.selected(selector).iter().map(|workload| workload.name).collect();
             (!names.is_empty()).then_some(names)
         };
-        both(expected, found, required_labels) || (is_of_own_pods && both(expected, found, names))
+        equal_by(expected, found, required_labels) || (selects_local_pods && equal_by(expected, found, names))
     }
 
     /// Whether the path is a PDB's selector, which is compared as a whole: one extra label can leave the pods
@@ -183,8 +186,9 @@ impl<'a> Matching<'a> {
             "Service" => service_selects(selector, &workload.labels()),
             _ => workload.is_selected(selector),
         };
-        let here = self.manifests.workloads.iter().filter(|workload| workload.namespace == self.manifest.namespace());
-        here.filter(is_selected).collect()
+        let in_namespace =
+            self.manifests.workloads.iter().filter(|workload| workload.namespace == self.manifest.namespace());
+        in_namespace.filter(is_selected).collect()
     }
 
     fn workload(self) -> Option<&'a Workload<'a>> {
@@ -205,7 +209,7 @@ fn is_never_defaulted(path: &str) -> bool {
 }
 
 /// Whether `read` accepts both values and gives the same result for them.
-fn both<T: ?Sized, R: PartialEq>(one: &T, other: &T, read: impl Fn(&T) -> Option<R>) -> bool {
+fn equal_by<T: ?Sized, R: PartialEq>(one: &T, other: &T, read: impl Fn(&T) -> Option<R>) -> bool {
     read(one).is_some_and(|one| Some(one) == read(other))
 }
 
@@ -222,9 +226,10 @@ fn required_labels(selector: &Value) -> Option<serde_json::Map<String, Value>> {
     (!labels.is_empty()).then_some(labels)
 }
 
-/// The same rules, split so that each has one element in each of these lists. `None` if they are too many to compare.
+/// Splits rules into equivalent ones that have a single element in each of the lists named by `keys`. `None` if that
+/// gives too many rules to compare.
 fn single_rules(rules: &[Value], keys: &[&str]) -> Option<Vec<Value>> {
-    const MOST: usize = 500;
+    const MAX_RULES: usize = 500;
     let mut rules = rules.to_vec();
     for key in keys {
         let split = |rule: Value| {
@@ -233,13 +238,13 @@ fn single_rules(rules: &[Value], keys: &[&str]) -> Option<Vec<Value>> {
                 single[key] = json!([item]);
                 single
             };
-            let singles: Vec<Value> = list(&rule, key).take(MOST).map(with).collect();
+            let singles: Vec<Value> = list(&rule, key).take(MAX_RULES).map(with).collect();
             if singles.is_empty() { vec![rule] } else { singles }
         };
-        rules = rules.into_iter().flat_map(split).take(MOST).collect();
+        rules = rules.into_iter().flat_map(split).take(MAX_RULES).collect();
     }
     let distinct = rules.iter().enumerate().filter(|(at, rule)| !rules[..*at].contains(rule));
-    (rules.len() < MOST).then(|| distinct.map(|(_, rule)| rule.clone()).collect())
+    (rules.len() < MAX_RULES).then(|| distinct.map(|(_, rule)| rule.clone()).collect())
 }
 
 /// Whether each of `count` expected items fits a found item of its own: a bipartite matching, by augmenting paths.

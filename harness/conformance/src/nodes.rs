@@ -46,17 +46,17 @@ impl Capacity {
 }
 
 fn pods_fit(context: &Context<'_>, promised: &Nodes) -> Comparison {
-    let each = Capacity { cpu: amount(&promised.cpu), memory: amount(&promised.memory) };
+    let node_capacity = Capacity { cpu: amount(&promised.cpu), memory: amount(&promised.memory) };
     let count = context.deployment.overlay.nodes.map_or(promised.count.value, |nodes| u32::from(nodes.get()));
     // No more than the largest cluster that Kubernetes supports is simulated.
     let nodes = count.min(5_000);
-    let most_pods = 150_000;
+    let max_pods = 150_000;
     let mut pods = Vec::new();
     for workload in context.manifests.workloads.iter().filter(|workload| workload.is_serving()) {
         let replicas = if workload.kind == "DaemonSet" { u64::from(nodes) } else { workload.initial_replicas() };
-        pods.extend(std::iter::repeat_n((workload.name, requested(workload)), replicas.min(most_pods) as usize));
+        pods.extend(std::iter::repeat_n((workload.name, requested(workload)), replicas.min(max_pods) as usize));
     }
-    let unschedulable = unschedulable(&pods, &vec![each; nodes as usize]);
+    let unschedulable = unschedulable(&pods, &vec![node_capacity; nodes as usize]);
     let cpu = promised.cpu.value.clone();
     let memory = promised.memory.value.clone();
     let expected = format!("to fit on {count} nodes with {cpu} CPUs and {memory}");
@@ -92,13 +92,13 @@ fn requested(workload: &Workload<'_>) -> Capacity {
 
 /// The pods that fit on no node when the largest are placed first: by memory, or by CPU if that leaves fewer.
 fn unschedulable<'a>(pods: &[(&'a str, Capacity)], nodes: &[Capacity]) -> Vec<&'a str> {
-    let sizes: [fn(&Capacity) -> f64; 2] = [|room| room.memory, |room| room.cpu];
-    let left = sizes.map(|size| {
+    let sizes: [fn(&Capacity) -> f64; 2] = [|capacity| capacity.memory, |capacity| capacity.cpu];
+    let unplaced = sizes.map(|size| {
         let mut pods = pods.to_vec();
         pods.sort_by(|(_, one), (_, other)| size(other).total_cmp(&size(one)));
         unplaced_by_first_fit(pods, nodes.to_vec())
     });
-    left.into_iter().min_by_key(Vec::len).unwrap_or_default()
+    unplaced.into_iter().min_by_key(Vec::len).unwrap_or_default()
 }
 
 /// The pods that fit on no node when each is placed, in order, on the first node with enough capacity.
@@ -116,14 +116,14 @@ fn unplaced_by_first_fit(pods: Vec<(&str, Capacity)>, mut nodes: Vec<Capacity>) 
 
 /// Every PVC with its requested storage, including the PVC templates of StatefulSets.
 fn pvcs<'a>(context: &Context<'a>) -> Vec<(&'a str, &'a str)> {
-    let alone = context.manifests.by_kind("PersistentVolumeClaim").map(|manifest| &manifest.object);
+    let standalone = context.manifests.by_kind("PersistentVolumeClaim").map(|manifest| &manifest.object);
     let sets = context.manifests.by_kind("StatefulSet");
     let templates = sets.flat_map(|set| list(&set.object["spec"], "volumeClaimTemplates"));
     let storage = |pvc: &'a Value| {
         let name = pvc["metadata"]["name"].as_str().unwrap_or_default();
         Some((name, pvc["spec"]["resources"]["requests"]["storage"].as_str()?))
     };
-    alone.chain(templates).filter_map(storage).collect()
+    standalone.chain(templates).filter_map(storage).collect()
 }
 
 #[cfg(test)]

@@ -26,7 +26,7 @@ findings! {
         => format!("no API server was available to supply the defaults of {}: {error}", fields.join(", "));
 }
 
-/// `answers` are in the order of `all`.
+/// One result for each entry under the contract's `objects`. `answers` has the API server's response to each of `all`.
 pub fn check(context: &Context<'_>, all: &[Manifest], answers: &Answers) -> Vec<CheckResult> {
     let stored = all.iter().zip(answers.iter().flatten());
     let stored: Vec<_> = stored.filter_map(|(manifest, answer)| Some((manifest, answer.as_ref().ok()?))).collect();
@@ -79,19 +79,19 @@ fn compare_objects(
     let matching = |manifest| Matching { ordered: promised.in_order, ..Matching::new(context.manifests, manifest) };
     let mut comparison = Comparison::default();
     if promised.absent {
-        let there = found
-            .into_iter()
-            .filter(|manifest| promised.has.is_null() || has(context, matching(manifest), &promised.has));
-        let there: Vec<&str> = there.map(Manifest::name).collect();
-        comparison.expect(&promised.kind.value, there.is_empty(), "none", there.join(", "));
+        let present = found.into_iter().filter(|manifest| {
+            promised.has.is_null() || has_forbidden_fields(context, matching(manifest), &promised.has)
+        });
+        let present: Vec<&str> = present.map(Manifest::name).collect();
+        comparison.expect(&promised.kind.value, present.is_empty(), "none", present.join(", "));
         return comparison;
     }
     if found.is_empty() {
         return Comparison::missing(&promised.kind.value);
     }
     for manifest in found {
-        let is_named = promised.name.as_deref() == Some(manifest.name());
-        let place = if is_named { String::new() } else { format!("{}: ", manifest.name()) };
+        let has_promised_name = promised.name.as_deref() == Some(manifest.name());
+        let place = if has_promised_name { String::new() } else { format!("{}: ", manifest.name()) };
         let mut defaulted = manifest.clone();
         if let Some((_, stored)) =
             stored.iter().find(|(applied, _)| std::ptr::eq(*applied, manifest) && applied.kind() != "Secret")
@@ -109,22 +109,23 @@ fn compare_objects(
         }
         fields.compare_variables(promised, matching(manifest));
         if !promised.lacks.is_null() {
-            let is_there = has(context, Matching::new(context.manifests, manifest), &promised.lacks);
-            comparison.expect(format!("{place}forbidden fields"), !is_there, "none", promised.lacks.to_string());
+            let has_forbidden =
+                has_forbidden_fields(context, Matching::new(context.manifests, manifest), &promised.lacks);
+            comparison.expect(format!("{place}forbidden fields"), !has_forbidden, "none", promised.lacks.to_string());
         }
     }
     comparison
 }
 
-/// Whether an object has forbidden fields, as written or in effect.
-/// `null` does not match a field that it has in effect.
-fn has(context: &Context<'_>, matching: Matching<'_>, forbidden: &Value) -> bool {
+/// Whether an object has forbidden fields, as written or in effect. If `forbidden` contains `null`, which means an
+/// absent field, only the effective object counts.
+fn has_forbidden_fields(context: &Context<'_>, matching: Matching<'_>, forbidden: &Value) -> bool {
     matching.matches("", forbidden, &effective::object(context, matching.manifest))
         || (!nested(forbidden).any(Value::is_null) && matching.matches("", forbidden, &matching.manifest.object))
 }
 
-/// The name of a volume only links its source to its mounts. This gives expected volumes the names that
-/// their sources have.
+/// A volume's name only links its source to its mounts. So this renames each expected volume, and its mounts, after the
+/// manifest's volume that has the same source.
 fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
     let mut expected = expected.clone();
     let found = &matching.manifest.object;
@@ -135,13 +136,15 @@ fn with_volume_names(expected: &Value, matching: Matching<'_>) -> Value {
         let mut source = volume.as_object().cloned().unwrap_or_default();
         let Some(name) = source.remove("name").filter(|_| !source.is_empty()) else { continue };
         let has_source = |volume: &&Value| {
-            source.iter().all(|(key, of)| volume[key].is_object() && matching.matches(key, of, &volume[key]))
+            source.iter().all(|(key, value)| volume[key].is_object() && matching.matches(key, value, &volume[key]))
         };
-        let Some(same) = list(found, "volumes").filter(has_source).min_by_key(|volume| volume["name"] != name) else {
+        let Some(matching_volume) =
+            list(found, "volumes").filter(has_source).min_by_key(|volume| volume["name"] != name)
+        else {
             continue;
         };
-        volume["name"] = same["name"].clone();
-        names.push((name, &same["name"]));
+        volume["name"] = matching_volume["name"].clone();
+        names.push((name, &matching_volume["name"]));
     }
     for containers in ["/containers", "/initContainers"] {
         for mount in
@@ -205,7 +208,7 @@ impl Fields<'_> {
 
     fn record(&mut self, path: &str, holds: bool, expected: &Value, found: &Value) {
         // Show the whole selector, since an extra label may be its only fault.
-        let shown = if path == "spec.selector" { found.clone() } else { part(expected, found) };
+        let shown = if path == "spec.selector" { found.clone() } else { restrict_to_expected(expected, found) };
         let found = or_absent((!found.is_null()).then(|| format_value(&shown)));
         self.comparison.expect(format!("{}{path}", self.place), holds, format_value(expected), found);
     }
@@ -220,10 +223,10 @@ fn format_value(value: &Value) -> String {
 }
 
 /// Reduces `found` to the fields that `expected` has.
-fn part(expected: &Value, found: &Value) -> Value {
+fn restrict_to_expected(expected: &Value, found: &Value) -> Value {
     match (expected, found) {
         (Value::Object(fields), Value::Object(_)) => {
-            fields.iter().map(|(key, expected)| (key.clone(), part(expected, &found[key]))).collect()
+            fields.iter().map(|(key, expected)| (key.clone(), restrict_to_expected(expected, &found[key]))).collect()
         }
         (Value::Array(expected), Value::Array(found)) if expected.iter().all(Value::is_object) => {
             let shares_field = |expected: &Value, found: &Value| {
@@ -231,7 +234,7 @@ fn part(expected: &Value, found: &Value) -> Value {
             };
             let reduced = |found| {
                 let similar = expected.iter().find(|expected| shares_field(expected, found)).or(expected.first());
-                part(similar.unwrap_or(&Value::Null), found)
+                restrict_to_expected(similar.unwrap_or(&Value::Null), found)
             };
             found.iter().map(reduced).collect()
         }
@@ -306,14 +309,14 @@ mod tests {
     #[test]
     fn difference_shows_list_elements_of_different_shapes() {
         let steps = json!([{"setWeight": 10}, {"pause": {"duration": "5m"}}]);
-        assert_eq!(part(&steps, &steps), steps);
+        assert_eq!(restrict_to_expected(&steps, &steps), steps);
     }
 
     #[test]
     fn difference_shows_only_the_expected_fields() {
         let found = json!([{"name": "web", "image": "web:2", "ports": []}, {"name": "log"}]);
-        let part = part(&json!([{"image": "web:1"}]), &found);
-        assert_eq!(format_value(&part), r#"[{"image": "web:2"},{"image": null}]"#);
+        let restricted = restrict_to_expected(&json!([{"image": "web:1"}]), &found);
+        assert_eq!(format_value(&restricted), r#"[{"image": "web:2"},{"image": null}]"#);
     }
 
     #[test]

@@ -45,10 +45,10 @@ fn check_pods(workload: &Workload<'_>, is_key: plain::IsKey<'_>) -> Comparison {
             let Some(value) = variable["value"].as_str() else { continue };
             expect_no_secret(&mut comparison, format!("variable {name}"), plain::is_in_variable(name, value, is_key));
         }
-        let words: Vec<&str> = arguments(container).collect();
-        if !words.is_empty() {
+        let argv: Vec<&str> = arguments(container).collect();
+        if !argv.is_empty() {
             let place = format!("arguments of {}", container["name"].as_str().unwrap_or_default());
-            expect_no_secret(&mut comparison, place, plain::is_in_arguments(&words, is_key));
+            expect_no_secret(&mut comparison, place, plain::is_in_arguments(&argv, is_key));
         }
     }
     comparison

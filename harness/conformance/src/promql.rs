@@ -1,10 +1,10 @@
 //! Whether two PromQL expressions differ only in white space, in their quotes, or in how a threshold is written.
 
 pub fn is_same(one: &str, other: &str) -> bool {
-    plain(one) == plain(other)
+    normalize(one) == normalize(other)
 }
 
-fn plain(expression: &str) -> String {
+fn normalize(expression: &str) -> String {
     let parts = expression.split(['"', '\'']).enumerate();
     let parts = parts.map(|(at, part)| if at % 2 == 0 { part.split_whitespace().collect() } else { part.to_owned() });
     let text = parts.collect::<Vec<String>>().join("\"");

@@ -19,20 +19,20 @@ findings! {
 
 pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
-    let room = context.manifests.by_kind("ResourceQuota").flat_map(|quota| {
+    let results = context.manifests.by_kind("ResourceQuota").flat_map(|quota| {
         let entries = deployment.objects().filter(|entry| !entry.absent && entry.kind.value == quota.kind());
-        let own = entries.filter(|entry| {
+        let quota_entries = entries.filter(|entry| {
             identity::objects(deployment, context.manifests, entry)
                 .into_iter()
                 .any(|manifest| std::ptr::eq(manifest, quota))
         });
         // Expected failures refer to a quota by its name in the contract.
-        match own.map(|entry| entry.name.as_deref()).max() {
+        match quota_entries.map(|entry| entry.name.as_deref()).max() {
             Some(name) => at_maximum(context, quota, name.unwrap_or(quota.name())),
             None => vec![],
         }
     });
-    room.collect()
+    results.collect()
 }
 
 /// Whether a quota has room for the maximum of all autoscalers in its namespace at once: one result for each counted

@@ -46,7 +46,7 @@ struct Listed<'a> {
 fn used(context: &Context<'_>, (namespace, name): (&str, &str), listing: &Listed<'_>) -> Comparison {
     let pods = context.manifests.workloads.iter().filter(|workload| workload.namespace == namespace);
     let uses = pods.flat_map(|workload| workload.secrets()).filter(|used| used.name == name);
-    let asked: BTreeSet<Option<&str>> = uses.map(|used| used.key).collect();
+    let referenced_keys: BTreeSet<Option<&str>> = uses.map(|used| used.key).collect();
     let by_ingress = context.manifests.by_kind("Ingress").any(|ingress| {
         gauntlet_core::manifests::list(&ingress.object["spec"], "tls").any(|tls| tls["secretName"] == name)
     });
@@ -54,11 +54,11 @@ fn used(context: &Context<'_>, (namespace, name): (&str, &str), listing: &Listed
     let kinds = ["pod", "Ingress"].map(str::to_owned).to_vec();
     comparison.expect(
         "use",
-        by_ingress || !asked.is_empty(),
+        by_ingress || !referenced_keys.is_empty(),
         format!("to be used by some {}", kinds.join(" or ")),
         "nothing uses it",
     );
-    for key in asked.into_iter().flatten() {
+    for key in referenced_keys.into_iter().flatten() {
         comparison.expect(
             format!("key {key}"),
             listing.keys.contains(key),
@@ -68,9 +68,9 @@ fn used(context: &Context<'_>, (namespace, name): (&str, &str), listing: &Listed
     }
     if listing.is_required {
         let pods = context.manifests.workloads.iter().filter(|workload| workload.namespace == namespace);
-        let without = pods.filter(|workload| workload.optional_secrets().any(|used| used.name == name));
-        let without: Vec<&str> = without.map(|workload| workload.name).collect();
-        comparison.expect("pods that start without it", without.is_empty(), "none", without.join(", "));
+        let optional_users = pods.filter(|workload| workload.optional_secrets().any(|used| used.name == name));
+        let optional_users: Vec<&str> = optional_users.map(|workload| workload.name).collect();
+        comparison.expect("pods that start without it", optional_users.is_empty(), "none", optional_users.join(", "));
     }
     comparison
 }

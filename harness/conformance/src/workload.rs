@@ -90,8 +90,11 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
     let OverlayContract { contract, overlay_name, .. } = context.deployment;
     let failed = context.deployment.workloads().filter_map(|promised| {
         let Comparison { properties, differences } = fewer_replicas(context, promised)?;
-        let own = promised.replicas_promise.as_ref().filter(|_| promised.replicas_in.contains_key(overlay_name));
-        let promise = own.or(promised.promise.as_ref()).map_or(built_in_check::STARTS.id, |promise| promise.as_str());
+        let replicas_promise =
+            promised.replicas_promise.as_ref().filter(|_| promised.replicas_in.contains_key(overlay_name));
+        let promise = replicas_promise
+            .or(promised.promise.as_ref())
+            .map_or(built_in_check::STARTS.id, |promise| promise.as_str());
         let is_tolerated = contract.is_unconfirmed(promise)
             || contract.expected_failures.iter().any(|accepted| accepted.promise.value == promise);
         let check = Check::new(context.scenario, REPLICAS, promise).when(Situation::NoFault);
@@ -159,7 +162,7 @@ fn check_workload(context: &Context<'_>, promised: &WorkloadEntry) -> Vec<CheckR
     results
 }
 
-/// Whether the contract leaves the number of replicas open: it states none, or an autoscaler with any minimum.
+/// Whether the contract allows more replicas: it states no number, or it has an autoscaler without a stated minimum.
 fn may_have_more(context: &Context<'_>, promised: &WorkloadEntry) -> bool {
     let mut scalers = context.deployment.autoscalers();
     promised.replicas.is_none()
@@ -180,25 +183,26 @@ fn absent(context: &Context<'_>, promised: &WorkloadEntry) -> Comparison {
     comparison
 }
 
+/// Compares a workload's ports, its Service and its spread over nodes with its entry in the contract.
 fn inventory(context: &Context<'_>, promised: &WorkloadEntry, found: &Workload<'_>) -> Comparison {
     let mut comparison = Comparison::default();
     // Containers need not list their ports: the list is only informational.
     let ports = context.manifests.ports(found);
     for port in &promised.ports {
         let number = port.port.value;
-        let is_there = ports.iter().any(|(_, known)| *known == number);
+        let is_used = ports.iter().any(|(_, known)| *known == number);
         let kinds = ["container", "probe", "Service"].map(str::to_owned).to_vec();
         comparison.expect(
             format!("port {number}"),
-            is_there,
+            is_used,
             format!("to be used by some {}", kinds.join(" or ")),
             "nothing uses it",
         );
     }
     if let Some(service) = &promised.service {
-        let leads_here = context.manifests.services(found).any(|manifest| manifest.name() == service);
+        let selects_workload = context.manifests.services(found).any(|manifest| manifest.name() == service);
         let expected = format!("to select pods of {}", found.name);
-        comparison.expect(format!("Service {service}"), leads_here, expected, "no match");
+        comparison.expect(format!("Service {service}"), selects_workload, expected, "no match");
     }
     if context.deployment.is_spread(promised) {
         comparison.expect("spread over nodes", is_spread(found), "anti-affinity by node", ABSENT);
@@ -224,13 +228,13 @@ fn is_spread(found: &Workload<'_>) -> bool {
 fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload<'_>) -> Comparison {
     let mut comparison = Comparison::default();
     let pod = found.spec();
-    let of_pod = &pod["securityContext"];
+    let pod_context = &pod["securityContext"];
     for container in found.all_containers() {
         let name = container["name"].as_str().unwrap_or_default();
         // A container's setting overrides the pod's.
         let setting = |key: &str| match &container["securityContext"][key] {
-            Value::Null => &of_pod[key],
-            own => own,
+            Value::Null => &pod_context[key],
+            container_value => container_value,
         };
         let mut flag = |key: &str, expected: bool| {
             let found = setting(key).as_bool();
@@ -261,7 +265,7 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload
         compare_capabilities(&mut comparison, promised, name, &container["securityContext"]["capabilities"]);
     }
     if let Some(group) = promised.fs_group {
-        let found = of_pod["fsGroup"].as_i64();
+        let found = pod_context["fsGroup"].as_i64();
         comparison.expect("fsGroup", found == Some(group), group.to_string(), or_absent(found));
     }
     if let Some(account) = &promised.service_account {
@@ -290,18 +294,19 @@ fn compare_capabilities(comparison: &mut Comparison, promised: &Security, contai
     }
 }
 
-/// Compares the pods' access to the Kubernetes API. Even without a mounted token, the account's roles go to any pod
-/// that mounts one.
+/// Compares the pods' access to the Kubernetes API. The account's roles are checked even if these pods mount no token,
+/// since any other pod that mounts the account's token gets those roles.
 fn compare_account(comparison: &mut Comparison, context: &Context<'_>, promised: &Security, found: &Workload<'_>) {
     let pod = found.spec();
     let account = service_account(pod);
-    let of_account = context.object("ServiceAccount", found.namespace, account);
-    let mounts = pod["automountServiceAccountToken"].as_bool();
-    let mounts = mounts.or_else(|| of_account?["automountServiceAccountToken"].as_bool()).unwrap_or(true);
+    let account_object = context.object("ServiceAccount", found.namespace, account);
+    let mounts_token = pod["automountServiceAccountToken"].as_bool();
+    let mounts_token =
+        mounts_token.or_else(|| account_object?["automountServiceAccountToken"].as_bool()).unwrap_or(true);
     let roles = rights::bound_roles(context.manifests, found.namespace, account);
     // An account without roles has no use for its token.
-    let holds = mounts == promised.api_token || (!mounts && roles.is_empty());
-    comparison.expect("API token", holds, mounted(promised.api_token), mounted(mounts));
+    let holds = mounts_token == promised.api_token || (!mounts_token && roles.is_empty());
+    comparison.expect("API token", holds, mounted(promised.api_token), mounted(mounts_token));
     if !promised.api_token {
         comparison.expect("roles of its ServiceAccount", roles.is_empty(), "none", roles.join(", "));
     }
