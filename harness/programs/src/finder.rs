@@ -31,6 +31,7 @@ pub type Found = BTreeMap<&'static str, PathBuf>;
 
 /// The places in which to look for programs. By default, they come from the environment.
 pub struct Finder {
+    /// The directory that [`DIRECTORY_VARIABLE`] names.
     named: Option<PathBuf>,
     cache: PathBuf,
     /// A further cache that is only read.
@@ -41,13 +42,13 @@ pub struct Finder {
 impl Default for Finder {
     fn default() -> Self {
         let directory = |name| std::path::absolute(std::env::var_os(name)?).ok();
-        let of_user = directory("XDG_CACHE_HOME").or_else(|| Some(directory("HOME")?.join(".cache")));
-        let of_user = of_user.filter(|_| !nix::unistd::geteuid().is_root()).map(|cache| cache.join("gauntlet"));
-        let given = directory(CACHE_VARIABLE);
+        let user_cache = directory("XDG_CACHE_HOME").or_else(|| Some(directory("HOME")?.join(".cache")));
+        let user_cache = user_cache.filter(|_| !nix::unistd::geteuid().is_root()).map(|cache| cache.join("gauntlet"));
+        let configured_cache = directory(CACHE_VARIABLE);
         Self {
             named: directory(DIRECTORY_VARIABLE),
-            shared: given.is_none().then(|| SYSTEM_CACHE.into()),
-            cache: given.or(of_user).unwrap_or_else(|| SYSTEM_CACHE.into()),
+            shared: configured_cache.is_none().then(|| SYSTEM_CACHE.into()),
+            cache: configured_cache.or(user_cache).unwrap_or_else(|| SYSTEM_CACHE.into()),
             search_path: search_path(),
         }
     }
@@ -76,10 +77,10 @@ impl Finder {
             return Ok(found);
         }
         if no_install {
-            return Err(self.lacking(release, &["--no-install forbids to fetch it".to_owned()]));
+            return Err(self.missing_error(release, &["--no-install forbids to fetch it".to_owned()]));
         }
-        let _alone = self.lock(release).await.map_err(|error| {
-            self.lacking(release, &[error.message])
+        let _lock = self.lock(release).await.map_err(|error| {
+            self.missing_error(release, &[error.message])
                 .hint(format!("or name a cache that can be written in {CACHE_VARIABLE}"))
         })?;
         let mut failures = Vec::new();
@@ -98,7 +99,7 @@ impl Finder {
             };
             failures.extend(failure.map(|why| format!("from {}: {why}", source.name())));
         }
-        self.locate(release).await.ok_or_else(|| match self.lacking(release, &failures) {
+        self.locate(release).await.ok_or_else(|| match self.missing_error(release, &failures) {
             error if is_transient => {
                 let again = format!("try again later; without a network, set {}=never", upstream::VARIABLE);
                 error.hints.into_iter().fold(Error::harness(error.message).hint(again), Error::hint)
@@ -124,14 +125,14 @@ impl Finder {
         let caches = std::iter::once(&self.cache)
             .chain(&self.shared)
             .map(|cache| SearchDirectory { directory: cache.join(release.directory()), is_checked: true });
-        let of_machine = self
+        let installed_directories = self
             .search_path
             .iter()
             .map(|directory| SearchDirectory { directory: directory.clone(), is_checked: false });
         named
             .map(|directory| SearchDirectory { directory, is_checked: false })
             .chain(caches)
-            .chain(of_machine)
+            .chain(installed_directories)
             .collect()
     }
 
@@ -173,16 +174,16 @@ impl Finder {
         fetched
     }
 
-    fn lacking(&self, release: &Release, failures: &[String]) -> Error {
+    fn missing_error(&self, release: &Release, failures: &[String]) -> Error {
         let Release { name, version, programs, sources, .. } = release;
         let urls: Vec<String> = sources.iter().flat_map(|source| source.urls()).collect();
-        let get = match urls.is_empty() {
+        let download_hint = match urls.is_empty() {
             true => "install micromamba, which fetches it from conda-forge; or build it".to_owned(),
             false => format!("download {}", urls.join(" ")),
         };
         let directory = self.named.as_ref().unwrap_or(&self.cache).join(release.directory());
         Error::input(format!("this machine lacks {name} {version}:\n  {}", failures.join("\n  ")))
-            .hint(get)
+            .hint(download_hint)
             .hint(format!("put {}, unpacked and executable, into {}", programs.join(", "), directory.display()))
             .hint(format!("{DIRECTORY_VARIABLE} names a further directory with programs"))
     }

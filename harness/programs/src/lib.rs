@@ -1,6 +1,6 @@
 //! Finds the programs that Gauntlet runs, and fetches those that this machine lacks.
 //!
-//! - [`releases`]: which programs there are, in which versions, and their sources; [`Kubernetes`]: a version of that
+//! - [`releases`]: which programs there are, in which versions, and their sources; [`Kubernetes`]: its version
 //! - [`Finder`]: the places where they are looked for, and the cache
 //! - [`source`]: Debian, conda-forge, upstream's releases and PyPI
 //! - [`version`]: what programs report; [`notice`]: progress for the user

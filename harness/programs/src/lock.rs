@@ -17,11 +17,11 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 pub async fn exclusive(path: &Path) -> Result<File, Error> {
     let doing = || format!("cannot lock {}", path.display());
     let file = OpenOptions::new().write(true).create(true).truncate(false).open(path).with_context(doing)?;
-    let until = Instant::now() + TIMEOUT;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
         match file.try_lock() {
             Ok(()) => return Ok(file),
-            Err(TryLockError::WouldBlock) if Instant::now() < until => tokio::time::sleep(RETRY_INTERVAL).await,
+            Err(TryLockError::WouldBlock) if Instant::now() < deadline => tokio::time::sleep(RETRY_INTERVAL).await,
             Err(error) => return Err(error).with_context(doing),
         }
     }

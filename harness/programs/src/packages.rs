@@ -13,7 +13,7 @@ pub enum Manager {
 }
 
 /// Debian's names that differ elsewhere, with those for dnf, zypper, pacman and apk. Empty where none is known.
-const NAMES: [(&str, [&str; 4]); 16] = [
+const PACKAGE_NAMES: [(&str, [&str; 4]); 16] = [
     ("awscli", ["awscli2", "aws-cli", "aws-cli", "aws-cli"]),
     ("busybox-static", ["busybox", "busybox-static", "busybox", "busybox-static"]),
     ("docker.io", ["moby-engine", "docker", "docker", "docker"]),
@@ -42,11 +42,11 @@ impl Manager {
     /// calls zypper.
     pub fn detect(has: impl Fn(&str) -> bool) -> Option<Self> {
         let all = [Self::Apt, Self::Zypper, Self::Dnf, Self::Pacman, Self::Apk];
-        all.into_iter().find(|manager| has(manager.words().0) && (*manager != Self::Apt || has("dpkg")))
+        all.into_iter().find(|manager| has(manager.install_invocation().0) && (*manager != Self::Apt || has("dpkg")))
     }
 
     /// The manager's program, and its arguments for installing packages.
-    fn words(self) -> (&'static str, &'static str) {
+    fn install_invocation(self) -> (&'static str, &'static str) {
         match self {
             Self::Apt => ("apt-get", "install --no-install-recommends"),
             Self::Dnf => ("dnf", "install"),
@@ -58,13 +58,16 @@ impl Manager {
 
     /// This manager's name for a Debian package; `None` if it has no suitable package.
     pub fn package(self, debian: &str) -> Option<&str> {
-        let other = NAMES.iter().find(|(name, _)| *name == debian).and_then(|(_, names)| names.get(self as usize));
+        // The variants are in the order of the table's columns. `Apt` comes last and has no column, so it keeps
+        // Debian's name.
+        let other =
+            PACKAGE_NAMES.iter().find(|(name, _)| *name == debian).and_then(|(_, names)| names.get(self as usize));
         Some(other.copied().unwrap_or(debian)).filter(|name| !name.is_empty())
     }
 
     /// The command that installs these packages of Debian, with a comment on those that it cannot install.
     pub fn command(self, debian: &[&str]) -> String {
-        let (program, arguments) = self.words();
+        let (program, arguments) = self.install_invocation();
         let mut known: Vec<&str> = debian.iter().filter_map(|name| self.package(name)).collect();
         known.dedup();
         let unknown: Vec<&str> = debian.iter().copied().filter(|name| self.package(name).is_none()).collect();
@@ -77,8 +80,8 @@ impl Manager {
 
 /// The hint that says how to install these packages of Debian on this machine.
 pub fn install_command(debian: &[&str]) -> String {
-    let otherwise = || format!("install what Debian has in these packages: {}", debian.join(", "));
-    Manager::of_this_machine().map_or_else(otherwise, |manager| manager.command(debian))
+    let generic_hint = || format!("install what Debian has in these packages: {}", debian.join(", "));
+    Manager::of_this_machine().map_or_else(generic_hint, |manager| manager.command(debian))
 }
 
 #[cfg(test)]

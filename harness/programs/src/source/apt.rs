@@ -31,10 +31,11 @@ const APT_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What apt and dpkg print in the C locale about a held lock. `DPkg::Lock::Timeout` would not cover those of the
 /// package lists and the archives.
-const HELD: [&str; 3] = ["Could not get lock", "is locked by another process", "was locked by another process"];
+const LOCK_HELD_MESSAGES: [&str; 3] =
+    ["Could not get lock", "is locked by another process", "was locked by another process"];
 
 /// The line that identifies a policy written by Gauntlet.
-const MARK: &str = "# made by gauntlet while it installs packages";
+const POLICY_MARKER: &str = "# made by gauntlet while it installs packages";
 
 /// A package of Debian. It is installed on the machine, and not in the cache.
 pub struct Debian(pub &'static str);
@@ -64,7 +65,7 @@ pub fn can_install() -> bool {
 /// # Errors
 /// `apt-get` failed; the error has its last lines.
 pub async fn install(packages: &[&str]) -> Result<(), Error> {
-    let _alone = exclusive(Path::new(LOCK)).await?;
+    let _lock = exclusive(Path::new(LOCK)).await?;
     let _policy = Policy::set(Path::new(POLICY))?;
     apt_get(&["update"]).await?;
     let options = ["install", "--yes", "--no-install-recommends"];
@@ -78,7 +79,7 @@ async fn apt_get(arguments: &[&str]) -> Result<(), Error> {
 /// Runs an apt command, and retries it while another program holds one of apt's locks.
 async fn when_unlocked(program: &str, arguments: &[&str], within: Duration) -> Result<(), Error> {
     let command = format!("{program} {}", arguments.join(" "));
-    let until = Instant::now() + within;
+    let deadline = Instant::now() + within;
     let mut has_waited = false;
     loop {
         let output = Command::new(program)
@@ -92,10 +93,12 @@ async fn when_unlocked(program: &str, arguments: &[&str], within: Duration) -> R
             return Ok(());
         }
         let stderr = String::from_utf8_lossy(&output.stderr);
-        let held = stderr.lines().find(|line| HELD.iter().any(|words| line.contains(words)));
-        let Some(held) = held.filter(|_| Instant::now() < until) else { return Err(failed(&command, &stderr)) };
+        let lock_message = stderr.lines().find(|line| LOCK_HELD_MESSAGES.iter().any(|message| line.contains(message)));
+        let Some(lock_message) = lock_message.filter(|_| Instant::now() < deadline) else {
+            return Err(failed(&command, &stderr));
+        };
         if !std::mem::replace(&mut has_waited, true) {
-            notice(format!("waiting up to {} for another installation: {held}", HumanDuration(within)));
+            notice(format!("waiting up to {} for another installation: {lock_message}", HumanDuration(within)));
         }
         tokio::time::sleep(APT_RETRY_INTERVAL).await;
     }
@@ -119,7 +122,7 @@ impl Policy {
             Err(error) => return Err(error).with_context(doing),
         };
         let policy = Self { created: Some(path.to_owned()) };
-        file.write_all(format!("#!/bin/sh\n{MARK}\nexit 101\n").as_bytes()).with_context(doing)?;
+        file.write_all(format!("#!/bin/sh\n{POLICY_MARKER}\nexit 101\n").as_bytes()).with_context(doing)?;
         file.set_permissions(Permissions::from_mode(0o755)).with_context(doing)?;
         Ok(policy)
     }
@@ -137,8 +140,8 @@ impl Drop for Policy {
 
 /// Removes a policy left by a killed run. Returns whether there was one.
 pub fn remove_stale_policy() -> bool {
-    let is_own = std::fs::read_to_string(POLICY).is_ok_and(|text| text.contains(MARK));
-    is_own && std::fs::remove_file(POLICY).is_ok()
+    let is_from_gauntlet = std::fs::read_to_string(POLICY).is_ok_and(|text| text.contains(POLICY_MARKER));
+    is_from_gauntlet && std::fs::remove_file(POLICY).is_ok()
 }
 
 #[cfg(test)]
