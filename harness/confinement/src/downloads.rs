@@ -20,9 +20,9 @@ const FILES: [&str; 10] = [
 ];
 
 /// The variables that name further certificate authorities.
-const AUTHORITIES: [&str; 3] = ["SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO"];
+const CA_VARIABLES: [&str; 3] = ["SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO"];
 
-const PROXIES: [&str; 6] = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"];
+const PROXY_VARIABLES: [&str; 6] = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy", "https_proxy", "no_proxy"];
 
 /// False if the caller has set [`VARIABLE`] to `never`.
 pub fn are_allowed() -> bool {
@@ -30,11 +30,11 @@ pub fn are_allowed() -> bool {
 }
 
 pub(crate) fn files() -> Vec<PathBuf> {
-    let named = AUTHORITIES.into_iter().filter_map(std::env::var_os);
-    let named = named.flat_map(|paths| std::env::split_paths(&paths).collect::<Vec<PathBuf>>());
-    FILES.into_iter().map(PathBuf::from).chain(named).collect()
+    let ca_paths = CA_VARIABLES.into_iter().filter_map(std::env::var_os);
+    let ca_paths = ca_paths.flat_map(|paths| std::env::split_paths(&paths).collect::<Vec<PathBuf>>());
+    FILES.into_iter().map(PathBuf::from).chain(ca_paths).collect()
 }
 
 pub(crate) fn variables() -> impl Iterator<Item = (&'static str, OsString)> {
-    AUTHORITIES.into_iter().chain(PROXIES).filter_map(|name| Some((name, std::env::var_os(name)?)))
+    CA_VARIABLES.into_iter().chain(PROXY_VARIABLES).filter_map(|name| Some((name, std::env::var_os(name)?)))
 }

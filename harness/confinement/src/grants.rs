@@ -3,7 +3,7 @@
 //! Only what the caller has named is granted, and temporary directories that Gauntlet has filled.
 //! **Never pass a path from a repository to a function that allows it.** No grant includes a `.git` below it.
 
-use crate::repository::{GIT, owner_of_link, repository_of, top_above};
+use crate::repository::{GIT, enclosing_root, repository_of, repository_of_symlink};
 use gauntlet_core::Error;
 use gauntlet_core::error::WithContext;
 use parking_lot::Mutex;
@@ -34,21 +34,21 @@ fn grant(path: PathBuf) {
 
 /// Allows [the repository](repository_of) of a deployment that the caller has named.
 /// A path that does not exist is reported when it is read.
-pub fn allow_repository(named: &Path) {
-    repository_of(named).into_iter().for_each(grant);
+pub fn allow_repository(named_path: &Path) {
+    repository_of(named_path).into_iter().for_each(grant);
 }
 
 /// Allows the repository around the working directory, if there is one, for manifests from standard input.
 pub fn allow_working_directory() {
-    let around = || top_above(&std::env::current_dir().ok()?);
-    owner_of_link(Path::new(".")).or_else(around).into_iter().for_each(grant);
+    let enclosing_repository = || enclosing_root(&std::env::current_dir().ok()?);
+    repository_of_symlink(Path::new(".")).or_else(enclosing_repository).into_iter().for_each(grant);
 }
 
 /// Allows one file, pipe or directory that the caller has named, such as a values file. If the path goes through a
 /// symlink in a repository, it is allowed only if it stays inside that repository.
-pub fn allow_path(named: &Path) {
-    let Ok(target) = Target::new(named) else { return };
-    if owner_of_link(named).is_none_or(|owner| is_beneath(&target.path, &owner)) {
+pub fn allow_path(named_path: &Path) {
+    let Ok(target) = Target::new(named_path) else { return };
+    if repository_of_symlink(named_path).is_none_or(|repository| is_beneath(&target.path, &repository)) {
         grant(target.path);
     }
 }
@@ -57,14 +57,14 @@ pub fn allow_path(named: &Path) {
 ///
 /// # Errors
 /// The path goes through a symlink in a repository that leads out of that repository, into `.git`, or nowhere.
-pub fn check_output(named: &Path) -> Result<(), Error> {
-    let Some(owner) = owner_of_link(named) else { return Ok(()) };
-    let named = &Path::new(".").join(named);
-    let existing = named.ancestors().find(|path| path.symlink_metadata().is_ok());
-    if existing.and_then(|path| path.canonicalize().ok()).is_some_and(|target| is_beneath(&target, &owner)) {
+pub fn check_output(named_path: &Path) -> Result<(), Error> {
+    let Some(repository) = repository_of_symlink(named_path) else { return Ok(()) };
+    let named_path = &Path::new(".").join(named_path);
+    let existing = named_path.ancestors().find(|path| path.symlink_metadata().is_ok());
+    if existing.and_then(|path| path.canonicalize().ok()).is_some_and(|target| is_beneath(&target, &repository)) {
         return Ok(());
     }
-    Err(Error::input(format!("cannot write {}: a link leads from there out of the repository", named.display()))
+    Err(Error::input(format!("cannot write {}: a link leads from there out of the repository", named_path.display()))
         .hint("remove the link, or name its target"))
 }
 
@@ -127,13 +127,13 @@ fn trees(path: &Path, hidden: &BTreeSet<PathBuf>) -> Vec<PathBuf> {
 fn hidden_in(top: &Path) -> BTreeSet<PathBuf> {
     let temporary = std::env::temp_dir().canonicalize().ok();
     let mut hidden = BTreeSet::new();
-    let mut open = vec![top.to_owned()];
-    while let Some(directory) = open.pop() {
+    let mut unvisited = vec![top.to_owned()];
+    while let Some(directory) = unvisited.pop() {
         for entry in listed(&directory) {
             if entry.file_name().eq_ignore_ascii_case(GIT) || Some(entry.path()) == temporary {
                 hidden.insert(entry.path());
             } else if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-                open.push(entry.path());
+                unvisited.push(entry.path());
             }
         }
     }

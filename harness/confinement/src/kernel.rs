@@ -15,15 +15,17 @@ pub const ONE_PORT: Network = Network::Port(0);
 /// # Errors
 /// The kernel cannot confine them. This is reported as invalid input.
 pub fn require() -> Result<(), Error> {
-    let Some(lack) = lacking(ONE_PORT) else { return Ok(()) };
-    Err(Error::input(format!("--require-confinement: this kernel {lack}"))
+    let Some(missing_feature) = lacking(ONE_PORT) else { return Ok(()) };
+    Err(Error::input(format!("--require-confinement: this kernel {missing_feature}"))
         .hint("use Linux 6.7 or later with Landlock enabled, or leave the option out for input that you trust"))
 }
 
 /// Prints one line, the first time that the kernel cannot confine a program with this network.
 pub fn warn_if_unconfined(network: Network) {
     static WARNED: Once = Once::new();
-    if let Some(lack) = lacking(network) {
-        WARNED.call_once(|| notice(format!("warning: this kernel {lack}; --require-confinement makes that an error")));
+    if let Some(missing_feature) = lacking(network) {
+        WARNED.call_once(|| {
+            notice(format!("warning: this kernel {missing_feature}; --require-confinement makes that an error"))
+        });
     }
 }

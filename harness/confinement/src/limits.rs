@@ -100,9 +100,9 @@ impl Limits {
 
     async fn read(self, pipe: Option<impl AsyncRead + Unpin>) -> io::Result<Vec<u8>> {
         let mut bytes = Vec::new();
-        let most = self.output_mib << 20;
-        pipe.ok_or(io::ErrorKind::BrokenPipe)?.take(most + 1).read_to_end(&mut bytes).await?;
-        if bytes.len() as u64 > most { Err(io::ErrorKind::FileTooLarge.into()) } else { Ok(bytes) }
+        let max_bytes = self.output_mib << 20;
+        pipe.ok_or(io::ErrorKind::BrokenPipe)?.take(max_bytes + 1).read_to_end(&mut bytes).await?;
+        if bytes.len() as u64 > max_bytes { Err(io::ErrorKind::FileTooLarge.into()) } else { Ok(bytes) }
     }
 }
 

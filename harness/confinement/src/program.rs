@@ -44,11 +44,11 @@ impl Confined {
     pub fn new(name: &str) -> Result<Self, Error> {
         let program = gauntlet_programs::find(name).and_then(|path| std::path::absolute(path).ok());
         let program = program.ok_or_else(|| Error::harness(format!("cannot run {name}: it is not installed")))?;
-        let (temporary, top) = grants::private_directory()?;
-        let directory = top.join("work");
-        let home = top.join("home");
-        for own in [&directory, &home] {
-            std::fs::create_dir(own).with_context(|| format!("cannot create {}", own.display()))?;
+        let (temporary, root) = grants::private_directory()?;
+        let directory = root.join("work");
+        let home = root.join("home");
+        for subdirectory in [&directory, &home] {
+            std::fs::create_dir(subdirectory).with_context(|| format!("cannot create {}", subdirectory.display()))?;
         }
         let executable = COMMANDS.into_iter().map(PathBuf::from).chain([program.clone()]).collect();
         let sandbox = Sandbox {

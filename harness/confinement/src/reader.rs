@@ -92,9 +92,9 @@ pub fn text(name: &str, source: impl Read) -> Result<String, Error> {
 
 fn bytes(name: &str, source: impl Read) -> Result<Vec<u8>, Error> {
     let mut bytes = Vec::new();
-    let most = TEXT_MIB << 20;
-    source.take(most + 1).read_to_end(&mut bytes).map_err(|error| unreadable(name, error))?;
-    if bytes.len() as u64 > most {
+    let max_bytes = TEXT_MIB << 20;
+    source.take(max_bytes + 1).read_to_end(&mut bytes).map_err(|error| unreadable(name, error))?;
+    if bytes.len() as u64 > max_bytes {
         return Err(unreadable(name, format!("it is too large: more than {TEXT_MIB} MiB")));
     }
     Ok(bytes)

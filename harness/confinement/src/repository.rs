@@ -15,25 +15,26 @@ pub(crate) const GIT: &str = ".git";
 /// with a symlink to anywhere. So the result is the repository that contains the symlink, not the repository of its
 /// target.
 pub fn repository_of(named: &Path) -> Option<PathBuf> {
-    if let Some(owner) = owner_of_link(named) {
-        return Some(owner);
+    if let Some(repository) = repository_of_symlink(named) {
+        return Some(repository);
     }
     let path = named.canonicalize().ok()?;
-    let beside = || path.parent().filter(|directory| path.is_file() && !is_general(directory)).map(Path::to_owned);
-    top_above(&path).or_else(beside).or(Some(path))
+    let parent_directory =
+        || path.parent().filter(|directory| path.is_file() && !is_general(directory)).map(Path::to_owned);
+    enclosing_root(&path).or_else(parent_directory).or(Some(path))
 }
 
 /// Walks along a path to the first symlink that is inside a repository, and returns that repository.
-pub(crate) fn owner_of_link(named: &Path) -> Option<PathBuf> {
-    let mut reached = PathBuf::new();
+pub(crate) fn repository_of_symlink(named: &Path) -> Option<PathBuf> {
+    let mut resolved_so_far = PathBuf::new();
     for component in logical_directory()?.join(named).components() {
-        let next = reached.join(component);
+        let next = resolved_so_far.join(component);
         if next.is_symlink()
-            && let Some(top) = top_above(&reached)
+            && let Some(top) = enclosing_root(&resolved_so_far)
         {
             return Some(top);
         }
-        reached = next.canonicalize().ok()?;
+        resolved_so_far = next.canonicalize().ok()?;
     }
     None
 }
@@ -47,10 +48,14 @@ fn logical_directory() -> Option<PathBuf> {
 }
 
 /// The checkout or the working directory that contains `path`. The symlinks in `path` must be resolved.
-pub(crate) fn top_above(path: &Path) -> Option<PathBuf> {
+pub(crate) fn enclosing_root(path: &Path) -> Option<PathBuf> {
     let checkout = checkout_of(path).map(with_superprojects).filter(|top| !general_directories().contains(top));
-    let here = || std::env::current_dir().ok().filter(|here| path.starts_with(here) && !is_general(here));
-    checkout.or_else(here)
+    let working_directory = || {
+        std::env::current_dir()
+            .ok()
+            .filter(|working_directory| path.starts_with(working_directory) && !is_general(working_directory))
+    };
+    checkout.or_else(working_directory)
 }
 
 /// The nearest directory at or above a path that has a `.git`.
