@@ -39,7 +39,7 @@ impl HumanDuration {
             total = total.checked_add(Duration::from_millis(number.checked_mul(millis(&after[..unit])?)?))?;
             rest = &after[unit..];
         }
-        (!text.is_empty() && total <= LONGEST).then_some(Self(total))
+        (!text.is_empty() && total <= MAX_DURATION).then_some(Self(total))
     }
 
     /// Formats for use in sentences: `12 s`, `0.4 s`. A non-zero duration is never rounded down to zero.
@@ -54,7 +54,7 @@ impl HumanDuration {
 }
 
 /// A hundred years. Longer durations are refused, so that sums, multiples and deadlines cannot overflow.
-const LONGEST: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
+const MAX_DURATION: Duration = Duration::from_secs(100 * 365 * 24 * 3600);
 
 fn millis(unit: &str) -> Option<u64> {
     match unit {

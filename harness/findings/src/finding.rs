@@ -180,7 +180,7 @@ findings! {
 pub const RELIEF: &str =
     "reduce its load, e.g. with fewer clusters at a time (`run --parallel`), or give it more processors";
 
-/// `name: message; message` for each entry, one to a line.
+/// `name: message; message` for each entry, one per line.
 pub fn by_name(findings: &BTreeMap<String, Vec<Finding>>) -> String {
     let messages = |all: &[Finding]| all.iter().map(Finding::to_string).collect::<Vec<String>>().join("; ");
     words::lines(&findings.iter().map(|(name, all)| (name.clone(), messages(all))).collect())

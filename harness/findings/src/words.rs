@@ -8,8 +8,8 @@ use std::time::Duration;
 pub fn count(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
-    for (place, digit) in digits.chars().enumerate() {
-        if place > 0 && (digits.len() - place).is_multiple_of(3) {
+    for (index, digit) in digits.chars().enumerate() {
+        if index > 0 && (digits.len() - index).is_multiple_of(3) {
             text.push(',');
         }
         text.push(digit);
@@ -47,17 +47,17 @@ pub fn plural(n: usize, word: &str) -> String {
     if n == 1 { format!("1 {word}") } else { format!("{} {word}s", count(n as u64)) }
 }
 
-/// Truncates the text at a word boundary to at most `letters` characters plus an ellipsis.
-pub fn shortened(text: &str, letters: usize) -> String {
-    let Some((end, _)) = text.char_indices().nth(letters) else { return text.to_owned() };
+/// Truncates the text at a word boundary to at most `max_chars` characters plus an ellipsis.
+pub fn shortened(text: &str, max_chars: usize) -> String {
+    let Some((end, _)) = text.char_indices().nth(max_chars) else { return text.to_owned() };
     let start = &text[..end];
-    let whole = if text[end..].starts_with(char::is_whitespace) {
+    let whole_words = if text[end..].starts_with(char::is_whitespace) {
         start
     } else {
         // A single long word has no boundary to cut at.
         start.rfind(char::is_whitespace).map_or(start, |at| &start[..at])
     };
-    format!("{}…", whole.trim_end().trim_end_matches([',', ';', ':']))
+    format!("{}…", whole_words.trim_end().trim_end_matches([',', ';', ':']))
 }
 
 /// `was` for 1, otherwise `were`.
@@ -95,7 +95,7 @@ pub fn human_duration(us: u64) -> HumanDuration {
     HumanDuration(Duration::from_micros(us))
 }
 
-/// `name: text` for each entry, one to a line.
+/// `name: text` for each entry, one per line.
 pub fn lines(texts: &BTreeMap<String, String>) -> String {
     texts.iter().map(|(name, text)| format!("{name}: {text}")).collect::<Vec<String>>().join("\n")
 }
