@@ -72,6 +72,7 @@ impl Quantity {
             return Some(Self { nanos: decimal(*exponent)?, format: Format::DecimalSi });
         }
         let exponent: i32 = suffix.strip_prefix(['e', 'E'])?.parse().ok()?;
+        // Reject exponents beyond that of the largest suffix, `E`.
         (exponent.unsigned_abs() <= 18).then_some(())?;
         Some(Self { nanos: decimal(exponent)?, format: Format::Exponent })
     }

@@ -15,7 +15,7 @@ pub struct LabelSelector {
 }
 
 impl LabelSelector {
-    /// The object form: `matchLabels` and `matchExpressions`. `None` if it is missing or invalid, and selects nothing.
+    /// Parses the object form: `matchLabels` and `matchExpressions`. `None` if the selector is missing or invalid.
     pub fn from_object(selector: Option<&Value>) -> Option<Self> {
         let selector = selector.filter(|s| s.is_object())?;
         let mut requirements = equalities(&selector["matchLabels"]);

@@ -134,7 +134,7 @@ fn checked_value(value: &str) -> Result<String, String> {
 }
 
 fn is_label_text(text: &str) -> bool {
-    let ends = |c: Option<char>| c.is_none_or(|c| c.is_ascii_alphanumeric());
-    let inner = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
-    inner && text.len() <= 63 && ends(text.chars().next()) && ends(text.chars().last())
+    let is_valid_end = |c: Option<char>| c.is_none_or(|c| c.is_ascii_alphanumeric());
+    let has_valid_characters = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
+    has_valid_characters && text.len() <= 63 && is_valid_end(text.chars().next()) && is_valid_end(text.chars().last())
 }
