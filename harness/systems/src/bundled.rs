@@ -46,9 +46,9 @@ pub fn unpack(cache: &Path) -> io::Result<PathBuf> {
 /// Gauntlet's directory in the user's cache directory, or in `/var/cache` for a user without a home directory, such as
 /// a service.
 pub fn cache(variable: impl Fn(&str) -> Option<PathBuf>) -> PathBuf {
-    let set = |name| variable(name).filter(|path| path.is_absolute());
-    let user = set("XDG_CACHE_HOME").or_else(|| Some(set("HOME")?.join(".cache")));
-    user.unwrap_or_else(|| PathBuf::from("/var/cache")).join("gauntlet")
+    let absolute_path_in = |name| variable(name).filter(|path| path.is_absolute());
+    let user_cache = absolute_path_in("XDG_CACHE_HOME").or_else(|| Some(absolute_path_in("HOME")?.join(".cache")));
+    user_cache.unwrap_or_else(|| PathBuf::from("/var/cache")).join("gauntlet")
 }
 
 #[cfg(test)]

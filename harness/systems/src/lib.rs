@@ -41,8 +41,8 @@ fn directory() -> Result<PathBuf, Error> {
 
 /// The systems of the checkout that a program was built in.
 fn in_checkout(program: &Path) -> Option<PathBuf> {
-    let above = program.ancestors().filter(|directory| directory.join("harness/systems/Cargo.toml").is_file());
-    above.map(|root| root.join("scenarios/systems")).find(|directory| directory.is_dir())
+    let checkouts = program.ancestors().filter(|directory| directory.join("harness/systems/Cargo.toml").is_file());
+    checkouts.map(|root| root.join("scenarios/systems")).find(|directory| directory.is_dir())
 }
 
 /// Names of the bundled systems.
@@ -96,9 +96,13 @@ pub fn load(system: &str, sections: &[Section]) -> Result<Found, Error> {
 /// some sections.
 pub fn load_only(system: &str, sections: &[Section]) -> Result<Found, Error> {
     static PARSED: LazyLock<serde_json::Value> = LazyLock::new(|| SCHEMA.parse().expect("the schema is JSON"));
-    let unread = Section { key: "", read: |_, _| Ok(()), validate: |_| {}, schema: |_| None, recognise: |_| vec![] };
+    let ignored_section =
+        Section { key: "", read: |_, _| Ok(()), validate: |_| {}, schema: |_| None, recognise: |_| vec![] };
     let keys = PARSED["properties"].as_object().into_iter().flat_map(serde_json::Map::keys);
-    load(system, &keys.map(|key| Section { key, ..unread }).chain(sections.iter().copied()).collect::<Vec<_>>())
+    load(
+        system,
+        &keys.map(|key| Section { key, ..ignored_section }).chain(sections.iter().copied()).collect::<Vec<_>>(),
+    )
 }
 
 /// Whether this file belongs to a bundled system, and so is as trusted as the program.

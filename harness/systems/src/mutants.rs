@@ -43,11 +43,11 @@ impl Mutant {
     /// Whether this check counts as detecting the mutant, regardless of its promise. A failure to start does not count,
     /// unless the mutant names that check or its scenario is `deployment.ready`.
     pub fn is_noticed_by(&self, check: &Check) -> bool {
-        let is_of_set_up = [MANIFESTS_ACCEPTED, WORKLOAD_STARTS, JOB_ENDS].into_iter().any(|kind| check.is(kind))
+        let is_startup_check = [MANIFESTS_ACCEPTED, WORKLOAD_STARTS, JOB_ENDS].into_iter().any(|kind| check.is(kind))
             && check.situation == Some(Situation::NoFault);
         match &self.check {
             Some(id) => *id == check.id.to_string(),
-            None => !is_of_set_up || self.scenario == "deployment.ready",
+            None => !is_startup_check || self.scenario == "deployment.ready",
         }
     }
 
