@@ -77,7 +77,7 @@ impl HelmRun<'_> {
         let helm = Helm { step, chart, access: start.access(), run, timeout: self.timeout(), change: &change };
         start.view.complete().await;
         let hooks = Hooks {
-            from_other_inputs: self.from_other_inputs(),
+            from_other_inputs: self.workloads_of_other_inputs(),
             ..Hooks::after(&start.view.snapshot(), start.namespaces)
         };
         let processors = Processors::from_cluster(start.cluster);
@@ -107,7 +107,7 @@ impl HelmRun<'_> {
     }
 
     /// The workloads and hooks of other inputs, which may be applied at the same time.
-    fn from_other_inputs(&self) -> Vec<WorkloadRef> {
+    fn workloads_of_other_inputs(&self) -> Vec<WorkloadRef> {
         let chart_objects = Vec::from_iter(self.chart.objects.iter().chain(&self.chart.later_hooks).map(name_of));
         let mut all = [self.start.system.known_objects(), &self.start.system.later_hooks()].concat();
         all.retain(|object| !chart_objects.contains(&name_of(object)));

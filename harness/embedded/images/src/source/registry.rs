@@ -83,7 +83,7 @@ pub async fn find(
                 return Ok((repository, offer));
             }
             Err(error_response) if error_response.is_access_denied() => {
-                drop(access_error.get_or_insert(error_response.description(credentials)))
+                access_error.get_or_insert_with(|| error_response.description(credentials));
             }
             // Report the earlier refusal: a registry may hide from anonymous users an image that valid credentials
             // would show.
