@@ -146,7 +146,7 @@ async fn start_requests<'a>(
             silent.join(", ")
         ));
     } else if checks::began_late(&histories, &answering) {
-        ctx.note("a Service did not answer at first: the control is repeated before the fault");
+        ctx.note("a Service did not answer at first: the baseline is measured again before the fault");
     } else {
         return Ok((checks::control(ctx, &histories), fleet));
     }

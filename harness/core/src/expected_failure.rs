@@ -149,7 +149,10 @@ expectedFailures:
                 "system.yaml:13:15: no promise or built-in check is called `update`",
             ),
             // Such an entry would also match every other check of the promise.
-            ("  - {promise: kubernetes.rolling-restart, reason: known}\n", "is judged as the promise `updates`"),
+            (
+                "  - {promise: kubernetes.rolling-restart, reason: known}\n",
+                "is checked as part of the promise `updates`",
+            ),
             ("  - {promise: updates, reason: \"\"}\n", "needs a reason"),
         ] {
             let problems = Contract::parse("system.yaml", &format!("{SHOP}{entry}")).unwrap_err().to_string();

@@ -148,8 +148,8 @@ fn accept(path: &Path) -> Result<ExitCode, Error> {
     std::fs::write(path, confirmed).with_context(|| format!("cannot write {}", path.display()))?;
     print_line(match count {
         0 => format!("{}: everything is already confirmed", path.display()),
-        1 => format!("{}: 1 entry is confirmed now, and what it promises is judged", path.display()),
-        _ => format!("{}: {count} entries are confirmed now, and what they promise is judged", path.display()),
+        1 => format!("{}: 1 entry is confirmed now, and runs will check its promises", path.display()),
+        _ => format!("{}: {count} entries are confirmed now, and runs will check their promises", path.display()),
     });
     Ok(ExitCode::Passed)
 }
@@ -227,7 +227,7 @@ fn print_summary(arguments: &InitArgs, contract: &Contract, files: &[(PathBuf, V
     }
     print_line(format!("  1. read {into}/{CONTRACT}: compare each entry with what your documentation promises"));
     print_line(format!("  2. gauntlet run {into}     checks unconfirmed promises without judging them"));
-    print_line("  3. delete `unconfirmed: true` from what you do promise, and run again: that is judged");
+    print_line("  3. delete `unconfirmed: true` from what you do promise, and run again to check those promises");
     print_line(format!("     if all of it is right: gauntlet init --accept {into}"));
 }
 

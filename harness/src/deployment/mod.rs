@@ -177,8 +177,10 @@ pub fn expected_failures(contract: &Contract, option_values: &[String]) -> Resul
         let promise = contract.promise_of(id);
         if promise != id {
             // Accepting the id would also mark every other failure of that promise as expected.
-            return Err(Error::input(format!("--expect-failure: `{id}` is judged as the promise `{promise}`"))
-                .hint("name that promise, or one check of it under `expectedFailures` in the contract"));
+            return Err(Error::input(format!(
+                "--expect-failure: `{id}` is checked as part of the promise `{promise}`"
+            ))
+            .hint("name that promise, or one check of it under `expectedFailures` in the contract"));
         }
         Ok(entry(id, None))
     };

@@ -131,7 +131,7 @@ fn promises(validation: &mut Validation<'_>) {
         let id = entry.promise.as_str();
         let promise = contract.promise_of(&entry.promise);
         if promise != id {
-            let message = format!("`{id}` is judged as the promise `{promise}`");
+            let message = format!("`{id}` is checked as part of the promise `{promise}`");
             validation.add_hinted(&entry.promise, message, "name that promise, or one `check` of it");
         }
     }

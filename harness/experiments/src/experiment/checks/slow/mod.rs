@@ -94,7 +94,7 @@ pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), 
         speeds.difference_from_control().map_or(Ok(Ok(())), Err)
     };
     // The last sample shows what was still missing.
-    let returned = ctx.poll_until("requests to be as in the control", RETURNS_WITHIN, look).await;
+    let returned = ctx.poll_until("requests to be as in the baseline", RETURNS_WITHIN, look).await;
     moments.require(returned.ok().transpose()?.is_some());
     ctx.check_input(Speeds { after: began.elapsed(), ..speeds.into_inner().unwrap_or_else(PoisonError::into_inner) });
     Ok(())
@@ -115,7 +115,7 @@ impl Speeds {
         last.iter().find_map(|(group, now)| {
             let (_, control) =
                 self.control.iter().find(|(control_group, control)| control_group == group && !now.is_like(control))?;
-            Some(format!("{}: {now}; in the control {control}", group.title()))
+            Some(format!("{}: {now}; before the fault {control}", group.title()))
         })
     }
 
