@@ -7,11 +7,12 @@ use reqwest::redirect::Policy;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The rest of a longer body is not read.
+/// Reading of a response's body stops once this many bytes have arrived.
 const LONGEST_BODY: usize = 4 << 20;
 
 /// # Errors
-/// The input is not a valid request. A request that gets no response is an [`Outcome`].
+/// Fails if the input is not a valid request. A request that gets no response is not an error: it returns
+/// [`Outcome::Failure`].
 pub async fn run() -> Result<Outcome> {
     let line = std::io::stdin().lines().next().context("there is no input")??;
     let request: Request = serde_json::from_str(&line).context("the input is no request")?;

@@ -17,7 +17,7 @@ use std::fmt;
 /// | placeholder | is replaced by |
 /// |---|---|
 /// | `{subject}` | the name of the check's subject, or `the system` |
-/// | `{clients}` | `clients of redis are`, `the consumer is` |
+/// | `{clients}` | the subject's clients and a verb, such as `clients of redis are` or `the consumer is` |
 /// | `{during}`, `{after}` | a space and the check's situation, if it has one |
 /// | `{title}`, `{finding}` | in `failure` only: the title, and the message of the finding |
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -155,8 +155,8 @@ impl Subject {
         }
     }
 
-    /// The subject without its random or cluster-assigned name: pods of a workload and nodes are
-    /// interchangeable, and which of them a fault hits differs between equal runs.
+    /// The subject with the name of a pod or a node blanked; other subjects are unchanged. Use it to compare runs:
+    /// a fault may hit a different pod or node each time, even if the runs have the same inputs.
     pub fn role(&self) -> Self {
         match self {
             Self::Pod(_) => Self::Pod(String::new()),
@@ -212,9 +212,10 @@ pub struct OwnSituation {
 }
 
 impl Situation {
-    /// A scenario's own situation, in which requests may fail. `kind` is its id, which differs from those of the
-    /// variants and does not change once runs have been recorded with it. `during` and `after` replace the placeholders
-    /// of [`CheckKind`].
+    /// Declares a situation that has no variant, and in which requests may fail.
+    ///
+    /// `kind` is its id. It must differ from the ids of the variants, and must not change once runs have been recorded
+    /// with it. `during` and `after` are the phrases for the placeholders `{during}` and `{after}` of [`CheckKind`].
     pub const fn unplanned(kind: &'static str, during: &'static str, after: &'static str) -> Self {
         Self::own(kind, during, after, false)
     }
@@ -224,7 +225,7 @@ impl Situation {
         Self::own(kind, during, after, true)
     }
 
-    /// As [`Self::unplanned`], with words that name what the fault hit.
+    /// As [`Self::unplanned`], for phrases that are built at run time, such as `while web crashes` or `during step 2`.
     pub fn described(kind: &'static str, during: String, after: String) -> Self {
         Self::Own(OwnSituation { kind: kind.into(), during: during.into(), after: after.into(), planned: false })
     }
@@ -280,7 +281,7 @@ impl Situation {
         }
     }
 
-    /// As [`Subject::role`].
+    /// The situation with the name of its pod or node blanked, for comparing runs. See [`Subject::role`].
     pub fn role(&self) -> Self {
         match self {
             Self::PodDown(_) => Self::PodDown(String::new()),
@@ -372,7 +373,7 @@ impl Check {
         }
     }
 
-    /// Whether `other` may be the same check from an equal run that randomly chose other pods.
+    /// Whether `other` is the same check, ignoring the names of pods and nodes, which may differ from run to run.
     fn corresponds_to(&self, other: &Self) -> bool {
         (&self.id, &self.promise) == (&other.id, &other.promise)
             && self.subject.as_ref().map(Subject::role) == other.subject.as_ref().map(Subject::role)
@@ -454,7 +455,8 @@ impl CheckResult {
         Self { moment: Some(moment), ..self }
     }
 
-    /// This result under an unconfirmed promise: neither passed nor failed.
+    /// Marks this result as belonging to a promise with `unconfirmed: true`, which no person has reviewed yet. The
+    /// result then does not affect the verdict. Its original outcome is kept in `unconfirmed_outcome`.
     #[must_use]
     pub fn unconfirmed(self) -> Self {
         Self { unconfirmed_outcome: Some(self.outcome), outcome: Outcome::Unconfirmed, ..self }
@@ -612,8 +614,8 @@ impl Metric {
     }
 }
 
-/// The metrics of a scenario, one for each quantity and subject. For interchangeable subjects and repeated
-/// measurements, the worst (largest) value is kept. Metrics of checks come first.
+/// The metrics of a scenario: those of `checks`, followed by `others`. Of metrics with the same id and subject, only
+/// the worst (largest) is kept. A pod or a node counts as no subject, so the values of all pods and nodes are merged.
 pub fn metrics(checks: &[CheckResult], others: &[Metric]) -> Vec<Metric> {
     let of_checks = checks.iter().flat_map(|result| {
         let subject = result.check.subject.as_ref();
@@ -635,8 +637,10 @@ pub fn metrics(checks: &[CheckResult], others: &[Metric]) -> Vec<Metric> {
 /// A check's results in two runs; absent for a run that lacks the check.
 pub type Pair<'a> = (Option<&'a CheckResult>, Option<&'a CheckResult>);
 
-/// Pairs the results of two runs by check, in the order of `new`, followed by those only in `old`. Equal subjects pair
-/// first; the remaining interchangeable subjects pair in order.
+/// Pairs the results of two runs by check. Identical checks are paired first. The rest are paired, in order, with
+/// checks that differ only in the names of pods and nodes, or in their wording.
+///
+/// The pairs are in the order of `new`, followed by the results that only `old` has.
 pub fn pairs<'a>(old: &'a [CheckResult], new: &'a [CheckResult]) -> Vec<Pair<'a>> {
     let mut unpaired_old: Vec<&CheckResult> = old.iter().collect();
     let mut take = |is_wanted: &dyn Fn(&Check) -> bool| {

@@ -1,5 +1,6 @@
-//! Excerpts of diagnostics files for events: just enough to read a report without the run's directory. Files that
-//! contain whole objects get no excerpt, because HTML reports are shared and redaction can miss a secret in a manifest.
+//! Excerpts of diagnostics files. They are embedded in the run's events, so that a report can be read without the run's
+//! directory. Dumps of Kubernetes objects get no excerpt, because HTML reports are shared and redaction can miss a
+//! secret in a manifest.
 
 use gauntlet_core::timeline::DiagnosticsFile;
 use std::collections::BTreeSet;
@@ -10,7 +11,8 @@ use std::path::{Path, PathBuf};
 /// The excerpt limit for one file, in bytes.
 const FILE_LIMIT: u64 = 24 * 1024;
 
-/// The excerpt limit for an important file. Important files get at most half of the total before the others.
+/// The excerpt limit for a file that [`is_important`], in bytes. Such files first share up to half of [`TOTAL_LIMIT`].
+/// What is left then goes to all files, up to [`FILE_LIMIT`] each.
 const IMPORTANT_FILE_LIMIT: u64 = 128 * 1024;
 
 /// The total excerpt limit for one scenario.

@@ -17,13 +17,13 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// Days that the months have, counted from January; February in a leap year.
+/// The most days that each month can have, from January to December.
 const DAYS: [u32; 12] = [31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
 
 const NAMES: [&str; 12] = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 
-/// Whether the schedule names only impossible dates, such as 30 February. If it also names a day of the week, either
-/// may match. Invalid schedules are left to the API.
+/// Whether the schedule names only impossible dates, such as 30 February. A schedule that also names a day of the week
+/// does fire, because cron runs a job when either day matches. Rejecting invalid schedules is left to the API server.
 fn never_occurs(schedule: &str) -> bool {
     let fields: Vec<&str> = schedule.split_whitespace().filter(|field| !field.contains('=')).collect();
     let [_, _, days, months, "*" | "?"] = fields[..] else { return false };

@@ -1,13 +1,13 @@
-//! The address plan of a cluster. Every cluster uses the same one, since every cluster has a namespace of its own.
+//! The address plan of a cluster. All clusters use the same addresses, since each has its own network namespace.
 //!
 //! | what | addresses |
 //! |---|---|
 //! | pods of node *i* | `10.244.i.2` to `10.244.i.254` |
 //! | node *i* | `10.200.0.i` |
 //! | control plane: the API server | `10.200.0.254` |
-//! | DNS, among the addresses of pods since that is what it is to policies | `10.244.0.10` |
+//! | the DNS server, in the pod range because NetworkPolicies select it as a pod | `10.244.0.10` |
 //! | Services | `10.96.0.0/16`, of which `10.96.0.1` is `kubernetes` and `10.96.0.10` DNS |
-//! | the pods' default gateway | `169.254.1.1`, unassigned: every pod has a static entry for its MAC address |
+//! | the pods' default gateway | `169.254.1.1`; no interface has it, so pods get a static ARP entry for it |
 //! | a host outside the cluster | `192.0.2.10` |
 //! | a host in each private range | `10.255.255.10`, `172.31.255.10`, `192.168.255.10` |
 //! | the cloud's metadata service | `169.254.169.254` |
@@ -24,15 +24,15 @@ pub const DNS_SERVER: Ipv4Addr = Ipv4Addr::new(10, 244, 0, 10);
 /// A host outside the cluster, for egress tests. It is a documentation address (RFC 5737), which no real host has.
 pub const OUTSIDE: Ipv4Addr = Ipv4Addr::new(192, 0, 2, 10);
 
-/// A host outside the cluster in each range of RFC 1918. They are at the end of their ranges, where a prefix that is
-/// too long does not cover them.
+/// A host outside the cluster in each private range (RFC 1918). Each is near the end of its range, so a policy that
+/// lists only the start of the range, such as `172.16.0.0/16` instead of `172.16.0.0/12`, misses the host.
 pub const PRIVATE: [Ipv4Addr; 3] =
     [Ipv4Addr::new(10, 255, 255, 10), Ipv4Addr::new(172, 31, 255, 10), Ipv4Addr::new(192, 168, 255, 10)];
 
 /// The cloud instance metadata service.
 pub const METADATA: Ipv4Addr = Ipv4Addr::new(169, 254, 169, 254);
 
-/// Node addresses, and with them the addresses that node ports are reachable at.
+/// The range of the nodes' addresses. NodePort Services are reachable at these addresses.
 pub const NODE_CIDR: &str = "10.200.0.0/24";
 
 pub const POD_NETWORK: Ipv4Addr = Ipv4Addr::new(10, 244, 0, 0);
@@ -62,7 +62,7 @@ pub const CLUSTER_DOMAIN: &str = "cluster.local";
 pub struct NodeIndex(u8);
 
 impl NodeIndex {
-    /// The highest index. The address of a higher one would collide with [`CONTROL_PLANE`].
+    /// The highest index. It keeps the nodes' addresses below [`CONTROL_PLANE`], which is in the same range.
     pub const MAX: u8 = 250;
 
     /// `None` for 0 and beyond [`Self::MAX`].

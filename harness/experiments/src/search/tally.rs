@@ -1,4 +1,4 @@
-//! The sum of a search's rounds, from which its own verdict follows. Pure.
+//! Adds up the results of a search's rounds, and computes the verdict of the whole search from them. Does no I/O.
 
 use super::exposure;
 use super::space::SearchSpace;
@@ -10,13 +10,14 @@ use gauntlet_core::{CheckResult, Observations, Outcome, Subject, Verdict, check,
 #[derive(Debug, Default)]
 pub struct Tally {
     pub searched: Searched,
-    /// The proven faults, and one result of each check that has not led to an inquiry.
+    /// What the rounds have observed: the healed faults, coverage, metrics, and the latest result for each check,
+    /// subject and outcome. Failed and undecided results are left out, because an `Inquiry` replays those.
     seen: Observations,
     has_failed: bool,
 }
 
 impl Tally {
-    /// Records the faults to which the workloads could be exposed.
+    /// Lists for each workload the faults that the search could inject, so that those never tried have a count of 0.
     pub fn add_space(&mut self, space: &SearchSpace) {
         for (workload, possible) in exposure::possible(space) {
             self.searched.exposure.entry(workload).or_default().add(&possible);
@@ -61,7 +62,7 @@ impl Tally {
         self.seen.checks.push(result);
     }
 
-    /// Counts a trial that is reported.
+    /// Records a finding: a trial that the search has decided to report, with that trial's name and verdict.
     pub fn add_finding(&mut self, name: &str, verdict: &Verdict) {
         self.searched.findings.push(name.to_owned());
         match verdict {
@@ -75,7 +76,8 @@ impl Tally {
         self.has_failed
     }
 
-    /// A search passes only if it has proven and healed a fault, and has no finding. `error` is why it ended early.
+    /// The verdict of the whole search. It fails if a reported trial has failed. To pass, it needs a fault that was
+    /// proven and healed, and no inconclusive finding. `error` is set if an error ended the search early.
     pub fn verdict(&self, error: Option<String>) -> (Verdict, Observations) {
         let mut observations = Observations { searched: Some(Box::new(self.searched.clone())), ..self.seen.clone() };
         if self.has_failed {

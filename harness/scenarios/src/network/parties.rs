@@ -1,11 +1,15 @@
-//! Harness pods for the matrix: unlabelled pods, foreign pods, look-alikes, peers, and stub pods for Jobs.
+//! The pods that Gauntlet creates as sources and destinations for `network.matrix`, the NetworkPolicy test.
 //!
-//! Peer pods also represent pods that Gauntlet does not own, so they are stub pods too.
+//! There are pods without labels, *look-alikes* (a workload's labels in another namespace) and *stub pods*.
+//! [`ProbeIdentity`] describes each kind. A stub pod probes in place of other pods: those of a Job or CronJob, those
+//! that reject the probe container, or those of a *peer* (pods outside the system, such as an ingress controller).
 //!
-//! A stub pod has the labels, namespace and service account of the pods that it replaces, so it must neither
-//! receive their traffic nor be adopted. It is never ready (its readiness gate is never set), so no Service routes to
-//! it; it is not created if a Service publishes not-ready addresses. Its controller is a harness ConfigMap, and
-//! controllers adopt only pods that have none.
+//! A stub pod has the labels, namespace and service account of the pods that it stands for. It must not be taken for
+//! one of them:
+//! - It must not receive their traffic. Its readiness gate is never set, so no Service routes to it. If a Service with
+//!   `publishNotReadyAddresses` would select it, the stub pod is not created.
+//! - Their controller must not adopt it. Controllers adopt only pods without a controller, so the stub pod's owner
+//!   reference names a ConfigMap of Gauntlet as its controller.
 
 use super::plan::{self, OWN_PORT, Plan, ProbeIdentity};
 use gauntlet_cluster::{agent_pod, ownership};
@@ -19,10 +23,11 @@ use std::collections::BTreeSet;
 /// Name prefix of harness objects in namespaces that Gauntlet does not own.
 pub const PREFIX: &str = "gauntlet-matrix-";
 
-/// Per-run names of harness objects, so that concurrent runs on one cluster can use the same peers.
+/// The names of the objects that this scenario creates. They contain part of the run's id, so that concurrent runs do
+/// not collide, even when they create pods in the same namespace.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Names {
-    /// The namespace of foreigners, look-alikes and canaries.
+    /// The namespace that the run creates for the [`ProbeIdentity::Foreign`] pod, the look-alikes and the [`CANARIES`].
     pub namespace: String,
     prefix: String,
 }
@@ -52,7 +57,8 @@ pub const CONTAINER: &str = "agent";
 /// Harness pods and containers exit after this many seconds, even if the run dies.
 pub const LIVES_FOR: u64 = 900;
 
-/// The canary client and the canary server.
+/// The names of the canary pods: a client and a server. The scenario denies their connection with a NetworkPolicy, to
+/// prove that the cluster enforces policies.
 pub const CANARIES: [&str; 2] = ["canary-asks", "canary-answers"];
 
 /// The labels of the canary server.
@@ -70,7 +76,8 @@ pub struct Party {
     pub listen: Vec<u16>,
 }
 
-/// Every harness pod that a plan needs, except stub pods, which need a lookup first.
+/// The pods without labels and the look-alikes that a plan needs. Stub pods are built separately, since some of them
+/// copy a pod or a pod template that must first be read from the cluster.
 pub fn for_plan(deployment: OverlayContract<'_>, plan: &Plan, names: &Names) -> Vec<Party> {
     let harness_pod = |who: ProbeIdentity, name: String, labels: Labels, listen: Vec<u16>| Party {
         who,
@@ -200,14 +207,14 @@ pub fn owner(name: &str, namespace: &str) -> Value {
     json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": namespace}})
 }
 
-/// Labels as the API reads them: one without a value, as templates of charts leave them, is empty.
+/// Reads a map of labels. A null value, which Helm templates can produce, becomes an empty string, as in the API.
 fn labels_of(map: &Value) -> Labels {
     let entries = map.as_object().into_iter().flatten();
     entries.map(|(key, value)| (key.clone(), value.as_str().unwrap_or_default().to_owned())).collect()
 }
 
-/// Whether a Service would send traffic to a stub pod with these labels:
-/// only one that publishes pods that are not ready.
+/// Whether a Service would send traffic to a stub pod with these labels. A stub pod is never ready, so the Service
+/// must both select it and set `publishNotReadyAddresses`.
 pub fn would_receive(service: &Value, labels: &Labels) -> bool {
     let selector = labels_of(&service["spec"]["selector"]);
     service["spec"]["publishNotReadyAddresses"] == true && !selector.is_empty() && selector::carries(labels, &selector)
