@@ -127,6 +127,9 @@ impl Writes {
         };
         let waited = if self.has_replicas { MIN_OPERATIONS } else { 0 };
         let mut report = writes::check(history, writes::Needs { plain: MIN_OPERATIONS, waited });
+        if !self.has_replicas {
+            report.ignore_confirmations();
+        }
         let lost_before = report.lost_waited.len() + report.lost_plain.len();
         report.tolerate(&self.tolerated);
         let all_lost = [report.lost_waited.as_slice(), &report.lost_plain].concat();

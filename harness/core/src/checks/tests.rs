@@ -351,6 +351,15 @@ fn replicated_writes_are_not_checked_without_replicas() {
     assert_eq!(outcomes(&alone.judge(&|_| Some(&history))), [Outcome::Passed, Outcome::Passed]);
 }
 
+#[test]
+fn a_confirmed_write_counts_as_a_plain_one_if_replicated_writes_are_not_checked() {
+    let input = Writes { has_replicas: false, ..writes() };
+    let history = written(&["w3"]);
+    let checked = input.judge(&|_| Some(&history));
+    assert_eq!(outcomes(&checked), [Outcome::Failed, Outcome::Passed]);
+    assert!(checked.results[0].finding.message.starts_with("1 of 60 lost"), "{}", checked.results[0].finding);
+}
+
 fn refusals() -> Refusals {
     Refusals {
         check: check("refusals"),

@@ -52,6 +52,14 @@ impl Report {
         }
     }
 
+    /// Counts the confirmed writes as plain ones, for a store whose replicas give no additional guarantee.
+    pub fn ignore_confirmations(&mut self) {
+        let waited = std::mem::take(&mut self.waited);
+        self.plain.acked += waited.acked;
+        self.plain.lost += waited.lost;
+        self.lost_plain.append(&mut self.lost_waited);
+    }
+
     /// The conclusion for a store that may lose no write at all.
     pub fn conclude(&self) -> Conclusion {
         Conclusion::new(&[self.lost_waited.as_slice(), &self.phantoms, &self.lost_plain].concat(), &self.insufficient)
