@@ -245,12 +245,12 @@ impl Phase {
     pub fn title(self) -> &'static str {
         match self {
             Self::SteadyState => "steady state",
-            Self::Control => "control run",
+            Self::Control => "baseline",
             Self::Inject => "inject",
             Self::Observe => "observe",
             Self::Heal => "heal",
             Self::Recovery => "recover",
-            Self::Judge => "judge",
+            Self::Judge => "check",
         }
     }
 }

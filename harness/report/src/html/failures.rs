@@ -9,6 +9,7 @@ use crate::text::check::summary;
 use crate::text::verdict::reasons;
 use crate::timeline::offset;
 use gauntlet_core::cause::Cause;
+use gauntlet_core::checks::findings::Losses;
 use gauntlet_core::timeline::DiagnosticsFile;
 use gauntlet_core::words::{sentence, shortened};
 use gauntlet_core::{CheckResult, Verdict};
@@ -146,6 +147,10 @@ fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
 
 /// What a check expected and what it saw, truncated. An example in the finding does not count towards the length limit.
 fn detail(result: &CheckResult) -> String {
+    // The headline has the numbers, and the keys of lost writes are in the scenario's table of checks.
+    if result.finding.is::<Losses>() {
+        return format!("Expected: {}", result.check.title());
+    }
     let example = result.finding.values.get("example").and_then(|example| example.as_str());
     shortened(&sentence(&failed_promise::seen(result)), MAX_SUMMARY_CHARS + example.map_or(0, str::len))
 }
