@@ -12,7 +12,7 @@ fn clean_heals_node_faults_of_a_killed_run() {
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
     let ended = machine.run(&["--keep"], &[]);
-    ended.assert_stdout(3, &["no other node reported its view of the cluster"]);
+    ended.assert_stdout(3, &["its status could not be read"]);
     let id = machine.created().concat();
 
     // Recreate the state of a run that was killed while its faults were active.

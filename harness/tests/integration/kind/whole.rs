@@ -14,7 +14,7 @@ fn a_whole_run_creates_loads_and_deletes() {
     // The deployment is not a Redis cluster, so the scenario cannot begin. Everything is still brought up first,
     // including the node agents, without which it would be skipped.
     let ended = machine.run(&["--kubernetes", "1.35", "--image-archive", &archive], &[]);
-    ended.assert_stdout(3, &["no other node reported its view of the cluster"]);
+    ended.assert_stdout(3, &["its status could not be read"]);
     let reached = "-worker (ingress-ready=true) is reached at http://127.0.0.1:32768 and https://127.0.0.1:32769";
     assert!(ended.stderr.contains(reached), "{}", ended.stderr);
     let calls = machine.calls();
@@ -45,7 +45,7 @@ fn a_retained_cluster_is_listed_and_deleted_by_name() {
     let cluster = Elsewhere::start();
     let machine = Machine::new(&cluster.kubeconfig);
     let ended = machine.run(&["--keep"], &[]);
-    ended.assert_stdout(3, &["no other node reported its view of the cluster"]);
+    ended.assert_stdout(3, &["its status could not be read"]);
     let id = machine.created().concat();
     let record = machine.place.path("state/kind").join(&id);
     let reach = format!("reach it with KUBECONFIG={}", record.join("kubeconfig").display());
@@ -67,7 +67,7 @@ fn two_clusters_run_in_parallel_and_both_are_deleted() {
     // Neither `kind create` returns until both clusters exist.
     let variables = [("FAKE_AT_ONCE", "2"), ("FAKE_KUBECONFIG_2", two.kubeconfig.as_str())];
     let ended = machine.run(&["--parallel", "2", "--repeat", "2"], &variables);
-    ended.assert_stdout(3, &["no other node reported its view of the cluster"]);
+    ended.assert_stdout(3, &["its status could not be read"]);
     let calls = machine.calls();
     let created = machine.created();
     let log = calls.join("\n");

@@ -126,8 +126,11 @@ fn argo_cd_syncs_what_gauntlet_resolves_and_that_passes_the_default_run() {
     let says = ["also tested: Deployment shop/live-web", "pod.kill passed", "drain.nodes passed"];
     let ended = place.gauntlet(&run);
     assert_says(&ended, 0, &says);
-    let mut coverage = ended.stdout.lines().chain(ended.stderr.lines()).filter(|line| line.starts_with("  live-web "));
-    assert!(coverage.any(|line| line.contains("health checks") && line.contains("kill")), "{}", ended.stdout);
+    // The faults of a row may continue on further lines, which are indented more.
+    let (_, rest) = ended.stdout.rsplit_once("\n  live-web ").unwrap_or_default();
+    let lines = rest.lines().enumerate().take_while(|(index, line)| *index == 0 || line.starts_with("   "));
+    let row: String = lines.map(|(_, line)| line).collect();
+    assert!(row.contains("health checks") && row.contains("kill"), "{}", ended.stdout);
 }
 
 fn the_comparison_sees_every_field_and_object_but_those_for_tracking() {

@@ -34,7 +34,8 @@ fn a_run_names_pdbs_without_effect_and_what_needed_the_spare_node() {
 }
 
 fn a_drain_waits_for_a_member_that_is_down() {
-    assert_run(&jetstream(2), "--only drain.quorum", 0, &["it needs 2 of 3 pods", "waits while nats-"]);
+    // Only the drain that begins while a member is down has the note `the drain of NODE waits: …`.
+    assert_run(&jetstream(2), "--only drain.quorum", 0, &["it needs 2 of 3 pods", " waits: "]);
 }
 
 fn a_pdb_below_the_quorum_of_a_store_fails() {

@@ -51,7 +51,7 @@ fn unreadable_manifests_are_invalid_input_and_nothing_is_written() {
     std::fs::create_dir(place.path("empty")).expect("a directory");
     for (from, says) in [
         ("nowhere", ["cannot read nowhere", "hint: name a directory with a kustomization.yaml"]),
-        ("empty", ["has no kustomization.yaml and no manifests", "hint: name the directory of an overlay"]),
+        ("empty", ["has no kustomization.yaml and no manifests", "hint: give the path of a kustomization"]),
         ("idle", ["idle has 1 objects and no workload among them", "hint: a contract describes Deployments"]),
         ("odd", ["all.yaml:", "error: "]),
         ("raw", ["web.yaml:", "hint: Helm templates are rendered with their whole chart: name its directory"]),

@@ -38,7 +38,7 @@ fn steps_pass_and_are_reverted_and_a_failed_one_shows_its_line_and_a_diff() {
         "--- expected +++ actual - spec.replicas: 5 + spec.replicas: 2",
     ];
     assert_says(&ended, 1, &texts);
-    assert_eq!(ended.words().matches("] FAILED:").count(), 1, "{}", ended.words());
+    assert_eq!(ended.words().matches("] check failed:").count(), 1, "{}", ended.words());
 }
 
 pub fn tests() -> Vec<live_test::Test> {
