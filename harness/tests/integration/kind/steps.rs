@@ -15,8 +15,11 @@ fn a_failed_step_is_reported_and_nothing_is_left() {
 }
 
 fn a_failed_creation_is_not_repeated_for_each_scenario() {
-    let ended = Machine::new(NOWHERE).run(&["--repeat", "3"], &[("FAKE_FAIL", "kind create")]);
-    assert_eq!(ended.stdout.matches("no luck with kind create").count(), 1, "{}", ended.stdout);
+    let machine = Machine::new(NOWHERE);
+    let ended = machine.run(&["--repeat", "3"], &[("FAKE_FAIL", "kind create")]);
+    ended.assert_stdout(3, &["no luck with kind create", "3 inconclusive"]);
+    let calls = machine.calls();
+    assert_eq!(calls.iter().filter(|call| call.starts_with("kind create")).count(), 1, "{calls:?}");
 }
 
 fn an_invalid_kubeconfig_is_reported_and_nothing_is_left() {
