@@ -1,5 +1,5 @@
 //! A pod that stands in for a cluster component, such as Prometheus. It runs in the component's namespace, with the
-//! labels that NetworkPolicies select. An agent container runs beside the stand-in program and sends requests to it.
+//! labels that NetworkPolicies select. An agent container runs beside the stub program and sends requests to it.
 
 use gauntlet_cluster::access::RUN_LABEL;
 use gauntlet_cluster::exec::{self, ContainerRef};
