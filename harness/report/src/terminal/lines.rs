@@ -35,7 +35,10 @@ pub fn essential(event: &Event) -> Option<String> {
         Event::ScenarioFinished { scenario, verdict, took_ms, observations, .. } => {
             let error = error(verdict).or(observations.errors.first().map(String::as_str));
             let found = observations.found.as_ref().map(|found| found.sentence.as_str());
-            let why = error.or(found).map(|message| format!(": {message}")).unwrap_or_default();
+            let causes = observations.explanations.iter().flat_map(|explanation| &explanation.causes);
+            let mut observed = causes.filter(|cause| !cause.is_guess && *verdict == Verdict::Failed);
+            let cause = observed.find_map(|cause| cause.finding.as_ref()?.message.lines().next());
+            let why = error.or(found).or(cause).map(|message| format!(": {message}")).unwrap_or_default();
             Some(format!("[{scenario}] {} after {}{why}", verdict.word(), span(*took_ms)))
         }
         Event::Error { stage, message, hints } => {
