@@ -176,9 +176,8 @@ pub fn control(ctx: &InspectionContext, histories: &Histories) -> Control {
         return Proof::Shown(NoClients.into()).into();
     }
     let input = LoadControl {
-        clients: clients.into_iter().map(load_client).collect(),
+        clients: clients.into_iter().map(|client| load_client(client, &histories.stream)).collect(),
         pause_us: micros(pause(ctx)),
-        stream: histories.stream.clone(),
         consumer: CONSUMER.to_owned(),
     };
     histories.check(ctx, input).control.unwrap_or_default()
@@ -192,9 +191,14 @@ fn pause(ctx: &InspectionContext) -> Duration {
     promised_limits.fold(SHORTEST_LIMIT, Duration::min) / 2
 }
 
-fn load_client(client: Client<'_>) -> LoadClient {
+fn load_client(client: Client<'_>, fleet_stream: &str) -> LoadClient {
     let has_replicas = client.store().is_some_and(|store| driver::for_store(store).confirms_by_replica());
-    LoadClient { name: client.name().to_owned(), model: client.model(), has_replicas }
+    LoadClient {
+        name: client.name().to_owned(),
+        model: client.model(),
+        has_replicas,
+        stream: client.identifier(fleet_stream),
+    }
 }
 
 /// Whether a Service that now responds failed its first requests. That happens to pods without a readiness probe, which

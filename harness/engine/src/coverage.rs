@@ -110,7 +110,7 @@ impl<'a> ScenarioFacts<'a> {
         let requested_endpoints =
             self.endpoints.iter().filter(|endpoint| self.was_asked(endpoint) && is_behind(workload, endpoint));
         requests.extend(requested_endpoints.map(|endpoint| self.requests_to(endpoint)));
-        let proxies = || self.deployment.stores().flat_map(|store| store.proxies());
+        let proxies = || self.deployment.stores().flat_map(|store| &store.proxies);
         let workload_proxies = || proxies().filter(|proxy| proxy.workload == workload.name);
         requests.extend(
             workload_proxies().any(|proxy| self.clients.contains_key(&proxy.client)).then_some(Requests::Writes),

@@ -94,8 +94,13 @@ pub trait Scenario: Send + Sync {
     }
 }
 
-/// Finds out which inferred stores clients can use on the context's cluster.
-pub type ConfirmStores = fn(&InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error>>;
+/// Finds out which stores and proxies clients can use on a cluster.
+#[derive(Clone, Copy)]
+pub struct StoreConfirmation {
+    /// Whether the cluster may differ from the contract in its stores or proxies.
+    pub is_needed: fn(&InspectionContext) -> bool,
+    pub run: fn(&InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error>>,
+}
 
 type Work<'a> = Box<dyn FnOnce(&'a ScenarioContext) -> BoxFuture<'a, Result<(), Error>> + Send + 'a>;
 

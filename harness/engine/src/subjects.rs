@@ -2,7 +2,7 @@
 
 use crate::confirmed::{ONE_SYSTEM, Unusable};
 use crate::context::{DeploymentContext, InspectionContext, ResultContext, ScenarioContext};
-use crate::scenario::{ConfirmStores, Plan, Scenario};
+use crate::scenario::{Plan, Scenario, StoreConfirmation};
 use crate::untested::TESTED;
 use crate::{coverage, startup};
 use gauntlet_core::contract::store::Store;
@@ -37,11 +37,11 @@ impl InspectionContext {
     ///
     /// # Errors
     /// There is no steady state, or a client could not be started.
-    pub async fn confirmed_model(&self, confirm: ConfirmStores) -> Result<Arc<Contract>, Error> {
+    pub async fn confirmed_model(&self, confirm: StoreConfirmation) -> Result<Arc<Contract>, Error> {
         let find = || async {
             self.steady_state(STEADY_WITHIN).await?;
             self.cluster().flush_dns_cache().await?;
-            confirm(self).await
+            (confirm.run)(self).await
         };
         let confirmed = self.confirmed.get_or_try_init(find).await;
         Ok(confirmed.map_err(|error| error.doing("cannot confirm the stores"))?.contract.clone())
@@ -49,9 +49,8 @@ impl InspectionContext {
 }
 
 /// The context with the confirmed stores. The startup scenario begins to watch pods without waiting for confirmation.
-async fn with_stores(mut ctx: ScenarioContext, confirm: ConfirmStores) -> Result<ScenarioContext, Error> {
-    let may_have_any = ctx.contract.stores.iter().any(Store::is_inferred) || ctx.contract.origin.has_operators;
-    if may_have_any && ctx.info.name != startup::SCENARIO {
+async fn with_stores(mut ctx: ScenarioContext, confirm: StoreConfirmation) -> Result<ScenarioContext, Error> {
+    if ctx.info.name != startup::SCENARIO && (confirm.is_needed)(&ctx) {
         ctx.deployed_mut().contract = ctx.confirmed_model(confirm).await?;
     }
     Ok(ctx)
@@ -64,7 +63,7 @@ async fn with_stores(mut ctx: ScenarioContext, confirm: ConfirmStores) -> Result
 pub(crate) async fn run(
     scenario: &dyn Scenario,
     planned: ScenarioContext,
-    confirm: ConfirmStores,
+    confirm: StoreConfirmation,
 ) -> Result<(), Error> {
     let ctx = with_stores(planned.clone(), confirm).await?;
     run_plans(scenario, &ctx).await?;

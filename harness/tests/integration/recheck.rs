@@ -46,8 +46,9 @@ fn text(entries: &[Entry]) -> String {
 
 fn inputs() -> [SavedInput; 2] {
     let client = "redis".to_owned();
-    let clients = vec![LoadClient { name: client.clone(), model: Model::Writes, has_replicas: true }];
-    let control = LoadControl { clients, pause_us: 1_000_000, stream: "S".into(), consumer: "c".into() };
+    let clients =
+        vec![LoadClient { name: client.clone(), model: Model::Writes, has_replicas: true, stream: "S".into() }];
+    let control = LoadControl { clients, pause_us: 1_000_000, consumer: "c".into() };
     let allowance = Allowance { plain_percent: 1.0, replicated: 0 };
     let check = Check::new(SCENARIO, "writes", "redis.failover").about(Subject::client("redis"));
     let writes = Writes { check, client, has_replicas: true, allowance, allowance_windows: vec![], tolerated: vec![] };

@@ -1,6 +1,7 @@
 //! Distinguishes a connection that was refused or closed without an answer from a server that answers with an error.
 
 use anyhow::Result;
+use async_nats::{ConnectError, ConnectErrorKind};
 use serde_json::{Value, json};
 use std::error::Error;
 use std::io::{self, ErrorKind};
@@ -26,6 +27,14 @@ fn is_closed(cause: &(dyn Error + 'static)) -> bool {
         || cause.downcast_ref::<redis::RedisError>().is_some_and(redis::RedisError::is_connection_dropped)
         || cause.downcast_ref::<tokio_postgres::Error>().is_some_and(tokio_postgres::Error::is_closed)
         || matches!(cause.downcast_ref::<mysql_async::DriverError>(), Some(mysql_async::DriverError::ConnectionClosed))
+        || cause.downcast_ref::<hyper::Error>().is_some_and(hyper::Error::is_incomplete_message)
+        || cause.downcast_ref::<ConnectError>().is_some_and(lacks_greeting)
+}
+
+/// A NATS server speaks first. If the connection ends before that, the client reports an I/O error without the error of
+/// a system call.
+fn lacks_greeting(error: &ConnectError) -> bool {
+    error.kind() == ConnectErrorKind::Io && error.source().is_some_and(|source| !source.is::<io::Error>())
 }
 
 #[cfg(test)]
@@ -40,6 +49,9 @@ mod tests {
             (redis::RedisError::from(broken()).into(), true),
             (mysql_async::Error::from(broken()).into(), true),
             (mysql_async::Error::Driver(mysql_async::DriverError::ConnectionClosed).into(), true),
+            (ConnectError::with_source(ConnectErrorKind::Io, "expected INFO, got nothing").into(), true),
+            (ConnectError::from(io::Error::from(ErrorKind::InvalidData)).into(), false),
+            (ConnectError::new(ConnectErrorKind::AuthorizationViolation).into(), false),
             (io::Error::from(ErrorKind::TimedOut).into(), false),
             (anyhow::anyhow!("FATAL: connection refused for this user"), false),
         ] {

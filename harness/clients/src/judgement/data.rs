@@ -36,7 +36,7 @@ pub(super) fn writers(
                     model: driver.model(),
                     tolerance: live_tolerance(fleet, store, faults),
                     confirms_by_replica: driver.confirms_by_replica(),
-                    stream: histories.stream.clone(),
+                    stream: client.identifier(&histories.stream),
                     consumer: client.consumer(contract),
                 };
                 if !faults.is_empty() && driver::has_data(store) && data.may_lose_all(faults) {

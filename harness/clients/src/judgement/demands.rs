@@ -63,7 +63,7 @@ impl Part<'_> {
                 ),
                 // This store keeps no data, as NATS without JetStream. It may drop messages during a fault, so it gets
                 // no demand.
-                Client::Store(store) if !has_data(store) => {}
+                Client::Store(store) | Client::Proxied(store, _) if !has_data(store) => {}
                 Client::Store(_) | Client::Pinned(..) | Client::Proxied(..) => {
                     demands.push(Demand { pods: ctx.pod_addresses(), ..self.for_store(ctx, client) })
                 }

@@ -225,6 +225,9 @@ pub struct LoadClient {
     /// Whether the store is promised to have replicas, which must then confirm some of the writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_replicas: bool,
+    /// The stream to which the client publishes, if it is a client of a message broker.
+    #[serde(default)]
+    pub stream: String,
 }
 
 /// Checks the control: without a fault, the same clients must see no anomaly that could later be blamed on a fault.
@@ -233,7 +236,6 @@ pub struct LoadControl {
     pub clients: Vec<LoadClient>,
     /// How long Services may leave their clients without an answer.
     pub pause_us: u64,
-    pub stream: String,
     pub consumer: String,
 }
 

@@ -736,9 +736,9 @@ impl LoadControl {
                 conclusion => conclusion,
             },
             Model::Jobs | Model::Requests | Model::Deliveries => jobs::check(history, MIN_OPERATIONS).conclude(),
-            Model::Messages => match nats::check(history, &self.stream, MIN_OPERATIONS).conclude() {
+            Model::Messages => match nats::check(history, &client.stream, MIN_OPERATIONS).conclude() {
                 Conclusion::Clean if consumes() => {
-                    nats_consumer::check(history, &self.stream, &self.consumer, MIN_OPERATIONS, &[]).conclude()
+                    nats_consumer::check(history, &client.stream, &self.consumer, MIN_OPERATIONS, &[]).conclude()
                 }
                 conclusion => conclusion,
             },

@@ -471,8 +471,9 @@ fn writes_acknowledged_in_a_tolerated_window_may_be_lost() {
 }
 
 fn control() -> LoadControl {
-    let clients = vec![LoadClient { name: "redis".into(), model: Model::Writes, has_replicas: true }];
-    LoadControl { clients, pause_us: 1_000_000, stream: "S".into(), consumer: "c".into() }
+    let clients =
+        vec![LoadClient { name: "redis".into(), model: Model::Writes, has_replicas: true, stream: "S".into() }];
+    LoadControl { clients, pause_us: 1_000_000, consumer: "c".into() }
 }
 
 #[test]

@@ -56,6 +56,9 @@ pub struct Store {
     /// namespace.
     #[serde(skip)]
     pub others: Vec<Part>,
+    /// The proxies that were seen to lead to the store's primaries, except those that `endpoints` already names.
+    #[serde(skip)]
+    pub proxies: Vec<Proxy>,
 }
 
 /// What is known about a store that was recognised in the manifests, from the manifests and from querying its servers.
@@ -84,8 +87,6 @@ pub struct Inferred {
     pub managers: Vec<Part>,
     /// The Services in the store's namespace, as read from the cluster.
     pub services: Vec<serde_json::Value>,
-    /// The proxies that were seen to lead to the store's primary.
-    pub proxies: Vec<Proxy>,
 }
 
 /// A workload in the namespace of a store that forwards connections to it, such as HAProxy or PgBouncer.
@@ -127,12 +128,6 @@ impl Store {
     /// lists.
     pub fn managers(&self) -> &[Part] {
         self.inferred.as_ref().map_or(&[], |inferred| &inferred.managers)
-    }
-
-    /// The proxies that lead to the store's primary. Empty for a store that the contract lists, since its `endpoints`
-    /// can name a proxy directly.
-    pub fn proxies(&self) -> &[Proxy] {
-        self.inferred.as_ref().map_or(&[], |inferred| &inferred.proxies)
     }
 
     /// Whether members or managers run in this workload.

@@ -205,10 +205,11 @@ impl Ready {
 /// Checks that the members of each store are connected, and that its proxies lead to it. Inferred stores are confirmed
 /// only if one may have several members or a proxy.
 async fn check_members(planned: &InspectionContext, listed: &InspectionContext) -> Result<(), Error> {
-    if !may_be_replicated(planned.overlay_contract(), None) && !stores::may_have_proxy(planned) {
+    let may_have_proxy = planned.overlay_contract().stores().any(|store| stores::may_have_proxy(planned, store));
+    if !may_be_replicated(planned.overlay_contract(), None) && !may_have_proxy {
         return check_replication(listed).await;
     }
-    let confirmed = planned.confirmed_model(stores::confirm).await?;
+    let confirmed = planned.confirmed_model(stores::CONFIRMATION).await?;
     check_replication(&planned.with_contract(confirmed.as_ref().clone())).await
 }
 

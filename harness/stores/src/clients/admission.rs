@@ -20,7 +20,7 @@ use std::time::Duration;
 /// # Errors
 /// Policies could not be read or created.
 pub async fn admit(ctx: &InspectionContext, clients: &[Client<'_>], mut endpoints: Vec<Endpoint>) -> Result<(), Error> {
-    if clients.iter().filter_map(Client::store).any(|store| store.is_inferred()) {
+    if clients.iter().filter_map(Client::store).any(|store| store.is_inferred() || !store.proxies.is_empty()) {
         endpoints.extend(inferred::targets(ctx.overlay_contract(), ctx.deployed_objects()));
     }
     let mut objects = pods::policies(ctx.overlay_contract(), clients);

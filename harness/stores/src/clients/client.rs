@@ -39,7 +39,7 @@ impl<'a> Client<'a> {
     pub fn for_data(deployment: OverlayContract<'a>) -> Vec<Self> {
         let stores = deployment.stores().map(Self::Store);
         let proxied =
-            deployment.stores().flat_map(|store| store.proxies().iter().map(move |proxy| Self::Proxied(store, proxy)));
+            deployment.stores().flat_map(|store| store.proxies.iter().map(move |proxy| Self::Proxied(store, proxy)));
         stores.chain(proxied).chain(Self::for_application(deployment)).collect()
     }
 
@@ -69,6 +69,16 @@ impl<'a> Client<'a> {
             Self::Records(records) => &records.name.value,
             Self::Own(own) => &own.name.value,
             Self::Services => SERVICES,
+        }
+    }
+
+    /// The name of the stream or table in which this client writes, given that of its fleet. A client of a proxy has
+    /// its own, so that it reads back only its own writes.
+    pub fn identifier(&self, fleet_identifier: &str) -> String {
+        let proxies = self.store().into_iter().flat_map(|store| &store.proxies);
+        match proxies.map(|proxy| proxy.client.as_str()).position(|name| name == self.name()) {
+            Some(index) => format!("{fleet_identifier}_P{index}"),
+            None => fleet_identifier.to_owned(),
         }
     }
 

@@ -78,13 +78,8 @@ fn connection<'a>(
     let consumes = client.consumer(deployment).is_some();
     let fleet = &session.fleet;
     let name = session.name(client);
-    let mut identifier = session.stream();
-    let proxy = store.proxies().iter().position(|proxy| proxy.client == client.name());
-    if let Some(index) = proxy {
-        // The other clients of the store have tables of their own in the same database.
-        identifier.push_str(&format!("_P{index}"));
-    }
-    let is_proxied = proxy.is_some();
+    let identifier = client.identifier(&session.stream());
+    let is_proxied = matches!(client, Client::Proxied(..));
     Connection { store, endpoints, is_proxied, session: name, fleet, identifier, consumes, seed: session.seed }
 }
 

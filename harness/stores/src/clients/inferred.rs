@@ -71,13 +71,13 @@ pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Ve
     Ok([all, Manifest::rendered(&live)].concat())
 }
 
-/// The pods that clients of inferred stores connect to: the members, their proxies, and the pods behind the stores'
-/// Services.
+/// The pods that store clients connect to, although no contract names them: every proxy, and the members of inferred
+/// stores with the other pods behind their Services.
 pub fn targets(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<Endpoint> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);
     let mut targets = Vec::new();
-    for store in deployment.stores().filter(|store| store.is_inferred()) {
+    for store in deployment.stores() {
         let is_store_endpoint = |service: &Manifest| {
             // An endpoint ends with `SERVICE.NAMESPACE.svc:PORT`.
             store.endpoints.iter().any(|endpoint| endpoint.rsplit('.').nth(2) == Some(service.name()))
@@ -87,9 +87,8 @@ pub fn targets(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<Endpoi
             .iter()
             .filter(|workload| workload.is_serving() && workload.namespace == namespace(deployment, store));
         let is_target = |workload: &&Workload<'_>| {
-            store.involves(workload.name)
-                || store.proxies().iter().any(|proxy| proxy.workload == workload.name)
-                || manifests.services(workload).any(is_store_endpoint)
+            let is_server = store.involves(workload.name) || manifests.services(workload).any(is_store_endpoint);
+            (is_server && store.is_inferred()) || store.proxies.iter().any(|proxy| proxy.workload == workload.name)
         };
         targets.extend(in_namespace.filter(is_target).map(|workload| target(&manifests, workload, store.port.value)));
     }

@@ -26,6 +26,14 @@ pub struct Connection<'a> {
 }
 
 impl Connection<'_> {
+    /// The subject to which a client of NATS publishes. No two streams may share a subject.
+    pub fn subject(&self) -> String {
+        match self.is_proxied {
+            true => format!("gauntlet.{}.{}", self.fleet, self.identifier.to_lowercase()),
+            false => format!("gauntlet.{}.data", self.fleet),
+        }
+    }
+
     /// The host and port of the first endpoint.
     pub fn host_and_port(&self) -> (String, String) {
         let first = self.endpoints.first().and_then(|endpoint| endpoint.rsplit_once(':'));

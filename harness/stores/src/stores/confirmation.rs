@@ -9,7 +9,7 @@ use super::splits::{self, Split};
 use super::warnings;
 use crate::clients::tool::ToolPod;
 use crate::clients::{Client, inferred};
-use crate::driver::survey::{Role, Server, StoreWithoutPvc, untestable};
+use crate::driver::survey::{Role, Server, StoreWithoutPvc, may_appear, untestable};
 use crate::driver::{self, Members, addresses};
 use futures::future::{BoxFuture, try_join_all};
 use gauntlet_core::contract::candidate::Redundancy;
@@ -19,6 +19,7 @@ use gauntlet_core::yaml::Located;
 use gauntlet_core::{Error, Finding, findings};
 use gauntlet_engine::InspectionContext;
 use gauntlet_engine::confirmed::{Confirmed, Unusable};
+use gauntlet_engine::scenario::StoreConfirmation;
 use gauntlet_proposal::add_default_objective;
 use k8s_openapi::api::core::v1::Service;
 use kube::ResourceExt;
@@ -40,8 +41,17 @@ findings! {
 /// A store with its default objective.
 type Described = (Store, Option<Redundancy>);
 
+/// How the engine learns which stores a cluster has.
+pub const CONFIRMATION: StoreConfirmation = StoreConfirmation { is_needed, run: confirm };
+
+/// Whether the cluster may have a store or a proxy that the contract does not list.
+fn is_needed(ctx: &InspectionContext) -> bool {
+    let mut stores = ctx.overlay_contract().stores();
+    may_appear(ctx.overlay_contract()) || stores.any(|store| store.is_inferred() || proxies::may_have_proxy(ctx, store))
+}
+
 /// Returns the contract with the stores that were found running on the cluster.
-pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error>> {
+fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error>> {
     Box::pin(async move {
         candidates::remark_on_transient(ctx);
         let mut contract = candidates::all(ctx)?;
@@ -50,15 +60,18 @@ pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error
         let is_listed = |name: &str| suggested.iter().all(|store| store.name.value != name);
         contract.objectives.failover.retain(|objective| is_listed(&objective.store));
         contract.objectives.consensus.retain(|objective| is_listed(&objective.store));
-        let services = services(ctx, &suggested).await?;
+        let services = services(ctx).await?;
         let (servers, mut unusable) = survey(ctx, suggested, &services).await?;
-        let proxy_ports = proxies::find(ctx, &servers, &services).await?;
+        let listed_servers = proxies::listed_servers(ctx).await?;
+        let proxy_ports = proxies::find(ctx, &[servers.clone(), listed_servers.clone()].concat(), &services).await?;
         let (servers, splits) = await_connections(ctx, servers, &services, &proxy_ports).await;
         let pods = ctx.view().snapshot().pods;
         let mut groups = joining::with_strays(joining::groups(servers, &services), &pods, &services);
         for listed in &mut contract.stores {
             let replicas: Vec<_> = groups.extract_if(.., |group| are_replicas(ctx, group, listed, &services)).collect();
             listed.others = joining::parts(replicas.iter().flatten());
+            let members = listed_servers.iter().filter(|server| server.store.name == listed.name);
+            listed.proxies = proxies::of_store(&proxy_ports, &Vec::from_iter(members.cloned()), listed);
         }
         let outcomes: Vec<_> =
             groups.iter().map(|group| confirmed(ctx, group, &services, &splits, &unusable)).collect();
@@ -68,7 +81,7 @@ pub fn confirm(ctx: &InspectionContext) -> BoxFuture<'_, Result<Confirmed, Error
                 Ok((mut store, redundancy)) => {
                     store.inferred.get_or_insert_default().stated_primary =
                         warnings::stated_primary(ctx, &store, &services);
-                    store.inferred.get_or_insert_default().proxies = proxies::of_store(&proxy_ports, group, &store);
+                    store.proxies = proxies::of_store(&proxy_ports, group, &store);
                     let added =
                         redundancy.map(|redundancy| add_default_objective(&mut contract, &store.name, &redundancy));
                     added.transpose().map_err(|problems| Error::harness(problems.to_string()))?;
@@ -106,9 +119,10 @@ fn namespace<'a>(ctx: &'a InspectionContext, store: &Store) -> Option<&'a str> {
     ctx.overlay_contract().workload(&store.workload).map(|workload| workload.namespace.as_str())
 }
 
-/// The Services in the namespaces of the candidates.
-async fn services(ctx: &InspectionContext, candidates: &[Store]) -> Result<Vec<Service>, Error> {
-    let namespaces: BTreeSet<&str> = candidates.iter().filter_map(|store| namespace(ctx, store)).collect();
+/// The Services in the namespaces of the stores and candidates.
+async fn services(ctx: &InspectionContext) -> Result<Vec<Service>, Error> {
+    let namespaces: BTreeSet<&str> =
+        ctx.overlay_contract().stores().filter_map(|store| namespace(ctx, store)).collect();
     let mut services = Vec::new();
     for namespace in namespaces {
         let listed =

@@ -41,14 +41,18 @@ impl From<String> for NoAnswer {
     }
 }
 
-/// Queries the server in this pod. Uses the pod's DNS name if it has one, since the certificate may cover only the
-/// name.
-pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+/// The address of the server in this pod. Prefers the pod's DNS name, since the certificate may cover only the name.
+pub(super) fn address(members: Members<'_>, pod: &Pod) -> Option<String> {
     let store = members.store;
     let named = store.endpoints.iter().find(|endpoint| members.pod_at(endpoint) == Some(pod.name_any()));
     let named = named.filter(|_| !store.kind.is_indirect);
-    let address = named.map(|endpoint| endpoint.value.clone()).or_else(|| addresses::by_ip(pod, store.port.value));
-    let address = address.ok_or("it has no address")?;
+    named.map(|endpoint| endpoint.value.clone()).or_else(|| addresses::by_ip(pod, store.port.value))
+}
+
+/// Queries the server in this pod.
+pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
+    let store = members.store;
+    let address = address(members, pod).ok_or("it has no address")?;
     let tool = ToolPod::client(members.ctx, &Client::Store(store)).await.map_err(|error| error.message)?;
     let Described { is_replica, is_manager, peers, facts, .. } =
         describe(&tool, store, &address).await.map_err(|failure| failure.message)?;
@@ -60,7 +64,7 @@ pub(super) async fn by_agent(members: Members<'_>, pod: &Pod) -> Result<Answer, 
     Ok(Answer { role, links: Some(peers.clone()), peers, facts })
 }
 
-/// A unique id of the server that answers at this address; `None` if the protocol has no such id.
+/// A unique id of the server that answers at this address; `None` if the server reports none.
 pub(super) async fn server_id(tool: &ToolPod<'_>, store: &Store, address: &str) -> Result<Option<String>, NoAnswer> {
     let described = describe(tool, store, address).await?;
     Ok(described.facts["server_id"].as_str().map(str::to_owned))

@@ -23,7 +23,7 @@ mod section;
 mod splits;
 pub mod warnings;
 
-pub use confirmation::confirm;
+pub use confirmation::CONFIRMATION;
 pub use proxies::may_have_proxy;
 pub use section::SECTION;
 

@@ -10,7 +10,7 @@ use crate::clients::tool::ToolPod;
 use crate::clients::{Client, admission, inferred};
 use crate::driver::proxies::suggested;
 use crate::driver::survey::{Role, Server};
-use crate::driver::{self, addresses};
+use crate::driver::{self, Members, addresses};
 use gauntlet_core::checks::kinds::SERVICE_ANSWERS;
 use gauntlet_core::contract::store::{Proxy, Store};
 use gauntlet_core::manifests::settings::Settings;
@@ -55,31 +55,48 @@ impl Reached {
     }
 }
 
-/// The proxies that lead only to the primary among these servers, one for each Service.
+/// The proxies that lead only to these servers of a store, one for each Service.
 pub(super) fn of_store(reached: &[Reached], group: &[Server], store: &Store) -> Vec<Proxy> {
     let leads_only_to_group =
-        |port: &&Reached| port.primaries.len() == 1 && group.iter().any(|server| port.leads_to(server));
+        |port: &&Reached| group.iter().filter(|server| port.leads_to(server)).count() == port.primaries.len();
     let mut proxies: Vec<Proxy> = reached.iter().filter(leads_only_to_group).map(|port| port.proxy.clone()).collect();
-    // The store's own client may already connect to a connection pooler.
-    proxies.retain(|proxy| store.endpoints.iter().all(|endpoint| endpoint.value != proxy.endpoint));
+    // The store's own client may already connect to the proxy.
+    let is_own_service =
+        |service: &str| store.endpoints.iter().any(|endpoint| endpoint.split(['.', ':']).next() == Some(service));
+    proxies.retain(|proxy| !is_own_service(&proxy.service));
     proxies.dedup_by(|later, earlier| later.service == earlier.service);
     proxies
 }
 
-/// Whether the manifests suggest a proxy in front of an inferred store.
-pub fn may_have_proxy(ctx: &InspectionContext) -> bool {
+/// Whether the manifests suggest a proxy in front of this store.
+pub fn may_have_proxy(ctx: &InspectionContext, store: &Store) -> bool {
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
-    ctx.overlay_contract().stores().filter(|store| store.is_inferred()).any(|store| {
-        let Some(store_workload) = manifests.workloads.iter().find(|workload| store.runs_in(workload.name)) else {
-            return false;
-        };
-        let hosts: Vec<String> = manifests.services(store_workload).map(|service| service.name().to_owned()).collect();
-        let programs = driver::for_store(store).proxy_programs();
-        let in_namespace = manifests.workloads.iter().filter(|workload| workload.namespace == store_workload.namespace);
-        let mut others = in_namespace.filter(|workload| workload.is_serving() && !store.runs_in(workload.name));
-        others.any(|workload| !suggested(&manifests, workload, programs, store.port.value, &hosts).is_empty())
-    })
+    let Some(store_workload) = manifests.workloads.iter().find(|workload| store.runs_in(workload.name)) else {
+        return false;
+    };
+    let hosts: Vec<String> = manifests.services(store_workload).map(|service| service.name().to_owned()).collect();
+    let programs = driver::for_store(store).proxy_programs();
+    let in_namespace = manifests.workloads.iter().filter(|workload| workload.namespace == store_workload.namespace);
+    let mut others = in_namespace.filter(|workload| workload.is_serving() && !store.runs_in(workload.name));
+    others.any(|workload| !suggested(&manifests, workload, programs, store.port.value, &hosts).is_empty())
+}
+
+/// The servers of the stores that the contract lists and that may have a proxy. A server that does not answer is left
+/// out: the status of its store reports that.
+pub(super) async fn listed_servers(ctx: &InspectionContext) -> Result<Vec<Server>, Error> {
+    let mut servers = Vec::new();
+    for store in ctx.overlay_contract().listed_stores().filter(|store| may_have_proxy(ctx, store)) {
+        let members = Members::new(ctx, store)?;
+        for pod in members.pods() {
+            let what = format!("{} to report its role", pod.name_any());
+            let ask = || driver::for_store(store).survey().ask(members, &pod);
+            if let Ok(answer) = ctx.poll_until(&what, STARTS_WITHIN, ask).await {
+                servers.push(Server { store: store.clone(), pod, answer });
+            }
+        }
+    }
+    Ok(servers)
 }
 
 /// Asks the ports of all suggested proxies which servers answer there.
@@ -161,7 +178,7 @@ async fn ask(
     let tool = ToolPod::client(ctx, &Client::Store(store)).await?;
     let mut pods_by_id = BTreeMap::new();
     for server in primaries.iter().filter(|server| is_same_protocol(&server.store, store)) {
-        let Some(address) = addresses::by_ip(&server.pod, server.store.port.value) else { continue };
+        let Some(address) = described::address(Members::new(ctx, &server.store)?, &server.pod) else { continue };
         // Another store of the same protocol may refuse these credentials.
         if let Ok(Some(id)) = described::server_id(&tool, store, &address).await {
             pods_by_id.insert(id, server.pod.uid());

@@ -69,7 +69,7 @@ fn options(
     let redactor = gauntlet_engine::redactor(&system.contract, &rerun, &planned);
     Ok(Options {
         known_scenarios: registry::all(),
-        confirm_stores: gauntlet_stores::stores::confirm,
+        confirm_stores: gauntlet_stores::stores::CONFIRMATION,
         run: id,
         system,
         provider,

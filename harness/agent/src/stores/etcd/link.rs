@@ -372,10 +372,15 @@ impl EtcdLink {
 /// Describes the members that the server at `HOST:PORT` knows. A member that has never started has no client URL.
 pub(super) async fn describe(address: &str) -> Result<Value> {
     let link = EtcdLink { endpoints: vec![format!("http://{address}")], ..EtcdLink::from_env(Duration::from_secs(5))? };
+    link.reach(0).await?;
     let known: Value = link.post(0, "cluster/member/list", &json!({})).await?;
     let peers: Vec<&Value> = list(&known, "members").flat_map(|member| list(member, "peerURLs")).collect();
     let started = list(&known, "members").filter(|member| member["clientURLs"][0].is_string());
-    Ok(json!({"peers": peers, "members": started.count()}))
+    // Servers with the same settings get the same ids even in separate clusters, but have their own client URLs.
+    let id = &known["header"]["member_id"];
+    let member = list(&known, "members").find(|member| member["ID"] == *id);
+    let server_id = member.map(|member| format!("{id} {}", member["clientURLs"]));
+    Ok(json!({"server_id": server_id, "peers": peers, "members": started.count()}))
 }
 
 fn put_body(key: &str, value: &[u8]) -> Value {

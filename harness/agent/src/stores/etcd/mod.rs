@@ -41,7 +41,7 @@ pub(super) async fn run(command: Command) -> Result<()> {
         Command::Fill { cycle } => dataset::fill(cycle).await,
         Command::Dump => dataset::dump().await,
         Command::Wipe => dataset::wipe().await,
-        Command::Describe { address } => output::json(&link::describe(&address).await?),
+        Command::Describe { address } => output::json(&super::closed::or_closed(link::describe(&address).await)?),
         Command::Probe => dataset::probe().await,
     }
 }

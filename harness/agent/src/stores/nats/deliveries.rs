@@ -26,7 +26,8 @@ const CONNECTIONS_PER_SERVER: usize = 10;
 
 pub struct DeliveryClient {
     settings: NatsSettings,
-    /// The number of servers. If `settings` list fewer addresses, the address is that of a Service.
+    /// The number of servers. If `settings` list fewer addresses, the address is that of a Service. With 1, the client
+    /// receives its messages on the connection that publishes them.
     servers: usize,
     subject: String,
     pause: Duration,
@@ -71,7 +72,7 @@ impl Client for DeliveryClient {
     ) -> Result<Workers> {
         let peers = lifecycle::retry_until_reached("nats", timeout, &running, || self.connect()).await?;
         let pairs = (0..peers.len()).flat_map(|from| (0..peers.len()).map(move |to| (from, to)));
-        let pairs: Vec<(usize, usize)> = pairs.filter(|(from, to)| from != to).collect();
+        let pairs: Vec<(usize, usize)> = pairs.filter(|(from, to)| from != to || self.servers == 1).collect();
         let mut workers = Workers::new();
         for (process, (from, to)) in (0..).zip(pairs) {
             let subject = format!("{}.{from}.{to}", self.subject);
@@ -143,7 +144,10 @@ impl Route {
         recorder: Arc<Recorder>,
         running: CancellationToken,
     ) -> Result<()> {
-        let target = format!("{} to {}", self.from.name, self.to.name);
+        let target = match client.servers {
+            1 => self.from.name.clone(),
+            _ => format!("{} to {}", self.from.name, self.to.name),
+        };
         let group = OperationGroup::Service(target.clone());
         recorder.expect(group.clone());
         for _ in 0..FIRST_ATTEMPTS {
@@ -153,7 +157,11 @@ impl Route {
         }
         while !running.is_cancelled() {
             let id = recorder.invoke(process, &group, Operation::WriteAndRead { target: target.clone() })?;
-            let completion = match self.deliver_across_servers(client.arrives_within).await {
+            let delivered = match client.servers {
+                1 => self.deliver(client.arrives_within).await,
+                _ => self.deliver_across_servers(client.arrives_within).await,
+            };
+            let completion = match delivered {
                 Ok(()) => Completion::ok(Reply::WriteAndRead),
                 Err(error) => Completion::failed(format!("{error:#}")),
             };

@@ -76,7 +76,7 @@ pub(super) async fn run(command: Command) -> Result<()> {
         Command::Contents => contents::print().await,
         Command::Supply { begin } => supply::supply(begin).await,
         Command::Wipe { stream } => dataset::wipe(&stream).await,
-        Command::Describe { address } => output::json(&peers::describe(&address).await?),
+        Command::Describe { address } => output::json(&super::closed::or_closed(peers::describe(&address).await)?),
         Command::Probe => dataset::probe().await,
     }
 }

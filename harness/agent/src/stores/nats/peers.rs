@@ -40,7 +40,12 @@ pub async fn query(settings: &NatsSettings, js: &jetstream::Context) -> Result<V
 pub async fn describe(address: &str) -> Result<Value> {
     let single_server = NatsSettings { servers: vec![format!("nats://{address}")], ..NatsSettings::from_env(env)? };
     let info = single_server.connect("gauntlet-peers").await?.server_info();
-    let mut answer = json!({"peers": info.connect_urls, "has_jetstream": info.jetstream, "cluster": info.cluster});
+    let mut answer = json!({
+        "server_id": info.server_id,
+        "peers": info.connect_urls,
+        "has_jetstream": info.jetstream,
+        "cluster": info.cluster,
+    });
     let credentials = credentials::client()?;
     if let Some(settings) = &credentials.tls {
         let with_name_check = options(&credentials)?.tls_client_config(unverified::with_name_check(settings)?);

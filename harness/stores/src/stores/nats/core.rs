@@ -48,8 +48,9 @@ impl Driver for CoreNats {
     }
 
     fn client(&self, to: &Connection<'_>) -> ClientSpec {
-        let subject = format!("gauntlet.{}.data", to.fleet);
-        ClientSpec { settings: Some(json!({"subject": subject, "core_servers": self.servers})), ..connection(to) }
+        // A proxy may send all connections to the same server.
+        let servers = if to.is_proxied { 1 } else { self.servers };
+        ClientSpec { settings: Some(json!({"subject": to.subject(), "core_servers": servers})), ..connection(to) }
     }
 
     fn credentials(&self) -> &dyn CredentialRules {

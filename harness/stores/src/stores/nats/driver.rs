@@ -69,7 +69,7 @@ impl Driver for JetStream {
     fn client(&self, target: &Connection<'_>) -> ClientSpec {
         let mut endpoints = target.endpoints.clone();
         endpoints.sort_by_key(|endpoint| target.seed.derive(endpoint).0);
-        let subject = format!("gauntlet.{}.data", target.fleet);
+        let subject = target.subject();
         let consumer = target.consumes.then_some(CONSUMER);
         let order = urls(target, &endpoints);
         let mut spec = connection(target);

@@ -115,6 +115,47 @@ fn a_client_writes_through_a_connection_pooler() {
     assert_ends(include_str!("pooled.yaml"), "--only pod.kill", 0, &["pooler package writes"]);
 }
 
+/// A TCP proxy named `front` that listens on `port` and forwards each connection to `target`, a host and a port.
+fn proxy(port: u16, target: &str) -> String {
+    let (_, front) = BALANCED.split_once("apiVersion: v1\nkind: Service\nmetadata: {name: front}").unwrap();
+    let front = front.replace("6379,", &format!("{port},"));
+    let front = front.replace("cache-$((RANDOM % 2)).cache 6379", &format!("{target} 2>/dev/null"));
+    format!("---\napiVersion: v1\nkind: Service\nmetadata: {{name: front}}{front}")
+}
+
+/// Checks that a client writes through a working proxy of this server, and that a proxy that dials another port fails.
+fn assert_proxy_is_tested(server: &str, host: &str, port: u16) {
+    let working = format!("{server}{}", proxy(port, &format!("{host} {port}")));
+    assert_ends(&working, "--only pod.kill --verbose", 0, &["via-front"]);
+    let dead = format!("{server}{}", proxy(port, &format!("{host}-0.{host} 1")));
+    assert_ends(&dead, "--smoke", 1, &["front is a proxy of", "closes every connection"]);
+}
+
+fn a_client_writes_through_a_proxy_of_etcd() {
+    live_test::require_root();
+    let (etcd, _) = include_str!("../backups/etcd.yaml").split_once("---\napiVersion: v1\nkind: Persistent").unwrap();
+    assert_proxy_is_tested(etcd, "keys", 2379);
+}
+
+fn a_client_publishes_through_a_proxy_of_jetstream() {
+    live_test::require_root();
+    assert_proxy_is_tested(include_str!("jetstream.yaml"), "events", 4222);
+}
+
+fn a_client_publishes_through_a_proxy_of_nats_without_jetstream() {
+    live_test::require_root();
+    let manifests = format!("{}{}", include_str!("broker.yaml"), proxy(4222, "bus 4222"));
+    assert_ends(&manifests, "--only nats.peer-loss --verbose", 0, &["via-front"]);
+}
+
+fn a_client_writes_through_the_proxy_of_a_store_that_the_contract_lists() {
+    live_test::require_root();
+    let manifests = format!("{VALKEY}{}", proxy(6379, "cart 6379"));
+    let place = Place::with_files(&[("system.yaml", include_str!("listed.yaml")), ("shop.yaml", &manifests)]);
+    let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--only", "redis.failover", "--verbose"]);
+    ended.assert_in(&ended.stdout, 0, &["via-front"]);
+}
+
 fn messages_cross_the_routes_of_nats_servers_that_have_only_a_service() {
     live_test::require_root();
     assert_ends(include_str!("broker.yaml"), "--only nats.peer-loss", 0, &["PASSED"]);
@@ -143,6 +184,14 @@ pub fn tests() -> Vec<live_test::Test> {
         independent_mariadb_servers_behind_one_service_fail,
         #[slow]
         a_client_writes_through_a_connection_pooler,
+        #[slow]
+        a_client_writes_through_a_proxy_of_etcd,
+        #[slow]
+        a_client_publishes_through_a_proxy_of_jetstream,
+        #[slow]
+        a_client_publishes_through_a_proxy_of_nats_without_jetstream,
+        #[slow]
+        a_client_writes_through_the_proxy_of_a_store_that_the_contract_lists,
         #[slow]
         messages_cross_the_routes_of_nats_servers_that_have_only_a_service,
     ]
