@@ -5,7 +5,7 @@
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::error::Error as _;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -79,6 +79,8 @@ pub struct ServicesClient {
     tls: Tls,
     /// Reused gRPC channels, by URL.
     channels: Mutex<HashMap<String, Channel>>,
+    /// The suggested URLs that have answered with something other than a failure of the server.
+    served: Mutex<HashSet<String>>,
     pause: Duration,
     timeout: Duration,
 }
@@ -106,6 +108,7 @@ impl ServicesClient {
         };
         Ok(Self {
             channels: Mutex::default(),
+            served: Mutex::default(),
             services: config.services.clone(),
             http1: HttpClients::new(|builder| timed(builder, HTTP1))?,
             // A timed-out HTTP/2 request leaves its connection in the pool, so let TCP close dead connections.
@@ -339,7 +342,10 @@ impl ServicesClient {
             answer => answer,
         };
         match answer {
-            Ok(answer) if is_success_status(service, answer.status()) => {
+            Ok(answer)
+                if is_success_status(service, answer.status())
+                    && !self.has_stopped_serving(service, answer.status()) =>
+            {
                 Completion::ok(Reply::HttpProbe { status: answer.status().as_u16() })
             }
             Ok(answer) => Completion::failed(described(service, answer).await),
@@ -347,6 +353,19 @@ impl ServicesClient {
             // The request may have been served.
             Err(error) => Completion::unknown(innermost(&error)),
         }
+    }
+
+    /// Whether a suggested URL that has served before now reports a failure of the server. Remembers that it serves.
+    fn has_stopped_serving(&self, service: &ServiceConfig, status: StatusCode) -> bool {
+        if service.suggested_url.as_ref() != Some(&service.url) {
+            return false;
+        }
+        let reply = Reply::HttpProbe { status: status.as_u16() };
+        if reply.server_failure().is_some() {
+            return self.served.lock().contains(&service.url);
+        }
+        self.served.lock().insert(service.url.clone());
+        false
     }
 }
 
@@ -595,6 +614,27 @@ mod tests {
         server.abort();
         let _ = server.await;
         assert!(client.connect(&address.to_string()).await.error.is_some_and(|error| error.contains("refused")));
+    }
+
+    #[tokio::test]
+    async fn a_server_error_fails_a_suggested_url_once_that_has_served() {
+        let _ = rustls::crypto::ring::default_provider().install_default();
+        for (is_suggested, before, during, fails) in [
+            (true, 200, 500, true),
+            (true, 404, 503, true),
+            (true, 501, 502, true),
+            (true, 200, 404, false),
+            (true, 501, 501, false),
+            (true, 500, 500, false),
+            (false, 200, 503, false),
+        ] {
+            let client = ServicesClient::new(&Config::default()).unwrap();
+            let url = "http://web:80/robots.txt".to_owned();
+            let service = ServiceConfig { suggested_url: is_suggested.then(|| url.clone()), url, ..Default::default() };
+            let is_failure = |status: u16| client.has_stopped_serving(&service, StatusCode::from_u16(status).unwrap());
+            assert!(!is_failure(before), "{before}");
+            assert_eq!(is_failure(during), fails, "{before}, then {during}");
+        }
     }
 
     #[tokio::test]

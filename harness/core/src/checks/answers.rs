@@ -13,6 +13,7 @@ use crate::words::milliseconds;
 use gauntlet_histories::checkers::Shortfall;
 use gauntlet_histories::history::{Attempt, History, OperationGroup, Reply};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 
 findings! {
     BusyMachine { every_us: u64, intended_us: u64 } = "busy-machine" => {
@@ -23,9 +24,10 @@ findings! {
              every {intended}"
         )
     };
-    OnlyUnavailable { endpoint: String } = "only-unavailable" => format!(
-        "{endpoint} answers every request with 503 Service Unavailable, although there is no fault"
-    );
+    OnlyServerErrors { endpoint: String, statuses: BTreeSet<u16> } = "only-server-errors" => {
+        let statuses = Vec::from_iter(statuses.iter().map(u16::to_string)).join(" or ");
+        format!("{endpoint} answers every request with {statuses}, although there is no fault")
+    };
 }
 
 /// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
@@ -72,10 +74,9 @@ impl Answers {
         let check = &self.check;
         let requests = self.last_requests(history);
         if self.is_answered(history) {
-            // Every probe got a 503. Nothing requires this path to work, but the Service has not been seen to serve a
-            // request either.
-            if requests.iter().all(|attempt| attempt.reply == Some(Reply::HttpProbe { status: 503 })) {
-                let finding = Finding::from(OnlyUnavailable { endpoint: self.endpoint.clone() });
+            // Nothing requires this path to work, but the Service has not been seen to serve a request either.
+            if let Some(statuses) = only_server_failures(requests.iter().map(|attempt| attempt.reply.as_ref())) {
+                let finding = Finding::from(OnlyServerErrors { endpoint: self.endpoint.clone(), statuses });
                 return check.inconclusive(finding.hint("name a URL that must work: --get URL"));
             }
             let (outcome, finding) = self.closed.clone().unwrap_or((Outcome::Passed, AsExpected.into()));
@@ -95,6 +96,12 @@ impl Answers {
             check.inconclusive(Shortfall::NoHistory { client: self.endpoint.clone() })
         }
     }
+}
+
+/// The statuses of the replies, if each says that the server is failing. A request without a reply says nothing.
+fn only_server_failures<'h>(replies: impl Iterator<Item = Option<&'h Reply>>) -> Option<BTreeSet<u16>> {
+    let statuses: BTreeSet<u16> = replies.flatten().map(Reply::server_failure).collect::<Option<_>>()?;
+    (!statuses.is_empty()).then_some(statuses)
 }
 
 fn failures(requests: &[&Attempt]) -> u64 {
@@ -148,6 +155,24 @@ fn slowness(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_server_that_only_reports_failures_has_not_served() {
+        for (answers, expected) in [
+            (vec![Some(500)], Some(vec![500])),
+            (vec![Some(503), Some(502), Some(503)], Some(vec![502, 503])),
+            (vec![Some(504), None], Some(vec![504])),
+            (vec![Some(500), Some(200)], None),
+            (vec![Some(404)], None),
+            (vec![Some(501)], None),
+            (vec![Some(505)], None),
+            (vec![None], None),
+        ] {
+            let replies = Vec::from_iter(answers.iter().map(|answer| answer.map(|status| Reply::HttpProbe { status })));
+            let found = only_server_failures(replies.iter().map(Option::as_ref));
+            assert_eq!(found, expected.map(BTreeSet::from_iter), "{answers:?}");
+        }
+    }
 
     #[test]
     fn lagging_client_indicates_a_busy_machine() {

@@ -151,6 +151,17 @@ pub enum Reply {
     Connect,
 }
 
+impl Reply {
+    /// The status of an HTTP response which says that the server is failing. 501 and 505 do not: like 404, they say
+    /// that the server does not support the request.
+    pub fn server_failure(&self) -> Option<u16> {
+        match self {
+            Self::HttpProbe { status } if *status >= 500 && !matches!(*status, 501 | 505) => Some(*status),
+            _ => None,
+        }
+    }
+}
+
 /// How an operation ended, as far as its client can know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]

@@ -70,12 +70,12 @@ fn the_table_tells_verified_data_from_untested_data() {
     assert_ends(&manifests.concat(), "--only pod.kill --expect-failure coverage.complete=later", 0, &says);
 }
 
-fn a_service_that_only_answers_503_has_not_been_seen_to_serve() {
+fn a_service_that_only_answers_500_has_not_been_seen_to_serve() {
     live_test::require_root();
-    let answer = r"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+    let answer = r"HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
     let script = format!(r#"exec nc -ll -p 8080 -e sh -c "read -r line; printf '{answer}'; cat >/dev/null""#);
     let manifests = server("web", "busybox:1.36", 8080, &script);
-    assert_ends(&manifests, "--smoke", 3, &["web answers every request with 503", "--get URL"]);
+    assert_ends(&manifests, "--smoke", 3, &["web answers every request with 500", "--get URL"]);
 }
 
 fn a_service_whose_run_time_label_never_appears_is_a_warning() {
@@ -100,7 +100,7 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         the_table_tells_verified_data_from_untested_data,
         #[slow]
-        a_service_that_only_answers_503_has_not_been_seen_to_serve,
+        a_service_that_only_answers_500_has_not_been_seen_to_serve,
         #[slow]
         a_service_whose_run_time_label_never_appears_is_a_warning,
     ]
