@@ -1,6 +1,6 @@
 //! Reports servers that look like a store with replicas, but do not replicate. This is a warning if the manifests may
-//! be meant as a one-time copy or as shards of a cache. It is a failure if a server is both configured and named as a
-//! replica.
+//! be meant as a one-time copy or as shards of a cache. It is a failure if the manifests declare continuous
+//! replication.
 
 use super::{candidates, redis};
 use crate::clients::inferred;
@@ -21,10 +21,14 @@ findings! {
         => format!("{store} has primaries without a replica, whose keys are unavailable while their pod is down");
 }
 
-/// Words that mark a workload's name as that of a replica.
-const REPLICA_WORDS: [&str; 7] = ["replica", "slave", "standby", "follower", "secondary", "read", "readonly"];
+/// The settings that declare continuous replication. Without them, `pg_basebackup` makes a one-time copy.
+const REPLICATION: &str = concat!(
+    r"replicaof|slaveof|standby\.signal|primary_conninfo",
+    r"|pg_basebackup(?:[^\n;&|]|\\\n)*\s(?:-[NPvwW]*R|--write-recovery-conf)",
+);
 /// The commands that end replication on purpose.
-const PROMOTION: &str = r"(?i:(?:replicaof|slaveof) no one)|pg_promote|pg_ctl\b.*\bpromote";
+const PROMOTION: &str =
+    r"(?i:(?:replicaof|slaveof) no one)|pg_promote|pg_ctl\b.*\bpromote|\brm\s[^\n;&|]*standby\.signal";
 
 /// The host from which the store's primary should replicate according to its manifests, if that host leads only to pods
 /// outside the store.
@@ -54,9 +58,8 @@ async fn report(ctx: &InspectionContext, store: &Store, finding: Finding) -> Res
     Ok(())
 }
 
-/// Whether the store is named as a replica, and neither a manager nor its own script may have promoted it.
+/// Whether the store is declared as a replica, and neither a manager nor its own script may have promoted it.
 fn must_replicate(ctx: &InspectionContext, store: &Store) -> bool {
-    let primary = store.inferred.as_ref().and_then(|inferred| inferred.stated_primary.as_deref());
     let has_managers = |other: &Store| other.inferred.as_ref().is_some_and(|inferred| !inferred.managers.is_empty());
     let is_managed = ctx.overlay_contract().failover(&store.name.value).is_some()
         || ctx
@@ -65,33 +68,38 @@ fn must_replicate(ctx: &InspectionContext, store: &Store) -> bool {
             .any(|other| candidates::is_same_protocol(other, store) && has_managers(other));
     let deployed = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&deployed);
-    let is_promoted =
-        inferred::server(&manifests, store).is_some_and(|server| Stated::from_server(&server).has(PROMOTION));
-    !is_managed && !is_promoted && primary.is_some_and(|host| is_named_as_replica(&store.workload.value, host))
+    let stated = inferred::server(&manifests, store).map(|server| Stated::from_server(&server));
+    !is_managed && stated.is_some_and(|stated| stays_replica(|pattern| stated.has(pattern)))
 }
 
-/// Whether the workload's name contains a word such as `replica`. A word that also occurs in the primary's host name is
-/// ignored, since it is part of the application's name.
-fn is_named_as_replica(workload: &str, primary: &str) -> bool {
-    let has = |name: &str, word: &str| name.split(['-', '.']).any(|part| part.trim_end_matches('s') == word);
-    REPLICA_WORDS.into_iter().any(|word| has(workload, word) && !has(primary, word))
+/// Whether a server's settings start replication and never end it. `has` searches them for a regular expression.
+fn stays_replica(has: impl Fn(&str) -> bool) -> bool {
+    has(REPLICATION) && !has(PROMOTION)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use regex::Regex;
 
     #[test]
-    fn a_copy_is_not_named_as_a_replica() {
-        for (workload, primary, expected) in [
-            ("cart-replica", "cart", true),
-            ("redis-replicas", "redis-master.shop.svc", true),
-            ("orders-standby", "orders-0.orders", true),
-            ("orders-staging", "orders", false),
-            ("orders-replicated", "orders", false),
-            ("read-later-copy", "read-later", false),
+    fn a_copy_or_a_promoted_server_need_not_replicate() {
+        for (script, expected) in [
+            ("redis-server --replicaof cart 6379", true),
+            ("slaveof cart 6379", true),
+            ("redis-server --replicaof cart 6379 & redis-cli REPLICAOF NO ONE", false),
+            ("pg_basebackup -h orders -D /data -R", true),
+            ("pg_basebackup -h orders \\\n  -PR -D /data", true),
+            ("pg_basebackup -h orders --write-recovery-conf", true),
+            ("pg_basebackup -h orders; touch /data/standby.signal", true),
+            ("pg_basebackup -h orders; postgres -c primary_conninfo=host=orders", true),
+            ("pg_basebackup -h orders -D /data", false),
+            ("pg_basebackup -h orders -D /data && chown -R postgres /data", false),
+            ("pg_basebackup -h orders -D /data\nchmod -R 700 /data", false),
+            ("pg_basebackup -h orders -R; pg_ctl -D /data promote", false),
+            ("pg_basebackup -h orders; rm -f /data/standby.signal", false),
         ] {
-            assert_eq!(is_named_as_replica(workload, primary), expected, "{workload}");
+            assert_eq!(stays_replica(|pattern| Regex::new(pattern).unwrap().is_match(script)), expected, "{script}");
         }
     }
 }

@@ -25,9 +25,14 @@ fn a_valkey_without_sentinel_passes_if_its_replica_attaches() {
     assert_ends(&broken, REDIS_FAILOVER, 1, &["cart-replica-0 does not replicate"]);
     let detached = VALKEY.replace("cart 6379", "cart 6379 --replicaof no one");
     assert_ends(&detached, "--only redis.failover --strict", 1, &["cart-replica is configured as a replica of cart"]);
+}
+
+fn a_declared_replica_that_runs_as_a_primary_fails_whatever_its_name() {
+    live_test::require_root();
     let unread =
         VALKEY.replace("exec valkey-server --replicaof cart 6379", "echo replicaof cart 6379 >/tmp/x; valkey-server");
-    assert_ends(&unread, REDIS_FAILOVER, 1, &["cart-replica is configured as a replica of cart"]);
+    let says = ["cart-2 is configured as a replica of cart"];
+    assert_ends(&unread.replace("cart-replica", "cart-2"), REDIS_FAILOVER, 1, &says);
 }
 
 fn a_contract_that_lists_only_the_primary_keeps_its_replica_tested() {
@@ -168,6 +173,8 @@ pub fn tests() -> Vec<live_test::Test> {
         a_smoke_test_finds_a_detached_replica_and_two_primaries_behind_one_service,
         #[slow]
         a_valkey_without_sentinel_passes_if_its_replica_attaches,
+        #[slow]
+        a_declared_replica_that_runs_as_a_primary_fails_whatever_its_name,
         #[slow]
         a_contract_that_lists_only_the_primary_keeps_its_replica_tested,
         #[slow]
