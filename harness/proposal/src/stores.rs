@@ -7,6 +7,7 @@ use gauntlet_core::contract::objective::Failover;
 use gauntlet_core::contract::section::Section;
 use gauntlet_core::contract::store::Inferred;
 use gauntlet_core::manifests::container::{ConfigValue, Container, Source};
+use gauntlet_core::manifests::endpoint::is_headless;
 use gauntlet_core::manifests::image::without_tag;
 use gauntlet_core::manifests::secret_source;
 use gauntlet_core::manifests::settings::Settings;
@@ -120,7 +121,8 @@ pub fn add_default_objective(contract: &mut Contract, store: &str, redundancy: &
     Ok(())
 }
 
-/// Contract endpoints for the Services of stores whose protocol clients support.
+/// Contract endpoints for the Services of stores whose protocol clients support. A headless Service gets one only if no
+/// Service with a cluster IP leads to the same port, since it otherwise exists to let the servers find each other.
 pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
     let mut entries = Vec::new();
     for workload in manifests.workloads.iter().filter(|workload| workload.is_serving()) {
@@ -137,7 +139,12 @@ pub fn endpoints(manifests: &Manifests<'_>) -> Vec<Value> {
                 let url = format!("{scheme}://{}.{}.svc:{service_port_number}", service.name(), service.namespace());
                 is_unique.then(|| json!({"url": url}))
             };
-            entries.extend(manifests.services(workload).filter_map(service_endpoints));
+            let with_cluster_ip = manifests.services(workload).filter(|service| !is_headless(service));
+            let mut found: Vec<Value> = with_cluster_ip.filter_map(service_endpoints).collect();
+            if found.is_empty() {
+                found.extend(manifests.services(workload).filter_map(service_endpoints));
+            }
+            entries.extend(found);
         }
     }
     entries

@@ -113,3 +113,22 @@ fn plain_stores_are_probed_with_their_own_protocol() {
     assert_eq!(asked("bitnami/redis:7", "[]", 6379), None);
     assert_eq!(asked("redis:7", "[--tls-port, '6379']", 6379), None);
 }
+
+#[test]
+fn the_headless_service_of_a_store_gets_requests_only_if_it_has_no_other() {
+    let server = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: db, namespace: db}, \
+        spec: {selector: {matchLabels: {app: db}}, template: {metadata: {labels: {app: db}}, \
+        spec: {containers: [{name: db, image: 'redis:7', ports: [{containerPort: 6379}]}]}}}}\n";
+    let service = |name: &str, cluster_ip: &str, port: u16| {
+        format!(
+            "---\n{{apiVersion: v1, kind: Service, metadata: {{name: {name}, namespace: db}}, \
+             spec: {{clusterIP: '{cluster_ip}', selector: {{app: db}}, ports: [{{port: {port}}}]}}}}\n"
+        )
+    };
+    for (other_port, expected) in [(6379, "redis://other.db.svc:6379"), (9121, "redis://peers.db.svc:6379")] {
+        let text = [server.to_owned(), service("peers", "None", 6379), service("other", "", other_port)].concat();
+        let contract = super::with_stubs(&text).0;
+        let urls = contract.endpoints.iter().map(|endpoint| endpoint.url.as_ref().unwrap().value.as_str());
+        assert_eq!(Vec::from_iter(urls), [expected]);
+    }
+}
