@@ -3,7 +3,7 @@
 use super::build::{Image, Layer};
 use super::{assert_says, deployment, run};
 use crate::support::Place;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::io::Write;
 
 /// A place with the archive `layout`, whose image `shop/web:1` runs this script.
@@ -59,6 +59,39 @@ fn a_program_that_needs_a_host_outside_is_inconclusive_until_it_may_reach_it() {
     assert_says(&run(&place, &web, &["--image-archive", "layout", "--allow-host", &allowed]), 0, &["1 passed"]);
 }
 
+/// A container that runs this script, with an image for which a packaged program runs if nothing is pulled.
+fn packaged(script: &str) -> Value {
+    json!({"image": "busybox:1.36", "command": ["sh", "-ec", script]})
+}
+
+fn a_failure_of_its_own_stays_a_failure_beside_a_packaged_program_that_lacks_a_command() {
+    live_test::require_root();
+    // The wait ends at the first crash loop, which must be that of the other workload.
+    let mut container = packaged("sleep 2; gosu nobody true");
+    container["readinessProbe"] = json!({"tcpSocket": {"port": 8080}});
+    let lacking = deployment("web", container);
+    let says = ["in place of the image busybox:1.36", "lacks a command"];
+    assert_says(&run(&Place::new(), std::slice::from_ref(&lacking), &["--pull", "never"]), 3, &says);
+    let crashing = deployment("prices", packaged("echo no table of prices; exit 3"));
+    assert_says(
+        &run(&Place::new(), &[lacking, crashing], &["--pull", "never"]),
+        1,
+        &["no table of prices", "lacks a command"],
+    );
+}
+
+fn a_file_that_is_missing_from_a_pvc_fails_with_a_packaged_program() {
+    live_test::require_root();
+    let mut container = packaged("cat /data/prices.csv");
+    container["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);
+    let mut web = deployment("web", container);
+    web["spec"]["template"]["spec"]["volumes"] =
+        json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
+    let pvc = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
+        "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}});
+    assert_says(&run(&Place::new(), &[pvc, web], &["--pull", "never"]), 1, &["/data/prices.csv"]);
+}
+
 pub fn tests() -> Vec<live_test::Test> {
     live_test::tests![
         an_image_that_crashes_fails_with_its_log,
@@ -67,5 +100,9 @@ pub fn tests() -> Vec<live_test::Test> {
         an_image_that_cannot_be_had_is_inconclusive,
         #[slow]
         a_program_that_needs_a_host_outside_is_inconclusive_until_it_may_reach_it,
+        #[slow]
+        a_failure_of_its_own_stays_a_failure_beside_a_packaged_program_that_lacks_a_command,
+        #[slow]
+        a_file_that_is_missing_from_a_pvc_fails_with_a_packaged_program,
     ]
 }
