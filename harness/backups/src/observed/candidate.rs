@@ -26,7 +26,7 @@ pub struct Candidate<'a> {
     peers: BTreeSet<Peer>,
 }
 
-pub fn is_name_of_backup(name: &str) -> bool {
+fn is_name_of_backup(name: &str) -> bool {
     ["backup", "dump", "snapshot"].iter().any(|word| name.contains(word)) && !name.contains("restore")
 }
 

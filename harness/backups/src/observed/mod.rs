@@ -41,7 +41,7 @@ use gauntlet_stores::driver::survey;
 
 findings! {
     NoUnlistedCronJob = "no-unlisted-cron-job"
-        => "this overlay has no CronJob that may be a backup, other than those under `backups`";
+        => "this overlay has no CronJob other than those under `backups`";
     NoJobLeftBackup = "no-job-left-backup" => "no CronJob has left a backup of a store";
 }
 
@@ -68,8 +68,7 @@ impl Scenario for BackupJobs {
     }
 
     fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding> {
-        let has_stores = deployment.stores().next().is_some();
-        if !unlisted(deployment).any(|cron_job| has_stores || candidate::is_name_of_backup(&cron_job.name)) {
+        if unlisted(deployment).next().is_none() {
             return Err(NoUnlistedCronJob.into());
         }
         Ok(vec![Plan::new(run).judges(deployment.promises_of(&[built_in_check::DUMPS]))])
