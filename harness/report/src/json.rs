@@ -81,6 +81,7 @@ fn check(result: &CheckResult) -> Value {
         "title": result.check.title(),
         "promise": result.check.promise,
         "status": check_status(result),
+        "code": result.finding.code,
         "message": result.finding.to_string(),
     })
 }
