@@ -38,7 +38,7 @@ const OMITTED_OPTIONS: [&str; 3] = ["--expect-digest ", "--expect-placement ", "
 /// Renders the scenarios, the workloads and the report's path, and last the verdict. `colour` highlights the verdicts.
 pub fn render(run: &RunModel, directory: &Path, colour: bool) -> String {
     let seed = run.header.as_ref().map_or(String::new(), |header| format!("seed: {}\n", header.seed));
-    let report = printable(&format!("report: {}\n", directory.join("index.html").display()));
+    let report = prose(&format!("report: {}", directory.join("index.html").display()), 0);
     let sections = [
         notes(run),
         scenarios(run, directory, colour) + &errors(run),
@@ -47,7 +47,7 @@ pub fn render(run: &RunModel, directory: &Path, colour: bool) -> String {
         run.warnings().iter().map(|warning| note(warning, 0)).collect(),
         not_tested(run),
         seed + &report,
-        conclusion::line(run) + "\n",
+        prose(&conclusion::line(run), 0),
     ];
     paragraphs(sections)
 }
@@ -124,7 +124,7 @@ fn next_steps(outcome: &ScenarioOutcome, directory: &Path) -> String {
         return String::new();
     }
     let path = outcome.diagnostics.as_ref().map(|path| directory.join(path));
-    let diagnostics = path.map_or(String::new(), |path| format!("    diagnostics: {}\n", path.display()));
+    let diagnostics = path.map_or(String::new(), |path| prose(&format!("diagnostics: {}", path.display()), 4));
     let mut arguments = wrap::arguments(&outcome.rerun);
     arguments.retain(|argument| !OMITTED_OPTIONS.iter().any(|option| format!("{argument} ").starts_with(option)));
     printable(&(diagnostics + &wrap::command("    run again: ", &arguments, 6)))
@@ -155,9 +155,10 @@ fn workloads(run: &RunModel) -> String {
     let line = |row: &[String; 5]| {
         let [cells @ .., faults] = row;
         let cells: String =
-            cells.iter().enumerate().map(|(column, cell)| format!("  {cell:0$}", width(column))).collect();
-        let start = printable(&cells) + "  ";
-        wrap::hanging(&start, &printable(faults), start.chars().count().min(WIDTH - FAULTS_WIDTH))
+            cells.iter().enumerate().map(|(column, cell)| format!("{cell:0$}  ", width(column))).collect();
+        let cells = printable(&cells);
+        let faults_column = (2 + cells.chars().count()).min(WIDTH - FAULTS_WIDTH);
+        wrap::hanging(&(cells + &printable(faults)), 2, faults_column)
     };
     rows.iter().map(line).collect()
 }
@@ -268,6 +269,13 @@ mod tests {
         }
         assert!(text.ends_with("\n\nFAILED: 1 passed, 1 failed, 1 inconclusive, 1 skipped\n"), "{text}");
         assert!(text.lines().all(|line| line.chars().count() <= WIDTH), "{text}");
+    }
+
+    #[test]
+    fn only_a_single_word_is_wider_than_the_summary() {
+        let text = render(&every_verdict(), Path::new(&"/directory".repeat(10)), false);
+        let fits = |line: &str| line.chars().count() <= WIDTH || !line.trim().contains(' ');
+        assert!(text.lines().all(fits), "{text}");
     }
 
     #[test]

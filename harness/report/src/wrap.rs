@@ -2,6 +2,9 @@
 
 use gauntlet_core::terminal::printable;
 use gauntlet_core::words::shortened;
+use textwrap::core::Word;
+use textwrap::wrap_algorithms::wrap_first_fit;
+use textwrap::{Options, WordSplitter};
 
 /// The width of the summary in characters.
 pub const WIDTH: usize = 80;
@@ -14,20 +17,28 @@ pub const LOG_WIDTH: usize = 160;
 pub fn prose(text: &str, indentation: usize) -> String {
     let wrapped = |line: &str| {
         let words = line.trim_start_matches(' ');
-        let first_indent = " ".repeat(indentation + (line.len() - words.len()).min(WIDTH / 4));
-        hanging(&first_indent, words, first_indent.len() + 2)
+        let first = indentation + (line.len() - words.len()).min(WIDTH / 4);
+        hanging(words, first, first + 2)
     };
     printable(text).lines().map(wrapped).collect()
 }
 
-/// Wraps `text` after `start`. The lines that follow the first are indented by `indentation`.
-pub fn hanging(start: &str, text: &str, indentation: usize) -> String {
-    fill_lines(start, text.split(' '), indentation, WIDTH).join("\n") + "\n"
+/// Wraps one line. Its beginning is indented by `first` columns, and its continuations by `rest`.
+pub fn hanging(line: &str, first: usize, rest: usize) -> String {
+    let first = " ".repeat(first);
+    let rest = " ".repeat(rest);
+    let options = Options::new(WIDTH).break_words(false).word_splitter(WordSplitter::NoHyphenation);
+    textwrap::fill(line, options.initial_indent(&first).subsequent_indent(&rest)) + "\n"
 }
 
 /// Wraps a command after `start` with the shell's line continuations.
 pub fn command(start: &str, arguments: &[String], indentation: usize) -> String {
-    fill_lines(start, arguments.iter().map(String::as_str), indentation, WIDTH - " \\".len()).join(" \\\n") + "\n"
+    let spaced: Vec<String> = arguments.iter().map(|argument| format!("{argument} ")).collect();
+    let words: Vec<Word<'_>> = spaced.iter().map(String::as_str).map(Word::from).collect();
+    let widths = [start.len(), indentation].map(|used| (WIDTH - " \\".len() - used) as f64);
+    let joined = |line: &[Word<'_>]| line.iter().map(|word| word.word).collect::<Vec<&str>>().join(" ");
+    let lines: Vec<String> = wrap_first_fit(&words, &widths).into_iter().map(joined).collect();
+    format!("{start}{}\n", lines.join(&format!(" \\\n{:indentation$}", "")))
 }
 
 /// Splits a command at the spaces outside of quotes. An option and its value are one argument.
@@ -62,26 +73,6 @@ pub fn fitting(text: &str) -> String {
     shortened(&printable(text).replace('\n', " "), LOG_WIDTH - 1)
 }
 
-fn fill_lines<'a>(
-    start: &str,
-    mut words: impl Iterator<Item = &'a str>,
-    indentation: usize,
-    width: usize,
-) -> Vec<String> {
-    let mut lines = Vec::new();
-    let mut line = format!("{start}{}", words.next().unwrap_or_default());
-    for word in words {
-        if word.is_empty() || line.chars().count() + word.chars().count() < width {
-            line = format!("{line} {word}");
-        } else {
-            lines.push(line.trim_end().to_owned());
-            line = " ".repeat(indentation) + word;
-        }
-    }
-    lines.push(line.trim_end().to_owned());
-    lines
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -95,6 +86,7 @@ mod tests {
             (format!("{full} end"), format!("  {full} end\n")),
             (format!("{full} ends"), format!("  {full}\n    ends\n")),
             (format!("see {path} now"), format!("  see\n    {path}\n    now\n")),
+            (format!("{full} a-b-c"), format!("  {full}\n    a-b-c\n")),
         ] {
             assert_eq!(prose(&text, 2), expected);
         }
