@@ -154,12 +154,23 @@ pub fn seen(result: &CheckResult) -> String {
 fn item(result: &CheckResult) -> String {
     let Some(sentence) = summary(result) else { return format!("- {}", seen(result).replace('\n', "\n    ")) };
     let finding = result.finding.to_string();
-    let lines = finding.lines().skip(usize::from(lists_examples(result)));
+    // The summary of a startup failure states the cause, which is the first line, and quotes the end of the log.
+    let not_started = result.finding.read::<NotStarted>().filter(|failure| failure.summary(&result.check) == sentence);
+    let is_quoted = |line: &str| not_started.is_some() && sentence.contains(line.trim());
+    let lines = finding.lines().skip(usize::from(lists_examples(result) || not_started.is_some()));
+    let lines = lines.filter(|line| !is_quoted(line));
     let new_lines: Vec<&str> = lines.skip_while(|line| is_repetition(line, &sentence)).collect();
+    let pod = not_started.as_ref().and_then(pod_line).unwrap_or_default();
     match new_lines.is_empty() {
-        true => format!("- {sentence}"),
-        false => format!("- {sentence}\n  seen: {}", new_lines.join("\n    ").trim_start()),
+        true => format!("- {sentence}{pod}"),
+        false => format!("- {sentence}{pod}\n  seen: {}", new_lines.join("\n    ").trim_start()),
     }
+}
+
+/// The line of an item that names the pod and the container that did not start.
+fn pod_line(failure: &NotStarted) -> Option<String> {
+    let container = failure.container.as_ref().map_or(String::new(), |name| format!(", container {name}"));
+    Some(format!("\n  pod: {}{container}", failure.pod.as_ref()?))
 }
 
 /// Whether `earlier_text` already contains all numbers and words of `line`. Short words such as `for` are ignored.
@@ -237,7 +248,9 @@ mod tests {
     use super::*;
     use crate::model::tests::{finished, header, model, observations};
     use gauntlet_core::check::Moment;
-    use gauntlet_core::{Check, Finding, Outcome};
+    use gauntlet_core::checks::kinds::WORKLOAD_STARTS;
+    use gauntlet_core::startup::StartupCause;
+    use gauntlet_core::{Check, Finding, Outcome, Subject};
 
     fn result(promise: &str, name: &'static str, summary: Option<&str>) -> CheckResult {
         let finding = Finding { summary: summary.map(str::to_owned), ..Finding::quote("after 9.1 s") };
@@ -259,6 +272,23 @@ mod tests {
         ] {
             assert_eq!(item(&result("p", "served in time", summary)), expected);
         }
+    }
+
+    #[test]
+    fn a_startup_failure_states_its_cause_and_its_last_log_line_once() {
+        let check = Check::new("a", WORKLOAD_STARTS, "p").about(Subject::workload("web"));
+        let failure = NotStarted {
+            pod: Some("web-0".into()),
+            container: Some("main".into()),
+            log: vec!["loading the settings".into(), "no such host: db".into()],
+            ..NotStarted::new(StartupCause::CrashLoop { restarts: 2, exit_code: None })
+        };
+        let expected = [
+            "- web does not start: its container crashes (2 restarts); its last log line: no such host: db",
+            "  pod: web-0, container main",
+            "  seen: loading the settings",
+        ];
+        assert_eq!(item(&check.failed(failure)), expected.join("\n"));
     }
 
     #[test]

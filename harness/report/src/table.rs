@@ -5,6 +5,7 @@ use crate::promises::by_section;
 use crate::repeats::{self, Repeated};
 use crate::text;
 use crate::text::metric::{is_negligible, with_limit};
+use crate::text::quote::without_repeats;
 use crate::wrap::{self, WIDTH, prose};
 use crate::{conclusion, coverage, exposure, promises};
 use gauntlet_core::Verdict;
@@ -72,7 +73,7 @@ fn paragraphs(sections: impl IntoIterator<Item = String>) -> String {
 }
 
 fn note(text: &str, indentation: usize) -> String {
-    prose(&shortened(text, MAX_NOTE_CHARS), indentation)
+    shortened(text, MAX_NOTE_CHARS).lines().map(|line| prose(&without_repeats(line), indentation)).collect()
 }
 
 /// How the deployment was run, where that differs from its manifests.
@@ -112,7 +113,9 @@ fn reasons(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> Strin
         let more = reasons.split_off(MAX_REASONS).len();
         reasons.push(format!("and {more} more in the HTML report"));
     }
-    let lines = |reason: &String| truncate_reason(reason.lines().map(|line| shortened(line, MAX_LINE_CHARS)).collect());
+    let lines = |reason: &String| {
+        truncate_reason(reason.lines().map(|line| shortened(&without_repeats(line), MAX_LINE_CHARS)).collect())
+    };
     reasons.iter().flat_map(lines).map(|line| prose(&line, 4)).collect()
 }
 

@@ -7,6 +7,7 @@ mod progress;
 use crate::model::RunModel;
 use crate::reporter::Reporter;
 use crate::table;
+use crate::text::quote::without_repeats;
 use crate::wrap::LOG_WIDTH;
 use gauntlet_core::Outcome;
 use gauntlet_core::duration::micros;
@@ -92,7 +93,7 @@ impl Terminal {
         })?;
         let width = if matches!(event, Event::Checked { .. }) { CHECK_WIDTH } else { LOG_WIDTH };
         // The ellipsis takes one character.
-        Some(line.lines().map(|line| shortened(line, width - 1)).collect::<Vec<String>>().join("\n"))
+        Some(line.lines().map(|line| shortened(&without_repeats(line), width - 1)).collect::<Vec<String>>().join("\n"))
     }
 
     /// Whether an earlier event printed the same message. Several scenarios may have the same remark or warning, and a

@@ -4,6 +4,7 @@
 //! - [`verdict`]: reasons for a scenario's verdict; controls
 //! - [`metric`]: names of metrics
 //! - [`promise`]: results of promises, and why some were not checked
+//! - [`quote`]: messages of servers
 //! - [`resolved_image`]: what ran for an image
 //! - [`action`]: what Gauntlet did apart from faults
 
@@ -11,5 +12,6 @@ pub mod action;
 pub mod check;
 pub mod metric;
 pub mod promise;
+pub mod quote;
 pub mod resolved_image;
 pub mod verdict;
