@@ -266,8 +266,9 @@ pub struct InitArgs {
 
 #[derive(Debug, Args)]
 pub struct LintArgs {
-    /// Repository root, kustomization, Helm chart, directory or file of manifests, or `-` for standard input
-    #[arg(value_name = "PATH", required = true)]
+    /// Repository root, kustomization, Helm chart, directory or file of manifests, or `-` for standard input (default:
+    /// the current directory)
+    #[arg(default_value = ".", hide_default_value = true, value_name = "PATH")]
     pub manifests: Vec<String>,
 
     /// In a repository, check only this application or overlay, and the applications that it declares (can be repeated)

@@ -1,4 +1,4 @@
-//! `gauntlet lint PATH...`: finds problems in manifests without deploying them.
+//! `gauntlet lint [PATH...]`: finds problems in manifests without deploying them.
 //!
 //! - `inputs`: reads the paths as applications
 //! - `clusters`: groups the applications that are deployed together

@@ -44,7 +44,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     arguments.chart.kube_version = wanted_versions.first().map(Kubernetes::to_string);
     if arguments.list {
         let names = list(&arguments).await?;
-        names.iter().for_each(|name| print_line(format!("{name}: test")));
+        names.iter().for_each(print_line);
         print_json(|| serde_json::json!({"scenarios": names}));
         return Ok(ExitCode::Passed);
     }

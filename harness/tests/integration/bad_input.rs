@@ -41,6 +41,7 @@ fn a_run_without_an_argument_tests_the_current_directory() {
         ("reports/earlier/schedule-a.yaml", "steps: []"),
     ]);
     place.gauntlet(&["run", "--list"]).assert_stdout(0, &["deployment.manifests"]);
+    place.gauntlet(&["lint", "--rules-only"]).assert_stdout(0, &["no findings"]);
 }
 
 fn an_unknown_scenario_gets_the_likely_name() {
@@ -171,7 +172,7 @@ fn a_cluster_that_is_not_there_cannot_be_stopped() {
 fn listing_runs_nothing() {
     let place = Place::new();
     let ended = place.gauntlet(&["run", "cordum", "--list", "--exact", "--only", "redis.failover"]);
-    assert_eq!((ended.code, ended.stdout.as_str()), (0, "redis.failover: test\n"));
+    assert_eq!((ended.code, ended.stdout.as_str()), (0, "redis.failover\n"));
     assert!(!place.path("reports").exists());
 }
 

@@ -26,7 +26,7 @@ fn a_recorded_scenario_can_be_run_again_by_the_command_in_its_report() {
     let command = report.lines().find_map(|line| line.trim().strip_prefix("run again: gauntlet "));
     let words = command.expect("the report has a command").split_whitespace().chain(["--list"]);
     let ended = place.gauntlet(&words.collect::<Vec<&str>>());
-    assert_eq!((ended.code, ended.stdout.as_str()), (0, "redis.failover: test\n"), "{}", ended.stderr);
+    assert_eq!((ended.code, ended.stdout.as_str()), (0, "redis.failover\n"), "{}", ended.stderr);
 }
 
 /// Runs the one scenario of the guestbook that needs no cluster, and returns the exit code.

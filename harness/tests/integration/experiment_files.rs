@@ -7,7 +7,8 @@ fn a_copy_of_a_built_in_experiment_runs_as_a_schedule() {
     let place = Place::new();
     for scenario in ["redis.failover", "nats.peer-loss", "node.loss"] {
         std::fs::write(place.path("copy.yaml"), place.gauntlet(&["explain", scenario]).stdout).unwrap();
-        ends(&place, "run cordum --schedule copy.yaml --list", 0, "copy: test");
+        let listed = place.gauntlet(&["run", "cordum", "--schedule", "copy.yaml", "--list"]);
+        assert_eq!((listed.code, listed.stdout.lines().count()), (0, 1), "{}", listed.words());
     }
 }
 
@@ -53,12 +54,12 @@ fn each_file_beside_the_manifests_is_a_scenario_of_its_own() {
     ]);
     let listed = |options: &str| place.gauntlet(&format!("run {options} --list").split(' ').collect::<Vec<_>>()).stdout;
     for deployment in ["app", "app/deploy"] {
-        assert_eq!(listed(&format!("{deployment} --only experiment.custom")), "crash: test\nscale-out: test\n");
+        assert_eq!(listed(&format!("{deployment} --only experiment.custom")), "crash\nscale-out\n");
     }
-    assert_eq!(listed("app --only scale-out"), "scale-out: test\n");
+    assert_eq!(listed("app --only scale-out"), "scale-out\n");
     assert!(!listed("app --skip experiment.custom").contains("crash"));
     let shards = listed("app --shard 1/2") + &listed("app --shard 2/2");
-    assert_eq!(shards.matches("crash: test").count(), 1, "{shards}");
+    assert_eq!(shards.lines().filter(|name| *name == "crash").count(), 1, "{shards}");
     ends(&place, "run app --only scale-uot", 2, "did you mean `scale-out`");
 }
 

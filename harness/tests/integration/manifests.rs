@@ -115,7 +115,7 @@ fn a_contract_needs_only_an_overlay_and_takes_the_options_of_its_manifests() {
     ends(&place, "lint shop --rules-only --overlay old", 0, "no findings");
     ends(&place, "run shop --set name=web --from old --list", 0, "release.upgrade");
     ends(&place, "run shop --overlay old --set name=web", 2, "--set is for Helm charts");
-    let listed = ends(&place, "run shop --overlay old --list", 0, "crash: test");
+    let listed = ends(&place, "run shop --overlay old --list", 0, "crash");
     assert!(!listed.contains("release.upgrade") && !listed.contains("api.outage"), "{listed}");
 }
 
@@ -123,7 +123,7 @@ fn a_schedule_runs_alone_and_needs_no_contract() {
     let schedule = "steps: [{faults: [{kill: web}]}]";
     let place =
         Place::with_files(&[("web.yaml", WEB), ("good.yaml", schedule), ("bad.yaml", &schedule.replace("web", "wb"))]);
-    let listed = ends(&place, "run web.yaml --schedule good.yaml --list", 0, "good: test");
+    let listed = ends(&place, "run web.yaml --schedule good.yaml --list", 0, "good");
     assert!(!listed.contains("pod.kill"), "{listed}");
     ends(&place, "run web.yaml --schedule bad.yaml", 2, "bad.yaml:1:");
     ends(&place, "run web.yaml --schedule good.yaml --only pod.kill", 2, "leave out --only");
