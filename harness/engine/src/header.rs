@@ -164,7 +164,7 @@ mod tests {
                       --mutant redis.failover/no-replicas"
                 .into(),
             selection: "--only redis.failover".into(),
-            search: None,
+            ..RerunCommand::default()
         };
         let redactor = redactor(&contract, &rerun, &[]);
         let words =

@@ -30,6 +30,8 @@ pub struct RerunCommand {
     pub selection: String,
     /// The options of `gauntlet search`, if the run is a search.
     pub search: Option<String>,
+    /// All names that `--only` can match.
+    pub scenario_names: Vec<&'static str>,
 }
 
 impl RerunCommand {
@@ -61,8 +63,10 @@ impl RerunCommand {
         let previous = if planned.scenario.may_upgrade() { self.previous.as_str() } else { "" };
         let version = planned.kubernetes.map(|version| format!(" --kubernetes {version}")).unwrap_or_default();
         let placement = placement.map(|placement| format!(" --expect-placement {placement}")).unwrap_or_default();
+        let is_ambiguous = self.scenario_names.iter().any(|other| *other != name && other.contains(name));
+        let exact = if is_ambiguous { " --exact" } else { "" };
         format!(
-            "{}{previous}{version}{placement} --seed {} --exact --only {name}",
+            "{}{previous}{version}{placement} --seed {}{exact} --only {name}",
             self.command,
             planned.repetition_seed(seed)
         )

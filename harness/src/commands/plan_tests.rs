@@ -156,7 +156,7 @@ impl Sample {
     async fn assert_reruns_are_the_same(&self) {
         for command in [self.without_contract(), self.with_contract(json!({})) + " --from other"] {
             let first = plan(&command).await;
-            let rerun = rerun_command(&arguments(&command), first.system.overlay_option());
+            let rerun = rerun_command(&arguments(&command), first.system.overlay_option(), &first.tests);
             // The rerun commands of the other scenarios differ from the first one's only in the scenario name.
             let upgrades = first.applying().filter(|planned| planned.starts_from_previous_release());
             for planned in first.applying().take(1).chain(upgrades) {

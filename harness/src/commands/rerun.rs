@@ -3,7 +3,9 @@
 use crate::cli::{KeepClusters, RunArgs};
 use gauntlet_core::Redactor;
 use gauntlet_engine::RerunCommand;
+use gauntlet_experiments::custom::Test;
 use gauntlet_experiments::search::Settings;
+use gauntlet_scenarios::registry;
 use serde_json::Value;
 use std::fmt::Display;
 use std::path::Path;
@@ -12,9 +14,16 @@ use std::time::Duration;
 /// Builds the commands that repeat the run or one of its scenarios. Options for report locations are left out.
 ///
 /// `overlay` names the deployed overlay if the command needs `--overlay` to select it.
-pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>) -> RerunCommand {
+pub fn rerun_command(arguments: &RunArgs, overlay: Option<&str>, tests: &[&'static Test]) -> RerunCommand {
     let previous = arguments.from.iter().map(|from| format!(" --from {}", quoted(from))).collect();
-    RerunCommand { command: command(arguments, overlay), previous, selection: selection(arguments), search: None }
+    let scenario_names = registry::with_tests(tests).into_iter().flat_map(|scenario| scenario.info().names()).collect();
+    RerunCommand {
+        command: command(arguments, overlay),
+        previous,
+        selection: selection(arguments),
+        search: None,
+        scenario_names,
+    }
 }
 
 /// The options that only a search has.
@@ -174,7 +183,7 @@ mod tests {
     #[test]
     fn rerunning_a_repetition_uses_the_same_seed() {
         let given = arguments("gauntlet run --only redis.failover,drain --repeat 4");
-        let rerun = rerun_command(&given, Some("production"));
+        let rerun = rerun_command(&given, Some("production"), &[]);
         for planned_then in selected(&given, &[]).unwrap() {
             let then = planned_then.seed(Seed(7));
             let command = rerun.scenario(&planned_then, Seed(7), None);
@@ -188,9 +197,19 @@ mod tests {
     }
 
     #[test]
+    fn a_scenario_is_selected_exactly_only_if_another_name_contains_its_name() {
+        let given = arguments("gauntlet run --only pod.kill");
+        let planned = selected(&given, &[]).unwrap();
+        let mut rerun = rerun_command(&given, None, &[]);
+        assert!(rerun.scenario(&planned[0], Seed(7), None).ends_with("--seed 7 --only pod.kill"));
+        rerun.scenario_names.push("pod.kill-twice");
+        assert!(rerun.scenario(&planned[0], Seed(7), None).ends_with("--seed 7 --exact --only pod.kill"));
+    }
+
+    #[test]
     fn a_deployment_without_a_contract_has_no_overlay() {
         let given = arguments("gauntlet run './my deploy' --only deployment");
-        let command = rerun_command(&given, None).run(Seed(7));
+        let command = rerun_command(&given, None, &[]).run(Seed(7));
         assert!(command.starts_with("gauntlet run './my deploy' --cluster embedded"), "{command}");
         assert!(command.ends_with("--seed 7 --only deployment"), "{command}");
     }
@@ -199,7 +218,7 @@ mod tests {
     fn only_an_upgrade_is_rerun_with_the_previous_release() {
         let given = arguments("gauntlet run new --from old --only release.upgrade,pod.kill");
         for planned in selected(&given, &[]).unwrap() {
-            let command = rerun_command(&given, None).scenario(&planned, Seed(7), None);
+            let command = rerun_command(&given, None, &[]).scenario(&planned, Seed(7), None);
             assert_eq!(command.contains("--from old"), command.ends_with("release.upgrade"), "{command}");
         }
     }
@@ -236,7 +255,7 @@ mod tests {
         ] {
             let first = arguments(given);
             let overlay = first.overlay.clone().unwrap_or("production".to_owned());
-            let command = rerun_command(&first, Some(&overlay)).run(Seed(7));
+            let command = rerun_command(&first, Some(&overlay), &[]).run(Seed(7));
             let mut parsed = arguments(&command);
             assert_eq!((parsed.seed.take(), parsed.overlay.take()), (Some(7), Some(overlay)), "{command}");
             let expected = RunArgs { seed: None, overlay: None, ..first };

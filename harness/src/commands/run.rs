@@ -97,7 +97,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
     let reporters = Reporters::new(reporters(&arguments, &directory, summary, verbose));
     let rendered = system.charts().into_iter().flat_map(|chart| chart.objects.iter().chain(&chart.later_hooks));
     redact(&mut arguments.chart.set, rendered);
-    let rerun = rerun_command(&arguments, system.overlay_option());
+    let rerun = rerun_command(&arguments, system.overlay_option(), &tests);
     let rerun = RerunCommand { search: search.map(search_options), ..rerun };
     let part_of = arguments.shard.map(|shard| Whole {
         shard,
