@@ -31,7 +31,7 @@ pub fn find(beside: &[PathBuf]) -> Result<Vec<&'static Test>, Error> {
     Ok(tests)
 }
 
-/// Reads the test in this file. The test is named after the file.
+/// Reads the test in this file. A test with one experiment has its name; any other is named after the file.
 ///
 /// # Errors
 /// As [`find`].
@@ -47,8 +47,9 @@ pub fn read(path: &Path) -> Result<&'static Test, Error> {
     if let Some(entry) = entries.iter().find(|entry| entry.name.value != stem && !names.insert(entry.name.as_str())) {
         return Err(unusable(&entry.name.problem(&file, "another experiment of this file has this name")));
     }
+    let name = if let [only] = &entries[..] { only.name.value.clone() } else { stem.into_owned() };
     let entries = entries.into_iter().map(with_objects).collect::<Result<_, _>>()?;
-    Ok(Test::new(&stem, entries))
+    Ok(Test::new(&name, &file, entries))
 }
 
 fn unusable(problem: &Problem) -> Error {

@@ -38,8 +38,9 @@ pub struct Test {
 
 impl Test {
     /// Creates a test and leaks it, because plans refer to their scenarios until the program ends.
-    fn new(name: &str, entries: Vec<Schedule>) -> &'static Self {
-        let description = entries.first().and_then(|entry| entry.description.as_deref()).unwrap_or(SUMMARY);
+    fn new(name: &str, file: &str, entries: Vec<Schedule>) -> &'static Self {
+        let description = entries.first().and_then(|entry| entry.description.clone());
+        let description = description.unwrap_or_else(|| format!("runs the steps in {file}"));
         let summary = description.split_whitespace().collect::<Vec<_>>().join(" ").leak();
         Box::leak(Box::new(Self { name: files::scenario_name(name).leak(), summary, entries }))
     }
