@@ -2,10 +2,11 @@
 
 use crate::model::RunModel;
 use gauntlet_core::coverage::{self, Coverage, Data, Gap, Program, Requests};
+use gauntlet_core::words::list;
 use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
-pub const COLUMNS: [&str; 5] = ["workload", "ran as", "requests", "data", "faults"];
+pub const COLUMNS: [&str; 5] = ["workload", "ran from", "clients sent", "data", "faults"];
 
 /// A row for each workload; none if no scenario has run on a cluster.
 pub fn rows(run: &RunModel) -> Vec<[String; 5]> {
@@ -19,6 +20,18 @@ pub fn rows(run: &RunModel) -> Vec<[String; 5]> {
         ]
     };
     workloads(run).into_iter().map(row).collect()
+}
+
+/// Explains the rows whose data is verified although no client wrote any, as in a test of backups.
+pub fn verified_without_writes(run: &RunModel) -> Option<String> {
+    let is_unwritten = |coverage: &Coverage| coverage.requests.iter().all(|sent| *sent > Requests::Writes);
+    let names: Vec<String> = workloads(run)
+        .into_iter()
+        .filter(|(_, coverage)| is_unwritten(coverage) && coverage.data.last() == Some(&Data::Verified))
+        .map(|(name, _)| name)
+        .collect();
+    let meaning = "`verified` means that the data stored before the backup or the fault was read back afterwards";
+    (!names.is_empty()).then(|| format!("No client wrote to {}. There, {meaning}.", list(&names)))
 }
 
 /// What was not tested and does not affect the exit code: a sentence for each reason.
@@ -58,8 +71,8 @@ fn listed<'a>(words: impl Iterator<Item = &'a str>) -> String {
 
 fn program(program: Program) -> &'static str {
     match program {
-        Program::Real => "image",
-        Program::Packaged => "package",
+        Program::Real => "its image",
+        Program::Packaged => "host package",
         Program::Stub => "stub",
     }
 }
@@ -71,7 +84,7 @@ fn requests(sent: &BTreeSet<Requests>) -> &'static str {
         Some(Requests::Urls) => "reads",
         Some(Requests::Probes) => "health checks",
         Some(Requests::Connections) => "TCP only",
-        None => "none",
+        None => "nothing",
     }
 }
 
@@ -154,8 +167,17 @@ mod tests {
             [(Data::FilesOnly, "verified"), (Data::LossNotJudged, "partly verified"), (Data::Lost, "lost")]
         {
             let run = run_with([db("a", other, "kill-pods"), db("a", Data::Verified, "cordon")]);
-            assert_eq!(rows(&run), [["db", "image", "none", expected, "drain, kill"]]);
+            assert_eq!(rows(&run), [["db", "its image", "nothing", expected, "drain, kill"]]);
         }
+    }
+
+    #[test]
+    fn verified_data_is_explained_if_no_client_wrote() {
+        let restored = db("a", Data::Verified, "wipe");
+        let written = Coverage { requests: [Requests::Writes].into(), ..restored.clone() };
+        assert_eq!(verified_without_writes(&run_with([restored.clone(), written])), None);
+        let note = verified_without_writes(&run_with([restored.clone(), restored])).unwrap();
+        assert!(note.starts_with("No client wrote to db."), "{note}");
     }
 
     #[test]
@@ -163,8 +185,8 @@ mod tests {
         let faults = ["cordon", "crash-container", "kill-pods", "node-outage", "rolling-restart", "traffic"];
         let busy = Coverage { faults: faults.map(str::to_owned).into(), ..db("a", Data::Verified, "") };
         let terminal = crate::table::render(&run_with([busy.clone(), busy]), std::path::Path::new("r"), false);
-        let first = "  db        image   none      verified  drain, crash, kill, node-outage,";
-        assert!(terminal.contains(first) && terminal.contains(&format!("\n{:40}restart, network\n", "")), "{terminal}");
+        let first = "  db        its image  nothing       verified  drain, crash, kill, node-outage,";
+        assert!(terminal.contains(first) && terminal.contains(&format!("\n{:47}restart, network\n", "")), "{terminal}");
     }
 
     #[test]

@@ -65,7 +65,7 @@ fn the_headline_counts_expected_failures() {
     let run = run(&["a"], |_| {}, with(Outcome::ExpectedFailure));
     assert_eq!(
         headline(&judge_all(&run)).unwrap(),
-        "1 of 1 promise in the contract checked; 1 of them failed as expected"
+        "This run checked the only promise of the contract; 1 failed as expected"
     );
 }
 
@@ -119,7 +119,7 @@ fn a_promise_passes_only_in_part_until_all_of_its_scenarios_have_a_result() {
         let run = run(&["a", "b"], both, with(Outcome::Passed).into_iter().chain(of_b).collect());
         let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
-        assert_eq!(headline(&judge_all(&run)).unwrap().ends_with("; 1 of them passed (in part)"), expected == partly);
+        assert_eq!(headline(&judge_all(&run)).unwrap().ends_with("; 1 passed (in part)"), expected == partly);
     }
 }
 
@@ -165,7 +165,7 @@ fn promises_of_another_system_are_listed_but_not_counted() {
     assert_eq!(word_and_reason(&run), ("skipped", "the system depot checks it".to_owned()));
     assert_eq!(
         headline(&judge_all(&run)).unwrap(),
-        "0 of 0 promises in the contract checked; 1 more left to another system"
+        "This run checked no promise of the contract; 1 more left to another system"
     );
 }
 
@@ -196,7 +196,7 @@ fn every_promise_is_in_every_report_with_its_reason() {
     let started = Event::RunStarted(RunHeader { promises, ..header.clone() });
     let run = model(std::iter::once(started).chain(with(Outcome::Passed)));
     let promises = judge_all(&run);
-    assert_eq!(headline(&promises).as_deref(), Some("1 of 3 promises in the contract checked"));
+    assert_eq!(headline(&promises).as_deref(), Some("This run checked 1 of the 3 promises of the contract"));
     let passed = format!("passed: {}", promises[0].promised.id);
     assert_eq!(by_result(&promises), [passed.as_str(), "skipped (no entry refers to it): logs, tokens"]);
     let many = [vec![promises[0].clone(); 11], vec![promises[1].clone()]].concat();

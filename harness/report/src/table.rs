@@ -163,7 +163,7 @@ fn workloads(run: &RunModel) -> String {
         let faults_column = (2 + cells.chars().count()).min(WIDTH - FAULTS_WIDTH);
         wrap::hanging(&(cells + &printable(faults)), 2, faults_column)
     };
-    rows.iter().map(line).collect()
+    rows.iter().map(line).chain(coverage::verified_without_writes(run).map(|text| note(&text, 2))).collect()
 }
 
 fn not_tested(run: &RunModel) -> String {

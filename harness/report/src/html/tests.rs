@@ -111,7 +111,7 @@ fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
         seen.checks.extend(std::iter::repeat_n(other, others));
         let page = page(vec![Event::RunStarted(header), finished("a", seen.judge(), seen)]);
         assert_eq!(headline(&page), expected);
-        assert!(page.contains("1 of 1 promise in the contract checked; 1 of them passed (settings only)."));
+        assert!(page.contains("This run checked the only promise of the contract; 1 passed (settings only)."));
     }
 }
 

@@ -52,7 +52,7 @@ pub fn essential(event: &Event) -> Option<String> {
 
 /// A check that failed, was inconclusive or gave a warning, on one line.
 fn problem(result: &CheckResult) -> Option<String> {
-    let in_full = || format!("{}: {}", result.check.title(), result.finding);
+    let in_full = || format!("expected that {}; seen: {}", result.check.title(), result.finding);
     let text = match result.outcome {
         Outcome::Failed | Outcome::Inconclusive => {
             let without_examples = result.failure().filter(|_| result.is_failed() && lists_examples(result));
@@ -85,14 +85,14 @@ pub fn progress(event: &Event) -> Option<String> {
                 .as_ref()
                 .map_or(scenarios.clone(), |whole| format!("{scenarios} in shard {}", whole.shard));
             let deployment = deployment(&header.system, &header.overlay);
-            let provider = &header.provider;
+            let cluster = cluster(&header.provider);
             Some(format!(
-                "run {}: {deployment}{mutant}, cluster {provider}, seed {}, {scenarios}",
+                "run {}: testing {deployment}{mutant} on {cluster}, {scenarios}, seed {}",
                 header.run, header.seed
             ))
         }
         Event::StageFinished { stage: Stage::SteadyState, took_ms } => {
-            Some(format!("system startup took {}", span(*took_ms)))
+            Some(format!("waited {} for the deployment to become ready", span(*took_ms)))
         }
         Event::ScenarioStarted { scenario, summary, .. } => Some(format!("[{scenario}] {summary}")),
         // The next trial's line shows the progress of the search.
@@ -106,9 +106,21 @@ pub fn progress(event: &Event) -> Option<String> {
     }
 }
 
-/// The name of what is tested. Manifests without a contract have an overlay with the name of the system.
+/// The name of what is tested. An overlay is left out if its name adds nothing.
 fn deployment(system: &str, overlay: &str) -> String {
-    if system == overlay { system.to_owned() } else { format!("{system} (overlay {overlay})") }
+    if [system, "default"].contains(&overlay) {
+        system.to_owned()
+    } else {
+        format!("the {overlay} overlay of {system}")
+    }
+}
+
+fn cluster(provider: &str) -> String {
+    match provider {
+        "embedded" => "Gauntlet's own local cluster".to_owned(),
+        "kubeconfig" => "an existing cluster".to_owned(),
+        other => format!("a {other} cluster"),
+    }
 }
 
 /// Additional lines for `--verbose`.

@@ -298,9 +298,10 @@ mod tests {
 
     #[test]
     fn a_failed_check_has_a_line_in_each_scenario_and_a_warning_in_the_first() {
-        for (outcome, start, count) in
-            [(Outcome::Failed, "[a] check failed: a replica takes over", 2), (Outcome::Warning, "[a] warning: ", 1)]
-        {
+        for (outcome, start, count) in [
+            (Outcome::Failed, "[a] check failed: expected that a replica takes over", 2),
+            (Outcome::Warning, "[a] warning: ", 1),
+        ] {
             let mut terminal = Terminal::new(LOG, PathBuf::new(), false);
             let result = observations(outcome).checks.remove(0);
             let records = ["a", "b"]

@@ -4,7 +4,7 @@ use super::verdict::skipped;
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
 use gauntlet_core::event::RunHeader;
 use gauntlet_core::expected_failure::ExpectedFailure;
-use gauntlet_core::words::{list, plural};
+use gauntlet_core::words::list;
 use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -114,7 +114,7 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
         .count()
     {
         0 => String::new(),
-        count => format!("; {count} of them {words}"),
+        count => format!("; {count} {words}"),
     };
     let counted = [
         (EXPECTED_FAILURE, "failed as expected"),
@@ -127,10 +127,13 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
         0 => String::new(),
         count => format!("; {count} more left to another system"),
     };
-    let headline = format!(
-        "{judged} of {} in the contract checked{caveats}{other_system_clause}",
-        plural(applicable_count, "promise")
-    );
+    let checked = match (judged, applicable_count) {
+        (0, 0 | 1) => "no promise of the contract".to_owned(),
+        (1, 1) => "the only promise of the contract".to_owned(),
+        (_, all) if judged == all => format!("all {all} promises of the contract"),
+        (_, all) => format!("{judged} of the {all} promises of the contract"),
+    };
+    let headline = format!("This run checked {checked}{caveats}{other_system_clause}");
     (!promises.is_empty()).then_some(headline)
 }
 

@@ -117,7 +117,7 @@ fn independent_mariadb_servers_behind_one_service_fail() {
 
 fn a_client_writes_through_a_connection_pooler() {
     live_test::require_root();
-    assert_ends(include_str!("pooled.yaml"), "--only pod.kill", 0, &["pooler package writes"]);
+    assert_ends(include_str!("pooled.yaml"), "--only pod.kill", 0, &["pooler host package writes"]);
 }
 
 /// A TCP proxy named `front` that listens on `port` and forwards each connection to `target`, a host and a port.
