@@ -16,6 +16,7 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::error::WithContext;
 use gauntlet_core::manifests::endpoint::Endpoint;
 use gauntlet_core::status::Status;
+use gauntlet_core::words::plural;
 use gauntlet_core::{CheckResult, Error, Finding, Situation, Subject, built_in_check, check_kinds};
 use gauntlet_engine::InspectionContext;
 use gauntlet_engine::bus::now_us;
@@ -405,7 +406,8 @@ impl<'a> Fleet<'a> {
     ) -> Result<(), Error> {
         if !self.progress_of(is_wanted, more, deadline).await? {
             self.ctx.suspect(format!(
-                "not every client has succeeded {more} times again within {}",
+                "not every client has completed {} again within {}",
+                plural(more as usize, "successful operation"),
                 HumanDuration(deadline)
             ));
         }
@@ -455,7 +457,10 @@ impl<'a> Fleet<'a> {
             let behind: Vec<String> = behind.map(|((client, group), _)| display_name(client, group.as_ref())).collect();
             if behind.is_empty() { Ok(()) } else { Err(format!("not yet: {}", behind.join(", "))) }
         };
-        Ok(self.ctx.poll_until(&format!("every client to succeed {more} times"), deadline, poll).await)
+        Ok(self
+            .ctx
+            .poll_until(&format!("{} of every client", plural(more as usize, "successful operation")), deadline, poll)
+            .await)
     }
 
     /// Waits until the client of that store or endpoint has completed `more` publishes that began after this call, with

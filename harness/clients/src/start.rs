@@ -10,7 +10,7 @@ use gauntlet_core::contract::records::Records;
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::event::Phase;
 use gauntlet_core::manifests::endpoint::Endpoint;
-use gauntlet_core::words::count;
+use gauntlet_core::words::{count, plural};
 use gauntlet_core::{Control, Error, Proof, findings};
 use gauntlet_engine::{InspectionContext, ScenarioContext};
 use std::time::Duration;
@@ -21,7 +21,7 @@ findings! {
     NoLoad = "no-load" => "the test runs no clients, so only its own steps check the deployment";
     pub ClientsStalled { operations: u64, is_after_backup: bool } = "clients-stalled" => {
         let when = if *is_after_backup { "after the backup" } else { "without the fault" };
-        format!("not every client succeeded {} times {when}", count(*operations))
+        format!("not every client completed {} {when}", plural(*operations as usize, "successful operation"))
     };
 }
 

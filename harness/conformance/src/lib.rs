@@ -30,7 +30,7 @@ use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::objective::Serving;
 use gauntlet_core::contract::reference::Ref;
 use gauntlet_core::manifests::{Manifest, Manifests, quantity};
-use gauntlet_core::property::{ABSENT, Compared, PropertyDifference, or_absent};
+use gauntlet_core::property::{ABSENT, Compared, EXISTS, PropertyDifference, or_absent};
 use serde_json::Value;
 use std::fmt::Display;
 
@@ -138,7 +138,7 @@ impl Comparison {
     /// A comparison that reports a missing object.
     fn missing(what: impl Display) -> Self {
         let mut comparison = Self::default();
-        comparison.expect(what, false, "to exist", ABSENT);
+        comparison.expect(what, false, EXISTS, ABSENT);
         comparison
     }
 

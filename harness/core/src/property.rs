@@ -26,6 +26,9 @@ impl Compared {
 /// The value of an object that does not exist, or of a field that is not set.
 pub const ABSENT: &str = "nothing";
 
+/// The expected value of an object that is missing.
+pub const EXISTS: &str = "to exist";
+
 /// A property that is not as promised. Each value is either quoted from a manifest, a contract or a store, or a
 /// descriptive phrase.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,9 +45,12 @@ impl PropertyDifference {
     }
 }
 
-/// `replicas: 2, promised 3`
+/// `replicas: 2, promised 3`, or `the Service does not exist`
 impl fmt::Display for PropertyDifference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.expected == EXISTS {
+            return write!(f, "the {} does not exist", self.property);
+        }
         write!(f, "{}: {}, promised {}", self.property, self.found, self.expected)
     }
 }
