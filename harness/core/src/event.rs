@@ -173,10 +173,10 @@ pub struct Promised {
     pub unconfirmed: bool,
     /// The scenarios that check the promise; empty if no contract entry refers to it.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub judged_by: BTreeSet<String>,
+    pub checked_by: BTreeSet<String>,
     /// The bundled system whose contract checks the promise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub judged_in: Option<String>,
+    pub checked_by_system: Option<String>,
     /// The program responsible for the promise, if it did not run: only its settings are then checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub absent_program: Option<String>,

@@ -142,8 +142,8 @@ fn promised(system: &System, scenarios: &[&'static dyn Scenario]) -> Vec<Promise
         reference: promise.reference.clone(),
         at: promise.at.as_ref().map(|at| at.value.clone()),
         unconfirmed: contract.is_unconfirmed(promise.id.as_str()),
-        judged_by: judges.get(promise.id.as_str()).cloned().unwrap_or_default(),
-        judged_in: promise.judged_in.clone(),
+        checked_by: judges.get(promise.id.as_str()).cloned().unwrap_or_default(),
+        checked_by_system: promise.checked_by_system.clone(),
         absent_program: contract.absent_program(promise).map(str::to_owned),
     };
     let expected = built_in_check::ALL.into_iter().map(Promised::from);

@@ -88,7 +88,7 @@ fn scenarios_without_result<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str
     };
     let done: BTreeSet<&str> =
         run.outcomes.iter().filter(has_result).map(|outcome| base_name(&outcome.scenario)).collect();
-    let checking_scenarios = run.promise(id).into_iter().flat_map(|promised| &promised.judged_by);
+    let checking_scenarios = run.promise(id).into_iter().flat_map(|promised| &promised.checked_by);
     checking_scenarios.map(String::as_str).filter(|name| !done.contains(name)).collect()
 }
 
@@ -107,10 +107,10 @@ fn is_proven(outcome: &ScenarioOutcome) -> bool {
 fn why_not_checked<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
     let Some(header) = &run.header else { return NotJudged::NoEntry };
     let Some(promised) = run.promise(id) else { return NotJudged::NoEntry };
-    if let Some(system) = &promised.judged_in {
+    if let Some(system) = &promised.checked_by_system {
         return NotJudged::OtherSystem { system };
     }
-    let checking_scenarios = &promised.judged_by;
+    let checking_scenarios = &promised.checked_by;
     if checking_scenarios.is_empty() {
         let program = promised.absent_program.as_deref();
         return program.map_or(NotJudged::NoEntry, |program| NotJudged::NeedsProgram { program });

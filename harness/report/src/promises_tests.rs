@@ -11,7 +11,7 @@ use gauntlet_core::{Finding, Observations};
 /// A run with one promise, which the scenario `a` checks.
 fn run(scenarios: &[&str], change: impl Fn(&mut Promised), events: Vec<Event>) -> RunModel {
     let Event::RunStarted(mut header) = header(scenarios) else { unreachable!("a header") };
-    header.promises[0].judged_by = BTreeSet::from(["a".to_owned()]);
+    header.promises[0].checked_by = BTreeSet::from(["a".to_owned()]);
     change(&mut header.promises[0]);
     let stub = header.promises[0].absent_program.clone().map(|program| (program, "a stub".to_owned()));
     header.stubs.extend(stub);
@@ -51,7 +51,7 @@ fn a_promise_is_passed_failed_or_skipped_with_a_reason() {
         (run(&["a"], same, empty.clone()), ("skipped", "the run ended before a")),
         (run(&["b"], same, empty.clone()), ("skipped", "not selected: a")),
         (
-            run(&["b"], |promised| promised.judged_by = BTreeSet::new(), empty),
+            run(&["b"], |promised| promised.checked_by = BTreeSet::new(), empty),
             ("skipped", "no entry of the contract refers to it"),
         ),
     ] {
@@ -104,7 +104,7 @@ fn a_promise_of_which_something_was_skipped_has_passed_in_part() {
 
 #[test]
 fn a_promise_passes_only_in_part_until_all_of_its_scenarios_have_a_result() {
-    let both = |promised: &mut Promised| promised.judged_by = ["a", "b"].map(str::to_owned).into();
+    let both = |promised: &mut Promised| promised.checked_by = ["a", "b"].map(str::to_owned).into();
     let passed = observations(Outcome::Passed);
     let nothing = Observations::default;
     let partly = ("passed", "only in part; no result from b");
@@ -160,7 +160,7 @@ fn observed_behaviour_proves_a_promise_of_an_external_program() {
 
 #[test]
 fn promises_of_another_system_are_listed_but_not_counted() {
-    let elsewhere = |promised: &mut Promised| promised.judged_in = Some("depot".into());
+    let elsewhere = |promised: &mut Promised| promised.checked_by_system = Some("depot".into());
     let run = run(&["b"], elsewhere, vec![]);
     assert_eq!(word_and_reason(&run), ("skipped", "the system depot checks it".to_owned()));
     assert_eq!(
@@ -172,7 +172,7 @@ fn promises_of_another_system_are_listed_but_not_counted() {
 #[test]
 fn a_promise_without_a_judge_needs_the_program_that_enforces_it() {
     let enforced = |promised: &mut Promised| {
-        promised.judged_by.clear();
+        promised.checked_by.clear();
         promised.absent_program = Some("shop/api".into());
     };
     let expected = "it needs the real shop/api, which does not run here".to_owned();
@@ -185,7 +185,7 @@ fn every_promise_is_in_every_report_with_its_reason() {
     let also = |id: &str, reference: &str| Promised {
         id: id.into(),
         reference: reference.into(),
-        judged_by: BTreeSet::new(),
+        checked_by: BTreeSet::new(),
         ..header.promises[0].clone()
     };
     let promises = vec![

@@ -36,7 +36,7 @@ fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
     let mut deployments = contract.overlays.keys().filter_map(|overlay| contract.for_overlay(Some(overlay)));
     let mut has_judge =
         || deployments.any(|deployment| plan::judges(&scenarios(contract), deployment).contains_key(id));
-    promise.judged_in.is_some()
+    promise.checked_by_system.is_some()
         || (contract.absent_program(promise).is_some() && !has_judge())
         || expected_failures.any(|entry| entry.promise.value == id && entry.subject.is_none() && entry.check.is_none())
 }

@@ -136,7 +136,7 @@ mod tests {
             for deployment in contract.overlays.keys().filter_map(|overlay| contract.for_overlay(Some(overlay))) {
                 let judges = plan::judges(&scenarios, deployment);
                 for promise in deployment.promises() {
-                    let elsewhere = promise.judged_in.as_deref().is_some_and(systems::is_known);
+                    let elsewhere = promise.checked_by_system.as_deref().is_some_and(systems::is_known);
                     if elsewhere || judges.contains_key(promise.id.as_str()) {
                         continue;
                     }

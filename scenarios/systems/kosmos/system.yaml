@@ -129,7 +129,7 @@ promises:
   - id: etcd.backup
     says: Snapshots of etcd are taken, and a cluster is restored from one
     # With servers in place of those within K3s.
-    judgedIn: kosmos-control-plane
+    checkedBySystem: kosmos-control-plane
     reference: kosmos.md, Cluster Operations, Backup etcd
 
 prerequisites:

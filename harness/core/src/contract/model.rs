@@ -235,7 +235,7 @@ pub struct Promise {
     pub enforced_by: Option<Ref>,
     /// The bundled system whose contract checks this promise, if the promise is not about what this contract deploys.
     #[serde(default)]
-    pub judged_in: Option<String>,
+    pub checked_by_system: Option<String>,
     /// The overlays to which the promise applies; empty means all.
     #[serde(default)]
     pub overlays: OverlayFilter,
