@@ -455,24 +455,29 @@ impl CheckResult {
         Self { moment: Some(moment), ..self }
     }
 
-    /// Marks this result as belonging to a promise with `unconfirmed: true`, which no person has reviewed yet. The
-    /// result then does not affect the verdict. Its original outcome is kept in `unconfirmed_outcome`.
+    /// Marks this result as belonging to a promise with `unconfirmed: true`, which no person has reviewed yet. A
+    /// failure becomes a warning, and anything else is skipped, so the result does not affect the verdict. Its original
+    /// outcome is kept in `unconfirmed_outcome`.
     #[must_use]
     pub fn unconfirmed(self) -> Self {
-        Self { unconfirmed_outcome: Some(self.outcome), outcome: Outcome::Unconfirmed, ..self }
+        let seen = self.seen_outcome();
+        let is_failure = matches!(seen, Outcome::Failed | Outcome::Warning);
+        let outcome = if is_failure { Outcome::Warning } else { Outcome::Skipped };
+        Self { unconfirmed_outcome: Some(seen), outcome, ..self }
     }
 
-    /// Turns a warning into a failure if the run is strict (`--strict`).
+    /// Turns a warning into a failure if the run is strict (`--strict`), unless the promise is unconfirmed.
     #[must_use]
     pub fn strict(self, is_strict: bool) -> Self {
-        let outcome = if is_strict && self.outcome == Outcome::Warning { Outcome::Failed } else { self.outcome };
+        let fails = is_strict && self.confirmed_outcome() == Some(Outcome::Warning);
+        let outcome = if fails { Outcome::Failed } else { self.outcome };
         Self { outcome, ..self }
     }
 
     /// Turns a failure or a warning into an expected failure, which does not affect the verdict.
     #[must_use]
     pub fn expected_to_fail(self) -> Self {
-        let is_failure = matches!(self.outcome, Outcome::Failed | Outcome::Warning);
+        let is_failure = matches!(self.confirmed_outcome(), Some(Outcome::Failed | Outcome::Warning));
         let outcome = if is_failure { Outcome::ExpectedFailure } else { self.outcome };
         Self { outcome, ..self }
     }
@@ -505,6 +510,15 @@ impl CheckResult {
     /// The observed outcome, even if the promise is unconfirmed.
     pub fn seen_outcome(&self) -> Outcome {
         self.unconfirmed_outcome.unwrap_or(self.outcome)
+    }
+
+    /// The outcome, or `None` if the promise is unconfirmed.
+    pub fn confirmed_outcome(&self) -> Option<Outcome> {
+        (!self.is_unconfirmed()).then_some(self.outcome)
+    }
+
+    pub fn is_unconfirmed(&self) -> bool {
+        self.unconfirmed_outcome.is_some()
     }
 
     pub fn is_failed(&self) -> bool {

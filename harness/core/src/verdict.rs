@@ -312,7 +312,7 @@ impl Observations {
         {
             return Verdict::Skipped { reason: SkipReason::NotApplicable { cause: cause.clone() } };
         }
-        let judged = || self.checks.iter().filter(|result| result.outcome != Outcome::Skipped);
+        let judged = || self.checks.iter().filter(|result| result.confirmed_outcome() != Some(Outcome::Skipped));
         let is_nothing_judged = judged().next().is_none();
         if is_nothing_judged && !self.checks.is_empty() && self.faults.is_empty() {
             return Verdict::Skipped { reason: self.skip_reason() };
@@ -321,7 +321,7 @@ impl Observations {
         if self.faults.is_empty() && !self.without_fault {
             reasons.push(Reason::NoFault);
         }
-        let confirmed = judged().filter(|result| result.outcome != Outcome::Unconfirmed).count();
+        let confirmed = judged().filter(|result| !result.is_unconfirmed()).count();
         if is_nothing_judged {
             reasons.push(Reason::NoCheck);
         } else if confirmed == 0 {

@@ -138,10 +138,25 @@ fn skipped_checks_do_not_affect_the_verdict() {
 }
 
 #[test]
+fn a_check_of_an_unconfirmed_promise_is_a_warning_or_skipped_even_in_a_strict_run() {
+    for (seen, expected) in [
+        (Outcome::Failed, Outcome::Warning),
+        (Outcome::Warning, Outcome::Warning),
+        (Outcome::Passed, Outcome::Skipped),
+        (Outcome::Inconclusive, Outcome::Skipped),
+    ] {
+        let result = check(seen).unconfirmed().strict(true).expected_to_fail();
+        assert_eq!((result.outcome, result.seen_outcome()), (expected, seen));
+    }
+}
+
+#[test]
 fn where_nothing_is_confirmed_the_verdict_says_so() {
-    let checks = vec![check(Outcome::Failed).unconfirmed()];
-    let verdict = Observations { faults: vec![proven()], checks, ..Observations::default() }.judge();
-    assert_eq!(verdict, Verdict::Inconclusive { reasons: vec![Reason::NothingConfirmed] });
+    for seen in [Outcome::Failed, Outcome::Passed] {
+        let checks = vec![check(seen).unconfirmed()];
+        let verdict = Observations { faults: vec![proven()], checks, ..Observations::default() }.judge();
+        assert_eq!(verdict, Verdict::Inconclusive { reasons: vec![Reason::NothingConfirmed] });
+    }
 }
 
 #[test]

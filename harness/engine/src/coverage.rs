@@ -218,7 +218,7 @@ impl<'a> ScenarioFacts<'a> {
             is_read_back.then(|| match result.seen_outcome() {
                 Outcome::Passed => Data::Verified,
                 Outcome::Failed | Outcome::Warning | Outcome::ExpectedFailure => Data::Lost,
-                Outcome::Inconclusive | Outcome::Unconfirmed | Outcome::Skipped => Data::LossNotJudged,
+                Outcome::Inconclusive | Outcome::Skipped => Data::LossNotJudged,
             })
         };
         self.seen.checks.iter().filter_map(data_status).max()

@@ -13,8 +13,6 @@ pub enum Outcome {
     Warning,
     /// The outcome could not be determined.
     Inconclusive,
-    /// No person has confirmed the promise, so the result is reported but does not affect the verdict.
-    Unconfirmed,
     /// The check failed, but is listed as an expected failure, so it does not affect the verdict.
     ExpectedFailure,
     /// The check could not be applied, for example because a stub ran in place of the real program. It is reported but

@@ -9,14 +9,14 @@ use gauntlet_core::{ExitCode, Outcome};
 pub fn line(run: &RunModel) -> String {
     let verdict_counts = ["passed", "failed", "inconclusive", "skipped"].map(|word| {
         let suffix = if word == "passed" { run.passed_suffix() } else { "" };
-        (run.count(word), format!("{} {word}{suffix}", run.count(word)))
+        let unfinished = if word == "inconclusive" { run.unjudged().len() } else { 0 };
+        let count = run.count(word) + unfinished;
+        (count, format!("{count} {word}{suffix}"))
     });
     let checks = run.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
-    let unjudged = run.unjudged().len();
     let untested = coverage::gaps(run).len();
     let counted = |count: usize, noun: &str| (count, plural(count, noun));
     let other_counts = [
-        (unjudged, format!("{unjudged} without a verdict")),
         counted(checks.filter(|check| check.outcome == Outcome::ExpectedFailure).count(), "expected failure"),
         counted(run.warnings().len(), "warning"),
         (untested, format!("{} not tested", plural(untested, "part"))),

@@ -49,9 +49,8 @@ pub fn gaps(run: &RunModel) -> Vec<String> {
 /// failed verdict would otherwise hide those subjects.
 fn untested_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult> {
     let has_failed = checks.iter().any(CheckResult::is_failed);
-    checks
-        .iter()
-        .filter(move |check| check.outcome == Outcome::Skipped || (has_failed && coverage::is_untested(&check.check)))
+    let is_skipped = |result: &CheckResult| result.confirmed_outcome() == Some(Outcome::Skipped);
+    checks.iter().filter(move |check| is_skipped(check) || (has_failed && coverage::is_untested(&check.check)))
 }
 
 /// The coverage of each workload, by name. A name includes the namespace if two workloads share it.

@@ -6,7 +6,7 @@ use crate::diff::is_worse;
 use crate::model::{RunModel, ScenarioOutcome};
 use gauntlet_core::check::pairs;
 use gauntlet_core::checks::recheck::Recheck;
-use gauntlet_core::{CheckResult, ExitCode, Observations, Outcome, Verdict};
+use gauntlet_core::{CheckResult, ExitCode, Observations, Verdict};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -80,22 +80,10 @@ fn check(result: &CheckResult) -> Value {
         "id": result.check.id.to_string(),
         "title": result.check.title(),
         "promise": result.check.promise,
-        "status": check_status(result),
+        "status": result.outcome,
         "code": result.finding.code,
         "message": result.finding.to_string(),
     })
-}
-
-/// A check of an unconfirmed promise is a warning if it failed, and otherwise skipped.
-fn check_status(result: &CheckResult) -> &'static str {
-    match (result.outcome, result.unconfirmed_outcome) {
-        (Outcome::Passed, _) => "passed",
-        (Outcome::Failed, _) => "failed",
-        (Outcome::Inconclusive, _) => "inconclusive",
-        (Outcome::ExpectedFailure, _) => "expected-failure",
-        (Outcome::Warning, _) | (Outcome::Unconfirmed, Some(Outcome::Failed | Outcome::Warning)) => "warning",
-        (Outcome::Skipped | Outcome::Unconfirmed, _) => "skipped",
-    }
 }
 
 /// The scenarios of two runs, each with the checks whose status differs.
@@ -114,7 +102,8 @@ pub fn diff(before: &RunModel, after: &RunModel) -> Value {
 fn compared(name: &str, before: Option<&ScenarioOutcome>, after: Option<&ScenarioOutcome>) -> Value {
     let [old, new] = [before, after]
         .map(|outcome| outcome.map(|outcome| outcome.observations.checks.as_slice()).unwrap_or_default());
-    let changed = pairs(old, new).into_iter().filter(|(old, new)| old.map(check_status) != new.map(check_status));
+    let outcome = |result: &CheckResult| result.outcome;
+    let changed = pairs(old, new).into_iter().filter(|(old, new)| old.map(outcome) != new.map(outcome));
     json!({
         "name": name,
         "before": before.map(side),
@@ -170,6 +159,7 @@ mod tests {
     use super::*;
     use crate::model::tests::{finished, header, model, observations};
     use gauntlet_core::Event;
+    use gauntlet_core::Outcome;
 
     fn run_with(outcome: Outcome, exit: ExitCode) -> RunModel {
         let seen = observations(outcome);

@@ -15,7 +15,7 @@ use crate::text::verdict::{control, reasons};
 use chrono::DateTime;
 use gauntlet_core::verdict::FaultRecord;
 
-use gauntlet_core::{Metric, Observations, Verdict};
+use gauntlet_core::{CheckResult, Metric, Observations, Verdict};
 use quick_junit::{NonSuccessKind, Property, Report, TestCase, TestCaseStatus, TestSuite};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -225,10 +225,10 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> TestCase
         case.status.set_description(format!("{reasons}\n\nrun again: {}{directory}", outcome.rerun));
     }
     let observations = &outcome.observations;
-    let checks = observations.checks.iter().map(|r| {
-        let why_expected = run.why_expected(r).map_or(String::new(), |why| format!("; {why}"));
-        format!("{}: {}: {}{why_expected}", run.word(r), r.check.title(), r.finding)
-    });
+    let check = |result: &CheckResult| {
+        format!("{}: {}: {}", text::check::word(result), result.check.title(), run.observed(result))
+    };
+    let checks = observations.checks.iter().map(check);
     let faults = observations.faults.iter().map(fault);
     // Jenkins and GitLab turn attachments into links. Each needs its own line.
     let files = attachments(run, outcome).into_iter();

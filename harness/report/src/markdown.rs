@@ -80,7 +80,7 @@ pub fn render(run: &RunModel) -> String {
         let _ = writeln!(text, "| {name} | {} | {took} | {} |", outcome.verdict.word(), metrics(outcome));
     }
     for name in run.unjudged() {
-        let _ = writeln!(text, "| {} | no verdict | | the run ended early |", escaped(name));
+        let _ = writeln!(text, "| {} | inconclusive | | the run ended early |", escaped(name));
     }
     text.push_str(&workloads(run));
     for repeated in repeats::from_run(run) {
@@ -240,7 +240,7 @@ mod tests {
         let error = Event::Error { stage: Stage::Cluster, message: "not root".into(), hints: vec!["sudo".into()] };
         let text = render(&model([header(&["a"]), error]));
         assert!(text.contains("could not bring up the cluster: not root. Hint: sudo"), "{text}");
-        assert!(text.contains("| a | no verdict |"), "{text}");
+        assert!(text.contains("| a | inconclusive |"), "{text}");
     }
 
     #[test]

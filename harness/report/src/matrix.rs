@@ -25,7 +25,6 @@ pub fn render(matrix: &Matrix) -> String {
 fn line(cell: &Cell) -> String {
     let mark = match cell.outcome {
         Some(Outcome::Failed) => "FAILED",
-        Some(Outcome::Unconfirmed) => "warning (table not confirmed)",
         Some(Outcome::Warning) => "warning",
         _ => "inconclusive",
     };

@@ -210,9 +210,10 @@ impl RunModel {
         planned.map(String::as_str).filter(|name| self.outcome(name).is_none()).collect()
     }
 
-    /// The label of a result. It says so if the program responsible for the promise did not run.
-    pub fn word(&self, result: &CheckResult) -> &'static str {
-        text::promise::word_of_check(self.header.as_ref(), result)
+    /// The finding of a result, followed by what limits the meaning of its outcome, and by why a failure is expected.
+    pub fn observed(&self, result: &CheckResult) -> String {
+        let why_expected = self.why_expected(result).map_or(String::new(), |why| format!("; {why}"));
+        text::check::observed(self.header.as_ref(), result) + &why_expected
     }
 
     /// Caveats for the whole report, such as unconfirmed promises and programs that did not run.
@@ -294,7 +295,7 @@ impl RunModel {
     /// not repeated as a warning.
     pub fn warnings(&self) -> BTreeSet<String> {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
-        let line = |result: &CheckResult| match result.failure() {
+        let line = |result: &CheckResult| match result.failure().filter(|_| !result.is_unconfirmed()) {
             Some(failure) => format!("warning: {failure} ({})", result.check.promise),
             None => describe_result(result),
         };
@@ -393,14 +394,17 @@ impl ScenarioOutcome {
         first_failures.into_iter().map(lines).collect()
     }
 
-    /// Lines for unconfirmed promises: details of checks that did not pass, and a count of the rest.
+    /// Lines for the skipped checks of unconfirmed promises: details of those that would not have passed, and a count
+    /// of the rest. The failed checks of these promises are among the run's warnings.
     pub fn unconfirmed(&self) -> Vec<String> {
-        let checks = self.observations.checks.iter().filter(|result| result.outcome == Outcome::Unconfirmed);
+        let is_skipped = |result: &&CheckResult| result.is_unconfirmed() && result.outcome == Outcome::Skipped;
+        let checks = self.observations.checks.iter().filter(is_skipped);
         let (passed, others): (Vec<&CheckResult>, Vec<&CheckResult>) =
             checks.partition(|result| result.seen_outcome() == Outcome::Passed);
         let mut lines: Vec<String> = others.into_iter().map(describe_result).collect();
         if !passed.is_empty() {
-            lines.push(format!("skipped (promise not confirmed): {} would have passed", plural(passed.len(), "check")));
+            let checks = plural(passed.len(), "check");
+            lines.push(format!("skipped: {checks} would have passed, but {}", text::check::NOT_CONFIRMED));
         }
         lines
     }
@@ -410,7 +414,7 @@ impl ScenarioOutcome {
 fn describe_result(result: &CheckResult) -> String {
     let word = text::check::word(result);
     let title = result.check.title();
-    format!("{word}: {title} ({}): {}", result.check.promise, result.finding)
+    format!("{word}: {title} ({}): {}", result.check.promise, text::check::observed(None, result))
 }
 
 #[cfg(test)]

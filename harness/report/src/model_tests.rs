@@ -178,8 +178,9 @@ fn unconfirmed_promises_and_stubs_are_caveats() {
             "the real programs of these images were not run: shop/web: a stub that answers on 80 and does nothing",
         ]
     );
-    let lines = run.outcomes[0].unconfirmed();
-    assert!(lines[0].starts_with("warning (promise not confirmed): a replica takes over"), "{lines:?}");
+    let lines = run.warnings();
+    assert!(lines[0].starts_with("warning: a replica takes over"), "{lines:?}");
+    assert!(lines[0].ends_with("; the promise is not confirmed"), "{lines:?}");
 }
 
 #[test]

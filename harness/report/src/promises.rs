@@ -29,8 +29,9 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     let all =
         run.outcomes.iter().flat_map(|outcome| outcome.observations.checks.iter().map(move |result| (outcome, result)));
     let results: Vec<(&ScenarioOutcome, &CheckResult)> = all.filter(|(_, result)| result.check.promise == id).collect();
-    let first_with =
-        |wanted: Outcome| results.iter().find(|(_, result)| result.outcome == wanted).map(|(_, result)| *result);
+    let first_with = |wanted: Outcome| {
+        results.iter().find(|(_, result)| result.confirmed_outcome() == Some(wanted)).map(|(_, result)| *result)
+    };
     let scenarios = |predicate: &dyn Fn(&ScenarioOutcome, &CheckResult) -> bool| -> BTreeSet<&'a str> {
         let matching = results.iter().filter(|(outcome, result)| predicate(outcome, result));
         matching.map(|(outcome, _)| outcome.scenario.as_str()).collect()
@@ -66,9 +67,8 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
             scenarios => PromiseResult::PassedWithout { scenarios },
         },
         (None, Some(check)) => PromiseResult::NotJudged(NotJudged::Open { check }),
-        (None, None) if first_with(Outcome::Unconfirmed).is_some() => {
-            let has_failed =
-                results.iter().any(|(_, result)| matches!(result.seen_outcome(), Outcome::Failed | Outcome::Warning));
+        (None, None) if results.iter().any(|(_, result)| result.is_unconfirmed()) => {
+            let has_failed = results.iter().any(|(_, result)| result.outcome == Outcome::Warning);
             PromiseResult::NotJudged(NotJudged::Unconfirmed { has_failed })
         }
         (None, None) if !results.is_empty() => {

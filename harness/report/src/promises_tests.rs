@@ -99,7 +99,7 @@ fn a_promise_of_which_something_was_skipped_has_passed_in_part() {
     let open = seen.checks[0].check.named("other").skipped(Finding::quote("a stub answers"));
     seen.checks.push(open);
     let run = run(&["a"], |_| {}, vec![finished("a", seen.judge(), seen)]);
-    assert_eq!(word_and_reason(&run), ("passed", "only in part; skipped: a stub answers".to_owned()));
+    assert_eq!(word_and_reason(&run), ("passed", "not all checks ran: a stub answers".to_owned()));
 }
 
 #[test]
@@ -107,7 +107,7 @@ fn a_promise_passes_only_in_part_until_all_of_its_scenarios_have_a_result() {
     let both = |promised: &mut Promised| promised.checked_by = ["a", "b"].map(str::to_owned).into();
     let passed = observations(Outcome::Passed);
     let nothing = Observations::default;
-    let partly = ("passed", "only in part; no result from b");
+    let partly = ("passed", "not all checks ran: no result from b");
     for (of_b, expected) in [
         (None, partly),
         (Some(finished("b", lacking(Capability::StopNode), nothing())), partly),
@@ -119,7 +119,10 @@ fn a_promise_passes_only_in_part_until_all_of_its_scenarios_have_a_result() {
         let run = run(&["a", "b"], both, with(Outcome::Passed).into_iter().chain(of_b).collect());
         let (word, why) = word_and_reason(&run);
         assert_eq!((word, why.as_str()), expected);
-        assert_eq!(headline(&judge_all(&run)).unwrap().ends_with("; 1 passed (in part)"), expected == partly);
+        assert_eq!(
+            headline(&judge_all(&run)).unwrap().ends_with("; 1 of them had checks that did not run"),
+            expected == partly
+        );
     }
 }
 
@@ -128,7 +131,10 @@ fn a_promise_of_an_absent_program_is_configured_or_failed() {
     let absent = |promised: &mut Promised| promised.absent_program = Some("shop/web".into());
     let passed = run(&["a"], absent, with(Outcome::Passed));
     let directory = std::path::Path::new("r");
-    assert_eq!(word_and_reason(&passed), ("passed", "settings only: shop/web enforces it, but did not run".to_owned()));
+    assert_eq!(
+        word_and_reason(&passed),
+        ("passed", "only the settings were checked, because shop/web did not run".to_owned())
+    );
     for report in [
         crate::model::tests::words(&crate::table::render(&passed, directory, false)),
         crate::table::details(&passed),
@@ -136,7 +142,7 @@ fn a_promise_of_an_absent_program_is_configured_or_failed() {
         crate::html::render(&passed).unwrap(),
         crate::junit::render(&passed, directory).unwrap(),
     ] {
-        assert!(report.contains("settings only"), "{report}");
+        assert!(report.contains("only the settings"), "{report}");
     }
     assert_eq!(word_and_reason(&run(&["a"], absent, with(Outcome::Failed))).0, "failed");
 }
@@ -154,7 +160,7 @@ fn observed_behaviour_proves_a_promise_of_an_external_program() {
         let events = [Event::RunStarted(header), finished("a", seen.judge(), seen)];
         word_and_reason(&model(events)).1
     };
-    assert_eq!(run_with(vec![setting()]), "settings only: a policy engine enforces it, but did not run");
+    assert_eq!(run_with(vec![setting()]), "only the settings were checked, because a policy engine did not run");
     assert_eq!(run_with(vec![setting(), Finding::quote("a pod was refused")]), "");
 }
 

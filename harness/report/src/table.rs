@@ -100,7 +100,7 @@ fn scenarios(run: &RunModel, directory: &Path, colour: bool) -> String {
     }
     text.push_str(&skipped_scenarios(run, &skipped));
     text.extend(
-        run.unjudged().iter().map(|name| prose(&format!("{name:name_width$}  no verdict: the run ended early"), 2)),
+        run.unjudged().iter().map(|name| prose(&format!("{name:name_width$}  inconclusive: the run ended early"), 2)),
     );
     text
 }
@@ -301,7 +301,7 @@ mod tests {
     fn an_unconfirmed_promise_that_seems_to_fail_is_neither_passed_nor_failed() {
         let text = words(&render(&an_unconfirmed_promise_seems_to_fail(), Path::new("r"), false));
         assert!(text.contains(" a inconclusive"), "{text}");
-        assert!(text.contains("warning (promise not confirmed): a replica takes over from the lost primary"), "{text}");
+        assert!(text.contains("warning: a replica takes over from the lost primary"), "{text}");
         assert!(!text.contains("passed") && !text.contains("failed"), "{text}");
         assert!(text.contains("1 of 1 promises are unconfirmed and affect no verdict"), "{text}");
     }

@@ -84,11 +84,13 @@ fn with_recorded_qualifiers(old: Option<&CheckResult>, new: &CheckResult) -> Che
     if let Some(old) = old.filter(had_external_cause) {
         return old.clone();
     }
+    if old.is_some_and(CheckResult::is_unconfirmed) {
+        return new.clone().unconfirmed();
+    }
     match old.map(|old| old.outcome) {
         Some(Outcome::Skipped) if new.outcome == Outcome::Passed => {
             CheckResult { outcome: Outcome::Skipped, ..new.clone() }
         }
-        Some(Outcome::Unconfirmed) => new.clone().unconfirmed(),
         Some(Outcome::ExpectedFailure) => new.clone().expected_to_fail(),
         old => new.clone().strict(old == Some(Outcome::Failed)),
     }
@@ -204,7 +206,7 @@ mod tests {
         let row = |outcome| rechecked(&seen, &[checked("a", outcome)]).rows.remove(0);
         assert!(!row(Outcome::Passed).differs());
         assert!(row(Outcome::Failed).differs());
-        assert_eq!(row(Outcome::Failed).new.outcome, Outcome::Unconfirmed);
+        assert_eq!(row(Outcome::Failed).new.outcome, Outcome::Warning);
     }
 
     #[test]

@@ -230,7 +230,7 @@ pub struct Promise {
     #[serde(default)]
     pub built_in_checks: Vec<Located<String>>,
     /// The program that enforces the promise: the name of an image under `images`, or a `from` under `crds`. If a
-    /// stub or nothing runs in its place, a promise that passes is reported as *passed (settings only)*.
+    /// stub or nothing runs in its place, reports say that only the settings were checked.
     #[serde(default)]
     pub enforced_by: Option<Ref>,
     /// The bundled system whose contract checks this promise, if the promise is not about what this contract deploys.

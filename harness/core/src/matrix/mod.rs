@@ -149,7 +149,7 @@ impl PolicyEffect {
 impl Cell {
     /// Whether the cell was probed and is not as expected.
     pub fn differs(&self) -> bool {
-        matches!(self.outcome, Some(Outcome::Failed | Outcome::Inconclusive | Outcome::Warning | Outcome::Unconfirmed))
+        matches!(self.outcome, Some(Outcome::Failed | Outcome::Inconclusive | Outcome::Warning))
     }
 }
 
@@ -167,19 +167,17 @@ pub struct Tally {
     pub failed: usize,
     pub inconclusive: usize,
     pub warnings: usize,
-    /// Cells that differ from an unconfirmed table.
-    pub unconfirmed: usize,
     pub open: usize,
 }
 
 impl Matrix {
-    /// The matrix for an unconfirmed table: no cell passes or fails, and differences are only reported.
+    /// The matrix for an unconfirmed table: no cell passes or fails, and differences are warnings.
     pub fn unconfirmed(mut self) -> Self {
         for cell in &mut self.cells {
             match cell.outcome {
                 None => {}
                 Some(Outcome::Passed) => (cell.outcome, cell.finding) = (None, Some(CellFinding::AsUnconfirmed)),
-                Some(_) => cell.outcome = Some(Outcome::Unconfirmed),
+                Some(_) => cell.outcome = Some(Outcome::Warning),
             }
         }
         self
@@ -192,7 +190,6 @@ impl Matrix {
             failed: count(Some(Outcome::Failed)),
             inconclusive: count(Some(Outcome::Inconclusive)),
             warnings: count(Some(Outcome::Warning)),
-            unconfirmed: count(Some(Outcome::Unconfirmed)),
             open: count(None),
         }
     }
@@ -229,6 +226,6 @@ mod tests {
         let outcomes = [Some(Outcome::Passed), Some(Outcome::Failed), Some(Outcome::Inconclusive), None];
         let matrix = Matrix { cells: outcomes.map(|outcome| cell(&[(ProbeResult::Open, 1)], outcome)).to_vec() };
         let tally = matrix.unconfirmed().tally();
-        assert_eq!(tally, Tally { unconfirmed: 2, open: 2, ..Tally::default() });
+        assert_eq!(tally, Tally { warnings: 2, open: 2, ..Tally::default() });
     }
 }

@@ -24,15 +24,11 @@ pub fn connection(cell: &Cell) -> String {
 
 /// How many cells are of each kind.
 pub fn tally(tally: &Tally) -> String {
-    let Tally { passed, failed, inconclusive, warnings, open, unconfirmed } = tally;
-    let cells = passed + failed + inconclusive + warnings + open + unconfirmed;
+    let Tally { passed, failed, inconclusive, warnings, open } = tally;
+    let cells = passed + failed + inconclusive + warnings + open;
     let text =
         format!("{cells} cells: {passed} as expected, {failed} failed, {inconclusive} inconclusive, {open} skipped");
-    let text = if *warnings > 0 { format!("{text}, {warnings} with a warning") } else { text };
-    match unconfirmed {
-        0 => text,
-        n => format!("{text}, {n} with a warning (table not confirmed)"),
-    }
+    if *warnings > 0 { format!("{text}, {warnings} with a warning") } else { text }
 }
 
 /// Why a cell did not pass; empty without a finding.

@@ -143,7 +143,6 @@ fn verdict(cell: &Cell) -> (&'static str, &'static str) {
         Some(Outcome::Failed | Outcome::ExpectedFailure) => ("failed", "failed"),
         Some(Outcome::Warning) => ("warning", "warning"),
         Some(Outcome::Inconclusive | Outcome::Skipped) => ("inconclusive", "inconclusive"),
-        Some(Outcome::Unconfirmed) => ("warning", "warning (table not confirmed)"),
         None => ("open", "left open"),
     }
 }
@@ -151,7 +150,7 @@ fn verdict(cell: &Cell) -> (&'static str, &'static str) {
 fn sign(cell: &Cell) -> CellStyle {
     let (class, shape) = match (cell.outcome, &cell.expected) {
         (Some(Outcome::Failed | Outcome::ExpectedFailure), _) => ("failed", "✕"),
-        (Some(Outcome::Warning | Outcome::Unconfirmed), _) => ("inconclusive", "!"),
+        (Some(Outcome::Warning), _) => ("inconclusive", "!"),
         (Some(Outcome::Inconclusive | Outcome::Skipped), _) => ("inconclusive", "?"),
         (Some(Outcome::Passed), Expected::Allowed(_)) => ("allowed", "●"),
         (Some(Outcome::Passed), _) => ("denied", "·"),

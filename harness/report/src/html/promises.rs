@@ -13,10 +13,8 @@ pub struct PromiseRow {
     pub id: String,
     pub says: String,
     pub cited: Citation,
-    /// The verdict that selects the colour.
-    pub word: &'static str,
     /// The label of the result.
-    pub mark: &'static str,
+    pub word: &'static str,
     pub why: Option<String>,
     /// How many of the promise's checks passed.
     pub count: Option<String>,
@@ -98,19 +96,13 @@ fn row(run: &RunModel, id: &str, result: &PromiseResult<'_>) -> PromiseRow {
             }
         }
     }
-    let word = match result {
-        PromiseResult::Passed => "passed",
-        PromiseResult::Failed { .. } => "failed",
-        _ => "inconclusive",
-    };
     PromiseRow {
         id: id.to_owned(),
         says: run.promise(id).map_or(String::new(), |promised| promised.says.clone()),
         cited: Citation::new(run, id),
-        word,
-        mark: text::promise::word(result),
+        word: text::promise::word(result),
         // For a failed promise, the links already name the scenarios.
-        why: text::promise::why(result).filter(|_| word == "inconclusive"),
+        why: text::promise::why(result).filter(|_| !matches!(result, PromiseResult::Failed { .. })),
         count: count(&checks),
         scenarios,
     }
@@ -118,15 +110,15 @@ fn row(run: &RunModel, id: &str, result: &PromiseResult<'_>) -> PromiseRow {
 
 /// How many of a promise's checks passed; `None` without checks.
 fn count(checks: &[&CheckResult]) -> Option<String> {
-    let count_with = |wanted: Outcome| checks.iter().filter(|result| result.outcome == wanted).count();
-    let counted = checks.len() - count_with(Outcome::Unconfirmed);
+    let passed = checks.iter().filter(|result| result.outcome == Outcome::Passed).count();
+    let counted = checks.iter().filter(|result| !result.is_unconfirmed()).count();
     match (checks.len(), counted) {
         (0, _) => None,
         (all, 0) => {
             let would_pass = checks.iter().filter(|result| result.seen_outcome() == Outcome::Passed).count();
             Some(format!("{would_pass} of {} would have passed, and none counts", plural(all, "check")))
         }
-        _ => Some(format!("{} of {} passed", count_with(Outcome::Passed), plural(counted, "check"))),
+        _ => Some(format!("{passed} of {} passed", plural(counted, "check"))),
     }
 }
 

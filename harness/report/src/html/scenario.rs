@@ -88,8 +88,6 @@ pub struct MetricView {
 
 pub struct CheckView {
     pub word: &'static str,
-    /// The label of the outcome. `word` only selects the colour.
-    pub mark: &'static str,
     pub name: String,
     /// A one-sentence summary of the failure, if there is one.
     pub summary: Option<String>,
@@ -263,30 +261,17 @@ fn checks(run: &RunModel, results: &[CheckResult]) -> Vec<CheckView> {
     sorted.sort_by_key(|result| match result.outcome {
         Outcome::Failed => 0,
         Outcome::Inconclusive | Outcome::Warning => 1,
-        Outcome::Unconfirmed => 2,
-        Outcome::ExpectedFailure => 3,
-        Outcome::Skipped => 4,
-        Outcome::Passed => 5,
+        Outcome::ExpectedFailure => 2,
+        Outcome::Skipped => 3,
+        Outcome::Passed => 4,
     });
-    let view = |result: &CheckResult| {
-        let absent_program = run.header.as_ref().and_then(|header| header.absent_program(result));
-        let word = match result.outcome {
-            Outcome::Passed if absent_program.is_none() => "passed",
-            Outcome::Failed => "failed",
-            _ => "inconclusive",
-        };
-        CheckView {
-            word,
-            mark: run.word(result),
-            name: result.check.title(),
-            summary: text::check::summary(result),
-            detail: std::iter::once(result.finding.to_string())
-                .chain(run.why_expected(result))
-                .collect::<Vec<String>>()
-                .join("; "),
-            promise: result.check.promise.clone(),
-            cited: Citation::new(run, &result.check.promise),
-        }
+    let view = |result: &CheckResult| CheckView {
+        word: text::check::word(result),
+        name: result.check.title(),
+        summary: text::check::summary(result),
+        detail: run.observed(result),
+        promise: result.check.promise.clone(),
+        cited: Citation::new(run, &result.check.promise),
     };
     sorted.into_iter().map(view).collect()
 }

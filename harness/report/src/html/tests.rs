@@ -99,7 +99,8 @@ fn the_headline_states_the_runs_result() {
 /// The number of promises that are only configured appears in the section on what was tested.
 #[test]
 fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
-    for (others, expected) in [(0, "1 scenario passed (settings only): 1 check."), (1, "1 scenario passed: 2 checks.")]
+    for (others, expected) in
+        [(0, "1 scenario passed: 1 check. Only the settings were checked."), (1, "1 scenario passed: 2 checks.")]
     {
         let Event::RunStarted(mut header) = header(&["a"]) else { panic!("no header") };
         header.promises[0].absent_program = Some("shop/web".into());
@@ -111,7 +112,7 @@ fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
         seen.checks.extend(std::iter::repeat_n(other, others));
         let page = page(vec![Event::RunStarted(header), finished("a", seen.judge(), seen)]);
         assert_eq!(headline(&page), expected);
-        assert!(page.contains("This run checked the only promise of the contract; 1 passed (settings only)."));
+        assert!(page.contains("This run checked the only promise of the contract; 1 of them had only the settings checked."));
     }
 }
 
@@ -164,7 +165,7 @@ fn a_run_without_confirmed_promises_says_so_and_what_was_not_run() {
     let page = page(unconfirmed_events());
     assert_eq!(headline(&page), "No check counts, because nobody has confirmed the promises.");
     for expected in [
-        "warning (promise not confirmed)",
+        "; the promise is not confirmed",
         "0 of 1 check would have passed, and none counts",
         "the real program was not run",
     ] {

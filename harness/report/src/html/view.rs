@@ -20,6 +20,7 @@ use crate::text;
 use crate::times::PHASES;
 use askama::Template;
 use chrono::DateTime;
+use gauntlet_core::event::RunHeader;
 use gauntlet_core::verdict::Reason;
 use gauntlet_core::words::{plural, sentence, was};
 use gauntlet_core::{CheckResult, ExitCode, Outcome, Verdict};
@@ -237,13 +238,20 @@ fn passed_headline(run: &RunModel) -> String {
     let counts: Vec<String> =
         counts.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| plural(count, noun)).collect();
     let scenarios = plural(run.count("passed"), "scenario");
-    let passed = if is_only_configured(run, &passing) { text::promise::SETTINGS_ONLY } else { "passed" };
+    let is_of_manifests_only = run.header.as_ref().is_some_and(RunHeader::is_of_manifests_only);
+    let limit = if is_of_manifests_only {
+        " The run tested the manifests only."
+    } else if is_only_configured(run, &passing) {
+        " Only the settings were checked."
+    } else {
+        ""
+    };
     let not_applicable = run.outcomes.len() - scope::applicable_count(run);
     let skipped = match run.count("skipped") - not_applicable {
         0 => String::new(),
         count => format!(" {}", scenarios_were(count, "skipped")),
     };
-    format!("{scenarios} {passed}{}: {}.{skipped}", run.passed_suffix(), counts.join(", "))
+    format!("{scenarios} passed: {}.{limit}{skipped}", counts.join(", "))
 }
 
 fn scenarios_were(count: usize, state: &str) -> String {

@@ -1,9 +1,8 @@
 //! Pure functions that map events to output lines.
 
 use crate::matrix;
-use crate::text::check::{lists_examples, word};
+use crate::text::check::{lists_examples, observed, word};
 use crate::text::metric;
-use crate::text::promise::word_of_check;
 use gauntlet_core::coverage::is_untested;
 use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::event::{Event, RunHeader, Stage};
@@ -148,12 +147,9 @@ pub fn verbose(event: &Event, header: Option<&RunHeader>) -> Option<String> {
         Event::Measured { scenario, metric } => {
             Some(format!("[{scenario}] {}: {}", metric::title(metric), metric::value(metric)))
         }
-        Event::Checked { scenario, result } => Some(format!(
-            "[{scenario}] {}: {}: {}",
-            word_of_check(header, result),
-            result.check.title(),
-            result.finding
-        )),
+        Event::Checked { scenario, result } => {
+            Some(format!("[{scenario}] {}: {}: {}", word(result), result.check.title(), observed(header, result)))
+        }
         Event::NetworkMatrix { scenario, matrix } => Some(format!("[{scenario}] {}", matrix::render(matrix))),
         // Shown in the final table or in the HTML report.
         _ => None,

@@ -1,22 +1,39 @@
 //! Outcomes, summaries and moments of check results.
 
 use gauntlet_core::checks::findings::{HistoryChecked, Losses};
+use gauntlet_core::event::RunHeader;
 use gauntlet_core::finding::TimedOut;
 use gauntlet_core::startup::NotStarted;
 use gauntlet_core::{CheckResult, Outcome};
 
-/// The label of a result's outcome. A check of an unconfirmed promise is a warning if it failed, and otherwise skipped.
+/// Why a check is a warning or skipped, whatever it observed.
+pub const NOT_CONFIRMED: &str = "the promise is not confirmed";
+
+/// The label of a result's outcome.
 pub fn word(result: &CheckResult) -> &'static str {
-    match (result.outcome, result.unconfirmed_outcome) {
-        (Outcome::Passed, _) => "passed",
-        (Outcome::Failed, _) => "failed",
-        (Outcome::Warning, _) => "warning",
-        (Outcome::Inconclusive, _) => "inconclusive",
-        (Outcome::ExpectedFailure, _) => "expected failure",
-        (Outcome::Skipped, _) => "skipped",
-        (Outcome::Unconfirmed, Some(Outcome::Failed | Outcome::Warning)) => "warning (promise not confirmed)",
-        (Outcome::Unconfirmed, _) => "skipped (promise not confirmed)",
+    match result.outcome {
+        Outcome::Passed => "passed",
+        Outcome::Failed => "failed",
+        Outcome::Warning => "warning",
+        Outcome::Inconclusive => "inconclusive",
+        Outcome::ExpectedFailure => "expected failure",
+        Outcome::Skipped => "skipped",
     }
+}
+
+/// The finding of a result in the run with this header, followed by what limits the meaning of its outcome.
+pub fn observed(header: Option<&RunHeader>, result: &CheckResult) -> String {
+    let finding = &result.finding;
+    match header.and_then(|header| header.absent_program(result)) {
+        _ if result.is_unconfirmed() => format!("{finding}; {NOT_CONFIRMED}"),
+        Some(program) if result.outcome == Outcome::Passed => format!("{finding}; {}", only_settings(program)),
+        _ => finding.to_string(),
+    }
+}
+
+/// Says that `program`, which enforces a promise, did not run.
+pub fn only_settings(program: &str) -> String {
+    format!("only the settings were checked, because {program} did not run")
 }
 
 /// Summarizes a failed check in one sentence, for readers who know neither the check nor the scenario.

@@ -1,18 +1,17 @@
 //! Text for the results of promises in a run.
 
+use super::check::{NOT_CONFIRMED, only_settings};
 use super::verdict::skipped;
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
-use gauntlet_core::event::RunHeader;
 use gauntlet_core::expected_failure::ExpectedFailure;
 use gauntlet_core::words::list;
-use gauntlet_core::{CheckResult, Outcome};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The label of a promise or check whose settings are as promised, but whose enforcing program did not run.
-pub const SETTINGS_ONLY: &str = "passed (settings only)";
+/// The heading of the promises whose settings are as promised, but whose enforcing program did not run.
+const ONLY_SETTINGS: &str = "passed, but only the settings were checked";
 
-/// The label of a promise of which some checks passed, and the others did not run.
-const IN_PART: &str = "passed (in part)";
+/// The heading of the promises of which some checks passed, and the others did not run.
+const NOT_ALL_CHECKS: &str = "passed, but not all checks ran";
 
 /// The label of a promise whose failures are all expected.
 const EXPECTED_FAILURE: &str = "expected failure";
@@ -37,8 +36,8 @@ pub fn word(result: &PromiseResult<'_>) -> &'static str {
 /// The label of a promise's result with a short reason, by which promises are grouped and counted.
 fn group(result: &PromiseResult<'_>) -> String {
     match result {
-        PromiseResult::PassedInPart { .. } | PromiseResult::PassedWithout { .. } => IN_PART.to_owned(),
-        PromiseResult::Configured { .. } => SETTINGS_ONLY.to_owned(),
+        PromiseResult::PassedInPart { .. } | PromiseResult::PassedWithout { .. } => NOT_ALL_CHECKS.to_owned(),
+        PromiseResult::Configured { .. } => ONLY_SETTINGS.to_owned(),
         PromiseResult::NotJudged(reason) => match short(reason) {
             Some(reason) => format!("{} ({reason})", word(result)),
             None => word(result).to_owned(),
@@ -47,24 +46,15 @@ fn group(result: &PromiseResult<'_>) -> String {
     }
 }
 
-/// The label of a check's outcome in the run with this header.
-pub fn word_of_check(header: Option<&RunHeader>, result: &CheckResult) -> &'static str {
-    let absent_program = header.and_then(|header| header.absent_program(result));
-    match result.outcome {
-        Outcome::Passed if absent_program.is_some() => SETTINGS_ONLY,
-        _ => super::check::word(result),
-    }
-}
-
 /// Explains why the promise did not fully pass, or where it failed. `None` if it passed.
 pub fn why(result: &PromiseResult<'_>) -> Option<String> {
     match result {
         PromiseResult::Passed => None,
-        PromiseResult::PassedInPart { open } => Some(format!("only in part; skipped: {}", open.finding)),
+        PromiseResult::PassedInPart { open } => Some(format!("not all checks ran: {}", open.finding)),
         PromiseResult::PassedWithout { scenarios } => {
-            Some(format!("only in part; no result from {}", names(scenarios)))
+            Some(format!("not all checks ran: no result from {}", names(scenarios)))
         }
-        PromiseResult::Configured { program } => Some(format!("settings only: {program} enforces it, but did not run")),
+        PromiseResult::Configured { program } => Some(only_settings(program)),
         PromiseResult::Failed { scenarios } => Some(format!("in {}", names(scenarios))),
         PromiseResult::Warned { warning } => Some(warning.finding.to_string()),
         PromiseResult::ExpectedFailure { failure, entry } => {
@@ -93,8 +83,8 @@ fn reason_of(reason: &NotJudged<'_>) -> String {
         NotJudged::Skipped { scenario, reason } => format!("{scenario} was skipped: {}", skipped(reason)),
         NotJudged::Inconclusive { scenarios } => format!("in {}", names(scenarios)),
         NotJudged::Open { check } => check.finding.to_string(),
-        NotJudged::Unconfirmed { has_failed: true } => "a check failed, but the promise is not confirmed".to_owned(),
-        NotJudged::Unconfirmed { has_failed: false } => "the promise is not confirmed".to_owned(),
+        NotJudged::Unconfirmed { has_failed: true } => format!("a check failed, but {NOT_CONFIRMED}"),
+        NotJudged::Unconfirmed { has_failed: false } => NOT_CONFIRMED.to_owned(),
         NotJudged::Ended { scenarios } => format!("the run ended before {}", names(scenarios)),
         NotJudged::NothingFound { scenarios } => format!("{} found nothing to check for it", names(scenarios)),
     }
@@ -119,8 +109,8 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let counted = [
         (EXPECTED_FAILURE, "failed as expected"),
         ("warning", "with a warning"),
-        (IN_PART, IN_PART),
-        (SETTINGS_ONLY, SETTINGS_ONLY),
+        (NOT_ALL_CHECKS, "of them had checks that did not run"),
+        (ONLY_SETTINGS, "of them had only the settings checked"),
     ];
     let caveats = counted.map(count_clause).concat();
     let other_system_clause = match promises.len() - applicable_count {

@@ -37,12 +37,16 @@ impl Judgement<'_> {
     /// Records the results, and one matrix that shows them all.
     pub fn record(&self) {
         let by_contract = self.by_contract();
+        let is_confirmed = !self.ctx.is_unconfirmed(self.probe_plan.network.promise.as_str());
         let mut shown = self.by_predictions();
         let mut cells_by_concern: BTreeMap<Concern, Vec<Cell>> = BTreeMap::new();
         let cells = self.probe_plan.plan.cells.iter().zip(self.predictions);
         for (((cell, prediction), by_contract), shown) in cells.zip(by_contract.cells).zip(&mut shown.cells) {
             // A warning only guesses at the author's intent. A confirmed row states it.
-            let has_confirmed_row = !matches!(by_contract.outcome, None | Some(Outcome::Unconfirmed));
+            let has_confirmed_row = is_confirmed && by_contract.outcome.is_some();
+            if by_contract.outcome.is_some() {
+                keep_worse(shown, by_contract);
+            }
             for (concern, meant) in &prediction.meant {
                 let mut judged = self.probed(cell, meant, |_| true).judged(self.enforcement);
                 if judged.outcome == Some(Outcome::Failed) && !has_confirmed_row {
@@ -50,9 +54,6 @@ impl Judgement<'_> {
                     keep_worse(shown, judged.clone());
                 }
                 cells_by_concern.entry(concern.clone()).or_default().push(judged);
-            }
-            if by_contract.outcome.is_some() {
-                keep_worse(shown, by_contract);
             }
         }
         for (concern, cells) in cells_by_concern {
@@ -126,7 +127,7 @@ impl Judgement<'_> {
 
 /// Replaces `shown` with `other` if the outcome of `other` is at least as bad.
 fn keep_worse(shown: &mut Cell, other: Cell) {
-    let order = [Outcome::Passed, Outcome::Unconfirmed, Outcome::Warning, Outcome::Inconclusive, Outcome::Failed];
+    let order = [Outcome::Passed, Outcome::Warning, Outcome::Inconclusive, Outcome::Failed];
     let severity = |cell: &Cell| order.iter().position(|outcome| Some(*outcome) == cell.outcome);
     if severity(&other) >= severity(shown) {
         *shown = other;

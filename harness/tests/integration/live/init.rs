@@ -156,7 +156,7 @@ fn a_failed_unconfirmed_promise_fails_only_once_confirmed() {
         0,
         &[
             "network.matrix  passed",
-            "warning (promise not confirmed): ",
+            "the promise is not confirmed",
             "1 of 1 promises are unconfirmed and affect no verdict: network",
             "stubs ran in place of the programs of",
         ],

@@ -31,7 +31,7 @@ fn a_route_that_its_controller_refuses_is_found_though_a_proxy_answers() {
 
 fn a_promise_with_endpoints_that_have_no_address_passes_only_in_part() {
     let ended = ready("no-address");
-    ended.assert_stdout(0, &["passed (in part): outside"]);
+    ended.assert_stdout(0, &["passed, but not all checks ran: outside"]);
 }
 
 pub fn tests() -> Vec<live_test::Test> {
