@@ -158,8 +158,7 @@ pub fn audit(system: &str, all: &[Audited], exit: ExitCode) -> Value {
 mod tests {
     use super::*;
     use crate::model::tests::{finished, header, model, observations};
-    use gauntlet_core::Event;
-    use gauntlet_core::Outcome;
+    use gauntlet_core::{Event, Outcome};
 
     fn run_with(outcome: Outcome, exit: ExitCode) -> RunModel {
         let seen = observations(outcome);
