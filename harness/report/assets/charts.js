@@ -21,7 +21,8 @@ function overlays(data, colours) {
     u.ctx.fillStyle = colours.fault;
     for (const fault of data.faults) {
       const from = u.valToPos(fault.from / 1000, "x", true);
-      u.ctx.fillRect(from, top, u.valToPos(fault.to / 1000, "x", true) - from, height);
+      const length = u.valToPos(fault.to / 1000, "x", true) - from;
+      u.ctx.fillRect(from, top, Math.max(length, TRACK.minSpan * devicePixelRatio), height);
     }
     u.ctx.restore();
   };
@@ -51,7 +52,7 @@ function compact(value) {
 
 const decades = (u, list) => list.map((value) => ([0.1, 1, 10, 100, 1000, 10000, 100000].includes(value) ? value : null));
 
-// One pane. `spec`: series with their colours, the unit, the height, whether the scale is logarithmic.
+// One pane. `spec`: the title, series with their colours, the unit, the height, whether the scale is logarithmic.
 function pane(host, data, spec, shared) {
   const { colours, area } = shared;
   const over = overlays(data, colours);
@@ -81,7 +82,7 @@ function pane(host, data, spec, shared) {
     scales: { x: { time: false }, y: spec.log ? { distr: 3, range } : { range } },
     axes: [x, y],
     series: [{}, ...spec.series.map((one) => ({
-      stroke: one.colour, fill: one.fill, width: one.width ?? 1.5, points: { show: false },
+      stroke: one.colour, fill: one.fill, width: one.width ?? 1.5, dash: one.dash, points: { show: false },
       paths: one.bars ? uPlot.paths.bars({ size: [0.9, 14], align: 1 }) : undefined, spanGaps: false,
     }))],
     hooks: {
@@ -99,7 +100,10 @@ function pane(host, data, spec, shared) {
       }],
     },
   };
-  return new uPlot(options, [data.seconds, ...spec.series.map((one) => one.values)], host);
+  const box = element("div", { class: "pane" });
+  if (!area.narrow) box.append(element("span", { class: "pane-title" }, spec.title));
+  host.append(box);
+  return new uPlot(options, [data.seconds, ...spec.series.map((one) => one.values)], box);
 }
 
 function sum(a, b) {
@@ -111,20 +115,21 @@ function clientPanes(host, data, client, group, shared, last) {
   const c = shared.colours;
   const errors = sum(group.failed, group.unknown);
   const hasErrors = largest([errors]) > 0;
-  const specs = [{ height: 78, series: [{ values: group.ok, colour: c.ok, fill: c.okFill }] }];
+  const successes = { values: group.ok, colour: c.ok, fill: c.okFill };
+  const specs = [{ title: "successful requests per second", height: 78, series: [successes] }];
   // Lost writes had succeeded, so they cover their part of the successes.
   if (client.lost.length && group === client.groups[0]) specs[0].series.push({ values: client.lost, colour: c.failed, fill: c.failed, bars: true, width: 0 });
   // Errors that no failed check is about are the expected effect of the fault.
   const [unknown, failed] = client.is_blamed ? [c.unknown, c.failed] : [c.line, c.dim];
   if (hasErrors) {
     specs.push({
-      height: 50,
+      title: "errors per second", height: 50,
       series: [{ values: errors, colour: unknown, fill: unknown, bars: true, width: 0 }, { values: group.failed, colour: failed, fill: failed, bars: true, width: 0 }],
     });
   }
   specs.push({
-    height: 78, log: true, suffix: " ms", ticks: last,
-    series: [{ values: group.p99, colour: c.p99, width: 1 }, { values: group.p95, colour: c.p95, width: 1 }, { values: group.p50, colour: c.p50 }],
+    title: "latency", height: 78, log: true, suffix: " ms", ticks: last,
+    series: [{ values: group.p99, colour: c.p99, width: 1 }, { values: group.p95, colour: c.p95, dash: [5, 3] }, { values: group.p50, colour: c.p50 }],
   });
   return specs.map((spec) => pane(host, data, spec, shared));
 }

@@ -38,24 +38,25 @@ class Timeline {
   build() {
     const button = (text, title, act) => element("button", { type: "button", title, onclick: act }, text);
     const tools = [
-      button("show all", "show the whole scenario (0)", () => this.whole()),
+      button("reset zoom", "show the whole scenario (0)", () => this.whole()),
       button("−", "zoom out (−)", () => this.scale(2)),
       button("+", "zoom in (+)", () => this.scale(0.5)),
       button("←", "earlier (shift ←)", () => this.pan(-0.4)),
       button("→", "later (shift →)", () => this.pan(0.4)),
     ];
-    if (this.data.faults.length) tools.splice(1, 0, button("go to fault", "zoom to the fault (f)", () => this.toFault()));
-    if (this.data.moments.length) tools.splice(1, 0, button("go to failure", "zoom to the moment at which a check failed (b)", () => this.toMoment()));
+    if (this.data.faults.length) tools.splice(1, 0, button("zoom to fault", "zoom to the fault (f)", () => this.toFault()));
+    if (this.data.moments.length) tools.splice(1, 0, button("zoom to failure", "zoom to the moment at which a check failed (b)", () => this.toMoment()));
     const quiet = this.data.pods.filter((pod) => !pod.changed).length;
     if (quiet) tools.push(this.podSwitch(quiet));
     this.readout = element("p", { class: "readout", "aria-live": "off" });
     this.tracks = svg("svg", { class: "tracks", role: "img", "aria-label": "Phases, faults, actions, Kubernetes events and pods over time" });
+    this.trackKeys = element("div", { class: "track-keys" });
     this.panes = element("div", { class: "panes" });
     this.stage = element("div", {
       class: "stage", tabindex: "0", role: "group",
       "aria-label": "Timeline of " + this.host.dataset.name + ". The left and right arrow keys move the cursor; with shift they move the view. Plus and minus zoom. 0 shows the whole scenario, f the fault, and b the failure.",
       onkeydown: (event) => this.press(event),
-    }, this.tracks, this.panes);
+    }, this.tracks, this.trackKeys, this.panes);
     this.tracks.addEventListener("pointermove", (event) => this.hover(event));
     this.tracks.addEventListener("click", (event) => this.hover(event));
     this.host.append(element("div", { class: "tools", role: "toolbar", "aria-label": "Zoom" }, ...tools), this.readout, this.stage);
@@ -101,7 +102,7 @@ class Timeline {
 
   clientHead(client, group) {
     const errors = largest([group.failed, group.unknown]) > 0;
-    const head = element("div", { class: "client-head" }, element("strong", {}, client.name));
+    const head = element("div", { class: "client-head" }, element("strong", {}, "Client " + client.name));
     if (client.groups.length > 1) {
       const choose = element("select", { "aria-label": "Which operations of " + client.name, onchange: (event) => { this.groups.set(client.name, +event.target.value); this.draw(); } });
       client.groups.forEach((one, n) => {
@@ -111,11 +112,11 @@ class Timeline {
       });
       head.append(choose);
     }
-    head.append(key("ok", "succeeded/s"));
-    if (client.lost.length) head.append(key("failed", "acknowledged and lost/s"));
-    const keys = client.is_blamed ? [key("failed", "refused/s"), key("unknown", "unknown/s")] : [key("expected", "refused or unknown/s (tolerated)")];
-    head.append(...(errors ? keys : [element("span", { class: "key" }, "no errors")]));
-    head.append(key("p50", "p50"), key("p95", "p95"), key("p99", "p99"));
+    head.append(key("ok", "succeeded"));
+    if (client.lost.length) head.append(key("failed", "acknowledged, then lost"));
+    const keys = client.is_blamed ? [key("failed", "refused"), key("unknown", "outcome unknown")] : [key("expected", "tolerated")];
+    head.append(element("span", {}, errors ? "errors:" : "no errors"), ...(errors ? keys : []));
+    head.append(element("span", {}, "latency:"), key("p50", "median"), key("p95", "p95"), key("p99", "p99"));
     return head;
   }
 
@@ -123,6 +124,7 @@ class Timeline {
   redraw() {
     const area = this.area();
     drawTracks(this.tracks, this.data, this.view, area, this.allPods);
+    this.trackKeys.replaceChildren(...trackKeys(this.tracks));
     for (const chart of this.charts) chart.setScale("x", { min: this.view.from / 1000, max: this.view.to / 1000 });
     this.mark();
   }

@@ -3,7 +3,37 @@
 // charts.
 
 const SVG = "http://www.w3.org/2000/svg";
-const TRACK = { height: 20, gap: 4, pod: 15, label: 11 };
+const TRACK = { height: 20, gap: 4, pod: 15, minSpan: 6, letter: 6.2 };
+
+// What the colours of the tracks mean: the classes of a shape, its meaning, and other classes of the same colour.
+const TRACK_KEYS = [
+  ["fault", "fault active"],
+  ["lost", "lost writes"],
+  ["pod ready", "pod ready"],
+  ["pod not-ready", "pod starting or not ready", "pod starting", "pod pending"],
+  ["pod failing", "pod failing", "pod failed"],
+  ["pod terminating", "pod terminating"],
+  ["pod succeeded", "pod completed"],
+  ["tick", "action or Kubernetes event"],
+  ["tick warning", "warning event"],
+  ["moment-line", "a check failed"],
+  ["moment-line found", "a failure was detected"],
+];
+
+// The keys of the colours that the drawn `tracks` have.
+function trackKeys(tracks) {
+  const drawn = new Set([...tracks.querySelectorAll("rect, line")].map((shape) => shape.getAttribute("class")));
+  const used = TRACK_KEYS.filter(([kind, , ...others]) => [kind, ...others].some((one) => drawn.has(one)));
+  return used.map(([kind, text]) => element("span", { class: "key" }, swatch(kind), text));
+}
+
+function swatch(kind) {
+  const width = /^(tick|moment-line)/.test(kind) ? 3 : 14;
+  const root = svg("svg", { width, height: 11, "aria-hidden": "true" });
+  if (kind.startsWith("moment-line")) svg("line", { x1: 1.5, x2: 1.5, y1: 0, y2: 11, class: kind }, root);
+  else svg("rect", { width, height: 11, class: kind }, root);
+  return root;
+}
 
 function svg(name, attributes, parent) {
   const element = document.createElementNS(SVG, name);
@@ -39,14 +69,23 @@ function drawTracks(root, data, view, area, allPods) {
     if (!list.length) return;
     label(name, y, height);
     const group = body();
-    for (const span of list) {
-      const left = Math.max(x(span.from), area.left);
-      const width = Math.min(x(span.to), area.width - area.right) - left;
-      if (width <= 0) continue;
+    const end = area.width - area.right;
+    // Phases follow one another, so widening one would cover the next.
+    const minWidth = kind === "phase" ? 1 : TRACK.minSpan;
+    const bars = list.filter((span) => span.to >= view.from && span.from <= view.to).map((span) => {
+      const left = Math.min(Math.max(x(span.from), area.left), end - minWidth);
+      return { span, left, right: Math.max(Math.min(x(span.to), end) - 1, left + minWidth) };
+    });
+    let taken = area.left;
+    bars.forEach(({ span, left, right }, n) => {
       const text = `${span.text}: ${offset(span.from)} to ${offset(span.to)}`;
-      titled(svg("rect", { x: left, y, width: Math.max(width - 1, 1), height, class: kind, rx: 2 }, group), text);
-      if (width > 24) fitted(span.text, left + 5, y + height / 2, width - 8, group);
-    }
+      titled(svg("rect", { x: left, y, width: right - left, height, class: kind, rx: 2 }, group), text);
+      // The label is inside of its bar, or beside it if the bar is too short.
+      const places = [{ from: left, to: right }];
+      const after = { from: right, to: bars[n + 1]?.left ?? end };
+      if (kind !== "phase") places.push(after, { from: taken, to: left, isBefore: true });
+      taken = Math.max(right, fitted(span.text, places, y + height / 2, group));
+    });
     y += height + TRACK.gap;
   };
 
@@ -128,9 +167,14 @@ function shortened(text, letters) {
   return text.length <= letters ? text : text.slice(0, letters - end - 1) + "…" + text.slice(text.length - end);
 }
 
-function fitted(text, x, y, width, parent) {
-  const letters = Math.floor(width / 6.2);
-  if (letters < 3) return;
-  svg("text", { x, y, class: "track-text" }, parent).textContent =
-    text.length <= letters ? text : text.slice(0, letters - 1) + "…";
+// Writes `text` into the first of `places` in which it fits, or else shortened into the widest. Returns where it ends.
+function fitted(text, places, y, parent) {
+  const room = (place) => Math.floor((place.to - place.from - 8) / TRACK.letter);
+  const place = places.find((one) => room(one) >= text.length) ?? places.reduce((a, b) => (room(b) > room(a) ? b : a));
+  const letters = Math.min(room(place), text.length);
+  if (letters < Math.min(text.length, 4)) return 0;
+  const at = place.isBefore ? { x: place.to - 5, "text-anchor": "end" } : { x: place.from + 5 };
+  svg("text", { ...at, y, class: "track-text" }, parent).textContent =
+    letters === text.length ? text : text.slice(0, letters - 1) + "…";
+  return place.isBefore ? place.to : place.from + 5 + letters * TRACK.letter;
 }

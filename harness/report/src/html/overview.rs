@@ -3,6 +3,7 @@
 use super::scenario::{Scenario, duration};
 use crate::model::RunModel;
 use crate::timeline::{FaultWindow, ScenarioTimeline, moments};
+use gauntlet_core::words::plural;
 
 /// The distances between two labels of the time axis, in seconds. A longer run gets a multiple of the last one.
 const STEPS: [u64; 12] = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600];
@@ -70,7 +71,7 @@ fn caption(faults: &[FaultWindow]) -> String {
     match faults {
         [] => "no fault".to_owned(),
         [only] => only.description.clone(),
-        [first, ..] => format!("{} faults: {}, …", faults.len(), first.description),
+        [first, others @ ..] => format!("{}, and {}", first.description, plural(others.len(), "more fault")),
     }
 }
 
@@ -98,7 +99,8 @@ impl Axis {
     fn labels(&self) -> Vec<Mark> {
         let step_ms = step_ms(self.length_ms);
         let offsets = (0..self.length_ms.div_ceil(step_ms)).map(|index| index * step_ms);
-        offsets.map(|offset_ms| self.moment(self.from_ms + offset_ms, duration(offset_ms))).collect()
+        let text = |offset_ms: u64| if offset_ms == 0 { "0s".to_owned() } else { duration(offset_ms) };
+        offsets.map(|offset_ms| self.moment(self.from_ms + offset_ms, text(offset_ms))).collect()
     }
 }
 

@@ -191,7 +191,10 @@ fn the_first_screen_says_what_failed_and_where_it_was_promised() {
     ] {
         assert!(screen.contains(expected), "{expected} is not in {screen}");
     }
-    assert!(screen.contains("Scenario: A primary is killed") && screen.contains("href=\"#scenario-a\""), "{screen}");
+    assert!(
+        screen.contains("What it does: A primary is killed") && screen.contains("href=\"#scenario-a\""),
+        "{screen}"
+    );
 }
 
 #[test]

@@ -25,6 +25,15 @@ use gauntlet_core::verdict::Reason;
 use gauntlet_core::words::{plural, sentence, was};
 use gauntlet_core::{CheckResult, ExitCode, Outcome, Verdict};
 
+/// What each of [`coverage::COLUMNS`] shows.
+const COLUMN_HINTS: [&str; coverage::COLUMNS.len()] = [
+    "",
+    "its own image, or what replaced it",
+    "what the test clients sent to it",
+    "whether it kept what was written",
+    "what Gauntlet did to it",
+];
+
 #[derive(Template)]
 #[template(path = "report.html")]
 pub struct HtmlReport {
@@ -47,6 +56,8 @@ pub struct HtmlReport {
     warnings: Vec<String>,
     /// What was tested of each workload.
     workloads: Vec<[String; 5]>,
+    /// The name and the explanation of each column of `workloads`.
+    workload_columns: Vec<(&'static str, &'static str)>,
     gaps: Vec<String>,
     /// The totals of a search, and the faults that it injected into each workload.
     search: Option<String>,
@@ -123,6 +134,7 @@ impl HtmlReport {
             failures: failures(run),
             warnings: warnings(run),
             workloads: coverage::rows(run),
+            workload_columns: coverage::COLUMNS.into_iter().zip(COLUMN_HINTS).collect(),
             gaps: coverage::gaps(run),
             search: exposure::total(run),
             exposure: exposure::grids(run),
