@@ -112,7 +112,11 @@ fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
         seen.checks.extend(std::iter::repeat_n(other, others));
         let page = page(vec![Event::RunStarted(header), finished("a", seen.judge(), seen)]);
         assert_eq!(headline(&page), expected);
-        assert!(page.contains("This run checked the only promise of the contract; 1 of them had only the settings checked."));
+        assert!(
+            page.contains(
+                "This run checked the only promise of the contract; 1 of them had only the settings checked."
+            )
+        );
     }
 }
 

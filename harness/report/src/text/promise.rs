@@ -109,8 +109,8 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     let counted = [
         (EXPECTED_FAILURE, "failed as expected"),
         ("warning", "with a warning"),
-        (NOT_ALL_CHECKS, "of them had checks that did not run"),
-        (ONLY_SETTINGS, "of them had only the settings checked"),
+        (NOT_ALL_CHECKS, "had checks that did not run"),
+        (ONLY_SETTINGS, "had only the settings checked"),
     ];
     let caveats = counted.map(count_clause).concat();
     let other_system_clause = match promises.len() - applicable_count {
