@@ -29,7 +29,7 @@ pub struct Attempts {
     pub files: Result<FileAttempts, String>,
 }
 
-/// What succeeded on a container's own files.
+/// Which of the attempts on a container's own files succeeded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FileAttempts {
     /// A file was created on the root file system.

@@ -34,9 +34,10 @@ impl fmt::Display for Commit {
     }
 }
 
-/// A short digest of each object, by `Kind namespace/name`. The values of Secrets are left out, since a digest would
-/// let others try passwords, and so are checksum annotations and CA bundles: a chart may generate all three anew
-/// whenever it is rendered.
+/// A short digest of each object, by `Kind namespace/name`.
+///
+/// The digest ignores the values of Secrets, checksum annotations and CA bundles, because a chart may generate them
+/// anew whenever it is rendered. A digest of a Secret's values would also let others guess its passwords.
 pub fn object_digests(objects: &[Value]) -> BTreeMap<String, String> {
     let entry = |object: &Value| {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();

@@ -82,7 +82,7 @@ pub enum Gap {
     NoRecords,
 }
 
-/// One entry for each workload, with all that these entries say about it.
+/// Merges the entries that describe the same workload, so that each workload has one entry.
 pub fn merged<'a>(entries: impl IntoIterator<Item = &'a Coverage>) -> Vec<Coverage> {
     let mut all: Vec<Coverage> = Vec::new();
     for entry in entries {

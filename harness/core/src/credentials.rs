@@ -4,7 +4,8 @@
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The variable in which the agent gets its [`ClientCredentials`], and a store's `cli` its [`Granted::cli_input`].
+/// The environment variable that passes [`ClientCredentials`] to the agent, and [`Granted::cli_input`] to a store's
+/// command-line client.
 pub const VARIABLE: &str = "GAUNTLET_CREDENTIALS";
 
 /// One way to log in. The default is an anonymous connection without TLS.
@@ -57,13 +58,14 @@ pub struct Identity {
     pub key: String,
 }
 
-/// Candidate parts of credentials, which are tried in combination, the most likely first.
+/// Logins, certificates and prefixes that may give access to a store. They are tried in combination, starting with the
+/// most likely ones.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Candidates {
     pub credential_sets: Vec<Credentials>,
     pub identities: Vec<Identity>,
-    /// The prefixes of the patterns to which the server restricts its users.
+    /// The key or subject prefixes to which the server may restrict its users, taken from its permission patterns.
     pub prefixes: Vec<String>,
 }
 

@@ -94,7 +94,8 @@ pub fn hash_bytes(bytes: &[u8]) -> String {
     Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Files and their digests as `sha256sum` lists them. The digest of files is that of this text.
+/// Lists files with their digests, in the format of `sha256sum`. The digest of a set of files is the digest of this
+/// text.
 pub fn listing(files: &BTreeMap<String, String>) -> String {
     files.iter().map(|(path, digest)| format!("{digest}  {path}\n")).collect()
 }

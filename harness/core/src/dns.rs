@@ -20,7 +20,7 @@ pub fn is_subdomain(name: &str) -> bool {
     name.len() <= MAX_SUBDOMAIN_LENGTH && name.split('.').all(is_label)
 }
 
-/// Whether a host of an Ingress matches a name. Its `*` stands for one label.
+/// Whether the `host` of an Ingress rule matches a DNS name. A `*` in `host` matches exactly one label.
 pub fn matches_host(host: &str, name: &str) -> bool {
     match host.strip_prefix("*.") {
         Some(domain) => name.split_once('.').is_some_and(|(_, rest)| rest.eq_ignore_ascii_case(domain)),

@@ -51,7 +51,7 @@ impl Error {
     }
 }
 
-/// Adds context to foreign errors.
+/// Converts errors of other types to an `Error` that names the operation that failed.
 pub trait WithContext<T> {
     /// `doing` describes the operation that failed.
     ///

@@ -142,11 +142,13 @@ impl RunHeader {
         self.promises.iter().filter(|promised| !built_in_check::ALL.iter().any(|expected| expected.id == promised.id))
     }
 
-    /// The program responsible for this result's promise, if it did not run: only its configuration was checked.
+    /// Returns the program that enforces this result's promise, if that program did not run. The result then shows only
+    /// that the program is configured correctly.
     pub fn absent_program(&self, result: &CheckResult) -> Option<&str> {
         let promised = self.promises.iter().find(|promised| promised.id == result.check.promise)?;
         let program = promised.absent_program.as_deref()?;
-        // Without a stub, the cluster may provide the program, and the observed behaviour counts.
+        // If no stub replaces the program, the cluster itself may provide it. A result about observed behaviour is then
+        // a real test, and only a comparison of settings is not.
         let is_setting = result.finding.is::<Compared>();
         (is_setting || self.stubs.contains_key(program)).then_some(program)
     }

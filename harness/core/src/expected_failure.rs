@@ -33,7 +33,7 @@ pub struct ExpectedFailure {
 }
 
 impl ExpectedFailure {
-    /// Whether this result is expected if it is a failure.
+    /// Whether this entry would make the result an expected failure. The result's outcome is not considered.
     pub fn matches(&self, result: &CheckResult) -> bool {
         self.covers(&result.check)
             && self.cause.is_none_or(|cause| FailureCause::from_finding(&result.finding) == Some(cause))

@@ -1,4 +1,4 @@
-//! What the agent prints about the requests and the handshakes with which it probes a proxy.
+//! The results that the agent prints after it has probed an ingress proxy with HTTP requests and TLS handshakes.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -12,7 +12,8 @@ pub struct Response {
     pub is_delayed: bool,
     /// `X-Upstream`, which is absent where nginx answered itself.
     pub upstream: Option<String>,
-    /// `X-Upstream-Address`: the address of a pod where nginx chooses among them, else that of a Service.
+    /// The header `X-Upstream-Address`. It holds a pod's address if nginx chooses the pod itself, and otherwise a
+    /// Service's address.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub address: Option<String>,
     /// `Location`, if present.

@@ -64,8 +64,8 @@ pub enum Response {
     Done,
     /// There was nothing to revert: it was already reverted, or never applied.
     NotInEffect,
-    /// A container was released. `ran_ms` is the longest that replacement processes can have run while it was kept
-    /// down.
+    /// A container that was kept down has been released. `ran_ms` is an upper bound on how long its restarted processes
+    /// ran before they were paused.
     #[serde(rename_all = "kebab-case")]
     Released {
         ran_ms: u64,

@@ -10,7 +10,8 @@ pub type Placement = BTreeMap<String, Vec<String>>;
 /// The characters that encode the worker nodes, in order. Any other node is `0`.
 const DIGITS: &str = "123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNO";
 
-/// The value of `--expect-placement`: for each workload a character for each pod, as in `12.3.123`.
+/// Encodes a placement as the value of `--expect-placement`, such as `12.3.123`. Dots separate the workloads, and each
+/// character stands for the node of one pod.
 pub fn encode(placement: &Placement, workers: &[String]) -> String {
     let digit = |node: &String| {
         workers.iter().zip(DIGITS.chars()).find(|(worker, _)| *worker == node).map_or('0', |pair| pair.1)

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 findings! {
-    /// The labels of all compared properties, and those that are not as promised.
+    /// The labels of all properties that were compared, and the differences for those that are not as promised.
     #[derive(Debug, Clone, Default, Deserialize)]
     pub Compared { properties: Vec<String>, differences: Vec<PropertyDifference> } = "compared"
         => match differences.is_empty() {

@@ -30,14 +30,15 @@ findings! {
     };
 }
 
-/// Ten requests a second per worker, two workers per Service: enough to detect a 1% failure rate.
+/// The pause between the requests of one worker. Each Service gets two workers that send ten requests a second each,
+/// which is enough to detect a 1% failure rate.
 pub const PAUSE_OF_REQUESTS_MS: u64 = 100;
 
 /// Only this many of the last requests decide whether a Service responds, since a program without a readiness probe may
 /// still be starting during the earlier ones.
 const JUDGED_REQUESTS: usize = 50;
 
-/// The last requests to one endpoint.
+/// Checks that one endpoint responds, based on the last requests that a client sent to it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answers {
     pub check: Check,
@@ -118,7 +119,8 @@ const MAX_SLOWDOWN: u64 = 2;
 /// A busy machine can explain responses later than this, and timeouts, but not refused connections.
 pub const LATE_US: u64 = 1_000_000;
 
-/// An inconclusive finding if all failed requests were only delayed by a busy machine.
+/// Returns the finding for an inconclusive result if a busy machine explains all failed requests: each of them waited
+/// for at least [`LATE_US`], and the client fell behind its request rate.
 pub fn why_late(attempts: Vec<&Attempt>, requests_per_second: Option<u32>) -> Option<Finding> {
     let took = |attempt: &Attempt| Some(attempt.completed?.mono_us.saturating_sub(attempt.invoked.mono_us));
     let failed: Vec<&Attempt> = attempts.iter().copied().filter(|attempt| !attempt.is_ok()).collect();
@@ -128,8 +130,8 @@ pub fn why_late(attempts: Vec<&Attempt>, requests_per_second: Option<u32>) -> Op
     all_waited.then(|| slowness(&begun_us, failed_us, requests_per_second))?
 }
 
-/// An inconclusive finding if the client fell behind its request rate, overall or after each failed request:
-/// it was starved of CPU, and so were the servers.
+/// Returns the finding for an inconclusive result if the client fell behind its request rate, either overall or after
+/// each failed request. A client that falls behind was starved of CPU, and so were the servers.
 fn slowness(
     begun_us: &[u64],
     failed_us: impl Iterator<Item = u64>,

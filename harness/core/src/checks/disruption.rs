@@ -21,7 +21,8 @@ findings! {
         => format!("{} evicted, {refusals} evictions refused meanwhile", plural(*evicted, "pod"));
     NoEvictionAllowed { pdb: String } = "no-eviction-allowed"
         => format!("the PDB {pdb} allows no eviction although all of its pods are ready");
-    /// Evictions that were requested at once. The PDB also counts `other_pods`, which are of other workloads.
+    /// Evictions that were requested at the same time. `other_pods` are the pods of other workloads that the same PDB
+    /// selects.
     Granted { granted: u32, allowed: u32, replicas: u32, within_us: u64, other_pods: Vec<String> } = "evictions-granted"
         => format!("{granted} granted at once, {allowed} allowed")
         => match granted {
@@ -73,7 +74,7 @@ pub struct Eviction {
     pub refused: Option<String>,
 }
 
-/// A condition that was still unmet at its deadline.
+/// A wait that timed out: its condition was still not met at the deadline.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Late {
     pub at_us: u64,
@@ -237,8 +238,8 @@ pub enum DrainResult {
     NotEmpty {
         left: String,
     },
-    /// A pod was left whose PDB allows no eviction although all of its pods are ready:
-    /// more time would not have helped.
+    /// A pod remained on the node because its PDB allows no eviction, even though all pods of that PDB are ready. More
+    /// time would not have helped.
     Blocked {
         pdb: String,
     },

@@ -12,7 +12,8 @@ findings! {
 }
 
 findings! {
-    /// How many of the writes that a store, or also one of its replicas, had acknowledged are lost.
+    /// How many acknowledged writes were lost. If `by_replica` is set, the numbers cover only the writes that a replica
+    /// had acknowledged too.
     #[derive(Deserialize)]
     pub Losses { lost: u64, acknowledged: u64, allowed: Allowed, examples: Anomalies, by_replica: bool } = "losses"
         => losses(*lost, *acknowledged, *allowed, examples)
@@ -43,7 +44,8 @@ findings! {
             let allowed = seconds(*limit_us);
             format!("{client} did not serve its clients for {took}{whose}; {allowed} are allowed")
         };
-    /// Unavailability that exceeded the limit only because DNS was stale for `stale_us` while the name's pod was ready.
+    /// Unavailability that exceeded the limit only because DNS returned an old address for `name`. The address was
+    /// stale for `stale_us` while the pod with that name was ready.
     pub StaleAddress { client: String, name: String, us: u64, stale_us: u64, limit_us: u64 } = "stale-address"
         => {
             let took = seconds_beside(*us, *limit_us);
@@ -149,7 +151,7 @@ fn losses(lost: u64, acknowledged: u64, allowed: Allowed, examples: &Anomalies) 
         Allowed::Count(_) | Allowed::AroundFault => format!("{share}, {allowed} allowed"),
         Allowed::Percent(allowed) => {
             let percent = if acknowledged > 0 { lost as f64 / acknowledged as f64 * 100.0 } else { 0.0 };
-            // Far above the limit, one decimal is enough.
+            // If the loss is far above the limit, one decimal place is enough.
             let percent = if percent > 2.0 * allowed + 1.0 { (percent * 10.0).floor() / 10.0 } else { percent };
             format!("{share} ({} %), {} % allowed", number(percent), number(allowed))
         }

@@ -13,7 +13,8 @@ use std::fmt;
 /// The allowed loss of writes.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Allowance {
-    /// The percentage of acknowledged writes that may be lost, of those that no replica was asked to confirm.
+    /// The percentage of plain writes that may be lost. A plain write is an acknowledged write that no replica was
+    /// asked to confirm.
     pub plain_percent: f64,
     /// The number of writes that may be lost although a replica also acknowledged them.
     pub replicated: u64,
@@ -31,8 +32,8 @@ impl Allowance {
 pub struct Writes {
     pub check: Check,
     pub client: String,
-    /// Whether the store has replicas. If so, they must have acknowledged some writes, since otherwise the check would
-    /// pass trivially.
+    /// Whether the store has replicas. If it has, the replicas must have acknowledged some writes, since otherwise the
+    /// check would pass trivially.
     pub has_replicas: bool,
     pub allowance: Allowance,
     /// The allowance covers only writes that were acknowledged in these windows.
@@ -116,8 +117,8 @@ pub struct Unavailability {
     /// Addresses of the ready members, to compare with the client's DNS lookups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pods: Vec<PodAddress>,
-    /// The clients of the stores that this client's server depends on. Their DNS lookups are treated as this client's
-    /// own.
+    /// The names of the clients of the stores on which this client's server depends. The DNS lookups of those clients
+    /// are treated as if this client had made them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub depends_on: Vec<String>,
 }
@@ -230,7 +231,8 @@ pub struct LoadClient {
     pub stream: String,
 }
 
-/// Checks the control: without a fault, the same clients must see no anomaly that could later be blamed on a fault.
+/// Checks the control, in which the clients run without a fault. The clients must see no anomaly there, since it could
+/// later be blamed on a fault.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LoadControl {
     pub clients: Vec<LoadClient>,

@@ -1,4 +1,5 @@
-//! The checks that the engine makes or treats specially. All others are declared beside the code that judges them.
+//! Declares the kinds of checks that the engine performs itself or treats specially. Every other kind is declared
+//! beside the code that judges it.
 
 use crate::check_kinds;
 

@@ -1,4 +1,5 @@
-//! Checks of stores and pipelines from their clients' histories, and the control: the same clients without a fault.
+//! Checks stores and pipelines by the histories of their clients. Also checks the control, in which the same clients
+//! run without a fault.
 
 use super::findings::{
     Allowed, CleanControl, FailedRequests, HistoryChecked, InterruptedRequests, Losses, MustFail, PublishOutcomes,
@@ -192,7 +193,8 @@ impl Writes {
     }
 }
 
-/// Converts a checker's conclusion about a number of operations, such as `accepted jobs`, to a check result.
+/// Converts the conclusion of a history checker to a check result. `acknowledged` is the number of operations that were
+/// checked, and `operations` describes them, as in `accepted jobs`.
 fn concluded(
     check: &crate::check::Check,
     (history, client): (&History, &str),
@@ -261,8 +263,8 @@ fn failed_dump(history: &History) -> Option<String> {
     })
 }
 
-/// The result for the keys that a store's client overwrote and deleted; `None` if there are no such keys. If any
-/// windows are `tolerated`, stale reads are possible, so a result is returned only if the check fails.
+/// Checks the reads of the keys that a store's client overwrote and deleted. Returns `None` if there are no such keys.
+/// If `tolerated` has any windows, stale reads are possible, so a result is returned only if the check fails.
 pub(super) fn changed_keys(
     check: &crate::check::Check,
     client: &str,
@@ -298,8 +300,8 @@ impl Records {
         let all = (acknowledged, "acknowledged");
         let is_ordered = self.is_linearizable && shared.created > 0;
         let kinds = [
-            // Each row: the check, its anomalies, the number of records with their adjective, and whether the check is
-            // reported even without anomalies.
+            // Each row has the kind of check, its anomalies, the number of records with an adjective that describes
+            // them, and whether the check is reported even without anomalies.
             (RECORDS_KEPT, report.lost.and(shared.lost), all, true),
             (RECORDS_CURRENT, report.stale.and(shared.stale), all, !self.only_final_state),
             (RECORDS_INTACT, report.wrong.and(shared.wrong), all, true),
@@ -328,8 +330,8 @@ impl Records {
         results
     }
 
-    /// Adds the anomalies of records from earlier sessions, which also fail a check. Anomalies of this session are
-    /// listed first, since they have times.
+    /// Fails the checks for which records from earlier sessions were lost or wrong. A check that has already failed
+    /// keeps its result, because the anomalies of the current session have times and the earlier ones do not.
     fn add_earlier_records(&self, results: &mut [CheckResult], history: &History) {
         let earlier = earlier_records::check(history);
         for (kind, anomalies) in [(RECORDS_KEPT, earlier.lost), (RECORDS_INTACT, earlier.wrong)] {
@@ -341,8 +343,9 @@ impl Records {
         }
     }
 
-    /// Adds the time and the situation of its first anomaly to a failed result. A lost write gets no situation here:
-    /// its time is that of the acknowledgement and not of the loss, so the judge determines the situation.
+    /// Adds the time and the situation of the first anomaly to a failed result. A lost write gets no situation here,
+    /// because the history shows only when the write was acknowledged, and not when it was lost. The judge determines
+    /// that situation later.
     fn with_time_and_situation(&self, mut result: CheckResult, at_us: u64) -> CheckResult {
         let is_loss = result.moment.as_ref().is_some_and(|moment| moment.loss.is_some());
         if let Some((_, situation)) = self.situations.iter().rfind(|(from_us, _)| *from_us <= at_us && !is_loss) {
@@ -391,7 +394,7 @@ impl Unavailability {
         }
         let store_histories = self.depends_on.iter().filter_map(|client| histories(client));
         let with_lookups: Vec<&History> = std::iter::once(history).chain(store_histories).collect();
-        // Stale DNS must not hide a shorter gap that has another cause.
+        // Prefer a gap that stale DNS does not explain, so that stale DNS cannot hide a shorter gap with another cause.
         let rank = |gap: &Gap| (self.stale_name(&with_lookups, gap).is_none(), gap.length_us());
         let reported = too_long.iter().copied().max_by_key(|(_, gap)| rank(gap));
         let reported = reported.or(others.into_iter().max_by_key(|(_, gap)| gap.length_us())).unwrap_or_default();
@@ -581,8 +584,8 @@ impl Refusals {
 }
 
 impl NeedsQuorum {
-    /// Checks the history, ignoring requests that completed after the window, when the quorum may have been back, and
-    /// those that were refused or definitely failed.
+    /// Checks the history. Requests that completed after the window are ignored, because the quorum may have been back
+    /// by then. Requests that were refused or definitely failed are ignored too.
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let tried = |attempt: &&Attempt| {
@@ -645,8 +648,8 @@ impl Transactions {
         }
         let reads =
             concluded(&self.check.named(READS_CURRENT), seen, report.conclude(), (report.reads, "reads of {subject}"));
-        // If writes may be lost, reads may be stale, so this check is reported only if it fails: no loss explains
-        // reading a version that was never written.
+        // If writes may be lost, reads may be stale, so this check is reported only if it fails. A failure still
+        // counts, because lost writes cannot explain a read of a version that was never written.
         let reads = (!self.may_lose || reads.is_failed()).then_some(reads);
         std::iter::once(whole).chain(reads).collect()
     }

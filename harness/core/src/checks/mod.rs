@@ -4,9 +4,12 @@
 //! - [`input`]: the check inputs; [`disruption`]: the inputs that record disruptions of the cluster
 //! - [`judge`]: judges the histories of all scenarios, and applies the checks of [`load`]
 //! - [`load`]: checks of client histories, and the control
-//! - [`status`]: checks of the members of a store; [`returned`]: of a primary that was replaced
-//! - [`restarts`]: checks that containers keep running; [`recovery`]: that clients are served again
-//! - [`answers`]: checks that Services answer without a fault; [`new_jobs`]: that jobs succeed after one
+//! - [`status`]: checks of the members of a store
+//! - [`returned`]: checks that a restarted primary still has its data
+//! - [`restarts`]: checks that containers keep running
+//! - [`recovery`]: checks that clients are served again after a fault
+//! - [`answers`]: checks that Services answer without a fault
+//! - [`new_jobs`]: checks that jobs succeed after a fault
 //! - [`saved`]: the trait of the inputs; [`recheck`]: rechecks a scenario and compares with its recorded results
 
 pub mod answers;

@@ -1,4 +1,4 @@
-//! Rechecks a recorded scenario and compares with its recorded results.
+//! Computes the results of a recorded scenario again, and compares the new results with the recorded ones.
 
 use super::Checked;
 use super::findings::HistoryChecked;
@@ -75,8 +75,11 @@ pub fn recheck(scenario: &str, old: &Verdict, observations: &Observations, check
     Recheck { scenario: scenario.to_owned(), old: old.clone(), new, rows, controls, kept }
 }
 
-/// Carries the recorded qualifiers over to a new result: an unconfirmed promise stays unconfirmed, an expected failure
-/// stays expected, a check that was skipped cannot pass, and a finding blamed on an overloaded machine stays so.
+/// Adjusts a new result in the same way as the run adjusted the recorded result:
+///
+/// - The result of an unconfirmed promise stays unconfirmed, and an expected failure stays expected.
+/// - A check that was skipped cannot pass.
+/// - If the run blamed the same finding on an overloaded machine, the recorded result is kept.
 fn with_recorded_qualifiers(old: Option<&CheckResult>, new: &CheckResult) -> CheckResult {
     let had_external_cause = |old: &&CheckResult| {
         old.finding.read::<ExternalCause>().is_some_and(|external| is_same(&external.seen, &new.finding))
@@ -107,8 +110,9 @@ fn follows_from_histories(control: &Control) -> bool {
     finding.is::<HistoryChecked>() || finding.is::<Insufficient>()
 }
 
-/// Assigns the new controls to the faults, one for all or one each, and returns the changes. Controls that were not
-/// clean for reasons other than histories are left unchanged.
+/// Assigns the new controls to the faults, and returns the changes as (recorded, new). There is either one control for
+/// all faults or one for each fault. A recorded control that was not clean is replaced only if its result came from
+/// client histories.
 fn replace(controls: &[&Control], faults: &mut [FaultRecord]) -> Vec<(Control, Control)> {
     let fault_count = faults.len();
     let control_at = |index: usize| match controls {

@@ -24,10 +24,10 @@ findings! {
         => "{finding}, though no fault was injected there";
 }
 
-/// The containers of some pods, by pod.
+/// One container of each observed pod, by pod name.
 pub type Running = BTreeMap<String, Instance>;
 
-/// A container.
+/// The identity and the restart count of a container at one moment.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Instance {
     pub id: Option<String>,

@@ -1,5 +1,5 @@
-//! Checks that a primary that restarts without a failover still has the writes that its replicas had. If it restarts
-//! empty, the replicas copy it and lose their data too.
+//! Checks that a primary that restarts without a failover still has the writes that its replicas had. If the primary
+//! restarts empty, the replicas copy its empty data set and lose their data too.
 
 use super::load::no_history;
 use crate::check::{Check, CheckResult};

@@ -1,4 +1,5 @@
-//! What a check is computed from, and how that is saved for `gauntlet check`.
+//! Defines the recorded input from which a check's results are computed, and the format in which a run saves that input
+//! for `gauntlet check`.
 
 use crate::check::CheckResult;
 use crate::verdict::Control;
@@ -23,7 +24,8 @@ pub trait CheckInput: Serialize + DeserializeOwned {
     fn judge(&self, histories: HistoryOf<'_, '_>) -> Checked;
 }
 
-/// Judges a saved input again. `None` if it is of another kind.
+/// A function that computes the results of a saved input again. It returns `None` if the input is not of the kind that
+/// the function reads.
 pub type Reader = fn(&Value, HistoryOf<'_, '_>) -> Option<serde_json::Result<Checked>>;
 
 /// The [`Reader`] of one kind of input.

@@ -195,8 +195,8 @@ fn the_unavailability_of_a_client_of_a_proxy_names_the_proxy() {
     assert_eq!(input.judge(&|_| Some(&history)).results.remove(0).finding, Finding::from(expected));
 }
 
-/// The finding for a client of a member that is ready at a new address from `back_us` on. The client that
-/// `looked_up` still got the old one at 3.4 s.
+/// The finding for a client whose store member is ready at a new address from `back_us` on. At 3.4 s, a DNS lookup by
+/// the client named `looked_up` still returned the old address.
 fn finding_with_stale_dns(mut history: History, back_us: u64, looked_up: &str, depends_on: &[&str]) -> Finding {
     let name = "r-1.redis".to_owned();
     let addresses = vec!["10.0.0.1".to_owned()];

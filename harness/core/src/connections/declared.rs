@@ -1,5 +1,5 @@
-//! Derives the calls between workloads from the addresses in their settings, and finds what in the manifests blocks
-//! them.
+//! Derives the calls between workloads from the addresses in their settings. Also finds the *obstacles* to those calls:
+//! anything in the manifests that blocks a call, such as a NetworkPolicy.
 
 use super::mentions::{self, Mention};
 use super::policies::{End, Policies, Subject};
@@ -63,8 +63,8 @@ pub fn graph(manifests: &Manifests<'_>) -> Graph {
         graph.add(calls.blocked_dns(caller).filter(|_| uses_names));
         graph.add(calls.blocked_api(caller));
     }
-    // An address in a shared ConfigMap is assumed to be meant only for the workloads that the NetworkPolicies allow to
-    // call it, if there are any.
+    // Several workloads may share a ConfigMap. If the NetworkPolicies allow some of them to call an address in that
+    // ConfigMap, assume that the address is meant only for those workloads.
     let is_for_others = |edge: &Edge| {
         let mut same_calls = shared_edges
             .iter()
@@ -232,8 +232,9 @@ impl<'a, 'm> Calls<'a, 'm> {
         backends.into_iter().filter_map(edge_to_workload).collect()
     }
 
-    /// The obstacle if NetworkPolicies deny calls to the external host that a Service replaces. Does not apply to calls
-    /// that use the Service's own name.
+    /// For a Service that [stands in for an external host](replacement), returns the obstacle if NetworkPolicies deny
+    /// calls to that host. A call that uses the Service's own name is not a call to the host, and gets no obstacle
+    /// here.
     fn blocked_outside(
         &self,
         caller: &Workload<'a>,
@@ -257,8 +258,8 @@ impl<'a, 'm> Calls<'a, 'm> {
         Some(CallBlocked { call: call.to_owned(), by }.into())
     }
 
-    /// Whether an egress rule lets the workload call more than fixed addresses. The host names that it calls may be in
-    /// Secrets or in its image.
+    /// Whether one of the workload's egress rules allows more than fixed IP addresses. Such a workload may call host
+    /// names even if its settings show none, because the names may be in Secrets or in its image.
     fn may_call_host_names(&self, caller: &Workload<'a>) -> bool {
         let policies = self.manifests.by_kind("NetworkPolicy").filter(|policy| policy.namespace() == caller.namespace);
         let selecting_policies =

@@ -1,4 +1,5 @@
-//! Finds the calls that the manifests declare, that pods were observed to attempt, and that cannot succeed.
+//! Finds failing calls between workloads. A call is reported if the manifests declare it, a pod was observed to attempt
+//! it, and it cannot succeed.
 
 use super::declared::{self, CallBlocked, NoServicePort};
 use super::{Edge, Graph, Peer};
@@ -15,7 +16,7 @@ findings! {
 /// The `observed` failures of calls to addresses in the caller's settings, each with its caller. A failure counts only
 /// if the manifests also show the obstacle, since otherwise it may be specific to this cluster.
 pub fn declared_calls(manifests: &Manifests<'_>, observed: &Graph) -> Vec<(Peer, Finding)> {
-    // The policies of a network plugin are not evaluated, and may allow a call.
+    // Gauntlet does not evaluate a network plugin's own kinds of policy, and such a policy may allow a call.
     let has_plugin_policies = manifests
         .all
         .iter()
@@ -40,7 +41,8 @@ pub fn declared_calls(manifests: &Manifests<'_>, observed: &Graph) -> Vec<(Peer,
     observed.edges().iter().filter_map(failure).collect()
 }
 
-/// Removes from a `warning` about the manifests the calls that `failures` already report. `None` if nothing is left.
+/// Returns a `warning` about the manifests without the calls that `failures` already report. Returns `None` if no call
+/// is left.
 pub fn without_failed_calls(warning: &Finding, failures: &[&Finding]) -> Option<Finding> {
     let all = by_object(warning);
     let failed: Vec<_> = failures.iter().copied().flat_map(by_object).collect();

@@ -1,4 +1,5 @@
-//! The addresses in a workload's variables, arguments and mounted ConfigMaps. Secrets are not read.
+//! Finds the network addresses that a workload mentions in its variables, arguments and mounted ConfigMaps. Secrets are
+//! not read.
 
 use super::separate_ports::SeparatePorts;
 use crate::address::{self, Address};
@@ -99,7 +100,8 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
         all_mentions.extend(in_text(&command, &setting, &ports));
     }
     for (setting, text) in files {
-        // A file may define short names of its own, such as nginx's upstreams, which have no port.
+        // A file may define short names that are not hosts, such as nginx's upstreams. The file writes such a name
+        // without a port.
         let is_host = |mention: &Mention| {
             mention.host.contains('.')
                 || mention.port.is_none_or(|port| text.contains(&format!("{}:{port}", mention.host)))
@@ -133,7 +135,7 @@ fn files<'a>(manifests: &Manifests<'a>, workload: &Workload<'_>) -> Vec<(String,
 
 /// Substitutes variables, as Kubernetes and shells write them.
 fn expanded(text: &str, variables: &BTreeMap<String, String>) -> String {
-    // References within values stay, so that the text cannot grow exponentially.
+    // Variables whose values refer to other variables are not substituted, so that the text cannot grow exponentially.
     let used = variables.iter().filter(|(name, value)| text.contains(*name) && !value.contains('$'));
     used.fold(text.to_owned(), |text, (name, value)| {
         text.replace(&format!("$({name})"), value).replace(&format!("${{{name}}}"), value)
@@ -159,7 +161,8 @@ fn in_connection_string(text: &str) -> Option<(&str, u16)> {
     Some((host, port.parse().ok()?))
 }
 
-/// Whether the value of a setting with this name, in lower case, may be called.
+/// Whether the value of a setting may be an address that the workload calls. `name` is the setting's name in lower
+/// case.
 fn may_be_called(name: &str) -> bool {
     !NOT_CALLED.iter().any(|part| name.contains(part))
 }
@@ -190,9 +193,11 @@ fn in_text(text: &str, setting: &str, ports: &SeparatePorts) -> Vec<Mention> {
     found
 }
 
-/// The addresses in `line`, the value of the setting `name`. An option or key in the line counts as the name of the
-/// words that follow it. For a URL without a port, `separate_port` gets the preceding word, and looks up a port that is
-/// configured elsewhere (see [`SeparatePorts::of`]).
+/// Finds the addresses in `line`, which is the value of the setting `name`. An option or key within the line, such as
+/// `--db-host`, is treated as the setting name of the words that follow it.
+///
+/// For a URL without a port, `separate_port` is called with the preceding word to look up a port that is configured
+/// elsewhere (see [`SeparatePorts::of`]).
 fn in_line(
     name: &str,
     line: &str,
@@ -245,7 +250,8 @@ fn mention(word: &str, port: Option<u16>, is_host: bool, is_address: bool, setti
     let is_name =
         host.starts_with(|c: char| c.is_ascii_alphabetic()) && !["localhost", "true", "false"].contains(&host);
     let has_port = port.is_some_and(|port| port >= LOWEST_PORT);
-    // Words such as `auto` or `none` are values of such settings, too.
+    // A host setting may also hold a word such as `auto` or `none`, so a bare word is certainly a host only if it
+    // contains a dash.
     let is_certain = address.has_known_scheme()
         || address::is_qualified(host)
         || (is_address && has_port)

@@ -77,8 +77,8 @@ pub struct Policies {
 }
 
 impl Policies {
-    /// The NetworkPolicies and Namespaces among these objects. Other namespaces may have any label,
-    /// except `kube-system`.
+    /// Collects the NetworkPolicies and Namespaces among these objects. The labels of a namespace that is not among the
+    /// objects are unknown. The exception is `kube-system`, which is assumed to have only its name label.
     pub fn from_objects<'a>(objects: impl IntoIterator<Item = &'a Value>) -> Self {
         let mut items = Vec::new();
         let mut namespaces = BTreeMap::from([("kube-system".to_owned(), Labels::new())]);

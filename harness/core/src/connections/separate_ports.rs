@@ -5,7 +5,8 @@ use regex::Regex;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-/// A variable that is followed by a port, or by another variable in its place.
+/// Matches a variable that is followed by a port, as in `$backend:8080`, or by a second variable that holds the port,
+/// as in `$backend:$port`.
 static APPENDED: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"(?-u)\$[({]?(\w+)[)}]?"?:(\d+|"?\$)"#).expect("it is a pattern"));
 
@@ -25,8 +26,9 @@ impl SeparatePorts {
         Self { by_variable }
     }
 
-    /// The port for the value of a variable, key or option; `Some(None)` if there is one, but its number is not known.
-    /// `beside` are the settings around it, where `db-port` belongs to `db-url`.
+    /// Finds the separately configured port for the address in the variable, key or option `name`. Returns `Some(None)`
+    /// if there is such a port but its number is unknown. `beside` holds the neighbouring settings, which are searched
+    /// for a matching name, such as `db-port` for `db-url`.
     pub fn of(&self, name: &str, beside: &[&str]) -> Option<Option<u16>> {
         const ENDINGS: [&str; 8] = ["url", "uri", "host", "hostname", "endpoint", "addr", "address", "server"];
         let name = name.trim_matches(['$', '=', ':']);

@@ -25,7 +25,8 @@ pub struct Candidate {
     pub doubt: Option<String>,
 }
 
-/// How a store survives the loss of a member, with the usual limits of the objective of that name.
+/// How a store survives the loss of a member. Each variant holds the default limits for the contract's objective of the
+/// same name, `failover` or `consensus`.
 pub enum Redundancy {
     Failover(Vec<(&'static str, Value)>),
     Consensus(Vec<(&'static str, Value)>),

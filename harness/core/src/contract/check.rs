@@ -96,7 +96,7 @@ impl<'a> Validation<'a> {
         }
     }
 
-    /// Overlays in which something restricted to `only` exists.
+    /// The names of the overlays that the filter `only` selects. An empty filter selects all overlays.
     pub fn overlay_names(&self, only: &'a OverlayFilter) -> Vec<&'a str> {
         let all = self.contract.overlays.keys().map(String::as_str);
         all.filter(|name| only.is_empty() || only.iter().any(|o| o.value == *name)).collect()

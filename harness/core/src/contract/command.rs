@@ -3,7 +3,7 @@
 
 use std::path::{Component, Path};
 
-/// Subcommands that only send requests to the API, and do so whatever follows them.
+/// Subcommands that only send requests to the API server, whatever arguments follow them.
 const VERBS: &str = "annotate api-resources api-versions apply autoscale cordon delete describe drain events exec \
                      explain expose get label logs patch replace rollout run scale set taint top uncordon version wait";
 
@@ -97,7 +97,7 @@ impl Command {
         value: Option<&str>,
         following: &mut impl Iterator<Item = &'a str>,
     ) -> Result<(), String> {
-        // `set` selects containers with this option, and `top` lists them.
+        // `--containers` takes a value in `kubectl set`, but is a switch in `kubectl top`.
         let is_switch = has(SWITCHES, name) && !(name == "containers" && self.verb() == "set");
         let value = match value {
             _ if has(CONNECTION, name) => {

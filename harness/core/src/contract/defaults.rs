@@ -1,7 +1,7 @@
 //! Defaults that follow from other parts of a contract, or from its manifests.
 //!
-//! A namespace that is not listed under `prerequisites` is added there, and then treated like a listed one: a run
-//! creates it, and refuses an existing cluster that has it already.
+//! If a contract uses a namespace that it does not list under `prerequisites`, the namespace is added to that list. A
+//! run creates every namespace in the list, and refuses an existing cluster that already has one of them.
 
 use super::model::Contract;
 use super::reference::Ref;

@@ -6,7 +6,7 @@
 //! - [`workload`]: workloads, their ports and security; images
 //! - [`tokens`]: the tokens that clients send
 //! - [`store`]: data stores, and the steps of a restore; [`candidate`]: a workload that looks like one
-//! - [`object`]: fields of single objects, and what scenarios on a cluster take from them
+//! - [`object`]: promises about the fields of individual objects, some of which scenarios also test on a cluster
 //! - [`policy`]: quorums, nodes, ingress, monitoring
 //! - [`series`]: example time series for testing alerts
 //! - [`network`]: allowed connections, and the expectation for each cell of the network matrix

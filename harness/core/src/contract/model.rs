@@ -144,13 +144,14 @@ pub struct Origin {
 #[derive(Debug, Clone)]
 pub enum ManifestName {
     Workload(Ref),
-    /// A workload that needs a second pod.
+    /// A workload that must have more than one pod.
     Replicated(Ref),
     /// A workload whose pods need PVCs of their own.
     WithPvcs(Ref),
     /// A Service, or another endpoint that clients request.
     Endpoint(Ref),
-    /// The kind of an object that names no API group outside of Kubernetes.
+    /// The `kind` of an object that is not written as a custom resource. Kubernetes or the manifests must have this
+    /// kind.
     Kind(Ref),
 }
 

@@ -1,9 +1,10 @@
-//! The network rules of a contract, from the document's tables, and the expectation for each cell of the network
-//! matrix.
+//! The network rules of a contract, and the expected result of each connection in the network matrix. Each rule is a
+//! *row* of a table in the document that the contract is based on. A *cell* of the matrix is the connection from one
+//! source to one port of one destination.
 //!
 //! A connection must be allowed by both the source's egress and the destination's ingress. A restricted end allows only
-//! what a row lists; for an unrestricted end, a row can still state that a connection must work. A cell that no row
-//! covers and no restriction denies is left open by the document.
+//! what a row lists. For an unrestricted end, a row can still state that a connection must work. A cell is *open*,
+//! which means undecided, if no row covers it and no restriction denies it.
 
 use super::reference::{OverlayFilter, Ref};
 use crate::manifests::selector::Labels;
@@ -182,7 +183,9 @@ enum End<'a> {
     Unrestricted,
 }
 
-/// One end of a connection: its rules, the parties they restrict, its own party, and the rule column that names it.
+/// One end of a connection. `party` is the workload or peer at this end. `rules` and `restricted` are the contract's
+/// egress settings for a source, and its ingress settings for a destination. `column` returns the matching field of a
+/// rule, `from` or `to`.
 struct Side<'a> {
     rules: &'a [Rule],
     restricted: &'a [Ref],

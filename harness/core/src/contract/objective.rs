@@ -201,8 +201,8 @@ fn service_of(url: &str) -> Option<&str> {
 pub struct Percent(pub f64);
 
 impl Percent {
-    /// The request rate at which one failure above this limit is detectable within 15 s, capped at what clients can
-    /// send alongside others.
+    /// The request rate that is needed to detect, within 15 s, one failure more than this limit allows. The rate is
+    /// capped at what a client can send while other clients run too.
     fn detecting_rate(self) -> u32 {
         const AT_MOST: f64 = 200.0;
         (2.0 * 100.0 / self.0 / 15.0).ceil().clamp(20.0, AT_MOST) as u32

@@ -54,8 +54,8 @@ impl Contract {
         self.promises.iter().find(lists_check).map_or(id, |promise| &promise.id.value)
     }
 
-    /// The program that enforces the promise, if it does not run: a stub replaces it, or only its CRDs are
-    /// installed. Such a promise can only be shown to be configured.
+    /// Returns the program that enforces the promise, if that program does not run because a stub replaces it or only
+    /// its CRDs are installed. A run can then check only the program's configuration, and not its behaviour.
     pub fn absent_program<'a>(&self, promise: &'a Promise) -> Option<&'a str> {
         let program = promise.enforced_by.as_ref()?;
         let mut images = self.images.iter().filter(|image| image.name.value == program.value);
@@ -67,7 +67,7 @@ impl Contract {
         self.promises.iter().find(|promise| promise.id.value == id)
     }
 
-    /// Workloads that the steps wait for or run again, and that the contract lacks.
+    /// The workloads that these restore steps wait for or rerun, but that the contract does not list.
     pub fn missing_workloads<'a>(&self, steps: &'a [RestoreStep]) -> Vec<&'a str> {
         let awaited = steps.iter().filter_map(|step| match step {
             RestoreStep::AwaitReady { workload } | RestoreStep::RerunJob { job: workload } => Some(workload.as_str()),
@@ -110,7 +110,8 @@ impl<'a> OverlayContract<'a> {
         expected_failure_entries: |c| &c.expected_failures => ExpectedFailureEntry;
     }
 
-    /// The PDBs that `objects` promises, each with a number of pods for one workload of the file.
+    /// The PDBs that the contract promises under `objects`. A PDB is included only if it gives a number of pods, and
+    /// selects exactly one workload that the contract lists.
     pub fn pdbs(self) -> impl Iterator<Item = Pdb<'a>> {
         self.objects().filter_map(move |entry| entry.pdb(self.listed_workloads()))
     }
@@ -205,7 +206,8 @@ impl<'a> OverlayContract<'a> {
         promised.find(|consensus| consensus.store.value == store)
     }
 
-    /// Whether a promise applies to this overlay: a store of the same name may promise less here than in others.
+    /// Whether a promise applies to this overlay. For example, a contract may promise less of the same store in one
+    /// overlay than in another.
     pub fn is_promised(self, promise: &Ref) -> bool {
         self.contract.promise(&promise.value).is_none_or(|declared| exists(&declared.overlays, self.overlay_name))
     }
@@ -218,7 +220,7 @@ impl<'a> OverlayContract<'a> {
         self.promises().filter(lists_one).map(|promise| promise.id.as_str()).collect()
     }
 
-    /// The promise with this id, or those that list the built-in check with this id.
+    /// The ids of the promises that either have this id, or list a built-in check with this id.
     pub fn promises_with_id(self, id: &str) -> Vec<&'a str> {
         let has_id = |promise: &&Promise| {
             promise.id.value == id || promise.built_in_checks.iter().any(|listed| listed.value == id)

@@ -147,8 +147,8 @@ pub enum SecretValue {
     Literal(String),
 }
 
-/// A Secret that is created in place of its [source](crate::manifests::secret_source). Entries of `secrets` and
-/// `certificates` with its name have further keys.
+/// A Secret that a run creates in place of its [source](crate::manifests::secret_source), such as a SealedSecret. If
+/// `secrets` or `certificates` has an entry with the same name, the Secret gets the keys of that entry too.
 #[derive(Debug, Clone)]
 pub struct SourcedSecret {
     pub namespace: String,

@@ -1,7 +1,7 @@
 //! Sections of the contract that a scenario owns: top-level keys that this crate does not define.
 //!
-//! The owner implements [`Entry`] and [`SectionEntry`] for the type of the key's entries, and names it with
-//! [`Section::new`].
+//! The scenario implements [`Entry`] and [`SectionEntry`] for the type of the entries under its key, and passes that
+//! type to [`Section::new`].
 
 use super::candidate::Candidate;
 use super::check::{Validation, problems_of};
@@ -16,7 +16,8 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::DeserializeOwned;
 use std::sync::Arc;
 
-/// An entry that has a list at the top level of `system.yaml`. Doc comments of its fields become the reference page.
+/// The type of the entries in a top-level list of `system.yaml`. The doc comments of its fields become the reference
+/// page.
 pub trait SectionEntry: Entry + DeserializeOwned + JsonSchema {
     /// The top-level key.
     const KEY: &'static str;
@@ -72,8 +73,9 @@ impl Contract {
         self.sections.lists.iter().find_map(|list| list.downcast_ref::<Vec<T>>()).map_or(&[], Vec::as_slice)
     }
 
-    /// The contract with the entries of another file in place of its own. [`OverlayContract::manifest_names`] then has
-    /// only the names in that file, and problems with them name that file.
+    /// Replaces the contract's entries of type `T` with `entries`, which were read from `file`. Afterwards,
+    /// [`OverlayContract::manifest_names`] returns only the names from these entries, and problems with those names are
+    /// reported against `file`.
     ///
     /// # Errors
     /// The dangling references and the contradictions in that file.

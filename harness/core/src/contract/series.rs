@@ -42,7 +42,7 @@ impl Course {
         if let Some(value) = number(text) {
             return Some(Self::constant(value));
         }
-        // The first character may be a sign of its own.
+        // Skip the first character, which may be the sign of the first value.
         let (at, _) = text.char_indices().skip(1).find(|(_, c)| ['+', '-'].contains(c))?;
         let (first, each_minute) = text.split_at(at);
         Some(Self::Values { first: number(first)?, each_minute: number(each_minute)? })

@@ -80,8 +80,8 @@ pub struct Inferred {
     /// Whether this is a failover manager, such as a Sentinel: it has no data, and only chooses the primary among other
     /// servers.
     pub is_manager: bool,
-    /// Set if this server responds as a primary although the manifests configure it as a replica. The value is its
-    /// configured primary, which is in another workload.
+    /// Set if this server responds as a primary although the manifests configure it as a replica. The value is the
+    /// primary that the manifests configure for it, which runs in another workload.
     pub stated_primary: Option<String>,
     /// The servers that choose the store's primary, such as Sentinels. They may run in the same pods as the members.
     pub managers: Vec<Part>,
@@ -135,8 +135,8 @@ impl Store {
         self.runs_in(workload) || self.managers().iter().any(|part| part.workload == workload)
     }
 
-    /// If a command begins with one of this store's `cli` commands, returns the environment variable and the secret
-    /// value that it needs.
+    /// If `command` begins with one of this store's `cli` commands, returns the secret input that the command needs,
+    /// with the name of the environment variable in which to pass it.
     pub fn secret_for(&self, command: &[&str]) -> Option<(&'static str, &str)> {
         let main_part = self.inferred.as_ref().map(|inferred| (&self.cli, &inferred.credentials));
         let parts = self.others.iter().chain(self.managers()).map(|part| (&part.cli, &part.credentials));

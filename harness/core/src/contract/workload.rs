@@ -79,7 +79,8 @@ pub enum WorkloadKind {
     DaemonSet,
     Job,
     CronJob,
-    // A pod that an operator keeps. Not written in contracts: found on a cluster.
+    // A pod that an operator creates directly and keeps running. Contracts cannot use this kind: such pods are found on
+    // a cluster.
     #[serde(skip)]
     Pod,
 }
@@ -197,9 +198,9 @@ impl NearestProgram {
     }
 }
 
-/// A listener's role in processing jobs. Jobs are stored in the system's PostgreSQL, whose URL is in the container's
-/// environment variable of this name. If the URL is split over several variables, this is a URL template with `{NAME}`
-/// for each.
+/// A role in processing jobs that a listener stub ([`ImageSource::Listener`]) can take. Jobs are stored in the system's
+/// PostgreSQL. Each variant holds the name of the container's environment variable that has the PostgreSQL URL. If the
+/// URL is split over several variables, the variant holds a URL template with `{NAME}` for each variable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum JobPart {
     /// Accepts jobs from clients.

@@ -22,7 +22,7 @@ pub struct DatasetComparison {
     pub changed: usize,
     /// Number of items that did not exist before.
     pub added: usize,
-    /// How many differ in each shard, stream or schema.
+    /// The number of differing items in each shard, stream or schema.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub places: BTreeMap<String, usize>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

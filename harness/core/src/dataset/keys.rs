@@ -1,4 +1,4 @@
-//! Keys with type, value and expiry.
+//! The dump of a key-value store: each key with its type, a digest of its value, and its expiry time.
 
 use super::{Change, Difference, Property};
 use serde::{Deserialize, Serialize};

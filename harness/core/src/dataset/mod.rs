@@ -54,7 +54,7 @@ impl Snapshot {
         }
     }
 
-    /// Pairs this snapshot with a later snapshot; `None` if that has another data model.
+    /// Pairs this snapshot with the later snapshot `now`. Returns `None` if the two have different data models.
     pub fn pair_with(&self, now: Self) -> Option<Compared> {
         Some(match (self.clone(), now) {
             (Self::Keys(before), Self::Keys(now)) => Compared::Keys { before, now, own: keys::OWN.to_owned() },
@@ -248,7 +248,7 @@ mod tests {
         for (now, expected) in [
             (before, (0, 0, 0)),
             (&[], (3, 0, 0)),
-            // The backup of the cycle before was restored.
+            // The restored backup is from the previous backup cycle.
             (&[("cycle-1/a", "1"), ("cycle-1/b", "1"), ("often", "1")], (2, 1, 2)),
             (&[("cycle-2/a", "1"), ("cycle-2/b", "1"), ("often", "2"), ("other", "1")], (0, 0, 1)),
         ] {

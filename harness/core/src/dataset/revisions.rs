@@ -1,4 +1,4 @@
-//! Keys with digests of their values, and the revisions that the store gave them.
+//! The dump of a store with revisions, such as etcd: each key with a digest of its value and with its revisions.
 
 use super::{Change, Difference, Property};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Messages and consumers of streams.
+//! The dump of a message broker: its streams, with their messages and consumers.
 
 use super::{Change, Difference, Property};
 use gauntlet_histories::item::Item;

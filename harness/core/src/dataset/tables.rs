@@ -5,7 +5,8 @@ use crate::finding::Finding;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The schema of the test dataset, and the name of its one table outside of that schema. Only Gauntlet uses them.
+/// The name of the test dataset's schema, and also of the dataset's one table outside of that schema. Only Gauntlet
+/// uses this name.
 pub const OWN: &str = "gauntlet_kept";
 
 /// The relations of the test dataset by schema-qualified name, as written in SQL.

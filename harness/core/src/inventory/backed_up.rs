@@ -26,18 +26,19 @@ findings! {
         => format!("{}; the backup may be incomplete, but {why}", items.join("; ")) => "{finding}";
 }
 
-/// Whether the store has another backup besides the restored ones, which may contain what they lack.
+/// Whether the store has another backup besides the ones that were restored. That backup may contain the items that the
+/// restored ones lack.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum OtherBackup {
     None,
-    /// An entry of the contract's `backups`, which is tested by itself.
+    /// The other backup is an entry of the contract's `backups`, and is tested separately.
     Documented,
     /// Files that Gauntlet cannot restore, such as an encrypted dump.
     Unreadable,
 }
 
-/// The inventories of a store around a backup, and that of its restore.
+/// The inventories of a store from before and after a backup, and the inventory of the restored backup.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct BackupComplete {
     pub check: Check,
@@ -85,7 +86,8 @@ impl BackupComplete {
         }
     }
 
-    /// How many of the sampled old rows of a table that has only grown are missing from the backup.
+    /// Counts how many of a table's sampled old rows are missing from the backup. Applies only to a table that has
+    /// grown during the backup without any deletions.
     fn sampled(&self, table: &Item) -> Option<Lacking> {
         let before = self.source.first()?.find(table)?;
         let after = self.source.last()?.find(table)?;
@@ -110,7 +112,8 @@ impl BackupComplete {
         items.filter(|item| !needed.contains(&item.path())).for_each(|item| item.sample = RowSample::default());
     }
 
-    /// How much of the expected items the backup has, and how much more than that.
+    /// Builds the finding of a passed check: how much of the expected data the backup has, and how many rows it has
+    /// beyond that.
     fn compared(&self, expected: &[Item]) -> InventoryBackedUp {
         let restored = |item: &Item| self.restored.find(item).map_or(0, |found| found.size);
         let items: Vec<Item> =

@@ -32,7 +32,7 @@ pub struct Sample {
     pub inventory: Inventory,
 }
 
-/// The inventories of one store around an experiment.
+/// The inventories of one store from before and after an experiment.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct DataKept {
     pub check: Check,

@@ -103,13 +103,14 @@ pub enum Retention {
 }
 
 impl Inventory {
-    /// The item of the same kind and path as this one.
+    /// Finds the item that has the same kind and path as `wanted`.
     pub fn find(&self, wanted: &Item) -> Option<&Item> {
         let is_same = |item: &&Item| item.kind == wanted.kind && item.name == wanted.name;
         self.items.iter().filter(is_same).find(|item| item.parent == wanted.parent)
     }
 
-    /// Whether this inventory would have the item if the store had it.
+    /// Whether this inventory can tell if the store has the item. It cannot if the item's database or stream could not
+    /// be listed.
     pub fn covers(&self, item: &Item) -> bool {
         let is_own_parent = item.parent.is_empty() && !item.kind.is_group();
         self.find(item).is_some() || !self.unlisted.contains(if is_own_parent { &item.name } else { &item.parent })

@@ -1,5 +1,6 @@
-//! A sample of the rows of a table: those with the smallest hashes. Two copies of a table choose the same rows, so the
-//! samples show that old rows are missing from a copy even if new rows bring the copy to the same size.
+//! A sample of a table, which consists of the rows with the smallest hashes. Two copies of a table therefore get the
+//! same sample. Comparing samples shows that old rows are missing from a copy, even if new rows bring the copy to the
+//! same size.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;

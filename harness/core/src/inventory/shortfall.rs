@@ -1,5 +1,5 @@
-//! Finds the items that a store had throughout but that an inventory lacks, and measures how much an item changes
-//! without a fault.
+//! Finds *shortfalls*: items that a store had in all of its reference inventories, but that are missing or smaller in
+//! the inventory under test. Also measures how much an item changes without a fault.
 
 use super::row_sample::Lacking;
 use super::{Inventory, Item, Kind, Retention};
@@ -50,7 +50,7 @@ pub(super) struct Shortfall<'a> {
 }
 
 impl<'a> Shortfall<'a> {
-    /// `None` if the inventory has enough of the item.
+    /// Compares `expected` with the same item in `inventory`. Returns `None` if there is no shortfall.
     pub fn new(expected: &'a Item, inventory: &'a Inventory) -> Option<Self> {
         let shortfall = Self { expected, found: inventory.find(expected), sampled: None };
         let has_size = expected.kind != Kind::Database && expected.retention != Retention::Consumed;
@@ -111,7 +111,8 @@ pub(super) fn sentences(shortfalls: &mut [Shortfall<'_>], holder: &str) -> Vec<S
     sentences
 }
 
-/// A line to suggest for the contract, which lists the first of these items under `declaration`.
+/// Builds a `data:` line that the user can add to the contract. The line declares the first few of these items with
+/// `is: <declaration>`.
 pub(super) fn contract_line(workload: &str, shortfalls: &[Shortfall<'_>], declaration: &str) -> String {
     let entry = |shortfall: &Shortfall<'_>| {
         let name = shortfall.expected.path().replace('\'', "''");

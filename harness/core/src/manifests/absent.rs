@@ -5,7 +5,8 @@ use super::workload::Workload;
 use super::{Manifest, Manifests, is_of_kubernetes, rights};
 use std::collections::BTreeSet;
 
-/// The custom resources that have no CRD in the manifests, or whose operator cannot be any of the workloads.
+/// The custom resources whose CRD is not in the manifests, and those for which no workload in the manifests can be the
+/// operator.
 pub fn resources<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
     let kind = |manifest: &'a Manifest| (manifest.group(), manifest.kind());
     let undefined: BTreeSet<(&str, &str)> = manifests.undefined().map(kind).collect();
@@ -34,7 +35,8 @@ fn may_operate(manifests: &Manifests<'_>, workload: &Workload<'_>, (group, kind)
     has_rule_for(group) || (has_rule_for("*") && is_related())
 }
 
-/// A program and its group are often named after one project, as `argocd` and `argoproj.io` are.
+/// Whether a workload's name begins like a word of an API group. An operator and its API group are often named after
+/// the same project, as `argocd` and `argoproj.io` are.
 fn has_same_stem(name: &str, word: &str) -> bool {
     word.get(.."kube".len()).is_some_and(|stem| stem != "kube" && name.starts_with(stem))
 }

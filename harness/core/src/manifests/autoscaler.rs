@@ -24,8 +24,9 @@ pub fn scaling(manifest: &Manifest) -> Option<Cow<'_, Value>> {
     }
 }
 
-/// Detects a scale target whose `apiVersion` names the wrong Kubernetes group, usually one that used to have the kind.
-/// A missing group is rejected by the API, and third-party groups may define a kind of the same name.
+/// Detects a scale target whose `apiVersion` names the wrong built-in API group, usually a group that used to have the
+/// kind. An `apiVersion` without a group is not reported, because the API server rejects it. A third-party group is not
+/// reported either, because it may define a kind of the same name.
 pub fn unknown_target(scaling: &Value) -> Option<Finding> {
     const GROUP: &str = "apps";
     let target = &scaling["scaleTargetRef"];

@@ -18,7 +18,8 @@ pub fn is_long_running(object: &Value) -> bool {
 }
 
 /// The workload name for a group of pods with generated names, such as `web-pods` for `web-x7k2p`. `prefix` is the
-/// pod's `generateName`. `None` for a pod that is expected back under its own name.
+/// pod's `generateName`. Returns `None` if the pod's name is not generated, since such a pod is expected to be
+/// recreated under the same name.
 pub fn group_name(name: &str, prefix: Option<&str>) -> Option<String> {
     let is_generated = |part: &str| match part.contains(|character: char| character.is_ascii_digit()) {
         true => part.len() >= 3 && part.parse::<u8>().is_err(),

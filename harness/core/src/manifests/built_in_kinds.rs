@@ -1,8 +1,9 @@
-//! The kinds that the API server serves without any add-on, for features that work without an API server: plans, `init`
-//! and `lint`. A test compares the list with a running server.
+//! Lists the kinds that the API server serves without any add-on. Planning, `init` and `lint` use this list, because
+//! they have no API server to ask. A test compares the list with a running server.
 
-/// The list of `kubectl api-resources`, in each served version. A kind that not every supported version of Kubernetes
-/// has is followed by the first minor version that serves it, and by the last one if it was removed.
+/// The kinds that `kubectl api-resources` lists, with a line for each served API version. If only some supported
+/// Kubernetes versions have a kind, its line also has the first minor version that serves it and, if the kind was
+/// removed, the last one.
 const KINDS: &str = include_str!("built_in_kinds.txt");
 
 /// The kinds that Kubernetes 1.`minor` serves, each as `GROUP/VERSION/KIND`, or `v1/KIND` in the core group.

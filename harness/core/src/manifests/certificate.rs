@@ -1,5 +1,5 @@
-//! Server certificates presented to external clients: the requirements, and the Secrets that the manifests name for
-//! them.
+//! Describes which certificate a server must present to external clients, and finds the Secrets that the manifests name
+//! for that certificate.
 
 use super::list;
 use serde::{Deserialize, Serialize};

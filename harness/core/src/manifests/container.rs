@@ -1,5 +1,5 @@
-//! What a container is given: its variables, its command line, and the files that it mounts from
-//! Secrets and ConfigMaps.
+//! Reads a container's configuration from the manifests: its variables, its command line, and the files that it mounts
+//! from Secrets and ConfigMaps.
 
 use super::workload::Workload;
 use super::{Manifest, Manifests, image, list, sops};
@@ -32,12 +32,12 @@ pub enum Source {
     Plain,
     /// The entire value of one key of a Secret.
     Secret { name: String, key: String },
-    /// A part of a Secret's key, or a source that is not known.
+    /// Only a part of the value of a Secret's key, or a value whose source is unknown.
     Hidden,
 }
 
-/// Secret and ConfigMap, each with the names of the fields that refer to it in `valueFrom`, in `envFrom` and in a
-/// volume.
+/// One row for Secrets and one for ConfigMaps. A row has the kind, followed by the names of the fields that refer to
+/// such an object in `valueFrom`, in `envFrom` and in a volume.
 const SOURCES: [[&str; 4]; 2] =
     [["Secret", "secretKeyRef", "secretRef", "secret"], ["ConfigMap", "configMapKeyRef", "configMapRef", "configMap"]];
 
@@ -98,8 +98,8 @@ impl<'a> Container<'a> {
         all
     }
 
-    /// The value of an option on the command line, or else in a variable or a mounted file.
-    /// The last one in each counts, and a reference to a variable or a file is followed.
+    /// The value of an option, from the command line, or else from a variable or a mounted file. If one of these sets
+    /// the option several times, the last value is used. A value that refers to a variable or a file is resolved.
     pub fn option(&self, name: &str) -> Option<ConfigValue> {
         const VALUE: &str = r#""[^"\n]*"|'[^'\n]*'|\$\([^)\n]*\)|\$\{\w+\}|[^\s,;}"']+"#;
         let key = regex::escape(name);

@@ -1,4 +1,5 @@
-//! What to expect of a deployment's controllers, by their rights and by the status of their custom resources.
+//! Finds a deployment's controllers by their RBAC permissions, and reads the status of their custom resources to tell
+//! whether the controllers have finished.
 
 use super::pod_template::service_account;
 use super::workload::Workload;

@@ -4,7 +4,8 @@ use super::autoscaler::KEDA;
 use super::{Manifest, bare_pods, is_of_kubernetes, list};
 use serde_json::Value;
 
-/// Groups for routing, scaling, certificates and Secrets. A ScaledJob has its pod template in its manifest.
+/// API groups whose operators add no workloads that the manifests do not show. These groups are for routing, scaling,
+/// certificates and Secrets. KEDA does create pods for a ScaledJob, but their template is in the ScaledJob's manifest.
 const PASSIVE_GROUPS: [&str; 10] = [
     "autoscaling.k8s.io",
     "bitnami.com",
@@ -82,8 +83,9 @@ pub fn is_created(live: &Manifest, manifests: &[Manifest]) -> bool {
     (!is_created_by_kubernetes || has_custom_owner(&live.object)) && !manifests.iter().any(is_applied)
 }
 
-/// Whether a created object belongs to a custom resource: by its owner, or else by its name, a label or an annotation,
-/// since the owner may be absent or a further resource of the operator.
+/// Whether an object that an operator created belongs to this custom resource. If the object has an owner of the
+/// resource's kind, that owner decides. Otherwise the object's name, labels and annotations are searched for the
+/// resource's name, since the object may have no owner, or may be owned by another resource of the operator.
 pub fn is_for(created: &Manifest, custom: &Manifest) -> bool {
     let metadata_maps =
         ["labels", "annotations"].into_iter().filter_map(|key| created.object["metadata"][key].as_object());

@@ -17,8 +17,8 @@ pub struct Endpoint {
     /// `http://…`, `https://…` or `grpc://…` if the pods are probed that way on the same port, else `tcp://…`; or the
     /// contract's URL.
     pub url: String,
-    /// For a `tcp://` URL, one with the protocol that the name or number of the port suggests. Clients use it if the
-    /// server answers it before the first fault.
+    /// An alternative to a `tcp://` URL, with the protocol that the port's name or number suggests. Clients use this
+    /// URL instead if the server answers it before the first fault.
     pub suggested_url: Option<String>,
     /// The address of the host, if it is not a Service and cannot be resolved through DNS alone.
     pub address: Option<String>,
@@ -37,7 +37,8 @@ pub struct Endpoint {
     pub expect: Option<u16>,
     /// Which token of the contract clients send along.
     pub token: Option<String>,
-    /// Whether an error response counts as a failure: the request comes from a contract, or passes a controller.
+    /// Whether an error response counts as a failure. This is the case if a contract names the URL, or if the request
+    /// goes through an ingress controller to the path of the backend's probe.
     pub is_from_contract: bool,
     /// The promise that the endpoint responds, if the endpoint is a port of a workload in the contract.
     pub promise: Option<String>,
@@ -47,7 +48,7 @@ pub struct Endpoint {
     pub labels: BTreeMap<String, String>,
     /// Further labels that the Service selects and that the pods get only at run time, such as a leader label.
     pub role: BTreeMap<String, String>,
-    /// The number of those pods.
+    /// The number of pods that answer.
     pub replicas: u64,
 }
 
@@ -58,8 +59,8 @@ impl Endpoint {
         rest.split(['/', ':']).next().unwrap_or(rest)
     }
 
-    /// The endpoint's URL for a client in another namespace. The name of a headless Service is looked up there, and so
-    /// needs its namespace. Other Services are reached by their address.
+    /// The endpoint's URL for a client in another namespace. The client resolves the name of a headless Service in its
+    /// own namespace, so that name must be qualified. Other Services are reached by their IP address.
     pub fn resolvable_url(&self) -> String {
         let Self { service, namespace, url, .. } = self;
         match self.is_headless && self.host() == service {
@@ -109,7 +110,8 @@ pub struct Members {
     pub port: Value,
 }
 
-/// The headless Services of long-running pods that have a TCP port that the containers declare or that is probed.
+/// The headless Services of long-running workloads. A Service is included only if it targets a TCP port that the
+/// containers declare or that a probe uses.
 pub fn headless(objects: &[Value]) -> Vec<Members> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);
@@ -193,8 +195,9 @@ pub fn endpoints(objects: &[Value]) -> Vec<Endpoint> {
     services.collect()
 }
 
-/// One endpoint for each Service that selects the pods of one of these workloads only if they get further labels at run
-/// time. Only a running cluster shows whether any pod gets those labels.
+/// One endpoint for each Service that selects pods by role. Such a Service selects the pods of one of these workloads
+/// only after they get further labels at run time, such as a leader label. Only a running cluster shows whether any pod
+/// gets those labels.
 pub fn of_roles(manifests: &Manifests<'_>, workloads: &[&Workload<'_>]) -> Vec<Endpoint> {
     let to_endpoint = |service: &Manifest, workload: &Workload<'_>| {
         let labels = workload.labels();
@@ -234,10 +237,13 @@ pub fn is_headless(service: &Manifest) -> bool {
     service.object["spec"]["clusterIP"] == "None"
 }
 
-/// Leaves out the headless Services that no request names, and that probably only let pods find each other.
+/// Removes the endpoints of headless Services that probably exist only so that pods can find each other.
 ///
-/// A headless Service stays if its pods are not those of a store, have no Service with a cluster IP, and declare its
-/// port. A second headless Service for the same pods must also lead to another port, and only to ready pods.
+/// A headless Service is kept if a contract names a URL for it, or if all of these conditions are true:
+///
+/// - Its pods do not belong to a store, and have no other Service with a cluster IP.
+/// - Its pods declare or probe the Service's port.
+/// - If the pods have an earlier headless Service, this one uses another port and publishes only ready pods.
 pub fn without_peer_discovery(
     mut endpoints: Vec<Endpoint>,
     objects: &[Value],
@@ -324,7 +330,8 @@ fn url(service: &Manifest, workload: &Workload<'_>) -> Option<String> {
     probed.or_else(|| Some(format!("tcp://{host}:{}", ports().find_map(client_port)?)))
 }
 
-/// Pods without an HTTP probe may still serve HTTP. `url` is that of the Service's first TCP port, if it is `tcp://…`.
+/// Suggests a URL with a specific protocol in place of `url`, because pods without an HTTP probe may still serve HTTP.
+/// Applies only if `url` begins with `tcp://`, in which case it refers to the Service's first TCP port.
 fn suggested_url(service: &Manifest, url: &str) -> Option<String> {
     let address = url.strip_prefix("tcp://")?;
     let port = list(&service.object["spec"], "ports").find(|port| is_tcp(port))?;

@@ -7,8 +7,9 @@ use super::{Manifest, Manifests, list, rights};
 use crate::built_in_check::INGRESS_ROUTES;
 use serde_json::Value;
 
-/// An endpoint for each route that a controller of these objects serves and that leads to one of the `direct` ones.
-/// `is_real` says whether a container runs its own program: a stub routes nothing.
+/// Creates an endpoint for each Ingress route that a controller among these objects serves. A route is included only if
+/// its backend is the Service of one of the `direct` endpoints. `is_real` says whether a container runs its real
+/// program, which matters because a stub of a controller routes nothing.
 pub fn endpoints(objects: &[Value], direct: &[Endpoint], is_real: impl Fn(&Value) -> bool) -> Vec<Endpoint> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);

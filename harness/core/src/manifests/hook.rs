@@ -1,5 +1,5 @@
-//! How long hook commands sleep: pods are killed during a sleep that is too long, and stubs sleep as long as the
-//! real program would.
+//! Finds how long the command of a container lifecycle hook, such as `preStop`, sleeps. The duration matters because a
+//! pod is killed if the sleep is too long, and because a stub must sleep as long as the real program would.
 
 use super::list;
 use super::shell::{self, Token, script};
@@ -25,7 +25,7 @@ pub fn sleep(hook: &Value) -> Option<Sleep> {
     (waits && program.rsplit('/').next() == Some("sleep")).then_some(Sleep { seconds, is_all })
 }
 
-/// Whether the command that these tokens continue runs in the background.
+/// Whether a command runs in the background. `tokens` are the rest of that command and whatever follows it.
 fn is_background(tokens: &[Token]) -> bool {
     tokens.iter().find(|token| matches!(token, Token::End | Token::Background)) == Some(&Token::Background)
 }

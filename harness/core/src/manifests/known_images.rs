@@ -44,8 +44,8 @@ pub fn is_official(image: &str) -> bool {
     is_available_locally(image) || OFFICIAL.contains(&short_name(image))
 }
 
-/// Well-known official images of Docker Hub. Short names and common words are absent, since programs of deployments
-/// have names that resemble them.
+/// Well-known official images of Docker Hub. Short names and common words are left out, because the names of users' own
+/// images often resemble them and would be taken for misspellings.
 const OFFICIAL: [&str; 24] = [
     "alpine",
     "busybox",

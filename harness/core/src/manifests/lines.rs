@@ -37,11 +37,12 @@ pub struct Source {
 /// A line with its number, counted from 1.
 type Numbered<'a> = (usize, &'a str);
 
-/// How the name in a document fits that of a rendered object.
+/// How well the name in a YAML document matches the name of a rendered object, from worst to best.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Fit {
     Template,
-    /// The document's name matches except for a prefix or a suffix, and is this long.
+    /// The rendered name is the document's name with a prefix or a suffix added. The number is the length of the
+    /// document's name.
     Part(usize),
     Exact,
 }
@@ -66,8 +67,8 @@ pub fn line_of(text: &str, object: [&str; 3]) -> Option<usize> {
     best.map(|document| document.named_on)
 }
 
-/// The line of a field, or else that of the nearest key above it. `sources` has patches before what they patch.
-/// `None` if the object is in no source, or may be in several.
+/// Finds the line on which a field is written, or else the line of its nearest parent key. In `sources`, patches come
+/// before the files that they patch. Returns `None` if the object is in no source, or may be in several.
 pub fn locate(sources: &[Source], field: &Field) -> Option<Line> {
     let candidates = candidates(sources, field);
     let line = |source: &Source, number| Line { file: source.file.clone(), number };
@@ -135,7 +136,8 @@ fn own_name<'a>(lines: &[Numbered<'a>]) -> Option<Numbered<'a>> {
     names.min().map(|(_, number, name)| (number, name))
 }
 
-/// The deepest line of a field's path in a document.
+/// The line that a field's path leads to in a document. If the field is not written there, this is the line of its
+/// nearest parent key.
 struct FieldLine {
     number: usize,
     /// Whether the line has the field itself, with its rendered value.

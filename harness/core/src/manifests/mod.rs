@@ -1,8 +1,8 @@
 //! Analysis of manifests: objects with their source files, the Services in front of workloads, their database
 //! connections, and the nodes that they need.
 //!
-//! Other modules and crates take Kubernetes objects apart with [`workload`], [`pod_template`], [`image`],
-//! [`quantity`] and [`selector`], and have no parsers of their own.
+//! Other modules and crates have no parsers of their own for Kubernetes objects. They use [`workload`],
+//! [`pod_template`], [`image`], [`quantity`] and [`selector`].
 
 pub mod absent;
 pub mod autoscaler;
@@ -176,8 +176,9 @@ impl<'a> Manifests<'a> {
         manifests
     }
 
-    /// A copy in which KEDA's ScaledObjects also scale workloads. A run omits ScaledObjects if their kind is not
-    /// defined, and waits for the replica counts without them.
+    /// Returns a copy in which KEDA's ScaledObjects also count as autoscalers of the workloads. They do not count by
+    /// default, because a run omits ScaledObjects whose CRD is missing, and must then wait for the replica counts that
+    /// the workloads have without them.
     pub fn scaled_by_keda(&self) -> Self {
         let scaled = self.workloads.iter().map(|workload| workload.scaled_by(self.all.iter().copied()));
         let all = self.all.clone();
@@ -271,7 +272,8 @@ impl<'a> Manifests<'a> {
         own_namespaces.chain(stated.filter(|name| !is_shared(name))).filter(|name| dns::is_label(name)).collect()
     }
 
-    /// Namespaces that appear to be externally owned, with one object for each.
+    /// The namespaces that the manifests use but that do not seem to belong to the system, such as `kube-system`. Each
+    /// comes with one of the objects in it.
     pub fn foreign_namespaces(&self) -> BTreeMap<&'a str, &'a Manifest> {
         let own_namespaces = self.namespaces();
         let stated = self.all.iter().rev().filter_map(|manifest| Some((manifest.stated_namespace()?, *manifest)));

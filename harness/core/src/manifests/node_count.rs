@@ -16,7 +16,8 @@ const MAX_NODES: u64 = 16;
 pub const HOSTNAME: &str = "kubernetes.io/hostname";
 pub const ZONE: &str = "topology.kubernetes.io/zone";
 
-/// A workload for which one more pod fits only on the spare node that [`nodes_needed`] adds.
+/// A workload whose pods cannot share nodes or zones, so that one more pod would fit only on the spare node that
+/// [`nodes_needed`] adds.
 #[derive(Clone, Copy)]
 pub struct NeedsSpareNode<'a> {
     pub workload: Workload<'a>,
@@ -34,7 +35,8 @@ pub fn nodes_needed(objects: &[Value]) -> u8 {
     u8::try_from(taken.saturating_add(1).clamp(MIN_NODES, MAX_NODES)).unwrap_or(u8::MAX)
 }
 
-/// The workloads whose pods take every node but the spare one, or at least as many zones as a region usually has.
+/// The workloads whose pods cannot share nodes and occupy every node except the spare one. Also includes the workloads
+/// whose pods cannot share zones and occupy at least three, as many as a region usually has.
 pub fn cramped<'a>(manifests: &Manifests<'a>) -> Vec<NeedsSpareNode<'a>> {
     let nodes = nodes_taken(manifests).max(MIN_NODES);
     let fills = |cramped: &NeedsSpareNode<'a>| cramped.places >= if cramped.is_by_zone { MIN_NODES } else { nodes };
@@ -60,8 +62,8 @@ fn movable<'m, 'a>(manifests: &'m Manifests<'a>) -> impl Iterator<Item = &'m Wor
     manifests.workloads.iter().filter(|workload| workload.is_serving() && workload.kind != "DaemonSet")
 }
 
-/// One entry for each rule and each host port by which no two of a workload's pods may share a node.
-/// On clusters created for a run, each node is a zone.
+/// One entry for each required anti-affinity rule and each host port that keeps a workload's pods on separate nodes.
+/// Rules about zones count too, because each node is its own zone on the clusters that a run creates.
 pub fn exclusions<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<NeedsSpareNode<'a>> {
     let rules = &workload.spec()["affinity"]["podAntiAffinity"];
     let rules = list(rules, "requiredDuringSchedulingIgnoredDuringExecution").filter(|rule| {

@@ -16,8 +16,8 @@ fn allowance(pdb: &Manifest, replicas: u64) -> Option<(&'static str, u64)> {
     Some((field_name, pods(&spec[field_name], replicas)?))
 }
 
-/// The minimum number of pods that a workload's PDBs keep available; `None` without a PDB.
-/// All evictions that a shared PDB grants may hit this workload.
+/// The minimum number of pods that a workload's PDBs keep available; `None` without a PDB. If a PDB also selects other
+/// workloads, the worst case is assumed: all evictions that the PDB allows hit this workload.
 pub fn minimum_available(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Option<u64> {
     let pdbs = manifests.by_kind("PodDisruptionBudget");
     let selecting_pdbs =

@@ -1,4 +1,5 @@
-//! Scheduling constraints that only the production cluster can satisfy: node pools, selected by labels, and devices.
+//! Removes scheduling constraints that only the production cluster can satisfy: labels that select node pools, and
+//! requests for devices.
 
 use super::list;
 use super::pod_template::Place;
@@ -23,7 +24,7 @@ const LOCATION_LABELS: [&str; 3] =
 /// Labels for the CPU architecture.
 const ARCH_LABELS: [&str; 2] = ["kubernetes.io/arch", "beta.kubernetes.io/arch"];
 
-/// Whether uniform nodes on this machine have the label with one of these values.
+/// Whether the nodes of a test cluster on this machine can satisfy a constraint on this label with these values.
 fn is_met<'a>(label: &str, mut values: impl Iterator<Item = &'a Value>) -> bool {
     let host_arch = match std::env::consts::ARCH {
         "x86_64" => "amd64",
@@ -66,7 +67,8 @@ fn selector(spec: &mut Value, removed: &mut BTreeSet<String>) {
     });
 }
 
-/// Terms are ORed: if one has no constraint left, the required affinity is removed.
+/// Removes the node affinity expressions that a test cluster cannot satisfy. A node has to match only one term, so if a
+/// term has no constraint left, the whole required affinity is removed.
 fn affinity(spec: &mut Value, removed: &mut BTreeSet<String>) {
     const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
     let Some(affinity) = spec.pointer_mut("/affinity/nodeAffinity").and_then(Value::as_object_mut) else { return };

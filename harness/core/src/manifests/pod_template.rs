@@ -1,4 +1,4 @@
-//! Where objects describe their pods.
+//! Finds the pod template in each kind of object.
 
 use serde_json::Value;
 
@@ -21,7 +21,7 @@ pub enum Place {
 impl Place {
     pub const ALL: [Self; 4] = [Self::CronJob, Self::ScaledJob, Self::Controller, Self::Pod];
 
-    /// The place in an object of this kind, provided that it has pods.
+    /// The place of the pod template in an object of this kind. The caller must know that the kind has a pod template.
     pub fn for_kind(kind: &str) -> Self {
         match kind {
             "CronJob" => Self::CronJob,

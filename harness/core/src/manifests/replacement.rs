@@ -1,4 +1,6 @@
-//! Services that replace hosts outside of the cluster, and what NetworkPolicies mean for them.
+//! *Replacement Services*: Services that stand in for hosts outside of the cluster, such as `db.example.com`. The user
+//! marks such a Service with the [`ANNOTATION`]. This module finds and validates these Services, and makes
+//! NetworkPolicies treat them like the external hosts.
 
 pub use gauntlet_api_formats::replacement::{ANNOTATION, hosts};
 
@@ -21,7 +23,7 @@ pub fn service_for<'a>(manifests: &Manifests<'a>, name: &str) -> Option<&'a Mani
     covering.max_by_key(|(closeness, _)| *closeness).map(|(_, service)| service)
 }
 
-/// The Service with which a workload replaces a host.
+/// The Service in front of this workload that replaces an external host, if there is one.
 pub fn service_of<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<&'a Manifest> {
     manifests.services(workload).find(|service| !hosts(&service.object).is_empty())
 }
@@ -34,8 +36,10 @@ pub fn hint(host: &str) -> String {
     )
 }
 
+/// Validates every use of the [`ANNOTATION`] in the manifests.
+///
 /// # Errors
-/// An annotation would have no effect, or an ambiguous one. The message names its object.
+/// An annotation would have no effect, or an ambiguous one. The message names the annotated object.
 pub fn check(manifests: &Manifests<'_>) -> Result<(), String> {
     let mut replaced_hosts = BTreeSet::new();
     for manifest in
@@ -68,8 +72,9 @@ pub fn is_outside(host: &str) -> bool {
         && !["cluster.local", "*.local"].iter().any(|zone| host.ends_with(zone))
 }
 
-/// NetworkPolicies under which a replacement Service behaves like the external host that it replaces: no policy of its
-/// namespace restricts it, and an egress rule for any `ipBlock` allows it on that rule's ports.
+/// Generates NetworkPolicies that make each replacement Service behave like the external host that it replaces. The
+/// user's policies in the Service's namespace then do not restrict its pods. An egress rule that allows any `ipBlock`
+/// also allows calls to the Service, on the ports of that rule.
 pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
     let user_policies: Vec<&Manifest> =
         manifests.by_kind("NetworkPolicy").filter(|policy| policy.group() == "networking.k8s.io").collect();
@@ -101,8 +106,8 @@ pub fn policies(manifests: &Manifests<'_>) -> Vec<Value> {
     specs.into_iter().enumerate().map(policy).collect()
 }
 
-/// The rules that block a workload's calls to all of these Service ports at every external address, such as
-/// `the egress rules of NetworkPolicy web`.
+/// Describes the rules that block the caller from reaching any external address on any of these Service ports, such as
+/// `the egress rules of NetworkPolicy web`. Returns `None` if one of the ports is allowed.
 pub fn denial(manifests: &Manifests<'_>, caller: &Workload<'_>, ports: &[&Value]) -> Option<String> {
     let restricts = |policy: &&Manifest| {
         (policy.group(), policy.namespace()) == ("networking.k8s.io", caller.namespace)

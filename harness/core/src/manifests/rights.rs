@@ -53,7 +53,8 @@ pub fn may_create(
     bindings(manifests, namespace, account).into_iter().filter(reaches).any(grants_creation)
 }
 
-/// Whether a role of the manifests lets an account watch a resource, such as `ingresses`, by its name.
+/// Whether a role in the manifests lets an account watch a resource, such as `ingresses`. The role must list the
+/// resource explicitly: `*` does not count.
 pub fn may_watch(manifests: &Manifests<'_>, (namespace, account): (&str, &str), resource: &str) -> bool {
     let roles = bindings(manifests, namespace, account).into_iter().filter_map(|binding| role(manifests, binding));
     roles.flat_map(|role| list(role, "rules")).any(|rule| {
@@ -62,8 +63,9 @@ pub fn may_watch(manifests: &Manifests<'_>, (namespace, account): (&str, &str), 
     })
 }
 
-/// Whether a rule for an account names this API group, or `*` if that is asked for. A ClusterRole whose rules are not
-/// in the manifests counts as `*`, unless it is a limited one that every cluster has.
+/// Whether one of the account's RBAC rules lists exactly `group` under `apiGroups`. Pass `*` to look for a wildcard
+/// rule. A ClusterRole whose rules are not in the manifests is assumed to have a wildcard rule, unless it is a built-in
+/// role with limited permissions, such as `view`.
 pub(super) fn names_group(manifests: &Manifests<'_>, (namespace, account): (&str, &str), group: &str) -> bool {
     let is_limited = |name: &str| name.starts_with("system:") || ["admin", "edit", "view"].contains(&name);
     bindings(manifests, namespace, account).into_iter().any(|binding| match role(manifests, binding) {

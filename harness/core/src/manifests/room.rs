@@ -19,8 +19,8 @@ pub fn largest_request(objects: &[Value], resource: &str) -> f64 {
 /// Minimum node capacity of clusters created for a run, in cores and bytes.
 const NODE: [(&str, f64); 2] = [("cpu", 8.0), ("memory", 16.0 * 1024.0 * 1024.0 * 1024.0)];
 
-/// How many such nodes the pods of these workloads fill. Pods that request more than half a node are ignored: they get
-/// larger nodes.
+/// How many nodes of the size in `NODE` the pods of these workloads fill. Pods that request more than half a node are
+/// ignored, because they get larger nodes.
 pub fn nodes_filled<'a>(workloads: impl Iterator<Item = &'a Workload<'a>>) -> u64 {
     let share = |workload: &Workload<'_>| {
         let pods_per_node = NODE.map(|(resource, capacity)| (capacity / requested(workload, resource)).floor());

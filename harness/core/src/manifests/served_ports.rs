@@ -18,7 +18,7 @@ pub fn served_ports<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>, cont
     ports
 }
 
-/// A container of a workload, by the workload's kind, namespace and name, and its own.
+/// Identifies a container by the kind, namespace and name of its workload, followed by the container's name.
 pub type ContainerId = [String; 4];
 
 /// The ports that each container of these objects serves, as far as the objects show.

@@ -9,7 +9,7 @@ pub struct Settings {
     pub text: String,
     /// The text in lower case with dots between words, so that files, options and variables are spelled alike.
     normalized: String,
-    /// How much of the text is commands, in bytes.
+    /// The length in bytes of the first part of `text`, which holds the commands.
     commands: usize,
     /// The keys of the ConfigMaps' entries, which are file names once mounted.
     files: Vec<String>,
@@ -36,7 +36,7 @@ impl Settings {
                 for (key, value) in map.object["data"].as_object().into_iter().flatten() {
                     files.push(key.clone());
                     match value.as_str() {
-                        // A file, or what becomes a variable.
+                        // An entry with several lines is taken to be a file. Any other entry may become a variable.
                         Some(file) if file.contains('\n') => text = format!("{text}\n{file}"),
                         Some(value) => text = format!("{text}\n{value}\n{key}={value}"),
                         None => {}
@@ -73,7 +73,7 @@ impl Settings {
         names.all(|name| self.files.iter().any(|file| file == name))
     }
 
-    /// Whether an option is named.
+    /// Whether the settings mention an option. `option` must be in lower case, with dots between its words.
     pub fn has(&self, option: &str) -> bool {
         self.normalized.contains(option)
     }

@@ -171,7 +171,7 @@ fn wait_loop(tokens: &[Token]) -> Option<(Vec<&str>, &[Token])> {
             let after = after_command(&body[index + 1..])?;
             return (index > 0 && after.first() != Some(&Background)).then_some((words, after));
         }
-        // `do` may stand right before the next command.
+        // The next command may follow `do` directly, without a separator.
         is_command_start = !matches!(token, Word(_));
     }
     None

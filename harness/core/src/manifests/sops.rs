@@ -1,4 +1,5 @@
-//! Values that SOPS has encrypted. It leaves keys readable, so an object keeps its shape. Nothing is decrypted.
+//! Recognises values that SOPS has encrypted, and substitutes other values for them. SOPS leaves keys readable, so an
+//! encrypted object keeps its structure. Nothing is decrypted.
 
 use crate::bytes;
 use base64::Engine as _;

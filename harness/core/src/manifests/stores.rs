@@ -1,5 +1,5 @@
-//! How well-known stores replicate, by their images, ports, commands and settings: their quorums, also for kinds that
-//! have no driver.
+//! Recognises well-known stores by their images, ports, commands and settings, and determines how they replicate and
+//! which quorum they need. This includes kinds of stores for which Gauntlet has no driver.
 
 use super::container::Container;
 use super::settings::Settings;
@@ -101,7 +101,7 @@ pub fn recognise<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Opti
     })
 }
 
-/// The container that votes by its command or its ports, whatever its image is called.
+/// Finds a container whose command or ports show that it is a voting member of a store, whatever its image is called.
 fn voter<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Option<&'a Value> {
     let votes_on = |ports: Vec<(String, u16)>| {
         VOTING_PORTS.iter().any(|set| set.iter().all(|wanted| ports.iter().any(|(_, port)| port == wanted)))
@@ -151,7 +151,7 @@ fn recognise_container(server: &Container<'_>, settings: &Settings) -> Option<Kn
     }
 }
 
-/// Whether the image of a store only passes requests on to its servers.
+/// Whether the container runs a store's image only as a proxy, such as `etcd grpc-proxy`.
 fn is_proxy(container: &Container<'_>) -> bool {
     let subcommands: &[&str] = match container.image() {
         "etcd" => &["grpc-proxy", "gateway"],
@@ -192,7 +192,7 @@ fn is_sentinel(container: &Value) -> bool {
     ["redis-sentinel", "valkey-sentinel", "--sentinel"].iter().any(|word| command_line.contains(word))
 }
 
-/// Kafka's controllers vote, where it has any; its brokers do not.
+/// Decides whether the pods of a Kafka workload vote. Kafka's controllers vote, and its brokers do not.
 fn kafka(settings: &Settings, members: u64) -> Known {
     let broker_reason = "the required number of brokers depends on the replication factor of their topics, \
                   which manifests do not specify";

@@ -12,7 +12,8 @@ const HELM_HOOK: &str = "helm.sh/hook";
 const HELM_WEIGHT: &str = "helm.sh/hook-weight";
 const HELM_DELETE_POLICY: &str = "helm.sh/hook-delete-policy";
 
-/// As in the API server's `generateName`: how much of the prefix is kept, and how many characters are appended.
+/// A generated name has at most this many characters of the `generateName` prefix, followed by `SUFFIX_LENGTH` further
+/// characters. The API server uses the same lengths.
 const PREFIX_LENGTH: usize = 58;
 const SUFFIX_LENGTH: usize = 5;
 
@@ -94,8 +95,8 @@ pub fn is_transient(object: &Value) -> bool {
     is_deleted_afterwards(object) || (is_hook(object) && (object["kind"] == "Job" || object["kind"] == "Pod"))
 }
 
-/// Names a hook that has only a `generateName`, as Argo CD does before it creates one.
-/// The name follows from its content, so that a run can be repeated.
+/// Gives a name to a hook that has only a `generateName`, as Argo CD does before it creates the hook. The name is
+/// derived from the hook's content, so that a repeated run gets the same name.
 pub fn named(mut object: Value) -> Value {
     let metadata = &object["metadata"];
     if let Some(prefix) = metadata["generateName"].as_str()

@@ -39,8 +39,8 @@ pub enum NamedBy {
     Probe,
 }
 
-/// Undeclared ports on which a stub responds instead of the program, as `is_stub_on` reports for a container
-/// and port.
+/// Finds the undeclared ports on which a stub responds instead of the real program. `is_stub_on` says whether a stub
+/// responds on a given port of a container.
 pub fn undeclared_ports(objects: &[Value], is_stub_on: impl Fn(&Value, u16) -> bool) -> Vec<UndeclaredPort> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);

@@ -38,7 +38,7 @@ impl<'a> Workload<'a> {
         Self::with_kind_in(&["Pod", "ScaledJob"], manifest)
     }
 
-    /// The workload whose pods start as soon as this manifest is applied.
+    /// Returns the manifest as a workload if its pods start as soon as the manifest is applied.
     pub fn started_by(manifest: &'a Manifest) -> Option<Self> {
         let kinds = ["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "ReplicationController", "Job", "Pod"];
         let spec = &manifest.object["spec"];

@@ -1,8 +1,11 @@
 //! Judges one cell of the network matrix from its probes.
 //!
-//! A timeout proves a denial only if the same target answered another client before and after; an answer proves that
-//! the connection got through. A refusal by the target's host counts as an answer, unless policies on this cluster also
-//! reject connections. A documented port must be usable, however: if it refuses every client, the promise fails.
+//! A timeout proves that a policy denied the connection only if the same target answered another client before and
+//! after the probe. An answer proves that the connection got through.
+//!
+//! A refusal by the target's host also counts as an answer, unless the policies of this cluster deny connections by
+//! rejecting them. However, a port that the contract documents must be usable: if that port refuses every client, the
+//! promise fails.
 
 use super::{CellFinding, Doubt, NotProbed, ProbeResult};
 use crate::check::Outcome;
@@ -10,7 +13,8 @@ use crate::contract::network::Expected;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// How NetworkPolicies deny traffic on this cluster, as a test connection that a policy denies has shown.
+/// How NetworkPolicies deny traffic on this cluster. Gauntlet finds out by making a test connection that a policy
+/// denies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Enforcement {
@@ -64,8 +68,9 @@ fn is_closed(probed: &Probed) -> bool {
     [Some(probed.seen), before, after].iter().all(|seen| *seen == Some(ProbeResult::Refused))
 }
 
-/// The outcome of a cell, with a finding if it did not pass. There is no outcome if the document leaves the cell open,
-/// or if a policy rejection cannot be distinguished from a closed port. `must_listen`: the port is documented.
+/// The outcome of a cell, with a finding if the cell did not pass. There is no outcome if the contract does not decide
+/// the connection, or if a policy rejection cannot be distinguished from a closed port. `must_listen` says that the
+/// contract documents the port, so that a closed port is a failure.
 pub fn judge(
     expected: &Expected,
     probes: &[Probed],
@@ -81,7 +86,8 @@ pub fn judge(
         Expected::Allowed(_) => Passage::Stopped,
     };
     let ways: Vec<(&Probed, Passage)> = probes.iter().map(|probed| (probed, way(probed, enforcement))).collect();
-    // An answer needs no control; a timeout says nothing about policies unless the target answered other clients.
+    // An answer is conclusive by itself. A timeout says nothing about policies unless the target answered the control
+    // probes.
     let answered = |probed: &Probed| probed.control.before.is_some() && probed.control.after.is_some();
     let is_conclusive = |probed: &Probed, way: Passage| way == Passage::Through || answered(probed);
     let must_answer =
@@ -121,7 +127,8 @@ fn unanswered(control: ControlProbes) -> Doubt {
     }
 }
 
-/// The probe to explain for a cell that differs: one with an unexpected result, else the first.
+/// Chooses the probe with which to explain a cell that is not as expected. Returns the index of the first probe with an
+/// unexpected result, or else of the first probe.
 pub fn probe_to_explain(expected: &Expected, probes: &[Probed]) -> Option<usize> {
     let surprising = |probed: &Probed| match expected {
         Expected::Denied(_) => matches!(probed.seen, ProbeResult::Open | ProbeResult::Refused),

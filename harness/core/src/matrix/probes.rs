@@ -49,12 +49,13 @@ pub struct ProbedCell {
     /// Why the cell was not probed, if it was not.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub not_probed: Option<NotProbed>,
-    /// The contract documents the port, and the program or its stub listens on it if the real program would.
+    /// Whether the destination must listen on the port, because the contract documents it. This is false if a stub runs
+    /// in place of the program and the manifests do not declare the port, since the stub does not listen there.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub must_listen: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub probes: Vec<Probed>,
-    /// How policies treat the connection, if the cell differs.
+    /// How NetworkPolicies treat the connection. Only set if the cell is not as expected.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policies: Vec<PolicyEffect>,
 }
@@ -85,7 +86,7 @@ impl MatrixProbes {
         Matrix { cells: self.cells.iter().map(|cell| cell.judged(self.enforcement)).collect() }
     }
 
-    /// One result per source, except for sources whose cells are all left open.
+    /// One result for each source. A source gets no result if the contract decides none of its connections.
     pub fn check(&self) -> Vec<CheckResult> {
         let matrix = self.matrix();
         let sources = matrix.cells.chunk_by(|one, next| one.from == next.from);

@@ -82,7 +82,7 @@ pub fn policies(cell: &Cell) -> Vec<String> {
     cell.policies.iter().map(policy).collect()
 }
 
-/// A connection that is not as promised, in the list of those of one source.
+/// Describes a connection that is not as promised, as one item in the list of such connections from the same source.
 pub(super) fn unexpected(cell: &Cell) -> String {
     let port = port(cell);
     let expected = cell.expected.word();

@@ -43,8 +43,8 @@ pub struct Demand {
     pub window: TimeWindow,
     /// The keys of the workloads that serve the requests.
     pub servers: BTreeSet<String>,
-    /// Whether the replicas must be spread out. If so, no outage is tolerated for a fault that takes down all of them
-    /// at once, whatever else that fault hits.
+    /// Whether the replicas must be spread out. If they must, a fault that takes down all replicas at once never makes
+    /// an outage tolerable, even if the fault also hits other workloads.
     pub needs_spread: bool,
     /// The longest time without a success, in microseconds.
     pub unavailable_us: Limit<u64>,
@@ -155,9 +155,9 @@ impl Demand {
         result.with(Metric::seconds(names::TOLERATED_OUTAGE, us as f64 / 1e6))
     }
 
-    /// Finds the outage with the most tolerated time. Returns that time, and the reason of the tolerated window that
-    /// began closest to the outage. Faults on the servers and on what they call come before faults on other members of
-    /// the same store.
+    /// Finds the client's outage that overlaps the tolerated windows for the longest time. Returns the length of that
+    /// overlap, and the reason of the tolerated window that began closest to the outage. A fault on the servers, or on
+    /// a workload that they call, is preferred as the reason over a fault on another member of the same store.
     fn longest_tolerated(&self, history: &History, tolerated_outages: &[ToleratedOutage<'_>]) -> Option<(u64, String)> {
         let is_selected = |attempt: &Attempt| self.group.is_none() || attempt.group == self.group;
         let tolerated = windows(tolerated_outages);

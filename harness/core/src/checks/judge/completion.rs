@@ -26,7 +26,7 @@ findings! {
 /// The share of jobs that may fail: a pod that stops may have been working on some.
 const INTERRUPTED_PERCENT: usize = 5;
 
-/// How the jobs of a pipeline have to end.
+/// Checks that the jobs of a pipeline end in the state that means success.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Completion {
     /// The check from which the result takes its promise and subject.
@@ -55,8 +55,8 @@ impl Completion {
         )
     }
 
-    /// The windows in which an accepted job can only have been affected by graceful shutdowns. Faults on all workloads
-    /// count, since any workload may take part in a job.
+    /// The windows in which jobs are judged: a job that was accepted in one of them can have been affected only by
+    /// graceful shutdowns. The faults on all workloads are considered, since any workload may take part in a job.
     fn graceful_shutdown_windows(&self, judgement: &Judgement) -> Vec<TimeWindow> {
         let targets = || judgement.faults.iter().flat_map(|fault| &fault.targets);
         let window_until_settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);

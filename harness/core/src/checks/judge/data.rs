@@ -91,21 +91,21 @@ impl Writer {
     }
 }
 
-/// The windows in which faults may have interrupted running jobs. `None` (unknown) if there is no fault, since an
-/// earlier fault may still have effects.
+/// The windows in which faults may have interrupted running jobs. Returns `None` if no fault was injected while the
+/// clients ran. The windows are then unknown, since a fault from before that time may still have effects.
 fn interruptions(judgement: &Judgement) -> Option<Vec<TimeWindow>> {
     let is_called = |target: &Target| judgement.workloads.values().any(|role| role.calls.contains(&target.key()));
     let targets = judgement.faults.iter().flat_map(|fault| &fault.targets);
-    // A worker that is kept down loses its running jobs at once, and affects no others later unless another workload
-    // calls it.
+    // Most faults can interrupt jobs until the target has settled. A worker that is kept down is the exception: it
+    // loses its running jobs at once, and can affect later jobs only if another workload calls it.
     let lingering = targets.filter(|target| target.impact != Impact::KeptDown || is_called(target));
     let lingering = lingering.map(|target| target.window.widened(0, SETTLES_WITHIN_US));
     let windows: Vec<TimeWindow> = judgement.faults.iter().map(|fault| fault.window).chain(lingering).collect();
     (!windows.is_empty()).then_some(windows)
 }
 
-/// Merges a result for reads into `results`. Registers and changed keys share one check of their reads, which keeps the
-/// worse result.
+/// Adds a result of the check `READS_CURRENT` to `results`. Both the reads of registers and the reads of overwritten or
+/// deleted keys produce such a result, and only the worse of the two is kept.
 fn add_reads(results: &mut Vec<CheckResult>, new: CheckResult) {
     let severity = |result: &CheckResult| (result.is_failed(), result.outcome != Outcome::Passed);
     match results.iter_mut().find(|result| result.check.is(READS_CURRENT)) {
@@ -152,7 +152,8 @@ impl StoreData {
             tolerated: windows.unsynced,
         };
         let mut results = writes.check(history);
-        // Lost writes also revert overwrites and deletes. If a loss is already reported, do not report these as well.
+        // A lost write can also undo an overwrite or a delete. If a loss is already reported, skip the checks that
+        // would report its consequences again.
         let history_without_loss = history.filter(|_| !results.iter().any(CheckResult::is_failed));
         // A store with revisions promises one order of all operations (etcd, "API guarantees").
         let is_ordered = matches!(self.model, Model::Revisions) && !may_lose;

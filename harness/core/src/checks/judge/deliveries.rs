@@ -1,5 +1,6 @@
-//! Checks a broker that delivers at most once: a message may be lost during a fault, and neither before it nor after
-//! the recovery. Each group of the history is a pair of servers, one to publish on and one to receive on.
+//! Checks a broker that delivers messages at most once. A message may be lost during a fault, but not before the fault
+//! or after the recovery. Each operation group in the history stands for a pair of servers: the client publishes on one
+//! server and receives on the other.
 
 use super::Judgement;
 use crate::words::{count, plural};
@@ -46,8 +47,9 @@ pub(super) fn check(check: &Check, judgement: &Judgement, history: Option<&Histo
     }
 }
 
-/// The messages that were lost outside of faults. For each pair of servers, a fault lasts until the first message that
-/// is published after it and arrives. A separate check limits how long that recovery takes.
+/// The messages that were lost outside of faults. For each pair of servers, a fault is treated as lasting until the
+/// first delivery of a message that was published after the fault. A separate check limits how long that recovery
+/// takes.
 fn lost_outside<'a>(attempts: &'a [Attempt], faults: &[TimeWindow]) -> Vec<&'a Attempt> {
     let mut last_delivered_us = BTreeMap::new();
     let mut lost = Vec::new();

@@ -28,13 +28,13 @@ pub use data::{Data, DurableConsumer, MESSAGES_INTACT, StoreData, Writer};
 pub use outages::{Role, Tolerable};
 pub use tolerance::{Failover, Persistence, Replicas, Share, Tolerance, WRITTEN_BACK, unsynced_time};
 
-/// How long after a target's return its clients may still notice the fault. DNS keeps an address for up to 30 s, and
-/// a liveness probe with default settings takes as long to restart a program that does not reconnect.
+/// How long clients may still notice a fault after its target has returned. DNS caches an address for up to 30 s, and a
+/// liveness probe with default settings takes about 30 s to restart a program that does not reconnect.
 const SETTLES_WITHIN_US: u64 = 60_000_000;
 
-/// How long an application may take to adapt to a change in its store. The time counts from the loss of a member that
-/// the store can do without, and from the end of each period in which the store did not serve Gauntlet's own client.
-/// DNS caches an address for this long.
+/// How long an application may take to adapt to a change in its store. The value is the time for which DNS caches an
+/// address. The time starts when the store loses a member that it can do without. It starts again at the end of each
+/// period in which the store did not serve Gauntlet's own client.
 pub const FOLLOWS_STORE_WITHIN: Duration = Duration::from_secs(30);
 
 /// Everything that the judge needs besides the histories.
@@ -61,8 +61,8 @@ impl Judgement {
         writers.chain(others).collect::<BTreeSet<_>>().into_iter().collect()
     }
 
-    /// Judges the histories. If nothing has happened to the deployment, only failed results are returned, because data
-    /// that survived without a fault proves nothing about durability.
+    /// Judges the histories. If there was no fault and no other disruption, only failed results are returned, because
+    /// data that survived without a fault proves nothing about durability.
     pub fn check<'h>(&self, histories: impl Fn(&str) -> Option<&'h History>) -> Vec<CheckResult> {
         let data = self.writers.iter().flat_map(|writer| writer.check(self, histories(&writer.client)));
         let data = data.map(|result| self.with_situation_of_loss(result));
@@ -76,8 +76,8 @@ impl Judgement {
         data.chain(availability).chain(jobs).filter(|result| result.is_failed() || !is_undisturbed).collect()
     }
 
-    /// For a result with lost writes, sets the situation to that of the faults during which the writes were lost, if
-    /// there is exactly one such situation.
+    /// If the result reports lost writes, sets its situation to the situation of the faults during which the writes
+    /// were lost. The result is unchanged unless those faults have exactly one situation.
     fn with_situation_of_loss(&self, mut result: CheckResult) -> CheckResult {
         let Some(loss) = result.moment.as_ref().and_then(|moment| moment.loss.as_ref()) else { return result };
         let situation_of = |fault: &FaultInterval| {
@@ -93,12 +93,13 @@ impl Judgement {
     }
 }
 
-/// A target together with its fault.
+/// A *hit*: the pods of one workload that a fault targeted, together with that fault.
 #[derive(Clone, Copy)]
 struct Hit<'a> {
     fault: &'a FaultInterval,
     target: &'a Target,
-    /// The number of pods of the workload, or of its store, that this and simultaneous faults hit.
+    /// How many pods were hit by this fault and by simultaneous faults. The count covers the target's workload and the
+    /// other workloads of the same store.
     lost: usize,
 }
 

@@ -17,7 +17,8 @@ const NOTICED_WITHIN_US: u64 = 1_000_000;
 /// A period without a success is not an outage if it is shorter than this and no request failed in it.
 pub(super) const PAUSE_US: u64 = 2_000_000;
 
-/// The times in which a store did not serve Gauntlet's own client, by the key of each of its workloads.
+/// The periods in which a store did not serve Gauntlet's own client. The map has an entry for each workload of the
+/// store, under the workload's key.
 pub(super) type StoreOutages = BTreeMap<String, Vec<TimeWindow>>;
 
 /// A workload's place in the deployment: which workloads it calls, and how it fails over.
@@ -32,7 +33,7 @@ pub struct Role {
     pub members: BTreeSet<String>,
 }
 
-/// The causes for which an outage is tolerated. Each includes those before it.
+/// The causes for which an outage is tolerated. Each variant also tolerates the causes of all variants above it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Tolerable {
@@ -53,7 +54,8 @@ pub(super) struct ToleratedOutage<'a> {
     pub window: TimeWindow,
     pub fault: &'a FaultInterval,
     target: &'a Target,
-    /// Whether the target neither serves the requests nor is called by a server, and only belongs to the same store.
+    /// Whether the target matters only as another member of a store: it does not serve the requests itself, and the
+    /// workloads that serve them do not call it.
     pub is_of_other_member: bool,
 }
 
@@ -145,9 +147,11 @@ impl Judgement {
     }
 }
 
-/// The windows in which this hit makes an outage tolerable. `store_outages` holds the outages of the hit workload's
-/// store, and is set only when judging that workload's callers. `hits_last_pod` says that the hit takes down the last
-/// pod that the requests can reach.
+/// The windows in which this hit makes an outage tolerable.
+///
+/// `store_outages` is set only when the callers of the hit workload are judged. It holds the periods in which the store
+/// in that workload did not serve. `hits_last_pod` says that the hit takes down the last pod that the requests can
+/// reach.
 fn downtimes(
     hit: &Hit<'_>,
     tolerable: Tolerable,
@@ -203,7 +207,8 @@ fn leaves_no_replica(hit: &Hit<'_>) -> bool {
     }
 }
 
-/// Whether several replicas were all on the lost node or in the lost zone, or all stopped at once.
+/// Whether the workload has several replicas and lost all of them together: they were all on the lost node or in the
+/// lost zone, or they were all stopped at once.
 pub(super) fn is_lost_together(target: &Target) -> bool {
     match target.impact {
         Impact::Stopped => target.replicas > 1 && target.remaining == 0,

@@ -1,4 +1,4 @@
-//! Which acknowledged writes a store may lose, from its settings and the faults that hit it.
+//! Decides which acknowledged writes a store may lose, based on the store's settings and on the faults that hit it.
 
 use super::{Hit, SETTLES_WITHIN_US};
 use crate::checks::input::Allowance;
@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Linux writes dirty pages to disk after this time (`vm.dirty_expire_centisecs`). A store that syncs no more often
-/// than this may lose everything that a test has written.
+/// Linux writes dirty pages to disk after this time (`vm.dirty_expire_centisecs`). A store whose sync interval is at
+/// least this long may lose everything that a test has written.
 pub const WRITTEN_BACK: Duration = Duration::from_secs(30);
 /// Extra time on top of a store's sync interval: the interval starts only when the previous sync has finished, and a
 /// busy disk takes longer. Redis falls a second behind before it blocks its clients.
@@ -47,8 +47,8 @@ pub struct Replicas {
     pub failover: Failover,
     /// The failure detection timeout: no failover happens if a member is down for less than this.
     pub detects_after: Duration,
-    /// How long a member acknowledges writes that reach no other member: zero if replication is synchronous, `None` if
-    /// the settings have no limit.
+    /// How long a member may keep acknowledging writes that reach no other member. The time is zero if replication is
+    /// synchronous, and `None` if the store's settings do not limit it.
     pub acknowledges_alone_for: Option<Duration>,
 }
 

@@ -1,5 +1,6 @@
-//! Checks that a client is served again after a fault, from its counters. Ready pods and intact data do not show that:
-//! a database may have come back read-only, and an application may never reconnect to it.
+//! Uses a client's counters of successes and failures to check that the client is served again after a fault. Ready
+//! pods and intact data do not prove this: a database may have come back read-only, and an application may never
+//! reconnect to it.
 //!
 //! - `sampler`: when one group of operations counts as served
 

@@ -52,7 +52,8 @@ pub enum Condition {
     MembersAgree,
     /// Like `MembersAgree`, but after a fault.
     CaughtUp,
-    /// Each of these groups regains, at some point, as many members in sync as it had before a fault.
+    /// Each of these groups must, at some point, have as many members in sync as it had before a fault. The map has
+    /// that number for each group.
     Copies(BTreeMap<String, usize>),
     /// Each of these groups gets a primary that is not one of the lost members.
     Takeover { groups: Vec<String>, lost: Vec<String> },
@@ -83,7 +84,7 @@ pub enum Condition {
     StreamReplicas { promised: Vec<String>, warns: bool },
 }
 
-/// What the samples so far show.
+/// The decision that the samples taken so far allow: whether the wait can end, and with which results.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Decision {
     pub state: State,

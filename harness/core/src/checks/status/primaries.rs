@@ -45,8 +45,8 @@ impl StatusCheck {
                 _ => self.late("no other member is a primary"),
             };
         };
-        // The takeover happened at an unknown time between two samples. It is only proven late by a sample after the
-        // deadline that still has no new primary.
+        // The takeover happened at an unknown time between two samples. It is proven to be late only if a sample taken
+        // after the deadline still shows no new primary.
         let shows_delay = |sample: &Sample| {
             sample.asked_us > self.from_us.saturating_add(self.limit_us)
                 && sample.status.silence().is_none()

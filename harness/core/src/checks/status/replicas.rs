@@ -127,8 +127,8 @@ impl StatusCheck {
         }
     }
 
-    /// Whether the member was in sync at some time, and has lacked only writes in flight since. Under load, all members
-    /// are rarely in sync at once.
+    /// Whether the member was in sync in some sample, and has been at worst lagging in all later samples. This is
+    /// enough, because under load the members are rarely all in sync at once.
     fn has_caught_up(&self, group: &str, pod: &str) -> bool {
         let members = self.samples.iter().rev().map(|sample| sample.status.group(group)?.member(pod));
         let mut healths = members.map(|member| member.map(|member| &member.health));
@@ -152,9 +152,9 @@ impl StatusCheck {
     }
 }
 
-/// Whether `group` was only renamed. A shard is named after its first slot, so moving slots may rename it. This is
-/// assumed if `group` is missing although every slot is served, and each missing group is matched by a new shard with
-/// as many members in sync.
+/// Whether `group` seems to be missing only because it was renamed. A shard is named after its first slot, so moving
+/// slots may rename it. A rename is assumed if every slot is still served, and there is a new shard with enough members
+/// in sync for each missing group.
 fn is_renamed(status: &Status, before: &BTreeMap<String, usize>, group: &str) -> bool {
     let now = status.copies();
     let missing = before.keys().filter(|name| !now.contains_key(*name));

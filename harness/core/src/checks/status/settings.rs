@@ -50,7 +50,8 @@ pub struct PromisedValue {
     pub stricter: Option<String>,
 }
 
-/// Whether the value of a setting equals the expected one, also as a time, or is the stricter one.
+/// Whether the value `found` satisfies a promise: it equals `expected`, is the same duration in another notation, or
+/// equals the `stricter` value.
 pub fn is_met_by(expected: &str, stricter: Option<&str>, found: &str) -> bool {
     let is_same_time = HumanDuration::parse(found).is_some_and(|time| Some(time) == HumanDuration::parse(expected));
     let is_stricter = stricter.is_some_and(|value| found.eq_ignore_ascii_case(value));

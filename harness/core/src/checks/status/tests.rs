@@ -1,4 +1,5 @@
-//! Each condition on short recordings: when it is met, and what the results are if the wait ends.
+//! Tests each condition on short sequences of samples: when the condition is met, and what the results are if the wait
+//! ends.
 
 use super::*;
 use crate::Outcome::{self, Failed, Inconclusive, Passed, Warning};
@@ -41,7 +42,7 @@ fn outcomes(decision: &Decision) -> Vec<(&str, Outcome)> {
     decision.results.iter().map(|result| (result.check.id.name(), result.outcome)).collect()
 }
 
-/// Each row has samples that `|` separates, and the outcome of the condition's own check.
+/// Each row has the samples, separated by `|`, and the expected outcome of the condition's main check.
 fn assert_outcomes(condition: &Condition, rows: &[(&str, Outcome)]) {
     for (samples, expected) in rows {
         let decision = decide(condition.clone(), samples.split('|').map(store));
@@ -144,7 +145,7 @@ fn the_old_primary_has_rejoined_only_as_a_replica_in_sync() {
 fn two_primaries_must_end_unless_they_certainly_overlapped() {
     let condition = Condition::OnePrimary { throughout: true };
     assert_outcomes(&condition, &[("P P|r P", Passed), ("P P", Failed), ("s s", Inconclusive)]);
-    // A server with a time of its start stays a primary until it restarts.
+    // A server that reports its start time is assumed to stay a primary until it restarts.
     let started = |words: &str, start_of_first: &str| {
         let mut status = store(words);
         status.groups[0].members[0].started = Some(start_of_first.to_owned());

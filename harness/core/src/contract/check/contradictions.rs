@@ -60,7 +60,7 @@ fn nodes(validation: &mut Validation<'_>) {
     }
 }
 
-/// The workloads of that name with the overlay in which each exists and its replicas there.
+/// For each overlay that has a workload with this name, returns the overlay's name, the workload and its replica count.
 fn sizes<'a>(contract: &'a Contract, name: &Ref) -> Vec<(&'a str, &'a WorkloadEntry, u32)> {
     let overlays = contract.overlays.keys().filter_map(|overlay| contract.for_overlay(Some(overlay)));
     overlays

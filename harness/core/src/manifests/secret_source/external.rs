@@ -6,7 +6,7 @@ use crate::manifests::{Manifest, Manifests, absent, list};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The Secrets that an object of the operator's group asks for.
+/// The Secrets that an ExternalSecret or a ClusterExternalSecret asks the operator to create.
 pub(super) fn sources<'a>(manifests: &Manifests<'a>, manifest: &'a Manifest) -> Vec<SecretSource<'a>> {
     let spec = &manifest.object["spec"];
     match manifest.kind() {
@@ -74,8 +74,8 @@ fn namespaces<'a>(manifests: &Manifests<'a>, spec: &Value) -> BTreeSet<&'a str> 
     manifests.namespaces().into_iter().filter(is_targeted).collect()
 }
 
-/// Whether the object is an ExternalSecret whose operator is in the manifests, and whose values are generated passwords
-/// or in the manifest of a store.
+/// Whether the object is an ExternalSecret that needs nothing from outside of the manifests. Its operator must be in
+/// the manifests, and each value must come from a generator or from a SecretStore with the `fake` provider.
 pub(super) fn is_self_contained(manifests: &Manifests<'_>, manifest: &Manifest) -> bool {
     let spec = &manifest.object["spec"];
     let is_local = |entry: &Value| {

@@ -1,5 +1,5 @@
-//! Objects that say which keys a Secret has, but not their values: Secrets that SOPS has encrypted, SealedSecrets and
-//! ExternalSecrets.
+//! *Sources* of Secrets: objects that say which keys a Secret has, but do not show their values. These are Secrets that
+//! SOPS has encrypted, SealedSecrets and ExternalSecrets.
 //!
 //! - `external`: ExternalSecrets and ClusterExternalSecrets
 //! - `template`: values that are put together from others
@@ -25,7 +25,7 @@ pub struct SecretSource<'a> {
     /// The part of the manifest that gives the Secret's `type` and `metadata`; null if there is none.
     pub template: &'a Value,
     pub keys: BTreeMap<String, Vec<Part>>,
-    /// Whether the Secret has no other keys.
+    /// Whether `keys` has all keys of the Secret.
     pub is_complete: bool,
     /// The vault key or Secret that holds the values of keys which are not in `keys`. See [`Hidden::place`].
     place: String,
@@ -55,7 +55,8 @@ impl Part {
     }
 }
 
-/// One source for each Secret that has any, by namespace and name.
+/// Finds the sources in the manifests, in the order of namespace and name. Several sources of the same Secret are
+/// merged into one.
 pub fn sources<'a>(manifests: &Manifests<'a>) -> Vec<SecretSource<'a>> {
     let sources_of = |manifest: &&'a Manifest| match (manifest.group(), manifest.kind()) {
         ("", "Secret") if sops::has_ciphertext(&manifest.object) => vec![SecretSource::from_secret(manifest)],

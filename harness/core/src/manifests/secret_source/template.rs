@@ -1,5 +1,6 @@
-//! The values in the template of a Secret. Only plain references to other keys are followed, so that the password in
-//! a URL is that of its server. The value of any other template is hidden as a whole.
+//! Evaluates the template from which an operator builds a Secret's values. Only plain references to other keys are
+//! resolved. That is enough for the password in a templated URL to equal the password that the server gets. A template
+//! that does anything else is treated as one unknown value.
 
 use super::{Part, SecretSource, entries};
 use crate::manifests::sops;
@@ -8,7 +9,8 @@ use std::collections::BTreeMap;
 /// Template functions that leave alphanumeric text unchanged.
 const WITHOUT_EFFECT: [&str; 3] = ["toString", "trim", "urlquery"];
 
-/// The keys of the source's template. Their values refer to the keys that the source has so far.
+/// The keys that the source's template defines, with their values. References in the template are resolved against the
+/// keys that the source already has.
 pub(super) fn keys(source: &SecretSource<'_>) -> BTreeMap<String, Vec<Part>> {
     let named = entries(&source.template["data"]).filter(|(key, _)| !key.contains("{{"));
     named
