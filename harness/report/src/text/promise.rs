@@ -104,11 +104,11 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
         .count()
     {
         0 => String::new(),
-        count => format!("; {count} {words}"),
+        count => format!("; {count} of them {words}"),
     };
     let counted = [
         (EXPECTED_FAILURE, "failed as expected"),
-        ("warning", "with a warning"),
+        ("warning", "had a warning"),
         (NOT_ALL_CHECKS, "had checks that did not run"),
         (ONLY_SETTINGS, "had only the settings checked"),
     ];
