@@ -21,7 +21,7 @@ pub struct Explanation {
     pub logs: Vec<String>,
 }
 
-/// What points to the cause of a failure.
+/// One likely cause of a failure, with the field of the manifests that it concerns.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Cause {

@@ -200,8 +200,8 @@ pub enum Situation {
     Own(OwnSituation),
 }
 
-/// A situation that a scenario declares. Its wording is recorded too, so that reports can describe it without knowing
-/// the scenario.
+/// A situation that a scenario declares itself, because `Situation` has no variant for it. The situation's wording is
+/// recorded too, so that reports can describe it without knowing the scenario.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct OwnSituation {

@@ -120,7 +120,8 @@ pub struct RunHeader {
     /// Images whose real programs do not run, each with its stub.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub stubs: BTreeMap<String, String>,
-    /// Whether the deployment's own programs ran, or stores that its contract makes promises about.
+    /// Whether the run tested more than the manifests. This is true if the deployment's own programs or purpose-built
+    /// stubs ran, or if the contract lists stores.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_real_programs: bool,
     /// Known failures that do not affect the verdict.
@@ -273,7 +274,7 @@ pub enum Event {
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         differs: Vec<String>,
     },
-    /// What runs for the images that have no stub, on a cluster to which Gauntlet supplies them.
+    /// Says what runs for each image that has no stub. Recorded only if Gauntlet supplies the cluster's images.
     Images {
         images: crate::resolved_image::ResolvedImages,
     },
@@ -335,7 +336,7 @@ pub enum Event {
     ScenarioPostponed {
         scenario: String,
     },
-    /// A search is about to begin a trial, which has the events of a scenario under a name of its own.
+    /// A search is about to begin a trial. The trial emits the same events as a scenario, under the trial's own name.
     SearchAdvanced {
         scenario: String,
         status: Status,

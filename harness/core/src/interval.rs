@@ -37,11 +37,11 @@ pub struct Target {
     pub replicas: usize,
     /// The number of the workload's other pods that were ready.
     pub remaining: usize,
-    /// Whether the fault took more than one node or zone, which no placement of replicas promises to survive.
+    /// Whether the fault took down more than one node or zone. Spreading replicas does not promise to survive that.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub spans_failure_domains: bool,
-    /// From the hit until all pods of this workload were ready again, and every other workload had at least one ready
-    /// pod.
+    /// The time from when the fault hit these pods until the deployment was back: all pods of this workload were ready
+    /// again, and every other workload had at least one ready pod.
     pub window: TimeWindow,
 }
 

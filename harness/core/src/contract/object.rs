@@ -28,7 +28,8 @@ pub struct ObjectFields {
     /// Required fields whose lists must have no further elements.
     #[serde(default)]
     pub exactly: Value,
-    /// Fields that may be absent, and otherwise must have these values: for promises that rely on a default.
+    /// Fields that may be absent, but must have these values if they are set. Use this for promises that rely on a
+    /// default.
     #[serde(default)]
     pub if_set: Value,
     /// The elements of lists in `has` and `exactly` must appear in the given order.
@@ -41,7 +42,7 @@ pub struct ObjectFields {
     /// No such object may exist. If `has` is given, only objects that match it count.
     #[serde(default)]
     pub absent: bool,
-    /// Fields that must not all match.
+    /// Fields that the object must not have. The check fails only if all of these fields match.
     #[serde(default)]
     pub lacks: Value,
     /// The id of the promise that this entry is checked for.

@@ -104,8 +104,8 @@ pub struct Serving {
     /// `wss`, `sse`, `sses`, `grpc`, `grpcs`, `redis`, `sentinel`, `nats` or `tcp`.
     #[serde(default)]
     pub url: Option<Located<String>>,
-    /// The HTTP status of a successful response. By default any status below 500 counts, and for the pods' probe any
-    /// status at all: programs fail their probes while they still serve.
+    /// The HTTP status of a successful response. By default, any status below 500 is a success. If clients request the
+    /// path of the pods' probe, any status is a success, because programs may fail their probes while they still serve.
     #[serde(default)]
     pub expect: Option<u16>,
     /// The entry of `tokens` whose token clients send. For HTTP URLs only.
@@ -124,7 +124,8 @@ pub struct Serving {
     /// A separate limit for rolling restarts and upgrades.
     #[serde(default)]
     pub rollouts: Option<RolloutLimit>,
-    /// The id of the promise that its checks count for. Without it, they count for a built-in check.
+    /// The id of the promise under which the endpoint's checks are reported. Without it, they are reported under a
+    /// built-in check.
     #[serde(default)]
     pub promise: Option<Ref>,
     /// The overlays to which this entry applies; empty means all.
@@ -278,8 +279,8 @@ pub struct Failover {
     pub is_inferred: bool,
 }
 
-/// The time for a failover. For a Redis Cluster it is `nodeTimeoutFactor` times the live node timeout, plus `plus`, and
-/// at most `atMost`. For other stores it is `atMost`.
+/// The time limit for a failover. For a Redis Cluster, the limit is `nodeTimeoutFactor` times the running cluster's
+/// node timeout, plus `plus`, and at most `atMost`. For other stores, the limit is `atMost`.
 #[derive(Debug, Clone, Copy, PartialEq, Deserialize, schemars::JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct FailoverBudget {
@@ -310,8 +311,8 @@ pub struct Consensus {
     pub store: Ref,
     /// The time in which clients are served again after a member was lost.
     pub resume: ElectionBudget,
-    /// The time in which clients are served again after the quorum is restored: elections that begin before enough
-    /// members are up fail.
+    /// The time in which clients are served again after the quorum is restored. This limit is separate from `resume`,
+    /// because elections fail if they begin before enough members are up.
     pub restore: ElectionBudget,
     /// The time for every replica to catch up, from when the lost members may restart.
     pub whole_within: HumanDuration,

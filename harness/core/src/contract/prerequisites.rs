@@ -13,8 +13,8 @@ pub struct Prerequisites {
     /// cluster that has one of them already.
     #[serde(default)]
     pub namespaces: Vec<Located<String>>,
-    /// The id of the promise that pods use the Secrets and certificates listed here, by these names and keys. Without
-    /// it, that is not checked.
+    /// The id of the promise that pods use the Secrets and certificates listed here, with the same names and keys.
+    /// Without this id, Gauntlet does not check how pods use them.
     #[serde(default)]
     pub promise: Option<Ref>,
     /// Files of CustomResourceDefinitions that the manifests need.

@@ -26,8 +26,9 @@ pub struct Records {
     pub write: Located<Request>,
     /// Reads one record by its `{id}`, or by its `{value}`.
     pub read: Located<Request>,
-    /// Gives the record with this `{id}` a new `{value}`. Several workers send it for one record at once.
-    /// It is a conditional write if it contains `{previous}`, the value that was read, or something that `read` saves.
+    /// Gives the record with this `{id}` a new `{value}`. Several workers send this request for the same record at
+    /// once. The request is a conditional write if it contains `{previous}`, which is the value that was read, or a
+    /// placeholder that `read` saves.
     #[serde(default)]
     pub update: Option<Located<Request>>,
     /// Whether `update` appends its value to the record's existing values, all of which `read` returns.
@@ -40,7 +41,8 @@ pub struct Records {
     /// It needs `update` or `delete`.
     #[serde(default)]
     pub linearizable: bool,
-    /// Lists records, so that duplicates are found: all at once, those with one `{value}`, or each `{page}` from 1.
+    /// Lists records, so that duplicates are found. The request may list all records at once, the records with one
+    /// `{value}`, or one `{page}` at a time, starting at page 1.
     #[serde(default)]
     pub list: Option<Located<Request>>,
     /// Requests that each client sends first, in order. Cookies are kept.
@@ -56,8 +58,8 @@ pub struct Records {
     /// Placeholders whose values are in Secrets, in the namespace of the Service that `write` goes to.
     #[serde(default)]
     pub secrets: BTreeMap<String, SecretKey>,
-    /// How long after its acknowledgement a record or a change may become visible, up to 30 s.
-    /// With a delay, a fault may hold a record back for longer, as long as it is there after the recovery.
+    /// How long after its acknowledgement a record or a change may become visible, up to 30 s. If a delay is allowed, a
+    /// fault may delay a record for even longer, provided that the record is visible after the recovery.
     #[serde(default)]
     pub visible_within: HumanDuration,
     /// The rate of writes, from 1 to 200. Each is followed by a read.

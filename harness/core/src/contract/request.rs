@@ -56,13 +56,14 @@ pub struct Request {
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub id: Option<Part>,
-    /// For a request that reads: where the response has the record's value or the job's state, written as `id` is.
-    /// Without it, a record's value may be anywhere in the body.
+    /// For a request that reads: where the response has the record's value or the job's state, in the same syntax as
+    /// `id`. Without this key, a record's value may be anywhere in the body.
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub value: Option<Part>,
-    /// For a step of `prepare`: parts of the response, written as `id` is, that later requests use as placeholders. For
-    /// `read`: the parts that `update` and `delete` of the same record use, such as its version.
+    /// Parts of the response to save as placeholders, in the same syntax as `id`. A step of `prepare` saves them for
+    /// all later requests. `read` saves them for the `update` and `delete` of the same record, which may need the
+    /// record's version, for example.
     #[serde(default)]
     #[schemars(with = "BTreeMap<String, String>")]
     pub save: BTreeMap<String, Part>,

@@ -234,8 +234,8 @@ pub fn five_minutes() -> HumanDuration {
     HumanDuration::from_secs(300)
 }
 
-/// One step of a restore. `{time}` stands for the time of the backup, as in its files' names, and `{until}` for a
-/// later moment that a PostgreSQL is recovered to, from its archived log.
+/// One step of a restore. `{time}` stands for the time of the backup, as it is written in the names of the backup's
+/// files. `{until}` stands for the later moment to which PostgreSQL is recovered from its archived log.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "kebab-case", rename_all_fields = "camelCase", deny_unknown_fields)]
 pub enum RestoreStep {

@@ -138,8 +138,8 @@ pub struct Security {
     /// The ServiceAccount that pods must use.
     #[serde(default)]
     pub service_account: Option<String>,
-    /// The token of the ServiceAccount may be mounted, and must be if it has roles. Otherwise it must have neither a
-    /// mounted token nor roles.
+    /// Whether pods may mount the token of their ServiceAccount. If true, they must mount it when the ServiceAccount
+    /// has roles. If false, the token must not be mounted, and the ServiceAccount must have no roles.
     #[serde(default)]
     pub api_token: bool,
     /// Also applies to workloads in the manifests that the contract does not list.
@@ -161,12 +161,12 @@ pub struct Image {
     /// The image's own program, which runs in place of a stub on an embedded cluster whose machine has it.
     #[serde(default)]
     pub program: Option<OwnProgram>,
-    /// The nearest program that speaks the same protocol. It runs on an embedded cluster whose machine has it,
-    /// and `runs` on others. Clusters that pull images have the image itself.
+    /// A similar program that speaks the same protocol. An embedded cluster runs this program if its machine has it,
+    /// and otherwise uses `runs`. Clusters that pull images run the image itself.
     #[serde(default)]
     pub nearest: Option<NearestProgram>,
-    /// The roles of a listener in processing jobs. Another stub may only have `migrate`: a listener then runs in
-    /// its place in Jobs and init containers.
+    /// The roles that a `listener` stub takes in processing jobs. With any other stub, only `migrate` is allowed. A
+    /// listener then runs in place of that stub in Jobs and init containers.
     #[serde(default, deserialize_with = "parts")]
     #[schemars(with = "Parts")]
     pub jobs: Vec<JobPart>,

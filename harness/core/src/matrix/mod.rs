@@ -32,7 +32,8 @@ pub enum ProbeResult {
     ProbeFailed,
 }
 
-/// One source against one port of one destination. Both may be several pods.
+/// The connections from one source to one port of one destination. The source and the destination may each consist of
+/// several pods.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Cell {
@@ -51,7 +52,7 @@ pub struct Cell {
     /// The reason for the outcome; absent if the result was as expected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub finding: Option<CellFinding>,
-    /// For a cell that differs: how NetworkPolicies treat the connection at each end that is a pod.
+    /// How NetworkPolicies treat the connection at each end that is a pod. Only set if the cell is not as expected.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policies: Vec<PolicyEffect>,
 }
@@ -76,7 +77,7 @@ pub enum CellFinding {
     NotProbed {
         reason: NotProbed,
     },
-    /// The result matches an unconfirmed table.
+    /// The result is as expected, but no person has confirmed the network table that expects it.
     AsUnconfirmed,
 }
 
