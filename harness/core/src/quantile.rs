@@ -1,6 +1,6 @@
 //! Percentiles of measured times.
 
-/// The smallest of these sorted times that at least `percent` of them do not exceed.
+/// Returns the smallest time in `sorted` such that at least `percent` % of the times are less than or equal to it.
 pub fn quantile(sorted: &[u64], percent: usize) -> Option<u64> {
     let rank = (sorted.len() * percent).div_ceil(100);
     sorted.get(rank.checked_sub(1)?).copied()

@@ -1,9 +1,10 @@
-//! What a cluster of this machine runs for each image of a deployment, apart from stubs.
+//! Records how each image of a deployment was resolved on this machine: to the real image, to a packaged program, or to
+//! an error. Images that a stub replaces are not included.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// What runs for each image, by the image's name in the manifests.
+/// The resolution of each image, keyed by the image's name in the manifests.
 pub type ResolvedImages = BTreeMap<String, ResolvedImage>;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

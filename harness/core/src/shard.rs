@@ -71,8 +71,8 @@ pub struct Whole {
     pub has_chart: bool,
 }
 
-/// The inputs of a shard, by name, which must be the same for all shards. A shard may lack an entry, such as the images
-/// if it has started no cluster.
+/// The inputs of a shard, keyed by name. Each input must be the same in all shards that have it. A shard may lack an
+/// input: for example, a shard that started no cluster has no images.
 pub type Inputs = BTreeMap<String, String>;
 
 /// Checks that the shards form one complete run. Each shard comes with its directory, for error messages.

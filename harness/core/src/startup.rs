@@ -151,7 +151,8 @@ pub enum DelayKind {
     PodStart,
 }
 
-/// Hint for a program that may have given up before NetworkPolicies admitted its pod, if the delay was not recorded.
+/// The hint for a program that may have given up before NetworkPolicies admitted its pod. It is shown only if no
+/// admission delay was recorded for the pod.
 const TOO_EARLY: &str = "\nhint: NetworkPolicies admit a new pod up to 1.2 s after its start, as on real clusters; \
                          run it with --ideal to see whether that was the cause";
 

@@ -110,7 +110,7 @@ pub struct Position {
     pub offset: u64,
 }
 
-/// How many members see something.
+/// How many members (`agree`) out of all that answered (`of`) share a view of the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Agreement {
     pub agree: usize,
@@ -139,7 +139,7 @@ pub struct Confirmation {
     pub are_awaited: bool,
 }
 
-/// How many of some pods a store needs.
+/// The number of pods, out of a given set, that a store needs in order to work.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quorum {
     pub pods: Vec<String>,
@@ -148,8 +148,8 @@ pub struct Quorum {
     pub because: String,
     /// Whether the pods form one cluster that stops without their majority, so that they must have a PDB.
     pub needs_pdb: bool,
-    /// The smallest number of pods whose loss can stop the store, in the worst case of which roles they have. `None` if
-    /// roles do not matter.
+    /// The smallest number of pods whose loss can stop the store, assuming that the lost pods have the most important
+    /// roles. `None` if roles do not matter.
     pub critical: Option<usize>,
 }
 
@@ -229,7 +229,8 @@ impl Group {
         self.members.iter().find(|member| member.pod == pod)
     }
 
-    /// The primary, unless it is one of the `lost` pods. A shard's primary also needs the agreement of most members.
+    /// Returns the group's primary, unless that primary is one of the `lost` pods. In a shard, a pod counts as the
+    /// primary only if most members regard it as such.
     pub fn successor(&self, lost: &[String]) -> Option<String> {
         let candidates = match &self.holds {
             Holds::Shard { elected, .. } => Vec::from_iter(elected.clone()),

@@ -263,8 +263,8 @@ impl Verdict {
         Self::Inconclusive { reasons: vec![Reason::Error { message: message.into() }] }
     }
 
-    /// The verdict of a scenario that was selected by its full name: a skip becomes inconclusive. The scenario stays
-    /// skipped only if another scenario has already kept the run from passing.
+    /// Adjusts the verdict of a scenario that the user selected by its full name: a skip becomes inconclusive. The skip
+    /// is kept only if it was caused by another scenario's result, which already keeps the run from passing.
     #[must_use]
     pub fn required(self) -> Self {
         match self {
@@ -344,7 +344,8 @@ impl Observations {
         SkipReason::AllChecksSkipped { reasons }
     }
 
-    /// The errors, or else the proofs that faults lack. After an error, missing proofs are only its consequence.
+    /// Returns the scenario's errors, or the missing proofs of its faults if there are no errors. After an error,
+    /// missing proofs are only a consequence of that error, so they are not listed.
     pub fn unproven(&self) -> Vec<Reason> {
         if self.errors.is_empty() {
             return self.faults.iter().flat_map(FaultRecord::missing_proofs).collect();

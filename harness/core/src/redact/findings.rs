@@ -1,12 +1,13 @@
-//! The messages of findings. Their own wording often looks like a secret, as in `API token of web: mounted`,
-//! so patterns are only looked for in the values from which a message was made.
+//! Redacts findings. The fixed wording of a finding's message often looks like a secret, as in
+//! `API token of web: mounted`. Secret patterns are therefore first searched for in the values from which the message
+//! was built, and in the message itself only if a value contains a secret.
 
 use serde_json::{Map, Value};
 
 type Redact<'a> = &'a dyn Fn(&str) -> String;
 
-/// Redacts every string with `redact_all`, except in findings: a finding's code is never changed, and if its values
-/// contain no secret, its sentences are only redacted with `redact_known`.
+/// Redacts every string with `redact_all`, except in findings. A finding's code is never changed. If a finding's values
+/// contain no secret, its message and summary are only redacted with `redact_known`.
 pub fn each_string(value: &mut Value, redact_known: Redact<'_>, redact_all: Redact<'_>) {
     match value {
         Value::String(text) => *text = redact_all(text),
@@ -25,7 +26,8 @@ fn finding(fields: &mut Map<String, Value>, redact_known: Redact<'_>, redact_all
     let changed = changes(&original, &fields["values"]);
     for key in ["message", "summary"] {
         let Some(Value::String(sentence)) = fields.get_mut(key) else { continue };
-        // A pattern may match only at the start or the end of a value, which the sentence hides.
+        // Some patterns match only at the start or the end of a text, so they would miss a value in the middle of the
+        // sentence. Replace each changed value with its redacted form first.
         let replaced =
             changed.iter().fold(sentence.clone(), |text, (before, after)| text.replace(before.trim(), after.trim()));
         *sentence = if changed.is_empty() { redact_known(&replaced) } else { redact_all(&replaced) };

@@ -116,7 +116,8 @@ pub fn is_reference(value: &str) -> bool {
     value.is_empty() || is_redacted(value) || REFERENCE.is_match(value)
 }
 
-/// Whether the value is the path of a key file. Names of keys are used for the file as often as for the key.
+/// Whether the value is the path of a key file. A setting that is named like a key holds such a path as often as it
+/// holds the key itself.
 pub fn is_key_file(value: &str) -> bool {
     is_path(value) && [".key", ".pem"].iter().any(|end| value.ends_with(end))
 }

@@ -30,7 +30,7 @@ const VERSION_WORDS: [&str; 15] = [
 /// If a setting's name contains one of these words, a less random value already counts as a key.
 const SECRET_WORDS: [&str; 8] = ["key", "pass", "passwd", "password", "pepper", "salt", "secret", "token"];
 
-/// The keys in the value of a variable, or in the entry of a ConfigMap, with this name.
+/// Finds the secret keys in `value`. `name` is the name of the variable or ConfigMap entry that has this value.
 pub fn found(name: &str, value: &str) -> Vec<String> {
     let value = PUBLIC.replace_all(value, " ");
     let has_secret_name = has_word(name, &SECRET_WORDS) && !value.contains(char::is_whitespace);
@@ -50,8 +50,8 @@ pub fn found(name: &str, value: &str) -> Vec<String> {
     keys
 }
 
-/// The parts of a word that may be keys. An address or a path is split, so that its other parts stay readable. Any
-/// other word is taken without the names that precede its value.
+/// Returns the parts of a word that may be secret keys. A URL or a path is split into segments, so that only the
+/// segment with the key is redacted. For any other word, such as `name=value`, only the value is returned.
 fn candidates(word: &str) -> Vec<&str> {
     if word.contains("://") || tokens::is_ordinary(word) {
         return word.split(['/', ':', '@', '=', '.', '#']).collect();
@@ -60,8 +60,9 @@ fn candidates(word: &str) -> Vec<&str> {
     tokens::values(word).filter(|value| !is_padding(value)).last().into_iter().collect()
 }
 
-/// Whether a number is labelled as a version: by the word directly `before` it, by the key whose value it is, or else
-/// by the `name` of the whole setting.
+/// Whether a hexadecimal number is labelled as a version, such as a commit id. `before` is the text that precedes the
+/// number in its line. The label is either the last word of that text, or the key that the number is assigned to. If
+/// the line has no such key, the `name` of the whole setting is used as the key.
 fn is_named_version(name: &str, before: &str) -> bool {
     let key = before.trim_end_matches(|letter| !tokens::is_end(letter));
     let is_filler =

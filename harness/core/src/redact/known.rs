@@ -33,7 +33,8 @@ const COMMON: [&str; 14] = [
     "postgresql",
 ];
 
-/// Common values under secret-like names outside of Secrets: switches, and passwords that are a program's name.
+/// Values that are not searched for, although they were found under a secret-like name outside of a Secret: words such
+/// as `enabled`, and passwords that are just a program's name.
 const COMMON_OUTSIDE_SECRETS: [&str; 18] = [
     "enabled",
     "optional",
@@ -130,8 +131,8 @@ impl Known {
         spans::covered(text, self.found(text.as_bytes()))
     }
 
-    /// Spans of known values in the raw text and in its decoded views. Unescapes twice, since JSON is often nested in
-    /// JSON.
+    /// Finds the spans of known values in the raw text and in its decoded views. JSON escapes are decoded twice, since
+    /// JSON is often nested in JSON.
     fn found(&self, text: &[u8]) -> Vec<Span> {
         let mut spans = self.read(text);
         let in_text = |view: &View| self.read(&view.bytes).iter().map(|part| view.in_text(part)).collect::<Vec<Span>>();

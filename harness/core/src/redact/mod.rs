@@ -81,7 +81,8 @@ impl Redactor {
         Self { public: Arc::new(public), ..Self::default() }
     }
 
-    /// Keeps the names of these Secret objects where they follow a key such as `secret`, as they do in contracts.
+    /// Exempts the names of these Secret objects from pattern matching. In a contract, such a name follows a key such
+    /// as `secret`, and would be mistaken for a secret value.
     #[must_use]
     pub fn with_secret_names(self, secret_objects: impl IntoIterator<Item = String>) -> Self {
         Self { secret_objects: Arc::new(secret_objects.into_iter().collect()), ..self }

@@ -29,7 +29,7 @@ pub fn is_secret(object: &Value) -> bool {
     object["kind"] == "Secret" || (object["kind"].is_null() && object["type"].is_string() && object["data"].is_object())
 }
 
-/// The copy of an object that `kubectl apply` leaves in it.
+/// Parses the annotation in which `kubectl apply` stores the last applied configuration of an object.
 pub fn last_applied(object: &Value) -> Option<Value> {
     serde_json::from_str(object["metadata"]["annotations"][LAST_APPLIED].as_str()?).ok()
 }

@@ -98,7 +98,8 @@ pub static AFTER: LazyLock<Vec<(u32, Regex)>> = LazyLock::new(|| {
             r#"(?i)(\bauthorization\\?["']?\s*[:=]\s*\\?["']?(?:basic|bearer|digest|token)\s+)([^\s"'\\,]+)"#
                 .to_owned(),
         ),
-        // Another scheme, or none: any quoted value matches, since it sets the header.
+        // An `Authorization` header with any other scheme, or without a scheme. The value must be quoted, which shows
+        // that the text sets the header.
         (
             &["auth"],
             r#"(?i)(\bauthorization\\?["']?[ \t]*[:=,>]*[ \t]*\\?["'](?:[a-z0-9-]+[ \t]+)?)([^\s"'\\]{6,})\\?["']"#

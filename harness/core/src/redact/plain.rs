@@ -6,7 +6,7 @@ use super::{harmless, names, sentences, shape, url};
 /// Whether a name is a key of one of the system's own Secrets.
 pub type IsKey<'a> = &'a dyn Fn(&str) -> bool;
 
-/// Whether a variable of this name, or an entry that may become one, has a secret for its value.
+/// Whether a variable has a plaintext secret as its value. Also used for entries that may become variables.
 pub fn is_in_variable(name: &str, value: &str, is_key: IsKey<'_>) -> bool {
     // Sort keys and partition keys are not secrets.
     let is_other_key =
@@ -22,7 +22,8 @@ pub fn is_in_variable(name: &str, value: &str, is_key: IsKey<'_>) -> bool {
 pub fn is_in_arguments(argv: &[&str], is_key: IsKey<'_>) -> bool {
     let command = names::Command::from_line(argv);
     let is_flag_with_secret = |pair: &[&str]| {
-        // `-a` and `-p` are for passwords alone, in the programs that are known to take them.
+        // If a two-character flag (`-a` or `-p`) announces a secret for this program, its value is certainly a
+        // password.
         command.announces_secret(pair[0]) && is_secret_value(pair[0], pair[1], pair[0].len() == 2)
     };
     argv.windows(2).any(is_flag_with_secret) || argv.iter().any(|word| is_in_text(word, is_key))

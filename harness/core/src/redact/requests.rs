@@ -41,11 +41,12 @@ impl Credentials {
     }
 
     fn add_as_written(&mut self, value: &str, is_sure: bool) {
-        // Within single quotes, YAML doubles them.
+        // In a single-quoted YAML string, each `'` is written as `''`, so search for that spelling too.
         self.0.extend([value.to_owned(), value.replace('\'', "''")].map(|value| Candidate { value, is_sure }));
     }
 
-    /// `USER:PASSWORD`, or a key in place of the user. The pair is found even if the password alone is too short.
+    /// Adds the secret in `USER:PASSWORD`. Without a password, the user is taken to be an API key. The whole pair is
+    /// added too, so that it is redacted even if the password alone is too short to search for.
     fn basic_auth(&mut self, basic_auth: &str) {
         let (user, password) = basic_auth.split_once(':').unwrap_or((basic_auth, ""));
         let secret = if password.is_empty() { user } else { password };
@@ -104,7 +105,7 @@ impl Credentials {
         if is_session_or_signature || names::is_secret_variable(&name) {
             self.add(value, names::is_certainly_secret(&name));
         }
-        // Patterns may end a value within a placeholder.
+        // Skip matches that contain `{`: a pattern may have matched a part of a placeholder such as `{id}`.
         shape::values(value).iter().filter(|secret| !secret.contains('{')).for_each(|secret| self.add(secret, true));
     }
 }
@@ -113,7 +114,8 @@ impl Credentials {
 mod tests {
     use crate::{Contract, Redactor};
 
-    /// A contract with this line in its entry of `records`, and its redactor.
+    /// Returns the text of a contract whose `records` entry has this extra line, and a redactor that has learned the
+    /// contract's credentials.
     fn learned(line: &str) -> (String, Redactor) {
         let text = format!(
             "name: notes\noverlays: {{app: {{path: app.yaml}}}}\npromises: []\nrecords:\n- name: notes\n  \

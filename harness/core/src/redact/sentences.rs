@@ -18,7 +18,7 @@ static KEYWORD_AND_VALUE: LazyLock<Regex> = LazyLock::new(|| {
     ))
 });
 
-/// A suffix that marks the preceding word as a secret, unless that word is ordinary prose.
+/// Text such as ` was rejected`. The word before this text is a secret, unless that word is ordinary prose.
 static REFUSED: LazyLock<Regex> =
     LazyLock::new(|| compiled(r"(?i)^[,;]?[ \t]+(?:(?:is|was|has been)[ \t]+)?(?:refused|rejected)(?-u:\b)"));
 

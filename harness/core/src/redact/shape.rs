@@ -58,7 +58,8 @@ fn in_lines(lines: &str, keyword_mask: u32) -> Vec<Span> {
     spans
 }
 
-/// The secrets that follow a name. A match that starts with a colon is not a value and is rescanned for another name.
+/// Finds the secrets that `pattern` captures after a name such as `password`. If the captured text starts with a colon,
+/// it is not a value, and the search continues inside it for another name.
 fn following(lines: &str, pattern: &Regex) -> Vec<Span> {
     let mut spans = Vec::new();
     let mut from = 0;

@@ -38,7 +38,8 @@ pub fn is_end(letter: char) -> bool {
     letter.is_whitespace() || "\"'`,;<>{}[]()|&?\\".contains(letter)
 }
 
-/// The word, then what follows each name in it: `name=value`, `host:port:user:value`.
+/// Yields the word, and then what remains after each leading name is removed. For `user:name=value`, it yields
+/// `user:name=value`, `name=value` and `value`.
 pub fn values(word: &str) -> impl Iterator<Item = &str> {
     let is_name = |name: &str| name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.-*".contains(&byte));
     std::iter::successors(Some(word), move |word| {

@@ -10,8 +10,8 @@ pub struct View {
     jumps: Vec<OffsetMapping>,
 }
 
-/// An offset mapping: at view offset `at`, the preceding part ends at text offset `before` and the next starts at
-/// `after`.
+/// Maps an offset in the view to the original text. The view's bytes before `at` end at offset `before` in the
+/// original, and the bytes from `at` on start at offset `after`. The two differ where decoding has removed bytes.
 struct OffsetMapping {
     at: usize,
     before: usize,
@@ -22,7 +22,8 @@ struct OffsetMapping {
 type Step = (Vec<u8>, usize);
 
 impl View {
-    /// `None` if decoding changes nothing. Every encoded part has one of the `marks`, which most texts lack.
+    /// Decodes the text with `step`. Returns `None` if there is nothing to decode. Every encoded sequence contains one
+    /// of the bytes in `marks`, so a text without these bytes is skipped quickly.
     fn decode(text: &[u8], marks: &[u8], step: impl Fn(&[u8], usize) -> Option<Step>) -> Option<Self> {
         if !marks.iter().any(|mark| text.contains(mark)) {
             return None;
@@ -101,7 +102,7 @@ pub fn without_colours(text: &[u8]) -> Option<View> {
     })
 }
 
-/// Percent-encoding decoded.
+/// The text with its percent-encoding decoded.
 pub fn percent_decoded(text: &[u8]) -> Option<View> {
     View::decode(text, b"%", |text, at| {
         let encoded = (text[at] == b'%').then(|| number(text.get(at + 1..at + 3)?, 16))??;
@@ -109,7 +110,7 @@ pub fn percent_decoded(text: &[u8]) -> Option<View> {
     })
 }
 
-/// Escapes of JSON decoded.
+/// The text with its JSON escapes decoded.
 pub fn unescaped(text: &[u8]) -> Option<View> {
     View::decode(text, b"\\", |text, at| {
         if text[at] != b'\\' {
@@ -138,7 +139,7 @@ fn unicode(text: &[u8], at: usize) -> Option<Step> {
     Some((letter.to_string().into_bytes(), 6 * letter.len_utf16()))
 }
 
-/// Entities of HTML and XML decoded.
+/// The text with its HTML and XML entities decoded.
 pub fn without_entities(text: &[u8]) -> Option<View> {
     const NAMED: [(&[u8], u8); 5] = [(b"amp", b'&'), (b"lt", b'<'), (b"gt", b'>'), (b"quot", b'"'), (b"apos", b'\'')];
     View::decode(text, b"&", |text, at| {

@@ -56,8 +56,8 @@ impl ScaleDown {
         (!self.is_disabled).then_some(self.window)
     }
 
-    /// The maximum time from the end of the load to scale from `pods` down to `minimum`. If scale-down is disabled, the
-    /// time after which a pod would otherwise have been removed.
+    /// The longest time that scaling from `pods` down to `minimum` may take, counted from the end of the load. If
+    /// scale-down is disabled, this is how long to wait to be sure that no pod is removed.
     pub fn takes_at_most(&self, pods: u32, minimum: u32) -> Duration {
         let removing = if self.is_disabled { 0 } else { self.removing(pods.into(), minimum.into()) };
         self.window + MAX_METRICS_DELAY + Duration::from_secs(removing)
@@ -107,8 +107,10 @@ impl ScaleDown {
         }
     }
 
-    /// Checks one scale-down step against the policies, using the lowest replica count at which each policy's period
-    /// may have begun. A period that may have begun before the first entry of `before` sets no limit.
+    /// Checks that one scale-down step does not remove more pods than the policies allow. `before` is the replica
+    /// history up to this step. Timing is imprecise, so the check assumes the lowest replica count that may have
+    /// applied at the start of each policy's period. A policy sets no limit if its period may have begun before the
+    /// history starts.
     fn too_fast(&self, before: &[(Duration, u32)], (at, pods): (Duration, u32)) -> Option<ScaledDown> {
         let allowed = self.policies.iter().map(|policy| {
             let began = at.saturating_sub(Duration::from_secs(policy.period));
@@ -129,8 +131,8 @@ pub fn first_removal(replica_history: &[(Duration, u32)]) -> Option<((Duration, 
 }
 
 impl Policy {
-    /// The lowest replica count that the policy allows now. A removal counts for one sync longer than its period, since
-    /// syncs jitter.
+    /// The lowest replica count that the policy allows now. `removed` lists the time and the size of each earlier
+    /// removal. A removal still counts at the sync at which its period ends, since that sync may come slightly early.
     fn leaves(&self, pods: u64, removed: &[(u64, u64)], now: u64) -> u64 {
         let recent = removed.iter().filter(|(at, _)| now - at <= self.period);
         self.keeps(pods + recent.map(|(_, count)| count).sum::<u64>())

@@ -36,8 +36,9 @@ impl ScaleUp {
         }
     }
 
-    /// The first deviation up to `now`. `replica_history` has each number of pods with the time when it was first seen,
-    /// and begins before the load; at `loaded` the autoscaler had seen that load.
+    /// Returns the first deviation from the configured rate up to `now`. `replica_history` lists each replica count
+    /// with the time when it was first seen, and begins before the load. `loaded` is a time at which the autoscaler had
+    /// seen the load.
     pub fn judge(
         &self,
         replica_history: &[(Duration, u32)],
@@ -69,7 +70,7 @@ impl ScaleUp {
         now: Duration,
     ) -> Option<RateDeviation> {
         let longest = self.policies.iter().map(|policy| policy.period).max()?;
-        // A sync just before the end of the period adds no pods.
+        // A sync just before the end of the period may not add pods yet, so allow for one more sync.
         let after = Duration::from_secs(longest + SYNC_PERIOD) + PACE_TOLERANCE;
         let at = since + after;
         let pods = pods_at(replica_history, at)?;

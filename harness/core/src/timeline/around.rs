@@ -40,8 +40,9 @@ pub struct ObservedOperation {
     pub is_lost: bool,
 }
 
-/// The last success before `at_us` (wall clock), `each_side` operations before and after, and the first success after,
-/// of those that `select` picks. Writes that were acknowledged at one of the times `lost_us` are marked as lost.
+/// Returns the operations around the wall-clock time `at_us`, considering only those that `select` accepts. The result
+/// has the `each_side` nearest operations on each side, plus the closest successful operation beyond them on each side.
+/// Writes that were acknowledged at one of the times in `lost_us` are marked as lost.
 pub fn around(
     history: &History,
     (at_us, lost_us): (u64, &[u64]),

@@ -1,4 +1,4 @@
-//! When the lost writes of a history were acknowledged, and which others survive around them.
+//! Summarizes the lost writes of a history: when they were acknowledged, and how many writes around them survived.
 
 use gauntlet_histories::checkers::TimeWindow;
 use gauntlet_histories::history::{Attempt, History, Observation, Operation};
@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 /// One day. No scenario lasts this long, so a longer loss means that the history has wrong timestamps.
 const LONGEST_US: u64 = 86_400_000_000;
 
-/// How far before or after a fault its last lost write may have been acknowledged.
+/// A fault can explain a loss whose last write was acknowledged up to this long before or after the fault.
 const IN_FLIGHT_US: u64 = 2_000_000;
 
 /// The acknowledged writes of one client that are lost. Times are those of acknowledgements,
@@ -53,8 +53,8 @@ impl Loss {
         })
     }
 
-    /// Whether the writes were lost during this window: the run of lost writes ends in the window, and later writes
-    /// survive. The start of the run is ignored, since a fault may destroy data of any age.
+    /// Whether the writes were lost during this window, which means that the sequence of lost writes ends in or near
+    /// the window. The start of the sequence is ignored, since a fault may destroy data of any age.
     pub fn is_during(&self, time: TimeWindow) -> bool {
         let end = TimeWindow { from_us: self.to_ms * 1000, to_us: self.next_ms.unwrap_or(self.to_ms) * 1000 };
         end.overlaps(time.widened(IN_FLIGHT_US, IN_FLIGHT_US))
@@ -65,8 +65,9 @@ impl Loss {
     }
 }
 
-/// The acknowledgement times of the writes that are not `lost`. A change of a shared record counts only if the final
-/// state has its value: a later change may hide its loss.
+/// The acknowledgement times of the writes that are not `lost`. A change of a shared record is included only if its
+/// value appears in the final state. Otherwise the change may have been lost unnoticed, because a later change
+/// overwrote it.
 fn others_us(history: &History, lost: &BTreeSet<u64>) -> Vec<u64> {
     let mut kept: BTreeSet<&String> = BTreeSet::new();
     for observation in &history.observations {

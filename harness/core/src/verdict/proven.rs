@@ -26,8 +26,8 @@ fn is_without_fault(result: &CheckResult) -> bool {
 fn casts_doubt(fault: &FaultRecord, result: &CheckResult) -> bool {
     let moment = result.moment.as_ref();
     let happened_ms = moment.map(|moment| moment.at_ms).or(result.recorded_ms);
-    // A lost write is dated by the write, but the loss is only detected in the final read. A fault that is still in
-    // place may hide data from that read, so the time of recording is used.
+    // The moment of a lost write is the time of the write, but the loss is only detected by the final read. A fault
+    // that was not healed may hide data from that read. So for a loss, use the time at which the result was recorded.
     let detected_ms = if moment.is_some_and(|moment| moment.loss.is_some()) { result.recorded_ms } else { happened_ms };
     let is_at_or_before = |at_ms: Option<u64>, limit_ms: u64| at_ms.is_some_and(|at_ms| at_ms <= limit_ms);
     let has_effect = fault.effect.is_shown() || is_at_or_before(happened_ms, fault.at_ms);

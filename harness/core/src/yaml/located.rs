@@ -1,4 +1,4 @@
-//! Values that know where they were written.
+//! Parsed values together with their line and column in the file.
 
 use crate::problem::Problem;
 use serde::de::value::SeqAccessDeserializer;

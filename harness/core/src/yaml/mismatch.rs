@@ -1,4 +1,4 @@
-//! The error of a node that does not fit the type that is read from it.
+//! The error for a YAML node that cannot be deserialized into the expected type.
 
 use super::node::Node;
 use crate::problem::Problem;

@@ -1,4 +1,5 @@
-//! The YAML library's errors in plain words. Errors about types come from files that `kube` parses with it.
+//! Rewrites the YAML library's errors in plain words. Most are syntax errors. Type errors, such as a missing key, come
+//! from files that the `kube` crate parses with the same library.
 
 use crate::problem::Problem;
 use serde_saphyr::Error;
