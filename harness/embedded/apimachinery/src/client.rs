@@ -95,7 +95,7 @@ impl Client {
     }
 }
 
-/// The path of a resource, and below it of the `parts` that are not empty.
+/// Builds the URL path of a resource, and appends each of `parts` that is not empty.
 fn path(resource: &GroupResource, namespace: &str, parts: &[&str]) -> String {
     let mut path =
         if resource.group.is_empty() { "/api/v1".to_owned() } else { format!("/apis/{}/v1", resource.group) };

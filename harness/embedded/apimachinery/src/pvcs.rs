@@ -22,10 +22,10 @@ fn is_ephemeral(volume: &Value) -> bool {
     volume.get("ephemeral").is_some_and(Value::is_object)
 }
 
-/// Checks that a pod may use the PVC that has the name of its volume's PVC.
+/// Checks that a pod may use `pvc`, which was found by name for one of the pod's volumes.
 ///
 /// # Errors
-/// The volume is ephemeral and the pod does not own the PVC, which may be that of an earlier pod of the same name.
+/// The volume is ephemeral, and the pod does not own the PVC. The PVC may belong to an earlier pod with the same name.
 pub fn check_owner(pod: &Value, volume: &Value, pvc: &Value) -> Result<(), String> {
     if !is_ephemeral(volume) || object::is_controlled_by(pvc, pod) {
         return Ok(());

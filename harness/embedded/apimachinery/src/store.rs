@@ -1,5 +1,5 @@
-//! The cached objects of the API server, and their changes. It is as current as the watches that feed it: a write
-//! appears here a moment after its request has returned.
+//! A cache of the API server's objects, which also reports their changes. Watches feed the cache, so a write appears
+//! here a moment after its request has returned.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 

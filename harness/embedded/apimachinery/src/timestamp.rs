@@ -2,12 +2,12 @@
 
 use chrono::{DateTime, SecondsFormat, Utc};
 
-/// Now, with seconds: `metav1.Time`.
+/// The current time with a precision of seconds, as `metav1.Time`.
 pub fn now() -> String {
     format(Utc::now())
 }
 
-/// Now, with microseconds: `metav1.MicroTime`.
+/// The current time with a precision of microseconds, as `metav1.MicroTime`.
 pub fn now_micro() -> String {
     Utc::now().format("%Y-%m-%dT%H:%M:%S%.6fZ").to_string()
 }
