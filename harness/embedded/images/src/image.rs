@@ -1,4 +1,4 @@
-//! An image whose layers are in the cache, and the reasons why there may be none.
+//! An image whose layers are in the cache, and the errors for an image that cannot be obtained.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -41,7 +41,7 @@ impl fmt::Display for Origin {
     }
 }
 
-/// Why there is no image. The texts have no credentials.
+/// Why an image could not be obtained. The messages contain no credentials.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "kebab-case")]
 pub enum Failure {

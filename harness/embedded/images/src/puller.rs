@@ -30,7 +30,8 @@ pub struct Puller {
 }
 
 impl Puller {
-    /// `names` are those of the images that are known to be wanted; an image of an archive may have only their tag.
+    /// Creates a puller. `names` lists the images that are known to be needed. They are used to identify images in
+    /// archives that are named only by a tag.
     ///
     /// # Errors
     /// An archive cannot be read.
@@ -132,7 +133,9 @@ impl Puller {
         Ok(self.keep(&image.layers).await?.then_some(image))
     }
 
-    /// Only the registry itself can say that an image does not exist: a mirror may lack it, and a busy one may have it.
+    /// Downloads an image from the mirrors, or else from its registry. The image is reported as missing only if the
+    /// registry itself says so, since a mirror may simply lack it. Even then it is not reported as missing if a mirror
+    /// was busy or unusable, since that mirror may have it.
     async fn download(&self, reference: &Reference, secrets: &[String]) -> Result<Image, Failure> {
         let any_unusable = |all: &[Failure]| all.iter().any(|failure| matches!(failure, Failure::Unusable(_)));
         let mut failures = Vec::new();

@@ -1,5 +1,6 @@
-//! Pulls for a running cluster. Its processes cannot read the user's credentials, engines or archives,
-//! so they ask a process of the user, with a line of JSON each way.
+//! Pulls images for a running cluster. The cluster's processes cannot access the user's credentials, container engines
+//! or archives, so they send requests to a process that runs as the user. Each request and each answer is one line of
+//! JSON.
 
 use std::io;
 
@@ -12,7 +13,7 @@ use tokio::sync::mpsc;
 
 use crate::{Failure, Image, Puller};
 
-/// Has no `Debug`, because of the secrets.
+/// A request to pull an image. It does not implement `Debug`, because it contains secrets.
 #[derive(Serialize, Deserialize)]
 pub struct Request {
     pub name: String,
@@ -20,7 +21,7 @@ pub struct Request {
     pub secrets: Vec<String>,
 }
 
-/// The name of a request, and its result.
+/// The name of the requested image, and the result of the pull.
 pub type Answer = (String, Result<Image, Failure>);
 
 /// Answers the requests of a cluster, side by side, until the cluster ends.
@@ -40,7 +41,7 @@ pub async fn serve(puller: &Puller, mut cluster: UnixStream) -> io::Result<()> {
             }
             Some(answer) = pulls.next() => {
                 send::<Answer>(&mut answers, &answer).await?;
-                // The next run reports a cache that cannot be shrunk.
+                // Ignore the error: if the cache cannot be shrunk, the next run reports that.
                 let _ = puller.shrink();
             }
         }

@@ -25,7 +25,7 @@ pub struct Settings {
 }
 
 impl Default for Settings {
-    /// Without any source.
+    /// Returns settings with no source of images.
     fn default() -> Self {
         Self {
             policy: Policy::Never,

@@ -29,7 +29,7 @@ use crate::source::{Blob, Content};
 use crate::{Failure, Image, digest};
 use worker::Job;
 
-/// What a disk keeps free for the clusters, in bytes.
+/// The disk space, in bytes, that the cache leaves free for the clusters.
 const RESERVE: u64 = 256 << 20;
 
 pub struct Cache {
@@ -69,7 +69,7 @@ impl Cache {
         Ok(Self { directory, worker })
     }
 
-    /// For large temporary files.
+    /// The directory for large temporary files.
     pub(crate) fn scratch(&self) -> PathBuf {
         self.directory.join("index")
     }
@@ -149,7 +149,8 @@ impl Cache {
         command
     }
 
-    /// The image that was last pulled under this name. An entry that cannot be read is pulled again.
+    /// The image that was last pulled under this name. `None` if its entry is missing or unreadable, so that the image
+    /// is pulled again.
     pub(crate) fn named(&self, name: &str) -> Option<Image> {
         serde_json::from_slice(&fs::read(self.name_file(name)).ok()?).ok()
     }
@@ -164,8 +165,8 @@ impl Cache {
         self.directory.join("names").join(digest::sha256(name.as_bytes()).trim_start_matches("sha256:"))
     }
 
-    /// Removes incomplete layers, and those that were used longest ago until the rest has at most `limit` bytes. Leased
-    /// layers stay. Returns the bytes that were removed and that remain.
+    /// Removes all incomplete layers, and then the least recently used layers until the cache has at most `limit`
+    /// bytes. Leased layers are never removed. Returns the number of bytes removed and the number that remain.
     pub fn shrink(&self, limit: u64) -> io::Result<(u64, u64)> {
         let locks = fs::read_dir(self.directory.join("index"))?.flatten().map(|entry| entry.path());
         let entry = |path: PathBuf| {
@@ -186,7 +187,8 @@ impl Cache {
         Ok((before - left, left))
     }
 
-    /// Removes the layer of this lock, unless it is in use or no longer has this size. Returns whether it did.
+    /// Removes the layer whose lock file is at `path`, unless the layer is in use or its size is no longer `size`.
+    /// Returns whether the layer was removed.
     fn remove(&self, path: &Path, size: Option<u64>) -> io::Result<bool> {
         let Ok(lock) = File::open(path) else { return Ok(false) };
         let writing = File::create_new(path.with_extension("size"))
@@ -219,15 +221,15 @@ impl Slot {
     }
 }
 
-/// The size of the layer of a lock; `None` if it is incomplete.
+/// The size of the layer that has this lock file; `None` if the layer is incomplete.
 fn size_of(lock: &Path) -> Option<u64> {
     let mut text = String::new();
     File::open(lock.with_extension("size")).ok()?.read_to_string(&mut text).ok()?;
     text.trim().parse().ok()
 }
 
-/// Copies a blob, which must have the announced size. The last piece is held back until that is known,
-/// so that the worker cannot complete a layer from a wrong blob.
+/// Copies a blob to the worker, and checks that the blob has the announced size. The last chunk is held back until the
+/// size is verified, so that the worker cannot complete a layer from a wrong blob.
 async fn send(
     mut content: Content,
     mut to: tokio::process::ChildStdin,

@@ -1,4 +1,4 @@
-//! Where the content of an entry belongs in its file, which may have holes.
+//! Sparse files in a tar stream: finds the offsets in the file at which the parts of an entry's content belong.
 //!
 //! Rule: the manual of GNU tar, "Storing Sparse Files".
 

@@ -15,11 +15,12 @@ use rustix::fs::{AtFlags, CWD, FileType, Mode, Timespec, Timestamps, XattrFlags,
 use rustix::io::Errno;
 use tar::EntryType;
 
-/// What an entry takes on a disk beside its content, so that a limit also holds for empty files.
+/// The disk space, in bytes, that is counted for each entry in addition to its content. This makes the size limit apply
+/// to a layer of empty files too.
 const BLOCK: u64 = 4096;
 
-/// The name prefix of a whiteout, which hides a file of lower layers; and what follows that prefix in an opaque
-/// whiteout, which hides a whole directory.
+/// Two markers in file names. The first is the prefix of a whiteout, which hides a file of lower layers. The second
+/// follows that prefix in an opaque whiteout, which hides a whole directory.
 const WHITEOUT: (&str, &str) = (".wh.", ".wh..opq");
 
 /// Returns the size of the files in bytes, which is at most `limit`.

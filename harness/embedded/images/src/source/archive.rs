@@ -109,8 +109,8 @@ impl Archive {
         self.images.iter().flat_map(|image| &image.names).map(String::as_str)
     }
 
-    /// Gives an image whose name is a tag alone, as is usual in a layout, the name of the only wanted
-    /// image with that tag.
+    /// Completes the names of images that are named only by a tag, as is usual in an OCI layout. If exactly one of the
+    /// `wanted` images has that tag, the archive's image gets its full name.
     pub fn complete_names(&mut self, wanted: &[Reference]) {
         for name in self.images.iter_mut().flat_map(|image| &mut image.names) {
             if let [only] = wanted.iter().filter(|wanted| wanted.tag() == Some(name)).collect::<Vec<_>>()[..] {
@@ -210,7 +210,8 @@ impl Files {
         Ok(Self::Tar(file, file_ranges))
     }
 
-    /// A file at the start of this content, and the content's size.
+    /// Opens a file of the archive. Returns a handle that is positioned at the start of the file's content, and the
+    /// content's size.
     fn open(&self, path: &str) -> io::Result<(File, u64)> {
         let path = plain(Path::new(path));
         match self {
@@ -244,7 +245,8 @@ fn plain(path: &Path) -> PathBuf {
     })
 }
 
-/// The file itself, or an expanded copy without a name.
+/// Returns the file itself if it is not compressed, and otherwise an unnamed temporary file with the decompressed
+/// content.
 fn uncompressed(file: File, scratch: &Path, limit: u64) -> io::Result<File> {
     let Decompressed { content, is_compressed } = decompressed(&file)?;
     if !is_compressed {

@@ -50,7 +50,8 @@ pub async fn find(host: &str, secrets: &[String]) -> RegistryCredentials {
     RegistryCredentials { all, problem }
 }
 
-/// Only the credentials in a Secret are read, as by a kubelet: one that names a helper must not start a program.
+/// Reads the credentials for `host` from a pull secret. Like a kubelet, this ignores credential helpers: a Secret must
+/// not be able to start a program.
 fn secret_credentials(host: &str, secret: &str) -> Vec<RegistryAuth> {
     let Ok(config) = serde_json::from_str::<Value>(secret) else { return vec![] };
     let entries = config.get("auths").unwrap_or(&config).as_object().into_iter().flatten();

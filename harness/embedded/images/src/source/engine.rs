@@ -42,10 +42,12 @@ struct Root {
     layers: Option<Vec<String>>,
 }
 
-/// The image of the first engine that is installed, runs, and has one of this name for this machine.
+/// Looks for an image with this name and this machine's platform in each engine that is installed and running. Returns
+/// the first match.
 ///
 /// # Errors
-/// An engine hangs, or its answer cannot be read: it may have a newer image than any other source.
+/// An engine hangs, or its answer cannot be parsed. Such an engine is not skipped, because it may have a newer image
+/// than any other source.
 pub async fn find(name: &str) -> Result<Option<Local>, Failure> {
     for program in PROGRAMS {
         let doing = format!("`{program} image inspect {name}` gave no usable answer");

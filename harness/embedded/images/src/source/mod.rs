@@ -28,7 +28,7 @@ const LARGEST_DOCUMENT: u64 = 4 << 20;
 /// Docker builds no image with more layers.
 const MOST_LAYERS: usize = 127;
 
-/// An archive's index leads to that of an image, and that to a manifest.
+/// The limit for following nested indexes. An archive's index points to an image's index, which points to a manifest.
 const MOST_INDEXES: usize = 3;
 
 pub type Content = Pin<Box<dyn AsyncBufRead + Send>>;
@@ -37,7 +37,7 @@ pub type Content = Pin<Box<dyn AsyncBufRead + Send>>;
 pub trait Source: Send + Sync {
     async fn manifest(&self, digest: &str) -> Result<Vec<u8>, Failure>;
 
-    /// `location` is that of a [`Blob`].
+    /// Opens a blob, given its [`Blob::location`].
     async fn open(&self, location: &str) -> Result<Content, Failure>;
 }
 
@@ -100,7 +100,8 @@ async fn read(source: &dyn Source, location: &str) -> Result<Vec<u8>, Failure> {
     Ok(bytes)
 }
 
-/// What a run needs of a configuration. Builders write the other parts, such as the history, in many ways.
+/// The fields of an image's configuration that Gauntlet needs. Other fields, such as the history, are not parsed,
+/// because their format varies between builders.
 #[derive(Deserialize)]
 struct ConfigFile {
     os: Option<Os>,
@@ -135,7 +136,8 @@ fn offer(digest: String, origin: Origin, config: &[u8], blobs: Vec<Blob>) -> Res
     Ok(AvailableImage { image: Image { digest, origin, layers, config: file.config.unwrap_or_default() }, blobs })
 }
 
-/// The digest of the entry for this machine's platform. One without a variant runs on every processor of its kind.
+/// The digest of the entry for this machine's platform. An entry without a CPU variant is preferred, because it runs on
+/// every processor of that architecture.
 fn for_this_machine(entries: &[ImageIndexEntry]) -> Result<&str, Failure> {
     let fits = |entry: &&ImageIndexEntry| {
         entry.platform.as_ref().is_none_or(|platform| is_this_machine(&platform.os, &platform.architecture))

@@ -109,7 +109,7 @@ fn failed(host: &str) -> impl Fn(embedded_transfer::Failure) -> Failure {
         Kind::Disturbed(_) => Failure::Unusable(format!("{host} does not serve it now: {failure}")),
         Kind::Silent => Failure::Unusable(format!("{host} is silent: {failure}; without a network, use --pull never")),
         Kind::Unreachable => Failure::Unavailable(format!("{host} cannot be reached: {failure}")),
-        // What a TLS client makes of an answer in plain HTTP.
+        // A TLS client reports this error when the server answers in plain HTTP.
         Kind::Permanent if failure.message.contains("InvalidContentType") => {
             Failure::Unavailable(format!("{host} does not speak TLS; --insecure-registry {host} allows plain HTTP"))
         }
@@ -165,7 +165,8 @@ impl ErrorResponse {
 }
 
 impl Repository {
-    /// `version` is a tag or a digest. The manifest must have that digest, or else the one that the registry states.
+    /// Fetches a manifest and verifies its digest. `version` is a tag or a digest. For a tag, the manifest is verified
+    /// against the digest that the registry states, if it states one.
     async fn read_manifest(&self, version: &str) -> Result<Result<Vec<u8>, ErrorResponse>, Failure> {
         let host = self.reference.registry();
         let accepted = HeaderValue::try_from(MEDIA_TYPES.join(", ")).map_err(Failure::unusable("invalid header"))?;

@@ -58,7 +58,7 @@ impl Session {
         Self { client, credentials, api: api.to_owned(), repository: repository.to_owned(), granted }
     }
 
-    /// One attempt to meet a challenge. Returns `false` if the token service refuses.
+    /// Makes one attempt to log in as the challenge demands. Returns `false` if the token service refuses.
     pub async fn log_in(&self, challenge: &Challenge) -> Result<bool, Failure> {
         let granted = match challenge {
             Challenge::Password => Some(self.credentials.clone()),
