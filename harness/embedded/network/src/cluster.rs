@@ -42,8 +42,9 @@ const CLUSTER_FILE: &str = "cluster";
 /// The kernel picks interface indices from 1 upwards; veth indices start here and follow from the pod's address.
 const FIRST_VETH_INDEX: u32 = 0x1_0000;
 
-/// The kernel accepts a requested index for one end only together with one for the other. They differ, as indices of
-/// paired interfaces usually do.
+/// The offset from the index of a veth pair's outer end to the index of the end inside the pod. The kernel accepts a
+/// requested index for one end only if the other end's index is requested too. The two indices differ, as they usually
+/// do for paired interfaces.
 const INSIDE_OFFSET: u32 = 0x1_0000;
 
 /// A pod's network namespace and address.
@@ -109,7 +110,7 @@ impl ClusterNetwork {
             }),
         };
         if let Err(error) = network.first_rules().await {
-            // The first error is the one to report; the sweep finds what this leaves.
+            // Report the first error. If this cleanup fails too, `sweep` removes the leftovers later.
             let _ = network.destroy().await;
             return Err(error);
         }

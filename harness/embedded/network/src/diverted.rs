@@ -1,5 +1,6 @@
-//! Carries out a [`Diversion`]. Connections are accepted at an address outside of the pods' range and relayed, so that
-//! NetworkPolicies treat them like connections to the real host.
+//! Implements a [`Diversion`], which sends connections for hosts outside of the cluster to a pod instead. Connections
+//! are accepted at an address outside of the pods' range and relayed from there, so that NetworkPolicies treat them
+//! like connections to the real host.
 
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -13,7 +14,7 @@ use crate::address::{CONTROL_PLANE, POD_NETWORK, SERVICE_NETWORK};
 use crate::error::{Doing, Result};
 use crate::netns::NetNs;
 
-/// Cheap to clone: clones share the same data.
+/// The current diversion and its sockets. Clones share the same data.
 #[derive(Clone, Default)]
 pub struct Diverted {
     current: Arc<Mutex<Option<Diversion>>>,

@@ -69,11 +69,11 @@ impl fmt::Display for AllowedHost {
     }
 }
 
-/// Cheap to clone: clones share the same data.
+/// The external hosts that pods may reach, and the hosts that they have failed to reach. Clones share the same data.
 #[derive(Clone, Default)]
 pub struct Egress {
     addresses: Arc<Mutex<HashMap<String, Ipv4Addr>>>,
-    /// By the namespace and name of a pod.
+    /// The external names that each pod has failed to resolve, keyed by the pod's namespace and name.
     missed: Arc<Mutex<HashMap<[String; 2], BTreeSet<String>>>>,
     /// The allowed hosts whose last connection from this machine has failed.
     unreachable: Arc<Mutex<BTreeSet<String>>>,
@@ -107,8 +107,8 @@ impl Egress {
         }
     }
 
-    /// The names outside of the cluster that a pod has asked DNS for and that are not allowed;
-    /// and the allowed hosts that this machine cannot reach, whichever pod has tried.
+    /// Lists the external hosts that a pod may have failed to reach. These are the names that this pod has looked up
+    /// and that are not allowed, plus the allowed hosts to which this machine could not connect on behalf of any pod.
     pub fn missed(&self, namespace: &str, pod: &str) -> Vec<String> {
         let unresolved = self.missed.lock().get(&[namespace, pod].map(str::to_owned)).cloned().unwrap_or_default();
         unresolved.union(&self.unreachable.lock()).cloned().collect()

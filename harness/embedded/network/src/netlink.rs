@@ -109,8 +109,8 @@ impl RouteSocket {
         self.add_route(all.build()).doing(|| format!("route everything to interface {index}"))
     }
 
-    /// Routes forwarded packets for a network to an interface when no other route matches. Locally generated packets
-    /// are still refused. `table` is a separate routing table.
+    /// Routes forwarded packets for a network to an interface when no other route matches. The route does not apply to
+    /// locally generated packets, which are still refused. `table` is the separate routing table that holds the route.
     pub fn route_passing(&mut self, to: (Ipv4Addr, u8), index: u32, table: u32) -> Result<()> {
         let doing = || format!("add a route to {}/{} for forwarded packets", to.0, to.1);
         self.add_route(link_route(to, index).table_id(table).build()).doing(doing)?;

@@ -85,7 +85,8 @@ fn execute(arguments: &[String], input: &str) -> io::Result<Vec<u8>> {
     Err(io::Error::other(format!("{status}: {}", String::from_utf8_lossy(&stderr).trim())))
 }
 
-/// The beginning of a text that replaces a table, whether it is there or not.
+/// Returns the first lines of an nftables script that replaces a table. The script also works if the table does not
+/// exist yet.
 pub(crate) fn replace_table(name: &str) -> String {
     format!("table ip {name} {{\n}}\ndelete table ip {name}\ntable ip {name} {{\n")
 }

@@ -91,7 +91,7 @@ impl Answers {
                 current.exists = true;
                 current.answers.extend(records.map(|record| Record { name: name.clone(), ..record }));
             } else if self.is_diverted(client, &name) {
-                // Other pods get another answer, so it is not cached.
+                // Only pods with the diversion's label get this answer, so it must not be cached for other pods.
                 add_address(&mut current, name, kind, diversion::ADDRESS);
                 return (current, TTL);
             } else {
@@ -129,7 +129,8 @@ impl Answers {
         (current.clone(), Duration::ZERO)
     }
 
-    /// The DNS name of the Service that replaces a host.
+    /// The DNS name of the Service whose annotation says that it answers in place of this external host. If several
+    /// Services match, the one with the most specific domain is chosen.
     fn replacement(&self, host: &str) -> Option<String> {
         let services = self.store.list(&SERVICES, None);
         let covering = services.iter().filter_map(|service| Some((closeness(service, host)?, service)));
@@ -170,7 +171,8 @@ impl Answers {
     }
 }
 
-/// The name, or the target of its last alias, if the cluster's zone does not have it.
+/// Returns the name that the cluster's zone could not resolve: the target of the answer's last alias, or the queried
+/// name if it does not exist. `None` if the zone has resolved the query.
 fn unknown_name(name: &str, answer: &Answer) -> Option<String> {
     match answer.answers.last().map(|record| &record.data) {
         Some(Data::Cname(target)) => Some(target.to_lowercase()),

@@ -34,8 +34,8 @@ impl Misses {
         self.queries.lock().clear();
     }
 
-    /// The cluster-internal names that pods have failed to resolve, and that still resolve with no suffix of the search
-    /// path. Each name is as the program wrote it, without the suffix that its resolver added.
+    /// The cluster-internal names that pods have failed to resolve, and that still do not resolve with any suffix of
+    /// the search path. Each name is as the program wrote it, without the suffix that its resolver added.
     pub fn unresolved(&self, store: &Store) -> BTreeSet<(IpAddr, String)> {
         let queries = self.queries.lock().clone();
         let pods = store.list(&PODS, None);
@@ -44,7 +44,8 @@ impl Misses {
             let namespace = object::namespace(pods.iter().find(|pod| str_at(pod, "/status/podIP") == address)?);
             let namespace_suffix = format!(".{namespace}.svc.{CLUSTER_DOMAIN}");
             let name = query.strip_suffix(&namespace_suffix)?;
-            // `db.shop` with the second suffix is the same query as `db` with the first.
+            // A lookup of `db.shop` also queries `db.shop.svc.cluster.local`, which looks like a lookup of `db` by a
+            // pod in the namespace `shop`. Skip such a query if the client has also looked up the longer name.
             let longer = [format!(".{namespace}"), format!(".{namespace}.svc"), namespace_suffix.clone()];
             let is_search_path_variant =
                 longer.iter().any(|rest| queries.contains(&(*client, format!("{name}{rest}{namespace_suffix}"))));

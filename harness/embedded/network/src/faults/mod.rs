@@ -1,4 +1,5 @@
-//! Network faults between parties: partitions, packet loss and delays, one way or both ways, with counters.
+//! Network faults: partitions, packet loss and delays, one way or both ways, with packet counters. A fault applies
+//! between two lists of *parties*. A party is a pod, a workload, a node, an IP address or a CIDR block.
 //!
 //! - [`nft`]: the table of a fault (pure)
 //! - [`delay`]: how packets are delayed

@@ -1,8 +1,9 @@
 //! Tables as data, so that an update loads only the difference and its cost does not grow with the table.
 //!
-//! A packet that is traversing rules when their generation ends no longer finds the objects removed with it. So rules
-//! are never changed in place: chains, and sets with intervals, are named by their content. Of other sets and maps only
-//! elements change.
+//! Each transaction starts a new generation of the kernel's ruleset. A packet that is still traversing the old
+//! generation does not find the objects that the transaction has removed. Rules are therefore never changed in place:
+//! chains and interval sets are named after their content, so different content gets a new name. In other sets and in
+//! maps, only the elements change.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -32,7 +33,7 @@ impl Table {
         Self { name, sets: BTreeMap::new(), chains: BTreeMap::new(), hooks }
     }
 
-    /// `kind` is the type of the elements, and flags.
+    /// Adds a set. `kind` is the nftables type of the elements, optionally followed by flags.
     pub fn set(&mut self, name: impl Into<String>, kind: &'static str, elements: impl IntoIterator<Item = String>) {
         let elements = elements.into_iter().map(|element| (element, String::new())).collect();
         self.sets.insert(name.into(), Set { is_map: false, kind, elements });

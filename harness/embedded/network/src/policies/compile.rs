@@ -69,7 +69,7 @@ impl Chains<'_> {
             selecting.flat_map(|policy| allows(peer_pods, policy, direction, pod)).collect()
         };
         let mut refuses = allowed(true);
-        // A rule that allows all peers also allows newcomers.
+        // A rule that allows all peers also allows pods that have only just started, so it refuses nothing.
         refuses.retain(|refused| refused.peers.is_some());
         let chain = Chain { direction, allows: allowed(false), refuses };
         let index = *self.indices.entry(chain.clone()).or_insert_with(|| {
@@ -122,7 +122,8 @@ fn allows(peer_pods: PeerPods<'_>, policy: &Policy, direction: Direction, pod: &
     rules.iter().flat_map(|rule| compile_rule(peer_pods, policy, rule, direction, pod)).collect()
 }
 
-/// The allowances of one rule for a pod: none, one, or several if a named port resolves to different numbers.
+/// Compiles one rule of a policy for a pod. The result is empty if the rule matches nothing, and has several entries if
+/// a named port has different numbers on different peers.
 fn compile_rule(peer_pods: PeerPods<'_>, policy: &Policy, rule: &Rule, direction: Direction, pod: &Pod) -> Vec<Allow> {
     let peers = rule.peers.as_ref().map(|peers| addresses(peer_pods, policy, peers));
     let allow = |peers: Option<Addresses>, ports: Option<BTreeSet<PortRange>>| Allow {
@@ -160,7 +161,8 @@ fn range(port: &Port, direction: Direction, pod: &Pod) -> Option<PortRange> {
     Some(PortRange { protocol: port.protocol, first, last })
 }
 
-/// The pods among an egress rule's peers that have its named ports, by the numbers those have there.
+/// Resolves the named ports of an egress rule on each of the rule's peers. Returns the peers' addresses, grouped by the
+/// resolved port number.
 fn named_ports_of_peers(
     peer_pods: PeerPods<'_>,
     policy: &Policy,

@@ -1,23 +1,26 @@
-//! NetworkPolicies: compiled to one nftables table, changed in one transaction when a policy,
-//! a namespace or a pod does.
+//! Enforces NetworkPolicies. They are compiled to one nftables table, which is updated in one transaction whenever a
+//! policy, a namespace or a pod changes.
 //!
 //! - [`model`]: the compiler's input
 //! - [`compile()`]: the rules for a cluster (pure), whose meaning [`rules`] defines
 //! - [`nft`]: the table for those rules (pure)
 //! - `pods`: which pods are attached to the network, and what policies see of them
-//! - `newcomers`: which of them are not yet known as peers
+//! - `newcomers`: the pods that started so recently that policies do not admit them as peers yet
 //!
 //! Where Kubernetes leaves a choice:
 //! - A change affects established connections: every packet from the initiating side is evaluated.
-//! - What comes from the cluster's own namespace, which holds all nodes, counts as the pod's own node and passes:
-//!   probes, pods with `hostNetwork`, the API server's proxy. What it sends through a Service, such as calls of
-//!   webhooks, comes from the control plane's address and is judged. Pods reach their own node's address too.
-//! - `ipBlock` means addresses, those of pods too. The API server is an address like others:
-//!   the one behind its Service.
-//! - DNS, which is no pod here, is judged as one in `kube-system` with the label `k8s-app: kube-dns`.
+//! - All nodes share the cluster's network namespace. Traffic from that namespace counts as coming from the pod's own
+//!   node, and is always allowed. This covers probes, pods with `hostNetwork` and the API server's proxy. A pod may
+//!   always reach its own node's address too.
+//! - Traffic that the cluster's namespace sends through a Service, such as a call of a webhook, is the exception. It
+//!   comes from the control plane's address, and policies apply to it.
+//! - `ipBlock` matches any address, including those of pods. The API server is matched by its own address, not by the
+//!   address of its Service.
+//! - The DNS server is not a pod here, but policies treat it as a pod in `kube-system` with the label
+//!   `k8s-app: kube-dns`.
 //!
-//! A pod is never briefly open: addresses that were not compiled are denied, and attaching a pod waits until it is
-//! compiled.
+//! A new pod is never unprotected, even briefly: addresses without compiled rules are denied, and attaching a pod waits
+//! until its rules are loaded.
 
 mod compile;
 pub mod model;
@@ -84,7 +87,8 @@ pub(crate) async fn run(store: Arc<Store>, network: Network<'_>, delays: Delays,
     let mut newcomers = Newcomers::new(delays.peer_delay, delays.draw);
     let mut membership = network.coverage.membership();
     loop {
-        // The order matters: the object of an attached pod is then already among the changes.
+        // Read the attached pods before draining the watcher, so that the changes include the object of every attached
+        // pod.
         let wanted = *membership.borrow_and_update();
         let attached = (input.membership != Some(wanted)).then(|| (network.attached)());
         changes.extend(watcher.drain());
@@ -219,8 +223,8 @@ impl Coverage {
         now
     }
 
-    /// Waits until the loaded rules cover all current pods. Also waits before enforcement has started, but not after it
-    /// has stopped.
+    /// Waits until the loaded rules cover all current pods. If the task that updates the rules has not started yet,
+    /// this waits for it. If that task has stopped, this returns at once.
     pub async fn await_current(&self) -> Result<()> {
         let wanted = self.invalidate();
         let mut rules = self.rules.subscribe();

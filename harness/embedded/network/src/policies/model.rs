@@ -18,11 +18,12 @@ pub struct Cluster {
     /// The labels of each namespace.
     pub namespaces: BTreeMap<String, Labels>,
     pub policies: Vec<Policy>,
-    /// Pods that are not yet known as peers: traffic to or from them that policies allow is refused.
+    /// Pods that started so recently that policies do not admit them as peers yet. Traffic to or from them is refused
+    /// where a policy would allow it only by selecting them as a peer.
     pub newcomers: BTreeSet<Ipv4Addr>,
 }
 
-/// A pod on the pod network. Pods with `hostNetwork` have no address of their own and are none of these.
+/// A pod on the pod network. Pods with `hostNetwork` are not included, since they have no address of their own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pod {
     pub namespace: String,
@@ -68,7 +69,7 @@ pub struct Rule {
 
 #[derive(Clone, Debug)]
 pub enum Peer {
-    /// Pods of the namespaces that are selected, or of the policy's own.
+    /// The pods that `pods` selects in the selected `namespaces`, or in the policy's namespace if that is `None`.
     Pods {
         namespaces: Option<LabelSelector>,
         pods: LabelSelector,

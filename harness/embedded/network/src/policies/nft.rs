@@ -1,14 +1,14 @@
 //! The nftables table for compiled policies, and the changes that lead from one to the next.
 //!
-//! Pods pass `forward` on their way to each other, and `input` on their way to what the cluster's namespace itself
-//! holds: nodes, the API server, DNS, hosts outside. What comes from there passes `output`, where only the control
-//! plane's connections to pods are judged: the rest counts as the pod's own node.
-//! Packets are seen with the addresses behind Services, since destinations are changed before either hook.
+//! Packets between pods pass the `forward` hook. Packets from a pod to an address in the cluster's namespace (a node,
+//! the API server, DNS, an external host) pass `input`. Packets from those addresses pass `output`, where policies
+//! apply only to the control plane's connections to pods; all other packets count as coming from the pod's own node.
+//! The rules see the address of a Service's endpoint, not of the Service, because DNAT happens before these hooks.
 //!
 //! Every packet from the initiating side of a connection is evaluated, and only those: replies pass, and a change of
 //! policies affects established connections.
 //!
-//! A pod that is in no map is denied.
+//! Traffic of a pod that is missing from the `egress` and `ingress` verdict maps is dropped.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -63,7 +63,7 @@ fn rules_for(table: &mut Table, allow: &Allow, side: &str, pass: &str) -> Vec<St
     ports(allow).into_iter().map(|ports| format!("{peers}{ports}{pass} comment \"{comment}\"")).collect()
 }
 
-/// One match per protocol; an empty one for everything.
+/// Returns one nftables match for each protocol, or a single empty match if all ports are allowed.
 fn ports(allow: &Allow) -> Vec<String> {
     let Some(ranges) = &allow.ports else { return vec![String::new()] };
     let mut by_protocol: BTreeMap<Protocol, Vec<String>> = BTreeMap::new();

@@ -1,7 +1,10 @@
 //! Compiled policies: which chain filters the packets of which pod, and what each chain allows.
 //!
-//! A packet between two addresses passes when it is a reply within a connection, or when it is in `always`, or when the
-//! source's egress chain and the destination's ingress chain, where they exist, both let it pass.
+//! A packet passes in any of these cases:
+//! - It is a reply within a connection.
+//! - Its source and destination are listed in `always`.
+//! - Both the source's egress chain and the destination's ingress chain allow it. An address without a chain is not
+//!   restricted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -27,7 +30,8 @@ pub struct Rules {
 pub struct Chain {
     pub direction: Direction,
     pub allows: Vec<Allow>,
-    /// Traffic that will be allowed once the peers are known. Until then it is rejected, so that clients fail fast.
+    /// Traffic with pods that have only just started, which will be allowed once policies admit these pods as peers.
+    /// Until then it is rejected instead of dropped, so that clients fail fast.
     pub refuses: Vec<Allow>,
 }
 

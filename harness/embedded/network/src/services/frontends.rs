@@ -93,7 +93,7 @@ pub fn slices_of<'a>(service: &Value, slices: &'a [Object]) -> Vec<&'a Value> {
     slices.iter().map(AsRef::as_ref).filter(|slice| belongs(slice)).collect()
 }
 
-/// Ready endpoints; where there are none, those that still serve while they terminate.
+/// Selects the ready endpoints. If none is ready, selects the terminating endpoints that are still serving.
 fn backends(slices: &[&Value], port_name: &str, protocol_name: &str) -> Vec<Backend> {
     let select = |usable: fn(&Value) -> bool| {
         let mut found = Vec::new();

@@ -1,7 +1,8 @@
 //! Updates of Service rules that took longer than the simulated delays allow. Clients were then routed by old endpoints
 //! through no fault of the deployment.
 //!
-//! An update counts from when its change was seen: a late EndpointSlice controller is not measured.
+//! The duration of an update is counted from when the change was seen here. A delay in the EndpointSlice controller is
+//! therefore not included.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -22,7 +23,7 @@ const KEPT: usize = 100;
 pub struct LateUpdates(Arc<Mutex<VecDeque<Range<SystemTime>>>>);
 
 impl LateUpdates {
-    /// Records an update, from its change until its rules were loaded, if it was late.
+    /// Records an update if it was late. `update` lasts from the change until the rules were loaded.
     pub(super) fn note(&self, update: Range<SystemTime>, delays: Delays) {
         let due = update.start + delays.min_sync_period + delays.sync_latency;
         let overdue = update.end.duration_since(due).unwrap_or_default();
@@ -37,7 +38,7 @@ impl LateUpdates {
         updates.push_back(due..update.end);
     }
 
-    /// Oldest first; they do not overlap.
+    /// Returns the late updates, oldest first. Their time ranges do not overlap.
     pub fn all(&self) -> Vec<Range<SystemTime>> {
         self.0.lock().iter().cloned().collect()
     }

@@ -1,7 +1,8 @@
-//! Services: compiled to one nftables table, changed in one transaction when a Service or an EndpointSlice does.
+//! Implements Services. They are compiled to one nftables table, which is updated in one transaction whenever a Service
+//! or an EndpointSlice changes.
 //!
 //! - [`frontends`]: the backends of each Service port (pure)
-//! - [`nft`]: the table for that (pure)
+//! - [`nft`]: the nftables table for these ports and backends (pure)
 //! - [`late`]: updates that took too long
 //!
 //! Only new connections pass these rules: an established one keeps its endpoint, as with kube-proxy. UDP flows that

@@ -1,12 +1,13 @@
-//! The nftables table for a set of frontends.
+//! Builds the nftables table for a set of frontends (Service ports).
 //!
-//! New connections to a cluster address and port, or to a node port on a node's address, go through a verdict map to
-//! the chain of their Service, which picks an endpoint at random, or by the client's address where the Service is
-//! sticky. A pod that reaches itself through a Service gets its node's address as source, so that its answer passes
-//! here again. What is left for the service network after that is refused if the address is a Service's (a port without
-//! endpoints, or no port of the Service), and dropped otherwise, as kube-proxy does. Addresses of pods that are gone
-//! are unreachable, and clients get an ICMP error at once: this happens while outdated rules still route to a deleted
-//! pod.
+//! A verdict map sends each new connection for a ClusterIP and port, or for a node port, to the chain of its Service.
+//! That chain picks an endpoint at random, or by the client's address if the Service has session affinity. A pod that
+//! reaches itself through a Service gets its node's address as the source, so that the reply passes these rules again.
+//!
+//! Other packets for the Service range are handled as kube-proxy does. They are refused if the address belongs to a
+//! Service, which means that the port has no endpoints or is not a port of that Service. Otherwise they are dropped.
+//!
+//! Outdated rules may still route to a deleted pod. The client then gets an ICMP error at once.
 
 use std::net::Ipv4Addr;
 
@@ -43,7 +44,8 @@ pub fn table(frontends: &[Frontend]) -> Table {
     table
 }
 
-/// The chain that picks an endpoint. Cluster addresses are unique, so the first one names it.
+/// Adds the chain that picks an endpoint, and returns its name. The name contains the Service's first ClusterIP, which
+/// is unique.
 fn add_chain(table: &mut Table, frontend: &Frontend) -> String {
     let address = frontend.cluster_ips.first().copied().unwrap_or(Ipv4Addr::UNSPECIFIED);
     let count = frontend.backends.len();
