@@ -40,7 +40,7 @@ impl NodeAgent {
         self.request(namespace, pod, |done| Message::Kill { uid: uid.to_owned(), down_for, done }).await
     }
 
-    /// Acts on a process of a container, and returns the state that it had before.
+    /// Applies an action, such as a pause, to a process of a container. Returns the process's previous state.
     pub fn process(
         &self,
         namespace: &str,
@@ -57,7 +57,7 @@ impl NodeAgent {
         Ok(state)
     }
 
-    /// Starts, renews or ends stress in a container, and returns the state that it had before.
+    /// Starts, renews or ends stress in a container. Returns the previous state of the stress.
     pub async fn stress(
         &self,
         namespace: &str,

@@ -24,8 +24,8 @@ pub fn missing(kind: &str, id: u32) -> String {
     format!("this cluster has no {kind} id {id}: start it as root, or choose an id below 60000")
 }
 
-/// Whether `id` is missing from an id map in the format of user_namespaces(7). `false` for an empty map, which stands
-/// for one that could not be read.
+/// Whether `id` is missing from an id map in the format of user_namespaces(7). An empty map means that the map could
+/// not be read, and no id then counts as missing.
 fn lacks(map: &str, id: u32) -> bool {
     let has = |line: &str| {
         let mut numbers = line.split_whitespace().map(str::parse::<u64>);

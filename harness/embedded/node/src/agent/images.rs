@@ -1,4 +1,4 @@
-//! Images: found in the catalogue or not, with the events and waiting states of a pull.
+//! Looks up a container's image in the catalogue, and produces the Events and waiting states of an image pull.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -38,7 +38,7 @@ pub struct Sandbox {
 /// `podPidsLimit`.
 const POD_PIDS_LIMIT: u32 = 4096;
 
-/// Why a container did not start: the reason and message it waits with.
+/// Why a container did not start: the reason and the message of its waiting state.
 #[derive(Debug)]
 pub struct NotStarted {
     pub reason: &'static str,

@@ -122,7 +122,7 @@ impl NodeAgent {
         samples
     }
 
-    /// The pods of nodes that are on, with their nodes and the containers that run.
+    /// Lists the pods on nodes that are on. Each entry has the pod, the name of its node and its running containers.
     fn running(&self) -> Vec<(ObjectKey, String, Vec<Running>)> {
         let pods = self.pods.lock();
         let is_on = |node: &String| self.nodes.get(node).is_some_and(|node| node.power.phase() == Phase::On);

@@ -116,8 +116,8 @@ fn hosts(pod: &Value, address: IpAddr) -> String {
     text
 }
 
-/// `dnsPolicy` and `dnsConfig`. `Default` would be the node's own resolver, which the cluster's network cannot reach:
-/// such pods resolve nothing but what `dnsConfig` names.
+/// Builds `/etc/resolv.conf` from `dnsPolicy` and `dnsConfig`. The policy `Default` would use the node's own resolver,
+/// which the cluster's network cannot reach. Such pods can only use the name servers in their `dnsConfig`.
 fn resolver(pod: &Value) -> String {
     let list = |pointer: &str| -> Vec<String> {
         object::list_at(pod, pointer).iter().filter_map(Value::as_str).map(str::to_owned).collect()

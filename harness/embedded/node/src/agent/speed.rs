@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use embedded_apimachinery::delays::DelaySampler;
 
-/// A kubelet checks at this interval whether the volumes of a new pod are mounted, and every pod has one for its
-/// service account
-/// (`podAttachAndMountRetryInterval`, pkg/kubelet/volumemanager).
+/// The shortest start delay. A kubelet checks at this interval whether the volumes of a new pod are mounted, and every
+/// pod has a volume for its service account (`podAttachAndMountRetryInterval`, pkg/kubelet/volumemanager).
 const SHORTEST: Duration = Duration::from_millis(300);
 
 /// The speeds of the nodes of a cluster.

@@ -71,7 +71,7 @@ impl Worker {
                 return Next::Wait;
             }
             if let Some(time) = self.image_pull_end(&name) {
-                // Later containers start after this one, and their images are pulled after its image.
+                // Later containers must wait too: a kubelet pulls images and starts containers in order.
                 wake_by(time);
                 break;
             }
@@ -139,7 +139,7 @@ impl Worker {
         }
         if let Err(until) = self.attach_volumes() {
             self.publish();
-            // Releasing the volume earlier triggers another sync.
+            // If the volume is released before that time, the release triggers another sync.
             return Err(until.map_or(Next::Wait, Next::At));
         }
         self.tokens.renew(self.node.machine.api.as_ref(), &self.pod).await;
@@ -215,8 +215,8 @@ impl Worker {
         self.sandbox = Some(sandbox);
     }
 
-    /// The containers that may run now, in order: those up to and including the first incomplete init container; all of
-    /// them once there is none.
+    /// The containers that may run now, in start order. While an init container is incomplete, the list stops after
+    /// that container. Ephemeral containers are always included.
     fn due(&self) -> Vec<String> {
         let mut due = Vec::new();
         for slot in self.slots.iter().filter(|slot| matches!(slot.role, Role::Init | Role::Sidecar)) {

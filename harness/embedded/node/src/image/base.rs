@@ -1,4 +1,4 @@
-//! What every built-in recipe starts from.
+//! The defaults that all built-in image recipes share.
 
 use super::ImageSpec;
 

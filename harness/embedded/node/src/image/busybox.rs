@@ -1,5 +1,5 @@
-//! The commands of BusyBox, which the images `busybox` and `alpine` consist of and all images that are
-//! built on Alpine have.
+//! Provides the BusyBox commands for image recipes. The images `busybox` and `alpine` consist of these commands, and
+//! all images that are based on Alpine contain them.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -72,7 +72,8 @@ fn replacements() -> Vec<(&'static str, &'static str)> {
     [&accounts[..], &others, &[("apk", include_str!("entrypoints/apk.sh"))]].concat()
 }
 
-/// The commands that this machine lacks, where the image has them, and the replacements.
+/// Returns the files to add to a container, each with its path and content. Most are scripts for commands that the real
+/// image has but this machine lacks. The others include the scripts of [`replacements`].
 fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     let replacements = replacements();
     let script = |directory: &str, name: &str| {
@@ -86,7 +87,7 @@ fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     let is_missing = |name: &&str| !PATH.split(':').any(|directory| Path::new(directory).join(name).exists());
     let release = (PathBuf::from("/etc/alpine-release"), "3.20.0\n".to_owned());
     if tools == Tools::AlpineVariant {
-        // Only a few, since each takes a mount.
+        // Add only the most common commands, since each script needs its own mount.
         let missing = IN_ALPINE_VARIANTS.into_iter().filter(is_missing);
         return missing.map(|name| script("/bin", name)).chain([release]).collect();
     }
@@ -96,7 +97,7 @@ fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     if tools == Tools::Alpine {
         let directory = |name: &str| if name == "apk" { "/sbin" } else { "/usr/sbin" };
         all.extend(ADMIN_COMMANDS.map(|name| script(directory(name), name)));
-        // A directory is there, and writable, once a file is mounted in it.
+        // Mounting a placeholder file creates each directory, and the directory is writable.
         all.extend(CRON_DIRECTORIES.map(|directory| (Path::new("/etc").join(directory).join(".keep"), String::new())));
         all.push(release);
     }

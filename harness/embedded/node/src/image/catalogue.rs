@@ -1,4 +1,5 @@
-//! What runs for an image name: a real image, a stub of the cluster's configuration, or a packaged program.
+//! Decides what a container runs for an image name: the real image, a stub from the cluster's configuration, or a
+//! packaged program of this machine.
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
@@ -31,7 +32,8 @@ pub struct Catalogue {
     late: Mutex<LateImages>,
     /// The directory of the cache.
     cache: PathBuf,
-    /// `None` if nothing is pulled: a name without a recipe does not exist then.
+    /// The channel to the service that pulls images. `None` if nothing is pulled; an image without a recipe then counts
+    /// as missing.
     service: Option<UnboundedSender<Request>>,
 }
 
@@ -127,8 +129,8 @@ impl Catalogue {
         }
     }
 
-    /// Sets what new containers run for these names: the image, or with `None` its packaged program.
-    /// Other images are pulled again when they are needed.
+    /// Sets the image that new containers use for each of these names. `None` selects the packaged program instead. The
+    /// results of all other pulls are forgotten, so those images are pulled again when they are needed.
     pub fn set(&self, images: BTreeMap<String, Option<Image>>) {
         self.known.lock().retain(|name, _| images.contains_key(name));
         for (name, image) in images {
@@ -137,7 +139,7 @@ impl Catalogue {
         self.late.lock().clear();
     }
 
-    /// What has run for the images that were not known when the cluster started.
+    /// Returns the images that were first requested after the cluster started.
     pub fn late(&self) -> LateImages {
         self.late.lock().clone()
     }

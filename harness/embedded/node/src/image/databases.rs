@@ -1,5 +1,5 @@
-//! Images of databases: Valkey, MariaDB, and for PostgreSQL clusters Patroni, the etcd in which it keeps its
-//! leases, and PgBouncer.
+//! Image recipes for Valkey and MariaDB, and for the parts of a PostgreSQL cluster: Patroni, the etcd that holds
+//! Patroni's leases, and PgBouncer.
 
 use std::path::PathBuf;
 

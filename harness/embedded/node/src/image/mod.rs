@@ -1,8 +1,9 @@
-//! What the containers of an image start from: a root file system and a configuration.
+//! Provides the root file system and the configuration with which a container starts.
 //!
-//! Both come from a real image, or from a recipe, which lets an image name stand for programs of this machine.
+//! Both come either from a real image or from a *recipe*. A recipe maps an image name to programs that are installed on
+//! this machine.
 //!
-//! - `catalogue`: which of them runs for a name
+//! - `catalogue`: decides whether a real image or a recipe is used for an image name
 //! - `builtin`, `databases`, `uploaders`, `busybox`: the recipes of packaged programs
 //! - `accounts`: users and groups
 //! - `base`: what every built-in recipe starts from
@@ -31,8 +32,8 @@ pub struct ImageSpec {
     /// `None` for a recipe, whose containers see the programs of this machine.
     #[serde(skip)]
     pub real: Option<RealImage>,
-    /// Image names with an optional `*` for the tag, as in `redis:*`; Docker's defaults (`docker.io/library/`,
-    /// `:latest`) are understood on both sides.
+    /// The image names that this recipe matches, with an optional `*` for the tag, as in `redis:*`. Docker's defaults
+    /// (`docker.io/library/`, `:latest`) may be omitted both here and in a pod's image name.
     pub images: Vec<String>,
     pub entrypoint: Vec<String>,
     pub cmd: Vec<String>,
@@ -42,7 +43,7 @@ pub struct ImageSpec {
     pub working_dir: PathBuf,
     /// Files and directories of the host that appear in the container, read-only.
     pub files: Vec<RecipeFile>,
-    /// Programs that are scripts, by their path in the container. One whose path the host has is left out.
+    /// Scripts to add, each with its path in the container. A script is skipped if its path exists on the host.
     pub scripts: Vec<(PathBuf, String)>,
     /// For a recipe: the volumes that its image declares.
     pub volumes: Vec<PathBuf>,
@@ -118,8 +119,8 @@ fn signal_number(name: &str) -> Option<i32> {
     name.parse().ok().or_else(named).or_else(|| counted("RTMIN", 34)).or_else(|| counted("RTMAX", 64))
 }
 
-/// The fully qualified Docker form of an image name: registry, path and tag. A digest is dropped: recipes have none.
-/// Mirrors of official Docker images keep the `library` path, so an image under it on any registry counts as official.
+/// The fully qualified Docker form of an image name: registry, path and tag. A digest is dropped, since recipes have
+/// none. An image below `library/` on any registry counts as the official Docker image, because mirrors keep that path.
 pub fn normalise(image: &str) -> String {
     let image = image.split_once('@').map_or(image, |(name, _)| name);
     let (path, tag) = match image.rsplit_once(':') {

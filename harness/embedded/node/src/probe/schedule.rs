@@ -128,8 +128,8 @@ impl Worker<'_> {
         }
     }
 
-    /// Attempts in the first period until one succeeds; failures are not counted. Does not apply to liveness probes, or
-    /// if `successThreshold` is above 1.
+    /// Probes repeatedly during the first period, and returns whether an attempt succeeded. These early failures are
+    /// not counted. Returns `false` at once for a liveness probe, or if `successThreshold` is above 1.
     async fn await_first_success(&self) -> bool {
         let success_threshold = int_at(self.probe, "/successThreshold").unwrap_or(1);
         if self.kind == Kind::Liveness || success_threshold > 1 {
@@ -144,8 +144,8 @@ impl Worker<'_> {
         false
     }
 
-    /// The earliest time at which Kubernetes might make the first attempt. For liveness, where an early attempt can
-    /// only cause a restart, it is a whole period after the start if no delay is set.
+    /// The earliest time at which Kubernetes might make the first attempt. A liveness probe without
+    /// `initialDelaySeconds` waits for a whole period, because an earlier attempt could only cause a restart.
     fn window_opens(&self) -> Instant {
         let delay = seconds(self.probe, "/initialDelaySeconds");
         let default_delay = if self.kind == Kind::Liveness { period(self.probe) } else { Duration::ZERO };
@@ -157,8 +157,9 @@ impl Worker<'_> {
     }
 }
 
-/// Offsets within a period, with exponential backoff. Not at the very start: Kubernetes rarely probes then, and a
-/// server's answer before it has contacted its peers may be wrong.
+/// The times of the early attempts within the first period: after 1 s, 2 s, 4 s and so on. There is no attempt at the
+/// very start, because Kubernetes rarely probes then, and a server may answer wrongly before it has contacted its
+/// peers.
 fn early_attempts(period: Duration) -> impl Iterator<Item = Duration> {
     std::iter::successors(Some(Duration::from_secs(1)), |after| Some(*after * 2)).take_while(move |at| *at < period)
 }

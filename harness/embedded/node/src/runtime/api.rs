@@ -63,7 +63,7 @@ pub trait ContainerRuntime: Send + Sync {
         HashMap::new()
     }
 
-    /// Starts, renews or ends stress in the container's cgroup, and returns the state that it had before.
+    /// Starts, renews or ends stress in the container's cgroup. Returns the previous state of the stress.
     async fn stress(&self, id: &str, _stress: Stress, _is_on: bool) -> Result<StressState, RuntimeError> {
         Err(RuntimeError::NotRunning(id.to_owned()))
     }

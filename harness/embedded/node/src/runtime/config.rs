@@ -80,7 +80,8 @@ pub struct User {
     pub additional_gids: Vec<u32>,
 }
 
-/// Applied to the runtime's default set: first what is added (`ALL` for every one), then what is dropped.
+/// Changes to the runtime's default set of capabilities, applied in this order: `ALL` in `add`, everything in `drop`,
+/// and then the capabilities that `add` lists by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Capabilities {
     /// Without the `CAP_` prefix, as in Kubernetes.

@@ -34,7 +34,8 @@ pub fn mounts(config: &ContainerConfig, declared: &[PathBuf], bundle: &Path, roo
     Ok(mounts)
 }
 
-/// The index of the writable mount that has `path` below it; `None` if the pod mounts that very path.
+/// The index of the writable mount that contains `path`. `None` if there is no such mount, or if the pod mounts a
+/// volume at exactly this path.
 fn covered(mounts: &[Mount], path: &Path) -> Option<usize> {
     let last = mounts.iter().rposition(|mount| path.starts_with(&mount.target))?;
     (!mounts[last].read_only && mounts.iter().all(|mount| mount.target != path)).then_some(last)

@@ -80,7 +80,7 @@ pub fn phase(pod: &Value, slots: &[Slot], facts: &PodFacts) -> Phase {
     }
 }
 
-/// Whether main containers have run: such a pod is not initialised anew, even if its init containers run once more
+/// Whether a main container has run. The pod then stays initialised, even if its init containers run again
 /// (`HasAnyRegularContainerStarted`, pkg/kubelet/container).
 fn was_initialised(slots: &[Slot]) -> bool {
     slots.iter().any(|slot| slot.role == Role::Main && (slot.running().is_some() || slot.ended().is_some()))

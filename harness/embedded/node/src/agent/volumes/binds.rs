@@ -1,4 +1,4 @@
-//! Files of volumes at paths that no pod can change.
+//! Bind-mounts files of volumes at paths that no pod can change.
 //!
 //! A container runtime takes paths, and a path through a volume may lead elsewhere by the time that the runtime follows
 //! it. So the resolved file is first bind-mounted at a path that only the kubelet controls. These mounts are in the

@@ -324,7 +324,8 @@ fn mounted_within(name: &str, pod: &Value) -> Vec<PathBuf> {
     containers.flat_map(within).filter(is_plain).collect()
 }
 
-/// Whether no container mounts this volume of ConfigMaps or Secrets. A kubelet skips it, so those need not exist.
+/// Whether this is a `configMap`, `secret` or `projected` volume that no container mounts. A kubelet skips such a
+/// volume, so the objects that it refers to need not exist.
 fn is_unused_configuration(pod: &Value, volume: &Value) -> bool {
     let lists = ["/spec/initContainers", "/spec/containers", "/spec/ephemeralContainers"];
     let containers = lists.into_iter().flat_map(|list| object::list_at(pod, list));

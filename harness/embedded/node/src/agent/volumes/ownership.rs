@@ -13,7 +13,7 @@ const DIRECTORY: u32 = 0o2110;
 
 /// Sets the group of a file or directory to `group`; a directory gets the setgid bit, so new entries inherit it.
 ///
-/// No pod must be able to change what `path` leads to.
+/// The caller must make sure that no pod can change what `path` resolves to.
 pub fn set_group(path: &Path, group: u32, read_only: bool) -> io::Result<()> {
     let metadata = fs::symlink_metadata(path)?;
     if metadata.gid() != group {

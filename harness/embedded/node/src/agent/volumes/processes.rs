@@ -16,7 +16,7 @@ const TIMESTAMP_GRANULARITY: Duration = Duration::from_secs(2);
 /// update it.
 #[derive(Debug)]
 pub struct Mappings {
-    /// When the snapshot was taken. Files mapped later show it in their timestamps.
+    /// When the snapshot was taken. A file that is mapped and written later gets a change time after this time.
     since: SystemTime,
     /// `None` if some process cannot be inspected.
     inodes: Option<HashSet<u64>>,

@@ -1,4 +1,4 @@
-//! PVCs: which volume a pod gets for one.
+//! Finds the persistent volume that is bound to a pod's PVC.
 
 use embedded_apimachinery::Store;
 use embedded_apimachinery::object::{self, Object};

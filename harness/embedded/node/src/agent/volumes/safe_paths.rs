@@ -1,8 +1,8 @@
-//! Paths below directories that pods can write to.
+//! Safely resolves paths below directories that pods can write to.
 //!
-//! A pod may put a link anywhere in its volumes, and replace it at any moment.
-//! So the kernel resolves such a path in one step, in which links cannot lead out (`openat2`),
-//! and what it found is used by its descriptor, never by its path again.
+//! A pod may put a symlink anywhere in its volumes, and replace it at any moment. The kernel therefore resolves such a
+//! path in one step, in which symlinks cannot lead out of the directory (`openat2`). The resulting file is then used
+//! only through its descriptor, never through its path.
 
 use std::io;
 use std::os::fd::OwnedFd;
@@ -18,11 +18,11 @@ const ATTEMPTS: u32 = 100;
 /// Where links in a path may lead.
 #[derive(Clone, Copy, Debug)]
 pub enum Links {
-    /// Nowhere: a path with a link is refused.
+    /// A path that contains a symlink is refused.
     Refused,
-    /// To anything below the directory; what leads out of it is refused.
+    /// Symlinks may lead to anything below the directory. A symlink that leads out of it is refused.
     Beneath,
-    /// To what they would lead to if the directory were the root of the file system.
+    /// Symlinks are resolved as if the directory were the root of the file system.
     InRoot,
 }
 

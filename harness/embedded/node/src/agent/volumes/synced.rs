@@ -47,7 +47,7 @@ pub struct SyncedFiles {
     written_through: Mutex<HashSet<String>>,
     /// Coalesces the copies of all volumes that a sync of everything triggers.
     full_syncs: Coalesced,
-    /// Set, to the reason, if the syncs of some container cannot be observed. A power loss then discards nothing.
+    /// Holds the reason if the syncs of some container cannot be observed. A power loss then discards nothing.
     unseen: Mutex<Option<String>>,
 }
 
@@ -224,8 +224,8 @@ impl SyncedFiles {
         self.remember(file, mappings);
     }
 
-    /// Marks the file's content as on disk. With `mappings`, which must predate this call, it is not copied again until
-    /// it changes.
+    /// Marks the file's content as on disk, by copying it. If `mappings` is given, the file is not copied again until
+    /// it changes. That snapshot must have been taken before this call.
     fn remember(&self, file: &File, mappings: Option<&Mappings>) {
         let Ok(found) = file.metadata() else { return };
         let name = name_of(&found);

@@ -45,7 +45,8 @@ pub fn write(root: &Path, staging: &Path, payload: &Payload, generation: u64, gr
     remove(&root.join(format!("..{}", generation - 1)))
 }
 
-/// One link per top-level name, and none for names that are gone.
+/// Creates a symlink through `..data` for each top-level name in the payload, and removes the symlinks of names that
+/// are no longer in it.
 fn link_names(root: &Path, payload: &Payload) -> io::Result<()> {
     let top = |path: &str| path.split('/').next().unwrap_or(path).to_owned();
     for name in payload.keys().map(|path| top(path)) {
@@ -56,7 +57,7 @@ fn link_names(root: &Path, payload: &Payload) -> io::Result<()> {
     for entry in fs::read_dir(root)? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        // Directories are where other volumes are mounted.
+        // Remove only symlinks: a directory here is the mount point of another volume.
         let is_link = entry.file_type()?.is_symlink();
         if is_link && !name.starts_with("..") && !payload.keys().any(|path| top(path) == name) {
             remove(&root.join(&name))?;

@@ -157,7 +157,7 @@ fn start_of_tail(path: &Path, lines: u64) -> io::Result<(u64, u64)> {
         file.seek(SeekFrom::Start(start))?;
         file.read_exact(&mut block[..length])?;
         for at in (0..length).rev().filter(|at| block[*at] == b'\n') {
-            // A newline starts a line after it, if there is something after it.
+            // A newline begins another line, unless it is the last byte of the file.
             let begin = start + at as u64 + 1;
             if begin < size {
                 found += 1;
