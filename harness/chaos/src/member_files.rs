@@ -57,7 +57,7 @@ pub struct MemberFilesDamaged {
     namespace: String,
     pod: String,
     pvcs: Vec<Pvc>,
-    /// A pattern for the end of the paths of the files to damage.
+    /// Selects the files to damage. The pattern must match the end of a file's path, as `*.wal` does.
     named: String,
     seed: Seed,
     /// The flipped bits, with one list for each PVC.
@@ -114,8 +114,8 @@ async fn run_on(pvc: &Pvc, cluster: &dyn Cluster, command: &[&str]) -> Result<Ve
 impl MemberFilesDamaged {
     pub const NEEDS: Capability = Capability::RestoreData;
 
-    /// `pvcs` comes from [`pvcs_of`]. `named` is a pattern for the end of the paths of the files to damage, such as
-    /// `*.wal`.
+    /// `pvcs` comes from [`pvcs_of`]. The pattern `named`, such as `*.wal`, selects the files to damage by the end of
+    /// their paths.
     pub fn new(pod: &Pod, pvcs: Vec<Pvc>, named: &str, seed: Seed) -> Self {
         Self {
             namespace: pod.namespace().unwrap_or_default(),

@@ -1,4 +1,4 @@
-//! The faults that a journal lists as not yet healed, and healing them without the scenario that injected them.
+//! Reads from a journal which faults are not yet healed, and heals them without the scenario that injected them.
 
 use crate::catalog;
 use crate::disturbance::Disturbance;
@@ -17,12 +17,12 @@ pub struct Open {
     pub disturbance: Arc<dyn Disturbance>,
 }
 
-/// What can be read of a journal.
+/// The contents of a journal in which some lines may be damaged.
 #[derive(Debug)]
 pub struct ReadableJournal {
     /// The faults that are not yet healed, latest first, which is the order in which to heal them.
     pub open: Vec<Open>,
-    /// One error for each line that is not an entry. Such a line may stand for an open fault.
+    /// One error for each line that cannot be parsed. Such a line may have recorded a fault that is still open.
     pub damaged: Vec<Error>,
 }
 

@@ -1,8 +1,9 @@
 //! Takes nodes out of service until healed: powered off, frozen, or disconnected from the network.
 //!
-//! The proof has two parts, since either alone could have another cause: the nodes' leases are overdue, and their pods,
-//! which responded before, time out. The node's own status cannot be used, since it reports nothing. A node is back
-//! when its pods are in the state expected after the outage, and pods that the API has removed no longer respond.
+//! Two observations prove the outage, since either alone could have another cause: the nodes' leases are overdue, and
+//! connections to their pods, which responded before, time out. A node's status proves nothing, since a node that is
+//! down cannot update it. A node is back when its pods are in the state expected after the outage, and the pods that
+//! were deleted from the API meanwhile no longer respond.
 
 use crate::dialling;
 use crate::disturbance::Disturbance;
@@ -60,7 +61,7 @@ pub struct NodeOutage {
 struct Before {
     /// One per node, in the same order.
     heartbeats: Vec<Heartbeat>,
-    /// The connections to the nodes' pods that got a response.
+    /// The connections to the nodes' pods that got a response. A *path* is one such connection, from a pod to a port.
     paths: Vec<Path>,
     /// The destination address of each path, in the same order.
     addresses: Vec<Option<IpAddr>>,
@@ -270,8 +271,9 @@ fn containers(snapshot: &Snapshot, nodes: &[String]) -> Containers {
     all
 }
 
-/// Checks the containers of the remaining pods. After a stop, all must have restarted. Otherwise at least one must
-/// still run: others may have exited because of the outage, or been restarted by probes.
+/// Checks the containers of the pods that still exist. If the nodes were stopped, all containers must have restarted.
+/// After any other outage, at least one container must have kept running. The others may have exited because of the
+/// outage, or been restarted by probes.
 fn judge(outage: Outage, before: &Containers, now: &Containers) -> Result<NodeContainers, String> {
     let mut ran_before = 0;
     let mut still_running = 0;

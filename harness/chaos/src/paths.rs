@@ -1,4 +1,6 @@
-//! The connections between a fault's parties that are used to prove the fault.
+//! Chooses the connections, called *paths*, that Gauntlet tries in order to prove a network fault. A path leads from a
+//! pod on one side of the fault to a port on the other side. Each side is a list of *parties*, and a party is a pod, a
+//! workload, a node or an address.
 
 use gauntlet_cluster::agent_pod::{AGENT_LABEL, CLIENT};
 use gauntlet_cluster::traffic::{Party, TrafficFault, identity};
@@ -96,8 +98,7 @@ pub(crate) fn connections(paths: &[Path]) -> Result<Connections, Finding> {
     Ok(Connections { paths: paths.len(), ..first.connections() })
 }
 
-/// The connections that the fault should disturb: from every pod on one side to every target on the other. Each side is
-/// a list of parties, and a party is a pod, a workload, a node or an address.
+/// The connections that the fault should disturb: from every pod on one side to every target on the other.
 pub(crate) fn paths(snapshot: &Snapshot, fault: &TrafficFault) -> Vec<Path> {
     let mut all = one_way(snapshot, &fault.from, &fault.to, &fault.ports);
     if fault.both_ways {
@@ -124,8 +125,8 @@ fn one_way(snapshot: &Snapshot, from: &[Party], to: &[Party], ports: &[u16]) -> 
     sources.iter().flat_map(from_source).collect()
 }
 
-/// The source pods. If the parties are nodes that run Gauntlet's clients, only those clients: policies admit them where
-/// they block the system's own pods.
+/// The pods from which connections are tried. If all parties are nodes, and Gauntlet's clients run there, only those
+/// clients are used. NetworkPolicies allow their traffic even where the deployment's own pods are blocked.
 fn sources(snapshot: &Snapshot, from: &[Party]) -> Vec<Arc<Pod>> {
     let all = || from.iter().flat_map(|party| pods(snapshot, party, MAX_SOURCES_PER_NODE));
     let clients: Vec<Arc<Pod>> = all().filter(|pod| is_client(pod)).collect();
@@ -141,7 +142,7 @@ pub(crate) fn runs(pod: &Pod) -> bool {
     pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Running"))
 }
 
-/// A party's running pods on the pod network; for a node, up to `at_most`.
+/// The party's running pods that use the pod network. If the party is a node, `at_most` limits their number.
 fn pods(snapshot: &Snapshot, party: &Party, at_most: usize) -> Vec<Arc<Pod>> {
     let on_network =
         |pod: &&Arc<Pod>| runs(pod) && pod.spec.as_ref().is_some_and(|spec| spec.host_network != Some(true));
@@ -179,7 +180,8 @@ fn targets(snapshot: &Snapshot, party: &Party, ports: &[u16]) -> Vec<(Target, u1
     pods(snapshot, party, MAX_TARGETS_PER_NODE).into_iter().filter_map(target).collect()
 }
 
-/// A TCP port of the pod. If `wanted` is not empty, one of those, preferring a port that the pod declares.
+/// Chooses a TCP port of the pod. If `wanted` is not empty, the port is taken from `wanted`, and a port that the pod
+/// declares is preferred.
 fn port_of(pod: &Pod, wanted: &[u16]) -> Option<u16> {
     let containers = pod.spec.iter().flat_map(|spec| &spec.containers);
     let declared = containers.flat_map(|container| container.ports.iter().flatten());

@@ -56,7 +56,7 @@ fn shows_within(defect: Defect) -> Duration {
     if defect == Defect::Unnoticed { ROLLED_OUT_WITHIN } else { SHOWS_WITHIN }
 }
 
-/// What a release changes in one Deployment: its first container.
+/// A bad release of one Deployment. The release changes only the Deployment's first container.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub struct Release {
@@ -101,7 +101,8 @@ impl Release {
         restored.map_err(|error| self.error("revert the release of", &error))
     }
 
-    /// The API's message if it would refuse the release, as a policy that allows only some registries does.
+    /// Dry-runs the release, and returns the API's message if the release is refused. For example, an admission policy
+    /// may allow images only from certain registries.
     ///
     /// # Errors
     /// An API request failed for another reason.
@@ -156,7 +157,8 @@ impl Release {
         })
     }
 
-    /// Checks that the rollout has gone as far as it can: its start failure is visible, or all its pods run.
+    /// Checks that the rollout has gone as far as it can. Depending on the defect, either a new pod has failed to
+    /// start, or all pods run the new release.
     fn is_rolled_out(&self, snapshot: &Snapshot) -> Result<(), String> {
         if self.defect == Defect::Unnoticed {
             return self.has_taken_over(snapshot);

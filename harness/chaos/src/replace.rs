@@ -332,7 +332,7 @@ impl Disturbance for WorkloadsRestarted {
         Ok(())
     }
 
-    /// Pods that are not replaced are not affected.
+    /// Always false. A rolling restart deletes pods, but never terminates the containers of a pod that stays.
     fn may_end(&self, _: &Pod) -> bool {
         false
     }

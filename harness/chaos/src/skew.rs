@@ -1,4 +1,4 @@
-//! Shifts the wall clock of a container's processes until healed, also of those that start meanwhile.
+//! Shifts the wall clock of a container's processes until healed, including processes that start during the fault.
 //!
 //! The fault is proven by clock values that the application itself has read. There is no proof for an application that
 //! never reads the clock through the vDSO.
@@ -129,7 +129,8 @@ impl Fault for SkewClock {
         self.effect.clone()
     }
 
-    /// The clock stays patched, with an offset of zero, until a reading shows that processes see the true time again.
+    /// Sets the offset to zero, and waits briefly for a process to read the true time. Only then is the patch removed
+    /// from the clock.
     async fn is_healed(&self, fault_context: &FaultContext) -> Proof {
         let FaultContext { cluster, progress, .. } = fault_context;
         let container = self.target.container.place().to_string();

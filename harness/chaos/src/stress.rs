@@ -159,7 +159,8 @@ impl Disturbance for ContainerStressed {
     }
 
     async fn heal_abandoned(&self, cluster: &dyn Cluster) -> Result<(), Error> {
-        // Nothing has renewed the abandoned stress, so the first attempt to heal it may report that it ended early.
+        // The process that injected the stress has stopped renewing it, so the stress may have expired. The first
+        // attempt to heal it then fails with the error that it ended early.
         let _ = self.heal(cluster).await;
         self.heal(cluster).await
     }

@@ -1,4 +1,5 @@
-//! Tracks pods that are replaced during a traffic fault, so that the fault and its proof also cover the replacements.
+//! Tracks pods that are replaced during a traffic fault, so that the fault and its proof also cover the new pods. A
+//! *party* is a source or destination of the disturbed traffic. A *path* is a connection that is tried as a proof.
 
 use crate::paths::{Path, Target, runs};
 use crate::replace::PodId;
@@ -8,7 +9,8 @@ use gauntlet_cluster::view::Snapshot;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
-/// The party that stands for the workload's future pods. A pod that `other_side` names stays on that side.
+/// Builds a party that selects the pods which the workload starts from now on. Pods that `other_side` names are
+/// excluded, so that no pod is on both sides of the fault.
 pub fn new_pods(workload: &WorkloadRef, other_side: &[Party], snapshot: &Snapshot) -> Party {
     let running = workload.pods(snapshot).filter(|pod| runs(pod)).filter_map(|pod| pod.uid());
     let on_other_side = other_side.iter().filter_map(|party| match party {

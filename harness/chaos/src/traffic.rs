@@ -1,8 +1,8 @@
-//! Disturbs the traffic between some parties until healed.
+//! Disturbs the traffic between some *parties* (pods, workloads, nodes or addresses) until healed.
 //!
-//! A partition is proven by connections between its parties: each responds before the partition, none responds during
-//! it while packets are dropped, and each responds again afterwards. A refusal is proven in the same way.
-//! Faults that only degrade traffic are proven by their counters.
+//! A partition is proven by trying connections between its parties. Each connection must get a response before the
+//! partition, no response during it, and a response again afterwards. Packets must also have been dropped. A refusal is
+//! proven in the same way. Faults that only degrade traffic are proven by their packet counters.
 
 use crate::dialling;
 use crate::disturbance::Disturbance;
@@ -38,7 +38,7 @@ findings! {
 /// How long traffic may take to recover after healing.
 const FLOWS_WITHIN: Duration = Duration::from_secs(30);
 
-/// How long the replacement of a party may take to run.
+/// How long to wait for a new pod to run, if a pod at one end of the traffic was deleted.
 const REPLACED_WITHIN: Duration = Duration::from_secs(120);
 
 const BOTH_SIDES: &str = "pods to run on both sides of the traffic fault";
@@ -149,7 +149,8 @@ impl DisturbTraffic {
         }
     }
 
-    /// Proves the effect once more with the current pods, if another fault has taken one away during the proof.
+    /// Proves the fault's effect. If the proof fails and one of its pods was deleted meanwhile, for example by another
+    /// fault, the proof is repeated once with the current pods.
     async fn effect_on_current_pods(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let first = self.effect(fault_context, &self.paths).await;
         if first.is_ok() || !is_any_deleted(&self.paths, &self.before, &fault_context.view.snapshot()) {
@@ -235,8 +236,8 @@ impl Fault for DisturbTraffic {
         fault_context.view.complete().await;
         let fault = self.with_new_pods(&fault_context.view.snapshot());
         let probed = self.probed();
-        // Another fault may have just replaced a party. If no replacement starts, the proof reports that no connection
-        // got a response.
+        // Another fault may have just deleted a pod at one end of the traffic. If no new pod starts, the proof reports
+        // that no connection got a response.
         let find_paths = |now: &Snapshot| at_least_one(paths(now, &probed));
         let _ =
             fault_context.view.wait_for(BOTH_SIDES, FLOWS_WITHIN, fault_context.progress.as_ref(), find_paths).await;
@@ -272,7 +273,7 @@ impl Disturbance for TrafficDisturbed {
         let includes = |party: &Party| match party {
             Party::Pod { .. } | Party::Workload { .. } => party.names(&identity(pod)),
             Party::Node { name } => pod.spec.as_ref().is_some_and(|spec| spec.node_name.as_ref() == Some(name)),
-            // Sources are given by address only to cover the pods of all nodes.
+            // A fault names its sources by address only if it applies to the pods of all nodes, so every pod matches.
             Party::Address { .. } => true,
         };
         let is_partition = self.fault.ports.is_empty() && self.fault.effect == Effect::Partition;
@@ -296,7 +297,7 @@ impl Disturbance for TrafficDisturbed {
     }
 }
 
-/// What the effect does to the traffic, between these `ends`, as in `refuse the traffic from a to b`.
+/// Describes the effect, as in `refuse the traffic from a to b`. In this example, `ends` is `from a to b`.
 fn describe_effect(ends: &str, effect: Effect) -> String {
     let traffic = format!("the traffic {ends}");
     match effect {

@@ -24,7 +24,7 @@ findings! {
     RolloutFailed = "rollout-failed" => "the rollout started, and then failed";
 }
 
-/// Applies a release, and says whether that has succeeded.
+/// A function that applies a release, and returns whether it succeeded.
 pub type RollOut = Box<dyn Fn() -> BoxFuture<'static, Result<bool, Error>> + Send + Sync>;
 
 /// A release that replaces the running one.

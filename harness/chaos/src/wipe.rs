@@ -1,5 +1,5 @@
-//! The disturbance of a store whose data is deleted. The scenario injects this fault itself, since deleting the data
-//! needs a client of the store.
+//! Describes the fault in which all data of a store is deleted. The scenario injects this fault itself, since deleting
+//! the data needs a client of the store.
 
 /// All data in a store is deleted through the store itself. There is nothing to heal: only a restore brings the
 /// data back.
