@@ -1,4 +1,4 @@
-//! The share of requests to a Service that may fail: the contract's limit, or else a default.
+//! Decides which share of the requests to a Service may fail. The limit comes from the contract, or else is a default.
 
 use gauntlet_cluster::images::is_substitute;
 use gauntlet_core::contract::objective::Percent;
@@ -9,10 +9,10 @@ use gauntlet_core::{Situation, built_in_check};
 use gauntlet_engine::DeploymentContext;
 use gauntlet_proposal::services_of_stores;
 
-/// What answers the requests to an endpoint.
+/// The kind of server that answers the requests to an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Server {
-    /// The deployment's own program, which can serve until no client is routed to it.
+    /// The deployment's own program. When its pod is stopped, it can keep serving until no more requests reach the pod.
     Program,
     /// A store. Its clients retry, and it exits immediately on SIGTERM.
     Store,

@@ -43,8 +43,9 @@ findings! {
     NoClients = "no-clients" => "the deployment has nothing that clients could use: only pods are watched";
 }
 
-/// Whether the judge has passed the histories, and every job that ended is in the promised state. Late jobs are
-/// accepted. Records a failed result, with the situation of `check`, for each pipeline with jobs in another state.
+/// Returns whether the judge has passed the histories, and every job that ended is in the state that the contract
+/// promises. Late jobs are accepted. For each pipeline with jobs in a wrong state, records a failed result that has the
+/// same situation as `check`.
 pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &Check) -> bool {
     let mut are_done = !histories.is_failed;
     for pipeline in ctx.overlay_contract().pipelines() {
@@ -144,7 +145,7 @@ pub struct Served<'a> {
     pub metric: Option<&'a str>,
 }
 
-/// Checks that a client was never without success for longer than is allowed.
+/// Checks that the longest time in which a client had no successful operation is within the limit.
 pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, served: Served<'_>) {
     let is_pipeline = ctx.overlay_contract().pipelines().any(|pipeline| pipeline.name.value == served.client);
     let stores = ctx.overlay_contract().stores().map(|store| store.name.value.clone());
@@ -166,7 +167,8 @@ pub fn served(ctx: &InspectionContext, histories: &Histories, check: Check, serv
 /// The default unavailability limit of a Service if the contract sets none. No default limit is shorter.
 pub const SHORTEST_LIMIT: Duration = Duration::from_secs(5);
 
-/// Evaluates the control: whether the same clients, without a fault, saw nothing that could be blamed on one.
+/// Evaluates the control. The control is clean if, before the first fault, the clients saw no problem that could be
+/// mistaken for the effect of a fault.
 pub fn control(ctx: &InspectionContext, histories: &Histories) -> Control {
     let mut clients =
         [Client::for_data(ctx.overlay_contract()), Client::pinned(ctx.overlay_contract()), vec![Client::Services]]
@@ -255,7 +257,8 @@ fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
     !not_terminating.any(|pod| pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) == Some(address))
 }
 
-/// The promise that the endpoint answers. An objective's promise applies if the objective names a URL.
+/// The id of the promise that the endpoint responds. If the contract has a serving objective with a URL for the
+/// endpoint, the promise of that objective takes precedence.
 pub(super) fn promise_to_answer<'a>(ctx: &'a InspectionContext, endpoint: &'a Endpoint) -> &'a str {
     let objective = ctx.overlay_contract().serving(endpoint).filter(|objective| objective.url.is_some());
     let promise = objective.and_then(|objective| objective.promise.as_ref()).map(|promise| promise.as_str());
@@ -272,7 +275,7 @@ fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, 
         ctx.record(check.failed(RequestFailed { url: endpoint.url.clone(), message: why.clone() }));
         return false;
     }
-    // An unreachable port fails only if the contract lists the endpoint. Other ports may be closed on purpose, or
+    // A closed port fails the check only if the contract lists the endpoint. Other ports may be closed on purpose, or
     // opened by a policy that is deployed elsewhere.
     let outcome = if endpoint.is_from_contract { Outcome::Failed } else { Outcome::Skipped };
     let input = Answers {

@@ -90,7 +90,7 @@ impl<'a> ComponentPod<'a> {
             container["resources"] = json!({"requests": amounts("20m", "64Mi"), "limits": amounts("200m", "256Mi")});
         }
         let mut metadata = json!({"name": name, "namespace": namespace, "labels": labels});
-        // With this label, `remove` keeps another owner's objects of the same name.
+        // `remove` deletes only objects that have this label, so it spares another owner's objects of the same name.
         metadata["labels"][RUN_LABEL] = json!(ctx.run.as_str());
         let settings = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": settings});
         let keys =
@@ -138,7 +138,7 @@ impl<'a> ComponentPod<'a> {
         self.ctx.view().until(&what, within, self.ctx.progress(), poll_pod).await
     }
 
-    /// The last log lines of a container; of its previous instance, if there is one.
+    /// The last log lines of a container. If the container has restarted, the lines come from its previous instance.
     pub async fn log(&self, container: &str) -> Option<String> {
         let container_ref = self.container_ref(container);
         // The flag selects the previous instance of the container.

@@ -41,8 +41,8 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(200);
 /// three minutes on a busy machine.
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(400);
 
-/// How many responses a Service must send to count as available. Waiting for more would dilute the share of failed
-/// requests.
+/// How many responses a Service must send to count as available. A higher number would add successes to the history,
+/// and so lower the share of failed requests.
 pub const SERVED: u64 = 50;
 
 /// How long to wait for those responses. This is enough for programs that start to listen 15 s after their pods are
@@ -65,7 +65,7 @@ pub struct Fleet<'a> {
     pub(super) stopped_us: OnceLock<u64>,
     /// The status that each replicated store reported before the first fault, by store name.
     pub(super) surveys: BTreeMap<&'a str, Survey>,
-    /// The clients and operation groups in which an operation already failed before the first fault.
+    /// The operation groups, each with its client's name, in which an operation failed even before the first fault.
     pub(super) unreliable: BTreeSet<(&'a str, OperationGroup)>,
     state: Mutex<State>,
 }
@@ -74,7 +74,7 @@ pub struct Fleet<'a> {
 #[derive(Default)]
 pub(super) struct State {
     pub periods: Vec<Period>,
-    /// When the wait for the recovery from the last period began, and the names of the clients that have recovered.
+    /// When the wait for recovery began after the last period, and the names of the clients that have recovered.
     pub recovered: Option<(tokio::time::Instant, Vec<String>)>,
     /// The names of the clients that [`Fleet::dismiss`] has removed.
     dismissed: BTreeSet<String>,
@@ -463,8 +463,8 @@ impl<'a> Fleet<'a> {
             .await)
     }
 
-    /// Waits until the client of that store or endpoint has completed `more` publishes that began after this call, with
-    /// any outcome, or until the deadline. Its history shows any shortfall.
+    /// Waits until the client `name` has completed `more` publishes that began after this call, whether they succeeded
+    /// or failed. A timeout is not an error: the client's history shows how many publishes completed.
     pub async fn await_publishes(&self, name: &str, more: u64, deadline: Duration) {
         let Ok(before) = self.status(name).await else { return };
         let publishes = OperationGroup::Stream(self.stream());
@@ -627,8 +627,8 @@ fn completed_operations(status: &Value, group: &OperationGroup) -> u64 {
     ["ok", "refused", "failed", "unknown"].into_iter().filter_map(|outcome| tally[outcome].as_u64()).sum()
 }
 
-/// How many more operations must complete before `more` operations that began after `before` have completed. Operations
-/// in flight at `before` do not count.
+/// The number of operations that still have to complete, if the caller wants `more` operations that began after the
+/// status `before` was read. Operations that were in flight at that time do not count towards `more`.
 fn still_to_complete(before: &Value, now: &Value, group: &OperationGroup, more: u64) -> u64 {
     let enough = completed_operations(before, group) + before["under_way"].as_u64().unwrap_or(0) + more;
     enough.saturating_sub(completed_operations(now, group))

@@ -17,8 +17,8 @@ use std::time::{Duration, Instant};
 /// A store that has not recovered gets this long to answer.
 const UNSTEADY_READ_WITHIN: Duration = Duration::from_secs(10);
 
-/// After a suspected loss, the store is watched for as long as the experiment has lasted, within these bounds.
-/// The watch ends as soon as the suspected items are seen to shrink without a fault.
+/// If data seems to be lost, the store is watched to see whether that data also shrinks without a fault. The watch
+/// lasts as long as the experiment did, within these bounds, and ends early once the data is seen to shrink.
 const SHORTEST_WATCH: Duration = Duration::from_secs(10);
 const LONGEST_WATCH: Duration = Duration::from_secs(60);
 
@@ -73,7 +73,7 @@ impl<'a> Inventories<'a> {
         join_all(Vec::from_iter(readings)).await;
     }
 
-    /// Takes the inventories after the experiment, and records a result for each store with data of the application.
+    /// Takes the inventories after the experiment, and records a result for each store that holds application data.
     pub async fn judge(mut self, progress: &ExperimentProgress) {
         let ctx = self.ctx;
         self.before.retain(|(store, _)| progress.clients.contains(&store.name.value));

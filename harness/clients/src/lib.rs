@@ -1,6 +1,7 @@
-//! The agent's clients inside the cluster, their sessions, and what they recorded.
+//! Runs the clients that generate load inside the cluster, and checks the histories that they record. A *fleet* is a
+//! set of clients that run together.
 //!
-//! - `start`: starts all clients of an experiment, with their control
+//! - `start`: starts all clients of an experiment, and verifies that they succeed without a fault (the *control*)
 //! - [`fleet`]: starts, monitors and stops a fleet
 //! - `judgement`: hands every history to the judge; `period`: the situations that a scenario names
 //! - [`inventories`]: checks that the application's own data is still there after an experiment

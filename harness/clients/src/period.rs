@@ -1,4 +1,5 @@
-//! The periods into which a scenario divides the run of a fleet.
+//! A scenario divides the time in which its clients run into *periods*. Each period has a situation, such as a node
+//! drain, and may have its own limits.
 
 use gauntlet_core::Situation;
 use gauntlet_core::contract::objective::Percent;
@@ -25,7 +26,7 @@ pub const PLANNED_STEPS: Situation =
 /// Limits that the contract states for one period. They replace the default ones, and apply during every fault.
 #[derive(Debug, Clone, PartialEq)]
 pub struct StatedLimits {
-    /// The name of an endpoint, a store, a pipeline or records.
+    /// The name of the endpoint, store, pipeline or `records` entry to which the limits apply.
     pub subject: String,
     pub promise: String,
     pub unavailable_at_most: Option<Duration>,

@@ -38,7 +38,7 @@ const SHORTEST_WAIT: Duration = Duration::from_secs(60);
 /// so that a lasting outage exceeds its limit.
 const EXTRA_WATCH_TIME: Duration = Duration::from_secs(15);
 
-/// The pause before the second sample of jobs. It doubles each time, since every sample needs a pod.
+/// The pause before the second batch of test jobs. It doubles for each further batch, since every batch needs a pod.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
 
 impl<'a> Fleet<'a> {
@@ -200,9 +200,9 @@ fn checks_of(
     checks.collect()
 }
 
-/// Checks that new jobs succeed: a successful submission only shows that a job was accepted. Workers may recover later
-/// than the gateway, so if too many jobs of a sample fail, further samples are taken `until` the deadline. `part` names
-/// the finished fleet.
+/// Checks that new jobs succeed, since a successful submission only shows that a job was accepted. Workers may recover
+/// later than the gateway. So if too many jobs fail, further batches (*samples*) are submitted `until` the deadline.
+/// `part` is the name of the fleet that recorded `histories`.
 async fn check_new_jobs(
     ctx: &InspectionContext,
     pipeline: &Pipeline,
@@ -217,7 +217,8 @@ async fn check_new_jobs(
     let succeed = |histories: &Histories| input.check(histories.get(name)).outcome == Outcome::Passed;
     let mut latest_sample: Option<Histories> = None;
     let mut samples = 1;
-    // Always take a second sample: the first may cover only the first seconds, even if reading it took until the limit.
+    // If the first sample fails, take a second one even after the deadline. The first sample may cover only the first
+    // seconds of the recovery, and reading it may have used up the rest of the time.
     while !succeed(latest_sample.as_ref().unwrap_or(histories)) && (samples == 1 || Instant::now() < until) {
         ctx.note(format!("too few new jobs of {name} succeed (sample {samples})"));
         sleep_until(until.min(Instant::now() + FIRST_PAUSE * 2_u32.pow(samples - 1))).await;

@@ -72,7 +72,8 @@ impl Fleet<'_> {
         self.surveys.get(store)?.status.as_ref()
     }
 
-    /// Records a result for each surveyed store, and returns whether none of them failed.
+    /// Checks the redundancy of each store that [`Fleet::survey`] has queried. Records the results, and returns false
+    /// if any check failed.
     pub(super) async fn check_redundancy(&self) -> bool {
         let situation = self.situation();
         let surveys = self.clients().into_iter().filter_map(|client| self.surveys.get_key_value(client.name()));

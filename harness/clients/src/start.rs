@@ -129,8 +129,8 @@ fn is_new(store: &Store, after: OverlayContract<'_>, before: OverlayContract<'_>
     !is_deployed || (!store.is_inferred() && before.store(&store.name).is_some_and(has_changed_access))
 }
 
-/// Starts the requests to every Service, and returns their control. A Service that fails without a fault gets its own
-/// result, and the client is started again for the others. The `writers` start at the same time.
+/// Starts the client that sends requests to every Service, and returns its control. If a Service fails without a fault,
+/// a result is recorded for it, and the client is restarted without that Service. The `writers` start at the same time.
 async fn start_requests<'a>(
     ctx: &'a InspectionContext,
     load: Load,

@@ -16,8 +16,8 @@ use std::time::Duration;
 /// The `kind` of the fault that drains a node.
 const DRAIN: &str = "drain";
 
-/// The judge's input for every client of the fleet that writes. A remark names each store that was allowed to lose
-/// everything.
+/// Builds the judge's input for each client that writes data. If a store's settings allow it to lose all its data under
+/// these faults, also records a remark that its losses are not judged.
 pub(super) fn writers(
     ctx: &ResultContext,
     fleet: &Fleet<'_>,

@@ -35,7 +35,8 @@ const LIMIT_WITH_SILENT_PODS: Duration = Duration::from_secs(10);
 /// How long DNS keeps returning a deleted pod of a headless Service. This is the TTL of CoreDNS in most clusters.
 const DNS_TTL: Duration = Duration::from_secs(30);
 
-/// How long a program without a driver may take to elect another pod for a role, such as the leader.
+/// How long a program may take to move a role, such as the leader's, to another pod. This applies to programs for which
+/// Gauntlet has no store driver.
 const ROLE_MOVES_WITHIN: Duration = Duration::from_secs(30);
 
 /// The situation of a fault for which the scenario has not begun a period.
@@ -61,8 +62,8 @@ impl Part<'_> {
                 Client::Services => demands.extend(
                     fleet.endpoints().iter().filter_map(|endpoint| self.for_endpoint(ctx, endpoint, histories)),
                 ),
-                // This store keeps no data, as NATS without JetStream. It may drop messages during a fault, so it gets
-                // no demand.
+                // This store keeps no data (for example, NATS without JetStream). It may drop messages during a fault,
+                // so it gets no demand.
                 Client::Store(store) | Client::Proxied(store, _) if !has_data(store) => {}
                 Client::Store(_) | Client::Pinned(..) | Client::Proxied(..) => {
                     demands.push(Demand { pods: ctx.pod_addresses(), ..self.for_store(ctx, client) })
@@ -205,8 +206,8 @@ impl Part<'_> {
         if let Some(share) = allowance::promised_errors(ctx, endpoint, &self.situation(), self.is_planned()) {
             return Some(Limit { at_most: share.0, tolerable: Tolerable::Impairment });
         }
-        // Without a URL in the contract, requests go to the probe's path. There every response counts as a success,
-        // even while a dependency is down, so such downtime does not excuse failed requests.
+        // Without a URL in the contract, requests go to the probe's path, where every response counts as a success. The
+        // outage of a dependency then cannot explain failed requests, so it does not excuse them.
         let has_contract_url =
             ctx.overlay_contract().serving(endpoint).is_some_and(|objective| objective.url.is_some());
         let tolerable = if has_contract_url { Tolerable::Downtime } else { Tolerable::Impairment };
@@ -248,8 +249,8 @@ fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> O
     why_late(attempts, endpoint.requests_per_second)
 }
 
-/// Checks that a planned replacement always leaves a ready pod, however short the gap: real programs start more slowly
-/// than their stubs.
+/// Checks that an endpoint always has a ready pod while its pods are replaced in a planned disruption. Even a very
+/// short gap fails the check, because the real programs start more slowly than their stubs.
 #[derive(Serialize, Deserialize)]
 pub struct AlwaysAPod {
     check: Check,

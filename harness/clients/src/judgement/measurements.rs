@@ -1,4 +1,5 @@
-//! The metrics of requests that no check reports: failures and latency without a limit, and reopened streams.
+//! Reports request metrics that no check covers: the failures and latency for which no limit is set, and the number of
+//! reopened streams.
 
 use crate::{Client, Histories};
 use gauntlet_core::checks::judge::Demand;

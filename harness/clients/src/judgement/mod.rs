@@ -1,10 +1,10 @@
-//! Hands the histories of a fleet to the judge when it finishes, so that no scenario can leave a history unchecked. The
-//! *judge* (`core/src/checks/judge/`) decides which outages and losses are tolerated.
+//! Hands a fleet's histories to the judge when the fleet finishes, so that no scenario can leave a history unchecked.
+//! The *judge* (`core/src/checks/judge/`) decides which outages and losses are tolerated.
 //!
 //! - `data`: what each client wrote, and what its store tolerates
 //! - `demands`: the limits of each client's requests
 //! - `servers`: which workloads answer a client, and whom they call
-//! - `measurements`: what is reported of requests without a limit
+//! - `measurements`: metrics of requests that no check covers
 
 mod data;
 mod demands;
@@ -83,7 +83,8 @@ impl Fleet<'_> {
     }
 }
 
-/// Keeps only the faults, and the targets of each, that were still active at `started_us` or later.
+/// Drops the faults that ended before `started_us`. From the other faults, drops the targets that were no longer
+/// affected at that time.
 fn active_since(mut faults: Vec<FaultInterval>, started_us: u64) -> Vec<FaultInterval> {
     faults.retain(|fault| fault.window.to_us >= started_us);
     faults.iter_mut().for_each(|fault| fault.targets.retain(|target| target.window.to_us >= started_us));

@@ -1,5 +1,5 @@
-//! Which workloads answer a client, and which workloads those call. Each workload is identified by its
-//! [`workload_key`].
+//! Finds the workloads that answer a client's requests, and the workloads that those call in turn. Each workload is
+//! identified by its [`workload_key`].
 
 use crate::Client;
 use gauntlet_cluster::startup::WorkloadRef;
@@ -68,8 +68,8 @@ fn add_store(roles: &mut BTreeMap<String, Role>, contract: OverlayContract<'_>, 
     }
 }
 
-/// The role of each workload: whom it calls, according to its settings and to observation, and how it tolerates the
-/// loss of a pod.
+/// The role of each workload. A role says how the workload tolerates the loss of a pod, and which workloads it calls.
+/// The calls come both from its settings and from observed connections.
 pub(super) async fn roles(ctx: &ResultContext) -> BTreeMap<String, Role> {
     let contract = ctx.overlay_contract();
     // Without a driver, Gauntlet cannot know which members of a StatefulSet are dispensable.
