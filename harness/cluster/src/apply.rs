@@ -1,4 +1,4 @@
-//! Server-side apply of many objects, with every error reported and none hiding another.
+//! Applies many objects with server-side apply. If several objects are refused, all refusals are reported.
 
 use crate::access::{Access, MANAGER, RUN_LABEL, error_message, unless_missing};
 use crate::apply_order;
@@ -275,7 +275,7 @@ impl Applying<'_> {
                     .await
                     .map_err(|error| error_message(&error))?
             {
-                // An existing CRD works as well as one that the run applies.
+                // If another owner has already installed the CRD, use that CRD and leave it unchanged.
                 let is_crd = object["kind"] == "CustomResourceDefinition";
                 return if is_crd {
                     Ok(vec![])
@@ -413,7 +413,8 @@ pub(crate) fn resolve(kinds: &Discovery, object: &Value) -> Result<(ApiResource,
     let gvk = GroupVersionKind::try_from(&types).map_err(|error| error.to_string())?;
     kinds.resolve_gvk(&gvk).ok_or_else(|| {
         let message = format!("the cluster has no kind {} in {}", types.kind, types.api_version);
-        // Other kinds come from an operator, which a cluster may lack.
+        // A missing kind makes the object invalid only if its group is built into Kubernetes. Other kinds come from an
+        // operator, which a cluster may lack.
         Refused { message, is_invalid: is_of_kubernetes(&gvk.group) }
     })
 }

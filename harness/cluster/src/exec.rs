@@ -93,8 +93,8 @@ pub async fn exec_with_line(
     within(deadline, place, command, single_attempt).await
 }
 
-/// As [`exec`], with a secret in a variable of the command. The secret is sent as input,
-/// which no audit log or list of processes shows. The container needs a shell.
+/// Like [`exec`], but passes a secret to the command in an environment variable. The secret is sent on stdin, so it
+/// appears in no audit log or process list. The container needs a shell.
 ///
 /// # Errors
 /// As [`exec`].

@@ -1,4 +1,4 @@
-//! Replaces a system's images with what runs in their place.
+//! Rewrites containers so that they run the stubs which the contract names in place of their images.
 //!
 //! The embedded cluster finds stubs by the names of the images that they replace. A cluster that pulls images needs
 //! the agent's image instead, with a command that runs the stub.
@@ -79,7 +79,8 @@ pub fn listening(mut objects: Vec<Value>, images: &[Image]) -> Vec<Value> {
     objects
 }
 
-/// The ports and roles of the listener that replaces an image, if one does. `ends`: the container runs to completion.
+/// The ports and job roles of the listener that replaces an image; `None` if no listener replaces it. `ends` is whether
+/// the container runs to completion.
 fn as_listener(image: &Image, ends: bool) -> Option<(&[u16], &[JobPart])> {
     match &image.runs {
         ImageSource::Listener(ports) => Some((ports, &image.jobs)),
@@ -116,7 +117,8 @@ fn each_container(objects: &mut [Value], mut change: impl FnMut(&mut Value, Cont
         for list in CONTAINERS.into_iter().rev() {
             let containers = spec.get_mut(list).and_then(Value::as_array_mut);
             for container in containers.into_iter().flatten() {
-                // Sidecars run as long as the pod's other containers, also in Jobs; those start once the sidecar runs.
+                // A sidecar never runs to completion, not even in a Job: it has to keep running beside the main
+                // containers.
                 let is_sidecar = list == INIT && container["restartPolicy"] == "Always";
                 let ends = !is_sidecar && (is_job || list == INIT);
                 let id: ContainerId = [kind.clone(), namespace.clone(), name.clone(), text(&container["name"], "")];
@@ -217,8 +219,8 @@ fn make_listener(container: &mut Value, ports: &[u16], jobs: &[JobPart], context
     let parts = jobs.iter().filter(|part| part.ends() == context.ends).flat_map(part);
     // An image may run in several workloads, and its listener answers on the ports that each container declares.
     let declared: Vec<u16> = container_ports(container).map(|(_, port)| port).collect();
-    // If both the container and the contract list ports, any other port that a probe or a Service names is a defect, so
-    // the listener does not open it.
+    // If both the container and the contract list ports, the listener opens only ports from these two lists. A probe or
+    // a Service that names any other port is a defect, which the listener must not hide.
     let is_own_port =
         |port: &u16| declared.is_empty() || ports.is_empty() || declared.contains(port) || ports.contains(port);
     let ports: Vec<u16> = match context.named_ports {
@@ -255,8 +257,9 @@ fn is_local_host(host: &str) -> bool {
     host == "localhost" || host.parse::<IpAddr>().is_ok_and(|address| address.is_loopback() || address.is_unspecified())
 }
 
-/// The seconds that a `preStop` hook sleeps first; the stub sleeps as long. A `sleep` command is capped at the grace
-/// period, because it becomes a sleep action, and the API rejects a sleep action that is longer.
+/// The number of seconds that a `preStop` hook sleeps before it does anything else. The stub gets a sleep action of the
+/// same length. For a `sleep` command, the time is capped at the grace period, because the API rejects a longer sleep
+/// action.
 fn pre_stop_sleep_seconds(hook: &Value, killed_after_seconds: u64) -> Option<u64> {
     let by_command = || Some(hook::sleep(hook)?.seconds.min(killed_after_seconds)).filter(|seconds| *seconds > 0);
     hook["sleep"]["seconds"].as_u64().or_else(by_command)
@@ -291,7 +294,7 @@ fn run_agent(container: &mut Value, agent_image: &str) {
 mod tests {
     use super::*;
 
-    /// The images of a contract whose dashboard runs this.
+    /// The images of a test contract, in which `runs` replaces the `runs` line of the dashboard's image.
     fn images_with(runs: &str) -> Vec<Image> {
         let text = include_str!("../../../scenarios/systems/cordum/system.yaml");
         gauntlet_core::Contract::parse("c", &text.replacen("runs: {stub: dashboard}", runs, 1)).unwrap().images

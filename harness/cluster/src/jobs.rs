@@ -25,8 +25,9 @@ pub async fn cron_job(access: &Access, namespace: &str, name: &str) -> Result<Op
 
 /// A Job from a CronJob's template, with extra environment variables in its containers.
 ///
-/// The Job is kept after it finishes, so that its result and log can be read: it has no `ttlSecondsAfterFinished`, and
-/// a CronJob that keeps no history owns it without being its controller.
+/// The Job is kept after it finishes, so that its result and log can be read. It therefore has no
+/// `ttlSecondsAfterFinished`. If the CronJob has a history limit of zero, the CronJob becomes the Job's owner but not
+/// its controller, so that it does not delete the Job.
 pub fn from_template(cron_job: &CronJob, name: &str, run: &str, env: &BTreeMap<String, String>) -> Value {
     let template = json!(cron_job.spec.job_template);
     let mut labels = template["metadata"]["labels"].clone();

@@ -1,5 +1,5 @@
-//! Runs documented `kubectl` commands against a run's cluster, confined, without a shell and without the user's
-//! credentials.
+//! Runs `kubectl` commands from a system's documentation against a run's cluster. The commands run in a sandbox,
+//! without a shell and without the user's credentials.
 
 use crate::access::Access;
 use crate::api_proxy::{Proxy, Scope};

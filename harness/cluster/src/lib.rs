@@ -6,25 +6,25 @@
 //! - [`overlay`], [`render`], [`chart`], [`apply_order`], [`apply`]:
 //!   from an overlay or a chart to objects in the cluster
 //! - [`images`]: replacing a system's images with stubs; [`agent_pod`]: harness pods
-//! - [`ownership`]: which objects belong to the run on a shared cluster; [`retained_volumes`]: those without its label
+//! - [`ownership`]: which objects belong to the run on a shared cluster; [`retained_volumes`]: its retained volumes
 //! - [`prerequisites`], [`tls`]: objects that must exist before the overlay is applied
 //! - [`view`], [`ready`]: the live state of the cluster, and which pods are ready; [`running`]: which containers run
 //! - [`startup`]: whether a deployment is in its steady state, and why it does not come up
-//! - [`self_test`]: a pod that proves a new cluster; [`runtime_error`]: containers that a node could not create
+//! - [`self_test`]: a pod that tests a new cluster; [`runtime_error`]: containers that a node could not create
 //! - [`validation`]: which objects an API server refuses
 //! - [`notice`]: messages for the user outside of a run's events
 //! - [`timeline`]: run events derived from pods and Event objects
 //! - [`namespaces`]: creating missing namespaces
-//! - [`kubectl`]: running documented `kubectl` commands; `api_proxy`: their way to the API, and that of Helm
+//! - [`kubectl`]: running documented `kubectl` commands; `api_proxy`: the API proxy for `kubectl` and Helm
 //! - [`exec`]: commands in pods, and their logs; [`forward`]: HTTP requests through port forwarding
 //! - [`presented`]: the certificates that a port presents
 //! - [`s3`]: reading the objects of an S3 server in a pod
 //! - [`tokens`]: tokens that a deployment should accept or reject
 //! - [`connections`]: the connections that pods open
 //! - [`probe`]: connections tried from inside pods
-//! - [`node_agent`]: capabilities that the Kubernetes API does not give, by an agent on every node
+//! - [`node_agent`]: an agent on every node, for capabilities that the Kubernetes API lacks
 //! - [`nodes`]: cordon, evict, drain; [`node_loss`]: loss of nodes and zones
-//! - [`traffic`]: network faults between parties
+//! - [`traffic`]: network faults between pods, workloads, nodes or addresses
 //! - [`jobs`], [`volumes`], [`pvcs`]: manual Jobs; PVCs and replicas of StatefulSets; files on a PVC
 //! - [`own_pods`], [`limit_range`]: creating harness pods within quotas; fitting their containers to LimitRanges
 //! - [`host`]: programs that this machine must have

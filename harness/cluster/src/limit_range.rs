@@ -16,8 +16,8 @@ const RESOURCES: [(&str, f64); 3] = [("cpu", 1000.0), ("memory", 1.0), ("ephemer
 
 const MEBIBYTE: u128 = 1 << 20;
 
-/// The pods with their requests and limits changed no more than their namespaces' LimitRanges require. The defaults of
-/// a range are usually larger, and Gauntlet's pods share quotas with the system under test.
+/// Changes the pods' requests and limits as little as possible to satisfy the LimitRanges of their namespaces. The
+/// defaults of a LimitRange are usually larger, and would use up quota that the system under test needs.
 ///
 /// # Errors
 /// The LimitRanges cannot be listed.
@@ -34,7 +34,7 @@ pub async fn fit_pods(access: &Access, mut pods: Vec<Value>) -> Result<Vec<Value
     Ok(pods)
 }
 
-/// What all LimitRanges of a namespace demand of one resource of one container.
+/// The combined bounds that a namespace's LimitRanges set for one resource of one container.
 #[derive(Debug, Default)]
 struct Bounds {
     min: u128,
@@ -46,7 +46,8 @@ struct Bounds {
 }
 
 impl Bounds {
-    /// The containers of a pod share the bounds of type `Pod` equally: in Gauntlet's pods all have the same resources.
+    /// Combines the items of LimitRanges. Bounds of type `Pod` are divided equally among the containers, because all
+    /// containers of a Gauntlet pod have the same resources.
     fn from_items(items: &[LimitRangeItem], resource: &str, scale: f64, containers: u128) -> Self {
         let read = |amounts: &Option<BTreeMap<String, Quantity>>, scale: f64| -> Option<u128> {
             amount(&amounts.as_ref()?.get(resource)?.0, scale)
@@ -70,9 +71,9 @@ impl Bounds {
 
     /// The admitted request and limit that are nearest to the given ones.
     ///
-    /// A missing limit is filled in here, since a default may be below the request, and a maximum or a ratio requires
-    /// a limit. A ratio raises the request: a lower limit could get the container killed, and the defaults of a range
-    /// need not obey its ratio.
+    /// A missing limit is filled in here, since the default limit may be below the request, and a maximum or a ratio
+    /// requires a limit. If the limit is too high for `maxLimitRequestRatio`, the request is raised, because a lower
+    /// limit could get the container killed. Even the defaults of a LimitRange may violate its ratio.
     fn nearest(&self, request: Option<u128>, limit: Option<u128>) -> (Option<u128>, Option<u128>) {
         let min_request = request.unwrap_or(0).max(self.min);
         let limit_from_ratio = self.ratio.map(|ratio| min_request * (ratio / 1000)).filter(|limit| *limit > 0);

@@ -1,4 +1,5 @@
-//! Renders an overlay of a contract, as a chart or as a kustomization, and checks that its keys apply to it.
+//! Renders an overlay of a contract, which may be a chart or a kustomization. Also rejects keys in the overlay's entry
+//! that have no effect on that kind of manifests, such as `values` for a kustomization.
 
 use crate::render::{self, Rendered, chart, is_kustomization};
 use gauntlet_core::Error;
@@ -7,8 +8,8 @@ use gauntlet_core::manifests::Manifest;
 use gauntlet_core::manifests::namespace::with_default_namespace;
 use std::path::Path;
 
-/// Renders an overlay of the contract in `directory`. Its pre-rendered copy is used if no renderer is installed.
-/// `cli_restrictor` and `settings` are the restrictor and the values of the command line.
+/// Renders an overlay of the contract in `directory`. The overlay's pre-rendered copy is used if no renderer is
+/// installed. `cli_restrictor` and `settings` are the load restrictor and the chart settings from the command line.
 ///
 /// # Errors
 /// As [`render::render`] and [`chart::render`]; or the overlay has a key that has no effect on it.

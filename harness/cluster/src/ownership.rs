@@ -34,7 +34,7 @@ pub fn short(run: &str) -> &str {
 /// The maximum length of a namespace name (RFC 1123).
 const MAX_NAME_LENGTH: usize = 63;
 
-/// The runs that have something on the cluster: those whose label a namespace carries.
+/// The ids of the runs that have objects on the cluster, taken from the run labels of namespaces.
 ///
 /// # Errors
 /// Namespaces cannot be listed.
@@ -181,8 +181,8 @@ fn delete_params_for_uid(uid: &str) -> DeleteParams {
     DeleteParams { preconditions: Some(Preconditions { uid, resource_version: None }), ..DeleteParams::default() }
 }
 
-/// Deletes labelled objects outside the run's namespaces. Kinds that may not be listed are skipped: a run starts only
-/// if it may list every kind that it creates.
+/// Deletes labelled objects outside the run's namespaces. Kinds that the user may not list are skipped. The run cannot
+/// have created objects of such a kind, because it starts only if it may list every kind that it creates.
 async fn remove_other_objects(access: &Access, is_chosen: impl Fn(&str) -> bool) -> Result<Vec<String>, Error> {
     let kinds = access.kinds().await.with_context(|| "cannot discover the API's kinds")?;
     let mut removed = Vec::new();

@@ -104,7 +104,7 @@ where
 pub enum Pace {
     /// From half a second to three seconds: the slower a poll, the longer the pause.
     BackOff,
-    /// A fixed pause, for cheap polls whose time of success is measured.
+    /// A fixed pause. Use this for cheap polls if the time until the first success is measured.
     Every(Duration),
 }
 

@@ -99,7 +99,7 @@ fn all(signers: &Signers, deployment: OverlayContract<'_>, directory: &Path) -> 
     Ok(objects)
 }
 
-/// The CRDs and PVCs among the prerequisites: they need permissions beyond those of every run.
+/// The CRDs and PVCs among the prerequisites. Creating them needs permissions that other runs do not need.
 ///
 /// # Errors
 /// A file that cannot be read.
@@ -186,7 +186,8 @@ fn values(wanted: &Secret) -> BTreeMap<String, String> {
     wanted.values.iter().map(|(key, wanted)| (key.clone(), value(wanted))).collect()
 }
 
-/// The Secret that replaces a source such as a SealedSecret: `data`, plus the values of the source's keys.
+/// Builds the Secret that an operator would create from a source such as a SealedSecret. The Secret has `data`, and a
+/// value for each key of the source.
 fn sourced_secret(sourced: &SourcedSecret, mut data: BTreeMap<String, String>) -> Value {
     for (key, pieces) in &sourced.values {
         data.insert(key.clone(), pieces.iter().map(text).collect());

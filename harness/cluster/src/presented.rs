@@ -1,5 +1,5 @@
-//! The certificates that a port of a pod presents. The handshake ends as soon as they are seen,
-//! so no client certificate is needed.
+//! Reads the TLS certificates that a pod presents on a port. The handshake is aborted as soon as the certificates
+//! arrive, so no client certificate is needed.
 
 use crate::access::Access;
 use crate::forward::{self, Port};

@@ -1,5 +1,5 @@
-//! Probes that the agent runs inside pods: connection attempts, classified precisely enough to trust a denial; and the
-//! confinement of a container's processes.
+//! Runs the agent's probes inside pods. One probe tries connections, and classifies each failure precisely enough to
+//! tell a denial from other errors. Other probes inspect how a container's processes are confined.
 
 use crate::access::{Access, error_message};
 use crate::agent_pod;

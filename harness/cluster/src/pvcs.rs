@@ -32,7 +32,7 @@ const RUNS_WITHIN: Duration = Duration::from_secs(120);
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 const GONE_WITHIN: Duration = Duration::from_secs(60);
 
-/// A PVC, with everything that any process needs to mount it in a harness pod.
+/// A PVC, with all the settings that are needed to mount it in a harness pod, even from another Gauntlet process.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pvc {
     pub namespace: String,
@@ -133,7 +133,8 @@ impl Pvc {
         });
         container["volumeMounts"] = json!([{"name": "pvc", "mountPath": MOUNT}]);
         if self.security["runAsUser"] == 0 {
-            // Root has `DAC_OVERRIDE` by default, and programs that run as root may leave files that other users own.
+            // A program that runs as root may leave files that other users own. To access them, give root back
+            // `DAC_OVERRIDE`, which it has by default.
             container["securityContext"]["capabilities"]["add"] = json!(["DAC_OVERRIDE"]);
         }
         json!({

@@ -16,7 +16,7 @@ pub fn now() -> Timestamp {
     Timestamp::now()
 }
 
-/// The condition of that type, where it is true.
+/// The Job's condition of type `kind`, if its status is `True`.
 pub(crate) fn job_condition<'a>(job: &'a Job, kind: &str) -> Option<&'a JobCondition> {
     let conditions = job.status.as_ref()?.conditions.as_ref()?;
     conditions.iter().find(|condition| condition.type_ == kind && condition.status == "True")
@@ -144,7 +144,7 @@ pub fn is_ready(pod: &Pod) -> bool {
         && conditions.is_some_and(|list| list.iter().any(|c| c.type_ == "Ready" && c.status == "True"))
 }
 
-/// Whether the Service of an endpoint selects a role, such as the leader's, that no ready pod has.
+/// Whether the endpoint's Service selects pods by a role label, such as the leader's, and no ready pod has that label.
 pub fn lacks_role(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
     let pods_in_namespace = snapshot.pods.iter().filter(|pod| pod.namespace().as_ref() == Some(&endpoint.namespace));
     let mut ready_pods =
@@ -187,7 +187,8 @@ pub fn was_oom_killed(pod: &Pod, container: &str) -> bool {
     terminations(pod, container).next().is_some_and(|end| end.reason.as_deref() == Some("OOMKilled"))
 }
 
-/// The port of a pod by its number or its name. A pod that has no port of that name is not behind the Service.
+/// Resolves a Service's target port, which is a number or a name, to a port number of the pod. `None` if the pod has no
+/// port of that name; the Service then sends it no traffic.
 pub fn port_of(pod: &Pod, port: &Value) -> Option<u64> {
     let Some(name) = port.as_str() else { return port.as_u64() };
     let containers =

@@ -2,7 +2,7 @@
 //!
 //! - [`chart`]: Helm charts
 //! - `kustomize`: kustomizations; [`references`]: what they name; `helm_charts`: their charts, in a [`mirror`]
-//! - [`tools`]: other tools, which are not started
+//! - [`tools`]: recognizes input for tools that Gauntlet does not run
 //! - `downloads`: the error for a chart or a base that cannot be fetched; `git`: how kustomize fetches bases
 //!
 //! The kernel confines every renderer: see [`gauntlet_confinement`].
@@ -150,7 +150,8 @@ pub struct Rendered {
     pub by: Renderer,
 }
 
-/// Renders a mutant with the restrictor of its overlay, unless its annotation turns that off.
+/// Renders a mutant, which is a copy of a system with a deliberate defect. The overlay's load restrictor applies,
+/// unless an annotation of the mutant turns it off.
 ///
 /// # Errors
 /// As [`render`].
@@ -162,8 +163,8 @@ pub async fn mutant(directory: &Path, overlay_restrictor: LoadRestrictor) -> Res
     Ok(render(directory, None, if is_off { LoadRestrictor::Off } else { overlay_restrictor }, &[]).await?)
 }
 
-/// Renders a kustomization directory or reads a manifest. `copy` is used where no program can render. The charts of
-/// `helmCharts` see `api_versions` besides those of Kubernetes.
+/// Renders a kustomization directory, or reads a manifest file. If no renderer is installed, the pre-rendered `copy` is
+/// read instead. Charts under `helmCharts` see `api_versions` in addition to the APIs of Kubernetes.
 ///
 /// # Errors
 /// The overlay does not render (with the renderer's message), is not YAML, or there is neither a renderer nor a copy.

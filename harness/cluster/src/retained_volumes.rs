@@ -14,8 +14,8 @@ use kube::runtime::wait::await_condition;
 use serde_json::json;
 use tokio::time::{Instant, timeout_at};
 
-/// Changes the policy of the retained volumes of these namespaces. Returns each volume, or why it was not changed. A
-/// user who may not list volumes gets none.
+/// Sets the reclaim policy to `Delete` on the retained volumes of these namespaces. Returns each volume, or the error
+/// that prevented the change. The result is empty if the user may not list volumes.
 pub async fn stop_retaining(access: &Access, namespaces: &[Namespace]) -> Vec<Result<PersistentVolume, Error>> {
     let api: Api<PersistentVolume> = Api::all(access.client.clone());
     let mut volumes = match api.list(&ListParams::default()).await {

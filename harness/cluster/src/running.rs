@@ -24,8 +24,8 @@ pub fn statuses(pod: &Pod) -> &[ContainerStatus] {
     pod.status.as_ref().and_then(|status| status.container_statuses.as_deref()).unwrap_or_default()
 }
 
-/// The containers of a pod by `pod/container`, or by the pod alone where it has only one.
-/// Those that have not been created yet are left out: their first start is no restart.
+/// The containers of a pod, each named `pod/container`, or just `pod` if the pod has only one. Containers that have not
+/// been created yet are left out, so that their first start is not mistaken for a restart.
 pub fn containers(pod: &Pod) -> Vec<(String, Instance)> {
     let statuses = statuses(pod);
     let name = |container: &str| match statuses {

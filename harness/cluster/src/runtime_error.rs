@@ -9,7 +9,8 @@ use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 
-/// What runc, crun and containerd say, in lower case, if the pod or its image is wrong on every node.
+/// Parts of the messages of runc, crun and containerd, in lower case, that show a defect of the pod or its image. Such
+/// a pod would fail on every node.
 const POD_ERRORS: [&str; 21] = [
     // The command.
     "exec: \"",

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
-/// A page of a listing has up to 1000 objects.
+/// The maximum number of pages that are read when a bucket is listed. A page has up to 1000 objects.
 const MAX_PAGES: usize = 100;
 
 const ESCAPED_IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -27,7 +27,7 @@ pub fn is_mentioned(text: &str) -> bool {
         || text.split(|character: char| !character.is_alphanumeric()).any(|word| WORDS.contains(&word))
 }
 
-/// Whether a CronJob mentions S3, or a ConfigMap or Secret that it names does.
+/// Whether S3 is mentioned in a CronJob, or in a ConfigMap or Secret that a CronJob refers to.
 pub fn may_be_used_by_cron_job(objects: &[Value]) -> bool {
     let text = |object: &Value| object.to_string().replace("\\n", " ");
     objects.iter().filter(|object| object["kind"] == "CronJob").map(text).any(|job| {

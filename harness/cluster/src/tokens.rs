@@ -1,10 +1,11 @@
-//! Tokens (JWT) that a deployment must accept as its issuer's, and others that it must reject.
+//! Creates JSON Web Tokens for tests: valid ones that the deployment must accept, and invalid ones that it must reject.
 //!
-//! The issuer is not part of a deployment, and only it can sign valid tokens. So a run has its own key, and the token
-//! validator is deployed with that key in place of the issuer's JWKS address. The rest of its configuration is
-//! unchanged: which requests need a token, from which issuer and for which audience. The key exists only in memory.
+//! Only the real issuer can sign valid tokens, and it is not part of the deployment. So a run generates its own key,
+//! and deploys the token validator with that key in place of the issuer's JWKS address. The rest of the validator's
+//! configuration is unchanged: which requests need a token, from which issuer and for which audience. The key exists
+//! only in memory.
 //!
-//! Where the deployment verifies tokens with a shared secret, they are signed with the value in its Secret.
+//! If the deployment verifies tokens with a shared secret, the tokens are signed with the value from its Secret.
 
 use crate::access::Access;
 use base64::Engine;
@@ -97,8 +98,8 @@ impl<'a> Signer<'a> {
         Ok(Self { entry, secret: Some(secret.0) })
     }
 
-    /// The value of the `Authorization` header. `changes` replace claims of a valid token, and a forged one is signed
-    /// with a new key.
+    /// Builds the value of the `Authorization` header. The token has the claims of a valid token, overridden by
+    /// `changes`. If `is_forged`, it is signed with a new key that the deployment does not know.
     ///
     /// # Errors
     /// The token cannot be signed.

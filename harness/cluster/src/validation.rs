@@ -26,8 +26,8 @@ pub trait Validator: Send + Sync {
 const EARLY_STAGES: [&[&str]; 2] =
     [&["Namespace", "CustomResourceDefinition"], &["PriorityClass", "RuntimeClass", "StorageClass"]];
 
-/// Kinds that are only dry-run. Creating them would make the server call pods, or refuse other objects because a
-/// controller is missing or depending on timing.
+/// Kinds that are only dry-run. If such objects existed, the server would call pods that do not run. Or it would refuse
+/// other objects, either because a controller is missing or at random, depending on timing.
 const DRY_RUN_KINDS: [&str; 6] = [
     "APIService",
     "LimitRange",
@@ -40,8 +40,8 @@ const DRY_RUN_KINDS: [&str; 6] = [
 /// How many requests are sent at once. The server delays a request by two seconds if its CRD was just created.
 const AT_ONCE: usize = 64;
 
-/// The answer to each object. Namespaces and RuntimeClasses that they name are assumed to exist. Objects of
-/// undefined custom kinds are skipped, and duplicates are not reported.
+/// Submits the objects, and returns the server's answer for each. The Namespaces and RuntimeClasses that the objects
+/// name are assumed to exist. Objects of undefined custom kinds are skipped, and duplicates are not reported.
 ///
 /// # Errors
 /// The server does not answer.
@@ -125,7 +125,7 @@ async fn submit(access: &Access, kinds: &Discovery, object: &Value) -> Result<Re
     if sops::is_unreadable(object) {
         return Ok(Ok(Value::Null));
     }
-    // Every type of Secret accepts this value.
+    // Replace the values that SOPS has encrypted with `{}`, which every type of Secret accepts.
     let object = &sops::with_values(object, &|_| "{}".to_owned());
     let [version, kind] = ["apiVersion", "kind"].map(|key| object[key].as_str().unwrap_or_default());
     let Ok((resource, capabilities)) = resolve(kinds, object) else {

@@ -63,7 +63,8 @@ impl Snapshot {
 }
 
 impl View {
-    /// Starts the watches. Existing objects appear once the initial lists have arrived, which conditions wait for.
+    /// Starts the watches. Existing objects appear only once the initial lists have arrived. Conditions are not
+    /// evaluated before then.
     pub fn watch(access: &Access) -> Self {
         let client = &access.client;
         let (changes, changed) = watch::channel(0);

@@ -9,7 +9,8 @@ use std::path::Path;
 use x509_parser::pem::parse_x509_pem;
 use x509_parser::time::ASN1Time;
 
-/// Known connection errors: the library's text, its meaning, and a hint, to which the kubeconfig's name is appended.
+/// Known connection errors. Each entry has the library's error text, its meaning, and a hint. The kubeconfig's name is
+/// appended to the hint.
 const KNOWN_ERRORS: [(&str, &str, &str); 11] = [
     (
         "Connection refused",
@@ -95,7 +96,7 @@ fn is_page(text: &str) -> bool {
     text.trim_start().starts_with('<')
 }
 
-/// An error that did not come from Kubernetes, without the HTML that it may consist of.
+/// Describes an error response that did not come from Kubernetes. An HTML body is left out.
 pub fn non_kubernetes_error(code: u16, text: &str) -> String {
     match text.trim() {
         "" => format!("an empty answer ({code})"),

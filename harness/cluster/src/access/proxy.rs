@@ -1,4 +1,5 @@
-//! The proxy for an API server. The library's own choice compares `NO_PROXY` with the proxy, not with the server.
+//! Chooses the proxy through which an API server is reached. The kube crate's own choice is not used, because it
+//! compares `NO_PROXY` with the proxy's address instead of the server's.
 
 use embedded_transfer::Proxies;
 use gauntlet_core::Error;
@@ -28,7 +29,7 @@ fn proxy_in_kubeconfig(file: &Kubeconfig, context: Option<&str>) -> Option<Uri> 
     cluster.proxy_url.as_ref()?.parse().ok()
 }
 
-/// What to check if a server does not answer and is reached through a proxy.
+/// A hint for a server that does not answer. `None` unless the server is reached through a proxy.
 pub fn hint(file: &Kubeconfig, context: Option<&str>, server: &str) -> Option<String> {
     let proxy = choose(file, context, &server.parse().ok()?).ok()??;
     let advice = match proxy_in_kubeconfig(file, context) {

@@ -1,7 +1,7 @@
 //! Retries and counts API requests that were throttled (429), failed (5xx) or got no response.
 //!
-//! After a failure only idempotent requests are retried, since the request may have taken effect; a throttled one has
-//! not. An eviction refused by a PDB is a result, and is returned to the caller.
+//! After a failure, only idempotent requests are retried, since the request may have taken effect. A throttled request
+//! has had no effect, so it can always be retried. If a PDB refuses an eviction, the refusal is returned to the caller.
 
 use super::error_message;
 use http::{Method, Request, Response, StatusCode};

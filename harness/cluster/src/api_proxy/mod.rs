@@ -37,8 +37,8 @@ pub const NOT_FORWARDED: &str = "the API cannot be reached";
 pub struct Proxy<'a> {
     access: &'a Access,
     run: &'a str,
-    /// `None` allows every request. That applies on a cluster that the run created, and to Helm, whose objects are
-    /// checked in advance.
+    /// `None` allows every request. No scope is needed on a cluster that the run created, or for Helm, whose objects
+    /// are checked in advance.
     scope: Option<Scope>,
     listener: TcpListener,
     /// `kubectl` sends a token only over TLS.

@@ -1,5 +1,5 @@
-//! Turns connection attempts between addresses into edges between workloads. A NetworkPolicy is blamed only if no
-//! attempt succeeded and its rules deny the connection. Does no I/O.
+//! Turns connection attempts between IP addresses into edges between workloads in the call graph. A NetworkPolicy is
+//! blamed only if no attempt succeeded and the policy's rules deny the connection. Does no I/O.
 
 use embedded_traffic::activity::{Activity, Attempt};
 use gauntlet_core::connections::policies::{End, Policies, Subject};
@@ -100,7 +100,8 @@ impl<'a> Live<'a> {
             let obstacle = self.dropped(attempt, &Peer::api_server(), &self.end(address), port);
             return self.edge(attempt.from, Peer::api_server(), None, obstacle);
         }
-        // Any other address may belong to a pod that is gone, so only a blocked DNS query is reported.
+        // The address is unknown, and may belong to a pod that is gone. So report the attempt only if it is a DNS query
+        // that a policy blocked.
         let dns = End { pod: Some(Subject::dns()), address: Some(address) };
         let obstacle = self.dropped(attempt, &Peer::dns(), &dns, port).filter(|_| port == 53)?;
         self.edge(attempt.from, Peer::dns(), Some(port), Some(obstacle))

@@ -1,7 +1,7 @@
-//! The connections that pods really open.
+//! Observes which connections pods actually open.
 //!
-//! - `sockets`: a sample of them, for clusters that keep no record
-//! - `edges`: from addresses to workloads, and from failures to their causes
+//! - `sockets`: reads the pods' sockets, on clusters that keep no record of connections
+//! - `edges`: maps addresses to workloads, and finds the causes of failed connections
 
 mod edges;
 mod sockets;

@@ -6,7 +6,7 @@ use crate::exec::{self, ContainerRef};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 
-/// One task per container and instance, unready containers first.
+/// Returns one task for each log to save. The logs of unready containers come first.
 pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task<'a>> {
     for pod in pods {
         for (container, why) in not_running::never_started(pod) {

@@ -45,7 +45,7 @@ use std::path::Path;
 /// The number of concurrent requests: enough to be quick, few enough not to disturb the system.
 const AT_ONCE: usize = 8;
 
-/// What diagnostics are collected from.
+/// The cluster and the run from which diagnostics are collected.
 #[derive(Clone, Copy)]
 pub struct Scope<'a> {
     pub cluster: &'a dyn Cluster,

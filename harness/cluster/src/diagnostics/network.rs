@@ -1,4 +1,4 @@
-//! Names, addresses and routes as pods see them, with the tools that their images have.
+//! Collects DNS answers, addresses and routes from inside each pod, with the tools that the pod's image has.
 
 use super::objects::Found;
 use super::sink::{Keep, Sink};
@@ -28,7 +28,7 @@ wait
 echo "# connections"; cat /proc/net/tcp /proc/net/tcp6 2>/dev/null
 "##;
 
-/// One file per running pod; other pods are reported as missing.
+/// Returns a task for each running pod, which writes one file. Other pods are reported as missing.
 pub fn tasks<'a>(scope: Scope<'a>, found: &Found, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task<'a>> {
     let names = names(found);
     for pod in pods {

@@ -1,4 +1,4 @@
-//! The files of diagnostics: redacted before they are written, bounded in size, and a list of what is missing.
+//! Writes the diagnostics files, redacted and limited in size, and keeps a list of what could not be collected.
 
 use gauntlet_core::Redactor;
 use parking_lot::Mutex;

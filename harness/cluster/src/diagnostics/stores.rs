@@ -15,7 +15,7 @@ use std::time::Duration;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(15);
 
-/// One file per member.
+/// Returns a task for each member of a store, which writes the member's status to a file.
 pub fn tasks<'a>(scope: Scope<'a>, pods: &[Pod], sink: &'a Sink<'a>) -> Vec<Task<'a>> {
     let stores =
         scope.deployment.stores().filter_map(|store| Some((store, scope.deployment.workload(&store.workload.value)?)));

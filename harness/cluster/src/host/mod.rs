@@ -45,7 +45,8 @@ pub async fn ensure(
     Ok(())
 }
 
-/// The programs that [`ensure`] would need without real images, and that this user can neither install nor fetch.
+/// The required programs that are missing, and that this user can neither install nor fetch. The requirements are those
+/// of [`ensure`] with no `real_images`.
 pub fn unobtainable(contract: &Contract, objects: &[Value], tools: &[Tool]) -> Vec<&'static str> {
     if apt::can_install() {
         return vec![];
@@ -60,7 +61,7 @@ fn has_apt() -> bool {
     packages::Manager::of_this_machine() == Some(packages::Manager::Apt)
 }
 
-/// Ensures that the programs are installed that every embedded cluster of this user needs.
+/// Installs the programs that every embedded cluster of this user needs, if they are missing.
 ///
 /// # Errors
 /// As [`ensure`].
@@ -80,10 +81,11 @@ pub async fn ensure_busybox(no_install: bool) {
     }
 }
 
-/// Tries to fetch an optional program. If that is not possible, the user is told the `consequence`.
+/// Tries to fetch an optional program. If that is not possible, prints a notice with the `consequence`.
 ///
 /// # Errors
-/// The download source is slow or busy. That is an error, so that chance does not decide which program a run tests.
+/// The download source is slow or busy. This is an error and not a notice, because otherwise a temporary outage would
+/// change which program the run tests.
 async fn try_to_fetch(release: &Release, consequence: &str, no_install: bool) -> Result<(), Error> {
     match Finder::default().ensure(release, no_install).await {
         Err(error) if error.exit_code() != ExitCode::BadInput => return Err(error),
@@ -93,7 +95,8 @@ async fn try_to_fetch(release: &Release, consequence: &str, no_install: bool) ->
     Ok(())
 }
 
-/// Provides commands such as `nslookup` and `nc`, which scripts for the image use and Debian packages separately.
+/// The Debian package of BusyBox. It provides commands such as `nslookup` and `nc`, which scripts for the `busybox`
+/// image use, and which Debian ships in separate packages.
 const BUSYBOX: &str = "busybox-static";
 
 const WRAPPERS_HINT: &str = "a snap, or the shim of a version manager, does not count: it does not run confined";

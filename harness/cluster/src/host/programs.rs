@@ -1,4 +1,4 @@
-//! Which programs a system needs on this machine, and which package has each.
+//! Lists the programs that a system needs on this machine, and the Debian package that provides each program.
 
 use crate::images;
 use gauntlet_core::Contract;
@@ -145,8 +145,8 @@ pub fn use_busybox(objects: &[Value], real_images: &[String]) -> bool {
         .any(|image| busybox_images.contains(&short_name(image)) || image.contains("-alpine"))
 }
 
-/// The packaged programs for an image, the main one first. Empty for an image that only shares the last part of its
-/// name with an official image.
+/// The packaged programs that can run in place of an image, with the main program first. Empty for an unknown image,
+/// even if its name ends like that of an official image, as `example/redis` does.
 fn image_programs(image: &str) -> Vec<Program> {
     match short_name(image) {
         "redis" => REDIS.to_vec(),
@@ -181,8 +181,8 @@ pub async fn packaged_version(image: &str) -> Option<String> {
     gauntlet_programs::version::first(&version(program).await?).map(|version| format!("{name} {version}"))
 }
 
-/// The releases of the programs that the contract's images really run, such as Envoy. If such a program is installed,
-/// it runs in place of the image's stub.
+/// The upstream releases of the programs that the contract's images name as their `program`, such as Envoy. If such a
+/// program is installed, it runs in place of the image's stub.
 pub fn own(contract: &Contract) -> Vec<Release> {
     let mut releases: Vec<Release> = contract.images.iter().filter_map(own_release).collect();
     releases.dedup_by_key(|release| release.name);
@@ -210,9 +210,8 @@ pub fn with_own(mut contract: Contract) -> Contract {
     contract
 }
 
-/// Adapts the contract to a cluster that pulls images. An image for which the contract names its own or a similar
-/// program runs as itself, since its stub is only a fallback. MinIO keeps its stub, because its image is no longer
-/// published.
+/// Adapts the contract to a cluster that pulls images. If an image's entry has `program` or `nearest`, its stub is only
+/// a fallback, so the real image runs. MinIO keeps its stub, because its image is no longer published.
 #[must_use]
 pub fn with_pulled(mut contract: Contract) -> Contract {
     let published = contract.images.iter_mut().filter(|image| image.name.as_str() != "minio/minio");

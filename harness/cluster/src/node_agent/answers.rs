@@ -8,7 +8,8 @@ use std::time::Duration;
 /// The time after which a started program is assumed to be working: a server listens, and its peers notice it.
 const BEGUN_AFTER: Duration = Duration::from_millis(250);
 
-/// Fails if the fault ended early, which invalidates its initial proof.
+/// Fails if the node agent reports that the fault ended before it was healed. The proof taken at the injection then
+/// does not cover the whole fault.
 pub fn was_in_effect(node: &str, answer: &Response) -> Result<(), Error> {
     match answer {
         Response::NotInEffect => Err(Error::harness(format!(
@@ -18,8 +19,8 @@ pub fn was_in_effect(node: &str, answer: &Response) -> Result<(), Error> {
     }
 }
 
-/// Fails if the killed container's replacement ran long enough to start working before it was paused, regardless of
-/// later observations.
+/// Fails if a killed container was not kept down. The node agent pauses the new container that replaces the killed one.
+/// If the pause came so late that the new container may have started working, later observations prove nothing.
 pub fn was_kept_down(node: &str, container: &str, answer: &Response) -> Result<(), Error> {
     match answer {
         Response::Released { ran_ms } if u128::from(*ran_ms) > BEGUN_AFTER.as_millis() => Err(Error::harness(format!(

@@ -41,9 +41,10 @@ pub fn objects(run: &str, image: &str) -> Vec<Value> {
             ],
             // Needed to signal other pods' processes and to enter their network namespaces.
             "securityContext": {"privileged": true, "runAsUser": 0, "runAsGroup": 0},
-            // Where `nft` is.
+            // The `PATH` has to include the directory of `nft`.
             "env": [{"name": "PATH", "value": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}],
-            // Reserves CPU on a busy node, so that the processes it must stop in time cannot starve it.
+            // Reserves CPU for the agent. On a busy node, other processes could otherwise starve it, and it would pause
+            // a restarted container too late.
             "resources": {"requests": {"cpu": "100m", "memory": "32Mi"}},
             "volumeMounts": [{"name": "run", "mountPath": "/run/gauntlet"}],
         }],

@@ -46,7 +46,7 @@ const RENEW_EVERY: Duration = Duration::from_secs(6);
 /// Timeout for one renewal: an unresponsive node must not let the other nodes' leases expire.
 const RENEWS_WITHIN: Duration = Duration::from_secs(6);
 
-/// Time for the watch cache to catch up with what another request has shown.
+/// How long the watch cache may take to show a change that a direct request has already revealed.
 const SEEN_WITHIN: Duration = Duration::from_secs(10);
 
 /// Exec streams can break; requests to agents are safe to retry.

@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::{Node, Pod};
 use kube::ResourceExt;
 use std::collections::BTreeMap;
 
-/// A fault's party, resolved to a current pod or address.
+/// One end of the disturbed traffic, resolved to a current pod or an address.
 enum Member {
     Pod { uid: String, node: String, addresses: Vec<String> },
     Address(String),
@@ -97,7 +97,7 @@ fn party_members(party: &Party, snapshot: &Snapshot) -> Vec<Member> {
     }
 }
 
-/// The pod as a member, if it is running and has its own network namespace.
+/// Converts a pod to a [`Member`], if the pod is running and has its own network namespace.
 fn member(pod: &Pod) -> Option<Member> {
     let spec = pod.spec.as_ref()?;
     let status = pod.status.as_ref()?;

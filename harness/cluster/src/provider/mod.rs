@@ -1,5 +1,5 @@
-//! Providers supply clusters, with capabilities beyond the Kubernetes API. Each provider is a crate of its own, which
-//! only the binary knows.
+//! The traits `Provider` and `Cluster`. A provider supplies clusters, which may have capabilities beyond the Kubernetes
+//! API. Each provider is a separate crate, on which only the binary depends.
 //!
 //! - [`beyond_api`]: what a cluster can do beyond the Kubernetes API
 
@@ -81,8 +81,8 @@ pub trait Provider: Send + Sync {
     /// The name that selects this provider in `--cluster`.
     fn name(&self) -> &'static str;
 
-    /// A key for run records that distinguishes this provider's clusters from those of other providers of the same
-    /// type.
+    /// Identifies the provider in a run's record, so that cleanup uses the same provider. The key includes whatever
+    /// distinguishes providers of one type, such as the kubeconfig context.
     fn key(&self) -> String {
         self.name().to_owned()
     }
@@ -92,7 +92,7 @@ pub trait Provider: Send + Sync {
         true
     }
 
-    /// What runs for each image, if Gauntlet rather than the nodes fetches the images.
+    /// The program or image that runs for each image name in the manifests. Empty if the nodes pull images themselves.
     async fn resolved_images(&self) -> ResolvedImages {
         ResolvedImages::new()
     }
@@ -146,8 +146,8 @@ pub trait Provider: Send + Sync {
         Ok(vec![])
     }
 
-    /// Lets new containers run this run's [resolved images](Provider::resolved_images) on the cluster `wanted.id`,
-    /// which an earlier run has launched.
+    /// Updates the cluster `wanted.id`, which an earlier run has launched, so that its new containers use this run's
+    /// [resolved images](Provider::resolved_images).
     ///
     /// # Errors
     /// The provider cannot do that, or the cluster does not answer.
@@ -239,7 +239,7 @@ pub trait Cluster: Send + Sync {
         Ok(())
     }
 
-    /// What ran for the images that no manifest names, such as the images of pods that an operator created.
+    /// Like [`Provider::resolved_images`], for images that no manifest names, such as those of an operator's pods.
     async fn late_images(&self) -> Result<ResolvedImages, Error> {
         Ok(ResolvedImages::new())
     }
@@ -257,8 +257,8 @@ pub trait Cluster: Send + Sync {
         true
     }
 
-    /// The windows in which Service rules lagged behind a change for longer than the cluster's deliberate delays allow.
-    /// Empty if the cluster cannot tell.
+    /// The time windows in which the Services' forwarding rules were out of date for longer than the cluster's
+    /// deliberate delays explain. Empty if the cluster cannot tell.
     async fn late_service_rules(&self) -> Vec<TimeWindow> {
         vec![]
     }
@@ -380,7 +380,7 @@ pub(crate) fn unsupported(capability: Capability) -> Error {
     Error::harness(format!("this cluster does not support `{capability}`"))
 }
 
-/// The run of a cluster: a cluster's id is the run's id followed by two numbers.
+/// Extracts the run's id from a cluster's id, which is the run's id followed by two numbers.
 pub fn run_of(id: &str) -> &str {
     let run = id.rsplitn(3, '-').nth(2);
     run.unwrap_or(id)

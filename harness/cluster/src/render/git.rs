@@ -1,7 +1,7 @@
 //! Lets kustomize fetch remote bases with git.
 //!
-//! Git shares the sandbox of kustomize, which can print any file that it can read. So git gets the caller's settings
-//! and credentials only if the caller has allowed to read them.
+//! Git runs in the sandbox of kustomize, which can print any file that it can read. So git gets the caller's settings
+//! and credentials only if the caller has allowed Gauntlet to read those files.
 
 use gauntlet_confinement::Confined;
 use gauntlet_core::Error;

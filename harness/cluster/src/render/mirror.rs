@@ -1,4 +1,5 @@
-//! A temporary copy of what a kustomization reads, for a renderer that writes beside its input.
+//! Makes a temporary copy of the files that a kustomization reads. The copy is needed if the renderer writes files next
+//! to its input.
 
 use super::references::References;
 use gauntlet_confinement::grants::Scratch;

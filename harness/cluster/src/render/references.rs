@@ -31,7 +31,7 @@ const FILES: [&str; 12] = [
     "valuesFile",
     "additionalValuesFiles",
 ];
-/// The keys whose values are data of the user, whatever keys they have.
+/// The keys whose values are user data. Keys inside these values never name files, even if they are called `path`.
 const DATA: [&str; 7] =
     ["metadata", "labels", "commonLabels", "annotations", "commonAnnotations", "valuesInline", "fieldSpecs"];
 

@@ -1,4 +1,5 @@
-//! Tools that Gauntlet does not start, since their input can run any program. Their output can be piped in.
+//! Recognizes input for tools, such as Jsonnet, that Gauntlet does not run because their input can execute any program.
+//! The user can run such a tool and pipe its output to Gauntlet.
 
 use super::{NotRendered, chart, is_kustomization};
 use gauntlet_core::Error;
@@ -18,7 +19,8 @@ pub enum Tool {
 }
 
 impl Tool {
-    /// The tool that a file, or a directory by its own entries, is written for. `None` for a kustomization or a chart.
+    /// Detects the tool that a file or a directory is written for. Subdirectories are not searched. `None` for a
+    /// kustomization or a chart.
     pub fn of(path: &Path) -> Option<Self> {
         if is_kustomization(path) || path.join(chart::CHART).is_file() {
             return None;

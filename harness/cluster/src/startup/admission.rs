@@ -1,4 +1,5 @@
-//! Whether a container may have failed because NetworkPolicies admitted its pod only some time after its start.
+//! Decides whether a container may have failed because its traffic was still blocked. On some clusters, NetworkPolicies
+//! start to allow a new pod's traffic (they *admit* the pod) only some time after the pod has started.
 
 use super::problems::Problem;
 use crate::provider::Cluster;
@@ -78,7 +79,7 @@ fn started_at(state: &ContainerState) -> Option<Timestamp> {
     running.or_else(|| state.terminated.as_ref()?.started_at.as_ref()).map(|at| at.0)
 }
 
-/// Whether the policy selects the pod, or lets it reach others by its labels.
+/// Whether the policy selects the pod, or has an ingress rule that allows traffic from the pod by its labels.
 fn concerns(policy: &NetworkPolicy, pod: &Pod) -> bool {
     let Some(spec) = &policy.spec else { return false };
     let is_in_same_namespace = policy.namespace() == pod.namespace();

@@ -1,4 +1,4 @@
-//! Workloads that their autoscalers have yet to scale to `minReplicas`.
+//! Finds workloads that their autoscalers have not yet scaled up to `minReplicas`.
 //!
 //! An autoscaled workload should have no `replicas` in its manifest, and then starts with one pod. Kubernetes first
 //! reconciles a new autoscaler after its sync period, 15 s by default, when that pod may already be ready.

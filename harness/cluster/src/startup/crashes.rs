@@ -1,4 +1,5 @@
-//! Containers that have crashed, whether their node restarts them or their job creates another pod.
+//! Finds containers that have crashed. This covers containers that the kubelet restarts, and those of Jobs that retry
+//! in a new pod.
 
 use super::problems::{Problem, WorkloadRef, has_succeeded};
 use crate::ready::{is_finished, statuses};

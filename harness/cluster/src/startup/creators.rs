@@ -1,4 +1,5 @@
-//! Pods that may still create an object which others wait for: operators, and jobs that make certificates.
+//! Finds the pods that may still create a missing object which other pods wait for. Examples are operators, and jobs
+//! that generate certificates.
 
 use super::problems::Problem;
 use gauntlet_core::manifests::{Manifest, Manifests, rights};
@@ -18,7 +19,8 @@ pub(super) struct Creators {
 }
 
 impl Creators {
-    /// For a cluster that contains only these objects. On other clusters, an account may have further permissions.
+    /// Takes the permissions from these objects. Use this only if the cluster contains nothing else, because on other
+    /// clusters an account may have further permissions.
     pub fn from_objects(objects: &[Value]) -> Self {
         let objects = objects.iter().filter(|object| RBAC_KINDS.iter().any(|kind| object["kind"] == *kind));
         Self { known: Some(objects.map(|object| Manifest { object: object.clone(), file: String::new() }).collect()) }
@@ -29,9 +31,9 @@ impl Creators {
         let Some(account) = account_with_token(pod) else { return false };
         let Some(rbac_objects) = &self.known else { return account != "default" };
         let kinds = match &problem.cause {
-            // The name comes after the kind.
+            // `object` has the form `KIND NAME`.
             StartupCause::MissingObject { object } => vec![object.split(' ').next().unwrap_or_default()],
-            // A container lacks a key of one of these.
+            // A container needs a key that its ConfigMap or Secret lacks.
             _ => vec!["ConfigMap", "Secret"],
         };
         let manifests = Manifests::new(rbac_objects);

@@ -1,4 +1,5 @@
-//! Determines which of a cluster's deliberate delays may explain why a workload does not start.
+//! Determines which deliberate delays may explain why a workload does not start. The embedded cluster adds such delays
+//! to behave like a real cluster, for example slow image pulls and cached DNS answers.
 
 use super::DNS_CACHED_FOR;
 use super::admission::{first_start, gave_up_early, may_be_too_early};
@@ -65,8 +66,8 @@ fn overtaken(problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
     snapshot.pods.iter().filter(|other| overtook(pod, other)).map(|other| other.name_any()).collect()
 }
 
-/// Whether `other` was created no later than `pod`, and first started in the next second: timestamps have whole
-/// seconds, and nodes differ by less than one.
+/// Whether `other` was created no later than `pod`, but started in the second after `pod` did. Only that second counts,
+/// because timestamps have whole seconds, and the start delays of nodes differ by less than a second.
 fn overtook(pod: &Pod, other: &Pod) -> bool {
     let created = |pod: &Pod| pod.metadata.creation_timestamp.as_ref().map(|at| at.0);
     let started = |pod: &Pod| first_start(pod).map(|at| at.as_second());

@@ -1,4 +1,5 @@
-//! Whether to wait for a job to complete: with a stub its completion proves nothing, and some commands never exit.
+//! Decides whether to wait for a job to complete. Waiting is pointless if the job runs a stub, whose completion proves
+//! nothing, or a command that never exits.
 
 use super::endless::endless;
 use super::problems::{WorkloadRef, has_succeeded};
@@ -23,8 +24,8 @@ pub struct AwaitedJobs {
 }
 
 impl AwaitedJobs {
-    /// As [`unmet_conditions`], except that after a while a running job counts as up. `at` and `now` are the same
-    /// moment.
+    /// Like [`unmet_conditions`], except that a running job counts as up once all other workloads have been up for a
+    /// while. `at` and `now` are the same moment, on the monotonic clock and on the wall clock.
     pub fn unmet_conditions(
         &mut self,
         at: Instant,

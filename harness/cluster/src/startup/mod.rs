@@ -1,9 +1,10 @@
-//! Whether a deployment can still come up: what keeps its workloads from starting, and when that is certain.
+//! Decides whether a deployment can still come up. Finds the problems that keep its workloads from starting, and
+//! decides when such a problem is permanent.
 //!
 //! - [`mod@problems`]: what keeps a workload from starting at one moment
 //! - [`steady`]: what keeps workloads from their steady state
 //! - [`crashes`]: containers that have crashed, and jobs between two attempts
-//! - [`standstill`]: whether anything still makes progress; [`job_log`]: whether a running job does
+//! - [`standstill`]: whether anything still makes progress; [`job_log`]: whether a running job makes progress
 //! - [`references`]: objects that pods refer to, and which of them exist
 //! - [`creators`]: pods that may still create what is missing
 //! - [`created`]: what the controllers of the deployment have created
@@ -71,8 +72,8 @@ const NO_ROOM_FOR: Duration = Duration::from_secs(10);
 /// How long a ready pod may hold another pod's volume: an update may be about to terminate it.
 const IN_USE_FOR: Duration = Duration::from_secs(5);
 
-/// How long unready pods may stay unchanged on a simulated cluster, beyond their probes' initial delay. Stubs and
-/// the packaged programs that a contract asks for start at once.
+/// On a simulated cluster, how long unready pods may stay unchanged after their probes' initial delay. This can be
+/// short, because stubs and the packaged programs that a contract asks for start at once.
 const STILL_FOR: Duration = Duration::from_secs(60);
 
 /// How long pods may stay unchanged when only endless jobs remain.
@@ -87,12 +88,13 @@ const CRASH_LOOP_RESTARTS: i32 = 2;
 /// Identifies a problem across observations.
 type Key = (WorkloadRef, Option<String>, Option<String>, Discriminant<StartupCause>);
 
-/// What a deployment that is not up can still be waiting for.
+/// Whether a deployment that is not up yet still makes progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum StartupState {
     /// A workload without problems makes progress.
     Starting,
-    /// A container that crashes has not tried again since the last progress. Others may be waiting for it.
+    /// A crashing container has not been restarted since the deployment last made progress. Its next attempt may
+    /// succeed, and other workloads may be waiting for it.
     Retrying,
     /// Nothing is making progress.
     Still,
@@ -113,9 +115,9 @@ pub struct Startup {
 }
 
 impl Startup {
-    /// Creates a tracker. On a simulated cluster, no image appears in a registry later, and no node is added. `within`
-    /// is the time that the start may take. A job that shows no sign of work gets half of that, because a program that
-    /// waits for the job may need as long again for its next attempt.
+    /// Creates a tracker. If the cluster `is_simulated`, the tracker assumes that missing images and nodes will not
+    /// appear later. `within` is the time that the start may take. A job that shows no sign of work gets half of that
+    /// time, because a program that waits for the job may need as long again for its next attempt.
     pub fn new(is_simulated: bool, within: Duration) -> Self {
         Self { standstill: ProgressTracker::new(is_simulated, within / 2), ..Self::default() }
     }
@@ -219,8 +221,9 @@ impl Startup {
         }
     }
 
-    /// The problems of jobs that never end, once everything else is up. On a simulated cluster, also of workloads that
-    /// only wait for probes that keep failing, or for init containers that do not end.
+    /// Reports workloads that are stuck without having failed. A job that never ends is reported once everything else
+    /// is up. On a simulated cluster, a workload is also reported if its probes keep failing or its init containers do
+    /// not end.
     pub fn stalled_problems(
         &mut self,
         now: Instant,
@@ -274,8 +277,8 @@ impl Startup {
             StartupCause::PodsRefused { .. } => problem_age >= REFUSED_FOR && startup_state != StartupState::Starting,
             StartupCause::VolumeInUse { .. } => problem_age >= IN_USE_FOR,
             StartupCause::JobFailed { .. } => true,
-            // A program may exit until its dependencies answer: a crash counts only if it started after everything
-            // else.
+            // A program may keep exiting until its dependencies answer. So a crash is permanent only if the failed
+            // attempt began after all other workloads had stopped making progress.
             StartupCause::CrashLoop { .. } => {
                 startup_state == StartupState::Still && crashes_repeatedly(problem, snapshot)
             }

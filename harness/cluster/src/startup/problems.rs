@@ -1,4 +1,4 @@
-//! What keeps a workload from starting, as the cluster shows it at one moment.
+//! Finds the problems that keep a workload from starting, from one snapshot of the cluster.
 
 use super::references::Existing;
 use crate::ready::{counts, find, is_finished, is_ready, is_run_by, job_condition, pod_problem, statuses};
@@ -70,7 +70,8 @@ pub fn problems(workloads: &[WorkloadRef], snapshot: &Snapshot, existing: &Exist
     unready.flat_map(|workload| workload.problems(snapshot, existing)).collect()
 }
 
-/// The first of these workloads with a pod whose volume is still to come from a CSI driver, and the driver's name.
+/// Finds the first workload whose pod waits for a CSI driver to provide a volume. Returns the workload and the name of
+/// the driver.
 pub fn awaited_driver<'a>(
     workloads: &'a [WorkloadRef],
     snapshot: &Snapshot,
@@ -84,7 +85,7 @@ pub fn awaited_driver<'a>(
     })
 }
 
-/// Workloads that are not up yet and have none of `problems`, with what is missing.
+/// Creates a problem for each workload that is not up yet, unless `problems` already has one for that workload.
 pub fn unready(
     workloads: &[WorkloadRef],
     snapshot: &Snapshot,
@@ -292,8 +293,8 @@ impl WorkloadRef {
         Some(StartupCause::PodsRefused { message: refused.message.clone().unwrap_or_default() })
     }
 
-    /// Only a Deployment's status shows that the API refuses its pods. For other kinds, events show it while there is
-    /// no pod.
+    /// Finds out from events whether the API refuses the workload's pods, since only a Deployment reports that in its
+    /// status. The events count only while the workload has no pod.
     fn refused_pods(&self, snapshot: &Snapshot, existing: &Existing) -> Option<StartupCause> {
         let message = existing.event_message(&self.kind, &self.namespace, &self.name)?;
         let has_none = self.pods(snapshot).next().is_none();

@@ -1,5 +1,5 @@
-//! Objects that pods refer to and cannot start without, and which of them exist;
-//! and workloads whose pods the API refuses.
+//! Looks up which of the objects that pods need in order to start, such as Secrets and PVCs, exist on the cluster. Also
+//! reads the events that say why the API refuses a workload's pods.
 
 use crate::access::Access;
 use gauntlet_core::manifests::workload;
@@ -157,7 +157,8 @@ impl Existing {
         objects.chain(classes).collect::<BTreeSet<String>>().into_iter().collect()
     }
 
-    /// A driver with a `CSIDriver` object that has yet to provision a volume of these pods.
+    /// The name of a CSI driver that still has to provide a volume for pods with this spec. Only drivers that have a
+    /// `CSIDriver` object count.
     pub(super) fn awaited_driver(&self, namespace: &str, spec: &PodSpec) -> Option<String> {
         let mut drivers = spec.volumes.iter().flatten().filter_map(|volume| {
             if let Some(source) = &volume.csi {

@@ -1,4 +1,4 @@
-//! Whether anything still makes progress that a failing program could be waiting for.
+//! Tracks whether any workload still makes progress. As long as one does, a failing program may just be waiting for it.
 //!
 //! Only lasting changes count as progress: a pod that became ready and then crashed has made none.
 
@@ -13,7 +13,7 @@ use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// What changes while a pod makes progress.
+/// The parts of a pod's status that change while the pod makes progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct PodState {
     name: String,
@@ -21,7 +21,7 @@ pub(super) struct PodState {
     containers: Vec<ContainerProgress>,
 }
 
-/// What changes while a container makes progress.
+/// The parts of a container's status that change while the container makes progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct ContainerProgress {
     is_running: bool,
@@ -46,7 +46,7 @@ struct WorkloadProgress {
     reached: HashMap<Step, Instant>,
     /// By pod and container: the restart count, and when it was first seen.
     attempts: HashMap<(String, String), (i32, Instant)>,
-    /// When the last attempt began that ended in a repeated crash.
+    /// The start time of the latest attempt in which a container crashed after it had crashed before.
     failed_attempt: Option<Instant>,
     /// The state of the workload's pods, and when it last changed.
     state: Option<(Vec<PodState>, Instant)>,

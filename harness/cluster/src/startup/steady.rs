@@ -24,7 +24,7 @@ pub fn unmet_conditions(workloads: &[WorkloadRef], snapshot: &Snapshot, now: Tim
     long_running.flat_map(|workload| workload.pods(snapshot)).filter_map(|pod| just_started(pod, now)).collect()
 }
 
-/// Names a container without a readiness probe that has run for too short a time to say anything.
+/// Describes a container that has no readiness probe and has run for less than [`RUNS_FOR`], if the pod has one.
 fn just_started(pod: &Pod, now: Timestamp) -> Option<String> {
     let statuses = pod.status.as_ref()?.container_statuses.as_ref()?;
     let is_young = |container: &&Container| {

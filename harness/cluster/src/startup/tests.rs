@@ -55,7 +55,8 @@ fn seconds(seconds: u64) -> Duration {
     Duration::from_secs(seconds)
 }
 
-/// The causes that are certain after these observations, each at its second.
+/// The causes that count as permanent after the observations in `looks`. Each observation has its time in seconds, the
+/// state of the container, and whether the database is ready.
 fn certain(is_simulated: bool, existing: &Existing, looks: &[(u64, &Value, bool)]) -> Vec<StartupCause> {
     let workloads = both();
     let start = Instant::now();

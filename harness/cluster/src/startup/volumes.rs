@@ -1,4 +1,4 @@
-//! Pods that wait for a volume which a pod of the same workload holds on another node.
+//! Detects pods that wait for a volume while another pod of the same workload uses that volume on another node.
 
 use super::problems::WorkloadRef;
 use super::references::Existing;

@@ -14,11 +14,12 @@ use serde_json::{Value, json};
 
 const RELEASE_NAME: &str = "meta.helm.sh/release-name";
 
-/// The objects that Helm may create: all except CRDs that other users of the cluster have installed. Objects that
-/// Gauntlet created earlier are handed over to the Helm release.
+/// Returns the objects that Helm may create. CRDs that other users of the cluster have installed are left out. Objects
+/// that Gauntlet created earlier are annotated as part of the Helm release.
 ///
 /// # Errors
-/// On a shared cluster, an object is not the run's or was not confirmed.
+/// On a shared cluster, an object belongs to another owner or is outside the run's namespaces. Or a cluster-scoped
+/// object was not among those that the user confirmed.
 pub(super) async fn admitted(
     access: &Access,
     run: &str,
@@ -70,9 +71,9 @@ pub(super) async fn admitted(
     Ok(admitted)
 }
 
-/// Whether an existing object has to be annotated as part of this release, so that Helm does not refuse it. That is so
-/// if Gauntlet applied the object itself, or if the object belongs to a release of another name, which can happen
-/// because Gauntlet names releases after their charts.
+/// Whether an existing object has to be annotated as part of this release, so that Helm does not refuse it. This is
+/// needed if Gauntlet applied the object itself, or if the object belongs to a release of another name. The name can
+/// differ because Gauntlet names releases after their charts.
 fn needs_handover(found: &DynamicObject, release: &str) -> bool {
     match found.annotations().get(RELEASE_NAME) {
         Some(owner) => owner != release,

@@ -17,7 +17,7 @@ use tokio::sync::Mutex;
 /// The maximum nesting of dependencies in other directories, which guards against cycles.
 const MAX_DEPTH: u8 = 8;
 
-/// The directory with the links to a chart, below Helm's own.
+/// The subdirectory of Helm's working directory that holds the symlinks to a chart's files.
 const LINKED: &str = "chart";
 
 /// A chart's path or name, its repository and its version.
@@ -89,7 +89,7 @@ fn link(chart: &Path, directory: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Packs the linked chart. Errors have the paths of the original.
+/// Packs the chart from the symlinks that [`link`] has created. Error messages name the chart's original paths.
 async fn package(helm: &Confined, chart: &Path) -> Result<Vec<u8>, Error> {
     let linked = helm.directory().join(LINKED);
     let arguments: Vec<OsString> = vec!["package".into(), "--destination=archive".into(), linked.clone().into()];

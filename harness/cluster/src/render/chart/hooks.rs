@@ -1,4 +1,4 @@
-//! What the annotations of an object say about it as a Helm hook. Does no I/O.
+//! Interprets the Helm hook annotations of an object. Does no I/O.
 
 use serde_json::Value;
 

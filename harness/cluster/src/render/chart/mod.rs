@@ -1,7 +1,7 @@
 //! Helm charts. `helm template` renders a chart for planning and for `lint`; on a cluster, Helm renders it again.
 //!
-//! - `archive`: from a chart's name to its content, with its dependencies
-//! - `remote`: charts of repositories; `credentials`: the caller's settings for those
+//! - `archive`: loads a chart and its dependencies as one archive
+//! - `remote`: fetches charts from repositories; `credentials`: the caller's logins for those repositories
 //! - `discovery`: the version and the APIs that `helm template` sees
 //! - [`command`]: Helm on a cluster; `admission`: what it may create there; `capabilities`: the APIs that it sees
 //! - [`hooks`]: when a hook exists; `post_renderers`: kustomizations of Helm's output
@@ -86,7 +86,7 @@ pub struct Package {
     options: Vec<String>,
     post_renderers: Vec<Value>,
     api_versions: Vec<String>,
-    /// What Helm creates at the installation. Namespaces are not among them: the run creates those beforehand.
+    /// The objects that Helm creates during the installation, except Namespaces, which the run creates beforehand.
     pub objects: Vec<Value>,
     /// The content of `crds/`. Post-renderers never see these objects, so the run applies them itself.
     pub definitions: Vec<Value>,
@@ -107,7 +107,7 @@ impl Package {
         self.namespace.as_deref().unwrap_or("default")
     }
 
-    /// The files of values and `--set`, as Helm merges them.
+    /// The values from the values files and from `--set`, merged by Helm.
     ///
     /// # Errors
     /// Helm fails.
@@ -115,7 +115,8 @@ impl Package {
         let helm = Confined::new("helm")?;
         let mut arguments = ["install", "--dry-run=client", "--output=json"].map(OsString::from).to_vec();
         arguments.extend(self.arguments(&helm)?);
-        // This command takes no `--api-versions`, which templates may need. So an empty chart replaces the archive.
+        // `helm install` has no `--api-versions`, without which the chart's templates may fail. Only the values are
+        // needed here, so pass an empty chart in place of the archive.
         helm.write("empty/Chart.yaml", "{apiVersion: v2, name: empty, version: 1.0.0}")?;
         arguments.pop();
         arguments.push("./empty".into());
@@ -123,7 +124,7 @@ impl Package {
         Ok(serde_json::from_str::<Value>(&release).with_context(|| "cannot read the output of helm")?["config"].take())
     }
 
-    /// These objects as `helm install --namespace` places them.
+    /// Gives the release's namespace to namespaced objects that set none, as `helm install --namespace` does.
     fn placed(&self, objects: Vec<Value>) -> Vec<Value> {
         let all = Manifest::rendered(&[self.definitions.clone(), objects].concat());
         with_default_namespace(all, self.namespace.as_deref())
@@ -324,7 +325,7 @@ pub(super) fn message(stderr: &[u8]) -> String {
     error.replace("Use --debug flag to render out invalid YAML", "").trim().to_owned()
 }
 
-/// The one file that Helm has written into a directory below its own.
+/// Reads the only file that Helm has written into this subdirectory of its working directory.
 fn only_file(helm: &Confined, directory: &str) -> Result<Vec<u8>, Error> {
     let first = || std::fs::read_dir(helm.directory().join(directory))?.next().ok_or(std::io::ErrorKind::NotFound)?;
     helm.read(&first().with_context(|| "cannot find the archive that helm has made")?.path())
@@ -346,7 +347,8 @@ fn written(log: &str, read: impl Fn(&str) -> Result<Vec<u8>, Error>) -> Result<S
         files.insert(file, text.split(header.as_str()).skip(1).map(|body| format!("{header}{body}")).collect());
     }
     let mut text: String = order.into_iter().filter_map(|file| files.get_mut(file)?.pop_front()).collect();
-    // A template may print such a header itself.
+    // A template may print a `# Source:` header itself. Its file then splits into more parts than the log lists, so
+    // append the remaining parts.
     text.extend(files.into_values().flatten());
     Ok(text)
 }

@@ -8,7 +8,7 @@ use gauntlet_core::contract::model::LoadRestrictor;
 use gauntlet_core::error::WithContext;
 use serde_json::{Value, json};
 
-/// The objects after each of these kustomizations, which are mappings without resources.
+/// Applies the kustomizations to the objects, one after the other. The kustomizations list no `resources` themselves.
 pub(super) async fn changed(objects: Vec<Value>, kustomizations: &[Value]) -> Result<Vec<Value>, Error> {
     if kustomizations.is_empty() {
         return Ok(objects);
@@ -31,7 +31,8 @@ pub(super) async fn changed(objects: Vec<Value>, kustomizations: &[Value]) -> Re
     Ok([hooks, objects].concat())
 }
 
-/// As [`changed`]. An object keeps its template unless it is renamed.
+/// Like [`changed`], for documents. Each object stays attributed to the template that produced it, unless a
+/// kustomization renames the object.
 pub(super) async fn changed_documents(all: Vec<Document>, kustomizations: &[Value]) -> Result<Vec<Document>, Error> {
     if kustomizations.is_empty() {
         return Ok(all);
