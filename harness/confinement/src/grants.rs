@@ -1,7 +1,8 @@
 //! The paths that this process may read as input, and may let a renderer read.
 //!
-//! Only what the caller has named is granted, and temporary directories that Gauntlet has filled.
-//! **Never pass a path from a repository to a function that allows it.** No grant includes a `.git` below it.
+//! Only two kinds of paths are granted: paths that the user has named, and temporary directories that Gauntlet has
+//! filled. **Never grant a path that was read from a repository.** A grant never covers a `.git` below the granted
+//! path.
 
 use crate::repository::{GIT, enclosing_root, repository_of, repository_of_symlink};
 use gauntlet_core::Error;

@@ -1,4 +1,5 @@
-//! What happens on a kernel that cannot confine a program: one warning, or an error if the caller asks for that.
+//! Handles kernels that cannot confine programs. Gauntlet prints one warning, or fails if the user requires
+//! confinement.
 
 pub use embedded_sandbox::Network;
 
@@ -20,7 +21,7 @@ pub fn require() -> Result<(), Error> {
         .hint("use Linux 6.7 or later with Landlock enabled, or leave the option out for input that you trust"))
 }
 
-/// Prints one line, the first time that the kernel cannot confine a program with this network.
+/// Prints a warning if the kernel cannot confine a program with this network access. The warning is printed only once.
 pub fn warn_if_unconfined(network: Network) {
     static WARNED: Once = Once::new();
     if let Some(missing_feature) = lacking(network) {

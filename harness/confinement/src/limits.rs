@@ -1,4 +1,5 @@
-//! The limits of time, memory and output of a confined program: a few lines of input can ask for any amount of each.
+//! Limits the time, memory and output of a confined program. Without limits, a few lines of malicious input could use
+//! any amount of each.
 
 use gauntlet_core::duration::HumanDuration;
 use rustix::process::{
@@ -77,8 +78,8 @@ impl Limits {
     /// No process could be started, or its output cannot be read.
     pub(crate) async fn output(self, mut command: Command) -> io::Result<Result<Output, Exceeded>> {
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
-        // Keep the pipes open until the child is killed. If it exited on a closed pipe, its descendants could not be
-        // found.
+        // Keep the pipes open until the child is killed. A closed pipe could make the child exit early, and its
+        // descendants could then no longer be found and killed.
         let mut stdout = child.stdout.take();
         let mut stderr = child.stderr.take();
         let ended = async {

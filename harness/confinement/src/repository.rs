@@ -8,8 +8,8 @@ pub(crate) const GIT: &str = ".git";
 /// The root of the repository that contains a path, with symlinks resolved. `None` if the path does not exist.
 ///
 /// The root is the git checkout that contains the path. Without a checkout, it is the working directory if that
-/// contains the path, and otherwise the path's own directory. The home directory and the temporary directory count only
-/// if they are named themselves.
+/// contains the path, and otherwise the path's own directory. The home directory or the temporary directory is the root
+/// only if `named` is that directory itself.
 ///
 /// A symlink inside a repository is untrusted even if the caller names it, since a pull request can replace `deploy`
 /// with a symlink to anywhere. So the result is the repository that contains the symlink, not the repository of its
@@ -63,8 +63,8 @@ pub fn checkout_of(path: &Path) -> Option<PathBuf> {
     path.canonicalize().ok()?.ancestors().find(|directory| directory.join(GIT).exists()).map(Path::to_owned)
 }
 
-/// The outermost checkout that has this one as a submodule. A submodule counts as part of its superproject, whose
-/// commit selects it.
+/// The outermost checkout that contains `checkout` as a submodule, or else `checkout` itself. A submodule counts as
+/// part of its superproject, because the superproject's commit decides the submodule's content.
 fn with_superprojects(checkout: PathBuf) -> PathBuf {
     let is_submodule = std::fs::read_to_string(checkout.join(GIT)).is_ok_and(|text| text.contains("/modules/"));
     checkout.parent().filter(|_| is_submodule).and_then(checkout_of).map_or(checkout, with_superprojects)
