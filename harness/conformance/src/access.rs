@@ -1,4 +1,4 @@
-//! Conformance of Ingresses and monitoring.
+//! Compares the Ingresses and the monitoring configuration in the manifests with the contract.
 
 use super::{Comparison, Context, identity, promql};
 use gauntlet_core::check::{CheckResult, Subject};
@@ -73,7 +73,7 @@ fn compare_ingress(context: &Context<'_>, promised: &Ingress) -> Comparison {
     comparison
 }
 
-/// Whether a backend's Service sends to the route's port of its workload.
+/// Whether an Ingress backend leads, through its Service, to the workload and the port that the contract's route names.
 fn leads_to(context: &Context<'_>, ingress: &Manifest, backend: &Value, route: &Route) -> bool {
     let Some(service) = backend["name"].as_str().and_then(|name| context.object("Service", ingress.namespace(), name))
     else {

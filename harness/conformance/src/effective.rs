@@ -1,4 +1,5 @@
-//! An object as it takes effect: with what its pods inherit and import, and with port names resolved.
+//! Computes the *effective* form of an object. That form includes the settings that its containers inherit or import,
+//! such as variables from ConfigMaps, and has port names resolved.
 //!
 //! The API server's own defaults are not known here. [`add_defaults`] takes them from its answer.
 
@@ -107,7 +108,7 @@ fn add_implied_to_pod(context: &Context<'_>, namespace: &str, pod: &mut Value) {
     }
 }
 
-/// A probe can name only the ports of its own container.
+/// Resolves the port names in a container's probes. A probe can name only the ports of its own container.
 fn resolve_probes(container: &mut Value) {
     let ports: BTreeMap<String, u16> = container_ports(container).collect();
     for pointer in
@@ -162,8 +163,8 @@ fn add_variables(context: &Context<'_>, namespace: &str, container: &mut Value) 
     append(container, "env", imported.into_values().collect());
 }
 
-/// Adds fields whose effect the object achieves by other means. Such fields can satisfy a required field, but never
-/// count as a forbidden one.
+/// Adds fields whose effect the object achieves by other means. For example, pod anti-affinity also counts as a
+/// topology spread constraint. Such fields can satisfy a required field, but never count as a forbidden one.
 pub fn add_implied(context: &Context<'_>, manifest: &Manifest, object: &mut Value) {
     if let Some(pod) = spec_path(object).and_then(|path| object.pointer_mut(path)) {
         let anti_affinity = &pod["affinity"]["podAntiAffinity"];
@@ -178,7 +179,8 @@ pub fn add_implied(context: &Context<'_>, manifest: &Manifest, object: &mut Valu
     }
 }
 
-/// Policies that select the same pods add up, so this replaces the rules in `spec` with those of all such policies.
+/// Replaces the rules in `spec` with the rules of all NetworkPolicies that select the same pods, since such policies
+/// add up.
 fn add_policies(context: &Context<'_>, policy: &Manifest, spec: &mut Value) {
     let selected = |policy: &Manifest| -> Vec<&str> {
         let selector = &policy.object["spec"]["podSelector"];

@@ -1,4 +1,5 @@
-//! Finds the objects that a contract entry refers to: by name, or else by doing the same job under another name.
+//! Finds the objects in the manifests that a contract entry refers to. If no object has the entry's name, an object
+//! with the same purpose can match, such as a PDB that selects the same pods.
 
 use super::matching::Matching;
 use super::promql;
@@ -10,7 +11,8 @@ use gauntlet_core::manifests::selector::selects;
 use gauntlet_core::manifests::{Manifest, Manifests, entries, list, target_port};
 use serde_json::{Value, json};
 
-/// Kinds that no object refers to by name, each with the field of its `spec` that says what it applies to.
+/// Kinds whose names do not matter, because no other object refers to them. Each kind is listed with the field of its
+/// `spec` that selects its target.
 const TARGET_FIELDS: [(&str, &str); 6] = [
     ("HorizontalPodAutoscaler", "scaleTargetRef"),
     ("NetworkPolicy", "podSelector"),
@@ -20,8 +22,9 @@ const TARGET_FIELDS: [(&str, &str); 6] = [
     ("ServiceMonitor", "selector"),
 ];
 
-/// The objects that an entry refers to. An object with another name counts only if no entry names that object, and the
-/// contract says what it applies to.
+/// The objects that an entry refers to. If no object has the entry's name, an object with another name matches if it
+/// has the target that the contract states, such as the same selector. An object that another entry names never matches
+/// in this way.
 pub fn objects<'a>(
     deployment: OverlayContract<'_>,
     manifests: &Manifests<'a>,
@@ -97,7 +100,8 @@ pub(super) fn rules_for<'a>(ingress: &'a Manifest, host: Option<&str>) -> Vec<&'
     if exact_matches.is_empty() { rules_matching(dns::matches_host) } else { exact_matches }
 }
 
-/// The ServiceMonitors that scrape a target's port, each with its endpoint. The one with the promised names is first.
+/// The ServiceMonitors that scrape a target's port, each with the endpoint that does so. A monitor whose name and port
+/// name are those in the contract comes first.
 pub(super) fn scrapes<'a>(manifests: &Manifests<'a>, target: &Target) -> Vec<(&'a Manifest, &'a Value)> {
     let Some(workload) = manifests.workloads.iter().find(|workload| workload.name == target.workload.value) else {
         return vec![];
@@ -148,7 +152,8 @@ pub(super) fn alert<'a>(manifests: &Manifests<'a>, promised: &Alert) -> Option<&
     candidates.min_by_key(|rule| (!has_promised_name(rule), rule["labels"]["severity"] != promised.severity.as_str()))
 }
 
-/// The promised monitoring, with the names that its ServiceMonitors and alerts have in the manifests.
+/// A copy of the contract's monitoring section, in which ServiceMonitors and alerts have their names from the
+/// manifests.
 pub fn monitoring(manifests: &Manifests<'_>, promised: &Monitoring) -> Monitoring {
     let mut found = promised.clone();
     for target in found.targets.iter_mut().filter(|target| target.found_by == Discovery::Monitor) {

@@ -7,7 +7,7 @@
 //! - [`access`]: ingresses and monitoring
 //! - [`objects`]: fields of single objects, in their [`effective`] form and by [`matching`] their meaning
 //! - [`identity`]: which objects an entry is about
-//! - [`secrets`]: whether pods use the Secrets that the document lists
+//! - [`secrets`]: whether pods use the Secrets that the contract lists
 //! - [`plain_text`]: whether secret values appear outside of Secrets
 //! - [`rights`]: what service accounts may do
 
@@ -81,7 +81,8 @@ pub fn too_few_replicas(scenario: &str, deployment: OverlayContract<'_>, objects
     workload::too_few_replicas(&Context { scenario, deployment, manifests: &Manifests::new(&all) })
 }
 
-/// Compares the `resources` that admission gave a container without any with the defaults in an item of a LimitRange.
+/// Checks that admission gave a container the defaults from an `item` of a LimitRange. `resources` belongs to an
+/// admitted container that had declared no resources itself.
 pub fn admitted_resources(check: &Check, item: &Value, resources: &Value) -> CheckResult {
     let mut comparison = Comparison::default();
     for (defaults, field) in [("defaultRequest", "requests"), ("default", "limits")] {
@@ -104,7 +105,7 @@ impl<'a> Context<'a> {
         self.manifests.find(kind, namespace, name).map(|manifest| &manifest.object)
     }
 
-    /// A check of the manifests. `None` if the contract names no promise of this overlay.
+    /// Creates a check under `promise`. `None` if there is no promise, or if it does not apply to this overlay.
     fn check(&self, name: CheckKind, subject: Subject, promise: Option<&Ref>) -> Option<Check> {
         let promise = promise.filter(|promise| self.deployment.is_promised(promise))?;
         Some(Check::new(self.scenario, name, promise.as_str()).about(subject).when(Situation::NoFault))

@@ -156,8 +156,8 @@ impl<'a> Matching<'a> {
         }
     }
 
-    /// Whether these are selectors with the same meaning: in any cluster, or for the workloads of
-    /// the object's namespace.
+    /// Whether two selectors mean the same. They do if they require the same labels. Selectors for pods in the object's
+    /// own namespace also do if they select the same workloads.
     pub fn selects_the_same(self, path: &str, expected: &Value, found: &Value) -> bool {
         // Without its first letter, the suffix matches both `selector` and keys such as `podSelector`.
         if !path.ends_with("elector") || !found.is_object() {
@@ -201,7 +201,7 @@ pub fn below(path: &str, key: &str) -> String {
     if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") }
 }
 
-/// Whether only the author of a manifest fills this field, so that no API server has to be started for it.
+/// Whether an API server never fills in this field. Such a field can be compared without starting a server.
 fn is_never_defaulted(path: &str) -> bool {
     path.split('.').any(|key| ["data", "stringData", "annotations"].contains(&key))
         || ["spec.minAvailable", "spec.maxUnavailable"].contains(&path)
@@ -247,7 +247,8 @@ fn single_rules(rules: &[Value], keys: &[&str]) -> Option<Vec<Value>> {
     (rules.len() < MAX_RULES).then(|| distinct.map(|(_, rule)| rule.clone()).collect())
 }
 
-/// Whether each of `count` expected items fits a found item of its own: a bipartite matching, by augmenting paths.
+/// Whether each of `count` expected items can be paired with a different found item that it fits. This is a bipartite
+/// matching, computed with augmenting paths.
 fn can_be_paired(count: usize, fits: &dyn Fn(usize, usize) -> bool) -> bool {
     fn assign(
         wanted: usize,

@@ -90,7 +90,8 @@ fn requested(workload: &Workload<'_>) -> Capacity {
     Capacity { cpu: sum("cpu"), memory: sum("memory") }
 }
 
-/// The pods that fit on no node when the largest are placed first: by memory, or by CPU if that leaves fewer.
+/// The pods that fit on no node when the largest pods are placed first. Pods are sorted once by memory and once by CPU,
+/// and the order that leaves fewer pods unplaced is used.
 fn unschedulable<'a>(pods: &[(&'a str, Capacity)], nodes: &[Capacity]) -> Vec<&'a str> {
     let sizes: [fn(&Capacity) -> f64; 2] = [|capacity| capacity.memory, |capacity| capacity.cpu];
     let unplaced = sizes.map(|size| {

@@ -117,8 +117,8 @@ fn compare_objects(
     comparison
 }
 
-/// Whether an object has forbidden fields, as written or in effect. If `forbidden` contains `null`, which means an
-/// absent field, only the effective object counts.
+/// Whether an object has forbidden fields, either as written or in its effective form. A `null` in `forbidden` stands
+/// for an absent field. If `forbidden` contains one, only the effective form is checked.
 fn has_forbidden_fields(context: &Context<'_>, matching: Matching<'_>, forbidden: &Value) -> bool {
     matching.matches("", forbidden, &effective::object(context, matching.manifest))
         || (!nested(forbidden).any(Value::is_null) && matching.matches("", forbidden, &matching.manifest.object))
@@ -183,7 +183,8 @@ struct Fields<'a> {
 }
 
 impl Fields<'_> {
-    /// Compares field by field, so that a difference names its field. `found` is the value as stated and in effect.
+    /// Compares field by field, so that each difference names its field. `found` holds two forms of the value, as
+    /// stated and as it takes effect, and either may match.
     fn compare(&mut self, path: &str, expected: &Value, found: [&Value; 2], matching: Matching<'_>) {
         let is_one_field = matching.is_selector_of_pdb(path) || matching.selects_the_same(path, expected, found[0]);
         if let Some(fields) = expected.as_object().filter(|_| !is_one_field) {

@@ -1,4 +1,5 @@
-//! Whether the quotas under `objects` have room for the maximum of the promised autoscalers.
+//! Checks that the ResourceQuotas which the contract lists under `objects` allow its autoscalers to reach their maximum
+//! number of replicas.
 
 use super::{Comparison, Context, identity};
 use gauntlet_core::check::{CheckResult, Subject};
@@ -35,8 +36,8 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     results.collect()
 }
 
-/// Whether a quota has room for the maximum of all autoscalers in its namespace at once: one result for each counted
-/// resource, under the promise of the first such autoscaler.
+/// Checks that a quota allows all autoscalers in its namespace to reach their maximum at the same time. Returns one
+/// result for each resource that the quota limits. The results belong to the promise of the first of these autoscalers.
 fn at_maximum(context: &Context<'_>, quota: &Manifest, name: &str) -> Vec<CheckResult> {
     let mut autoscalers = context.deployment.autoscalers();
     let first = autoscalers.find(|scaler| scaler.workload.namespace.value == quota.namespace());

@@ -26,8 +26,8 @@ pub fn check(context: &Context<'_>) -> Vec<CheckResult> {
     listed.chain(check_unlisted(context)).chain(check_other_overlays(context)).collect()
 }
 
-/// Workloads that are deployed although the contract lists them only for other overlays. Each fails its promise, if
-/// that promise also applies to this overlay.
+/// Finds workloads that are deployed in this overlay, although the contract lists them only for other overlays. Returns
+/// a failed result for each, if the workload's promise also applies to this overlay.
 fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     let deployment = context.deployment;
     let mut results = Vec::new();
@@ -54,7 +54,7 @@ fn check_other_overlays(context: &Context<'_>) -> Vec<CheckResult> {
     results
 }
 
-/// Checks workloads that the contract does not list, if it has a security context for them.
+/// Checks the workloads that the contract does not list, if the contract states security settings for such workloads.
 fn check_unlisted(context: &Context<'_>) -> Vec<CheckResult> {
     let all = declared::workloads(context.manifests).into_iter();
     let is_listed = |found: &Workload<'_>| {
@@ -275,8 +275,8 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload
     comparison
 }
 
-/// Compares the capabilities that a container drops and adds. A cluster may withhold added ones, so that its running
-/// pods do not show them.
+/// Compares the capabilities that a container drops and adds. The manifests are checked because a cluster may withhold
+/// added capabilities, which its running pods then do not show.
 fn compare_capabilities(comparison: &mut Comparison, promised: &Security, container: &str, found: &Value) {
     let listed = |key| list(found, key).filter_map(Value::as_str);
     let has = |key, capability: &str| listed(key).any(|name| name == capability || name == "ALL");
