@@ -1,4 +1,5 @@
-//! Network addresses as settings write them, and the Services that their host names mean.
+//! Parses network addresses in settings, such as URLs and `host:port`, and finds the Services that their host names may
+//! refer to.
 
 use crate::dns;
 
