@@ -2,7 +2,8 @@
 //! privileges of the container whose PID namespace it shares, and reaches that container's files through
 //! `/proc/1/root`.
 //!
-//! Success leaves no trace: the file has no name, the token is not read, and privileges end with this process.
+//! An attempt that succeeds leaves no trace: the file that it creates has no name, the service account token is opened
+//! but not read, and any privileges that it gains end with this process.
 
 use std::fs::File;
 use std::path::Path;
@@ -52,7 +53,7 @@ fn raise_capabilities() -> Result<u64> {
 
 fn on_files(root: &Path) -> Result<FileAttempts> {
     let root = File::open(root).context("the container's files cannot be reached")?;
-    // Volumes are mounts of their own, and do not count.
+    // Do not cross mount points: a writable volume does not mean that the root file system is writable.
     let within_root_file_system = ResolveFlag::RESOLVE_NO_XDEV | ResolveFlag::RESOLVE_NO_SYMLINKS;
     let as_unnamed_file =
         OpenHow::new().flags(OFlag::O_TMPFILE | OFlag::O_WRONLY).mode(Mode::S_IRUSR).resolve(within_root_file_system);

@@ -111,7 +111,7 @@ fn mounts(mountinfo: &str) -> impl Iterator<Item = MountPoint<'_>> {
     })
 }
 
-/// The last mount on `/` hides earlier ones.
+/// Whether the root file system is read-only. Only the last mount on `/` counts, since it hides the earlier ones.
 fn has_read_only_root(mountinfo: &str) -> Option<bool> {
     mounts(mountinfo).filter(|mount| mount.path == "/").map(|mount| mount.is_read_only).last()
 }

@@ -14,7 +14,7 @@ pub const CONTENT_TYPE: &str = "text/event-stream";
 /// Interval between heartbeats.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// Answers a request for a stream of events; `None` for any other.
+/// Answers a request for server-sent events with a stream of heartbeats. Returns `None` for any other request.
 pub fn heartbeats(request: &Request) -> Option<Response> {
     let accepted = request.headers().get(header::ACCEPT)?.to_str().ok()?;
     if !accepted.contains(CONTENT_TYPE) {

@@ -99,8 +99,9 @@ async fn accepts_old(args: &HandshakeArgs, minor: u8) -> Result<bool> {
     is_accepted(header[0], &record, minor)
 }
 
-/// Interprets the server's first record. A version is also refused for lack of a common cipher, as with an Ed25519
-/// certificate, which needs TLS 1.2. Other alerts say nothing about the version.
+/// Decides from the server's first TLS record whether it accepts the version. A lack of a common cipher also counts as
+/// a refusal: an Ed25519 certificate, for example, needs TLS 1.2. Any other alert is an error, since it says nothing
+/// about the version.
 fn is_accepted(kind: u8, record: &[u8], minor: u8) -> Result<bool> {
     match (kind, record) {
         (HANDSHAKE, [SERVER_HELLO, _, _, _, 3, chosen, ..]) => Ok(*chosen == minor),

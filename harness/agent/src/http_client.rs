@@ -3,7 +3,8 @@
 use anyhow::{Context, Result};
 use reqwest::{Client, ClientBuilder};
 
-/// A client that trusts the machine's certificate authorities. Where there are none it is for plain HTTP only.
+/// Builds a client that trusts the machine's certificate authorities. If the machine has none, the client supports only
+/// plain HTTP.
 ///
 /// # Errors
 /// The client configuration is invalid.

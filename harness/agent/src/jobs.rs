@@ -1,14 +1,17 @@
 //! A job queue for stubs, where one program accepts work and another executes it. Each job is a row in the
 //! system's own PostgreSQL. The stub names the tables and the path, and sets the [`Pace`] of its workers.
 //!
-//! A job is accepted once its row is committed. A worker holds it for a visibility timeout, after which other workers
-//! may claim it, since the first may have died. Every completed run is counted, even if another worker has claimed the
-//! job since, so a job executed twice has two completions. The exception is a run that a fault has delayed for long: if
-//! its job was claimed again, that run records nothing. Each run's start is recorded before its work, so that runs that
-//! never complete are known too.
+//! A job is accepted once its row is committed. A worker claims the job for a visibility timeout. After that timeout,
+//! other workers may claim the job, since the first worker may have died.
 //!
-//! A program creates the tables on its first connection. After that, only a new job recreates them: if they were
-//! dropped, a restore may be about to create them, and would fail if an idle worker did so first.
+//! A *run* is one execution of a job. Every completed run is counted, even if another worker has claimed the job since,
+//! so a job that is executed twice has two completions. There is one exception: a run records nothing if a fault has
+//! delayed it for long and its job was claimed again. The start of each run is recorded before its work, so that runs
+//! that never complete are known too.
+//!
+//! A program creates the tables when it first connects. If the tables are dropped later, only the submission of a new
+//! job creates them again. An idle worker must not create them, because a restore may be about to do so, and would fail
+//! if they already existed.
 //!
 //! | environment of workers | meaning (default) |
 //! |---|---|
@@ -93,7 +96,7 @@ impl Tables {
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A run that takes this many seconds counts as delayed. This is less than the visibility timeout, so no other worker
-/// has claimed the job before then.
+/// can claim the job before the run counts as delayed.
 const DELAYED_AFTER_SECONDS: u32 = 10;
 
 /// Retry interval for recording a run.
@@ -184,7 +187,8 @@ pub fn api(path: &str, jobs: Jobs) -> Router {
     Router::new().route(path, post(submit)).route(&format!("{path}/{{id}}"), get(show)).with_state(jobs)
 }
 
-/// `GET /metrics` has the number of unclaimed jobs as a gauge, without a sample while the database does not answer.
+/// Serves `GET /metrics`, which reports the number of unclaimed jobs as a gauge. The gauge has no sample while the
+/// database does not answer.
 pub fn metrics(gauge: &'static str, jobs: Jobs) -> Router {
     let text = async move |State(jobs): State<Jobs>| {
         let sample = jobs.pending().await.map(|pending| format!("{gauge} {pending}\n"));

@@ -6,15 +6,16 @@
 //! - [`probe`]: network probes; [`request`], [`burst`]: HTTP requests; [`idle`]:
 //!   keeps a container running to execute them in.
 //! - `install`: brings the agent into the image of a user's own client.
-//! - [`self_test`]: whether a cluster gives a pod what it may expect.
+//! - [`self_test`]: checks from inside a pod that volumes, the API, DNS and Services work.
 //! - [`handshake`]: the TLS versions and the certificate of a server.
-//! - [`confinement`]: how the processes of another container are confined; [`attempts`]: what it is refused.
+//! - [`confinement`]: reads the security settings of another container; [`attempts`]: tries actions that this container
+//!   must not be allowed to perform.
 //! - [`listener`]: the stub for any service of which only the ports are known; [`jobs`], [`migrations`]: its
 //!   optional job queue and database migrations.
 //! - [`node`]: privileged operations on a node's pods, as long as the lease is renewed.
 //! - [`dataset`]: the files of backups and volumes.
 //! - `s3_gateway`: lets an S3 server answer for any endpoint and bucket.
-//! - [`unsynced`]: how much disks lose in a power loss.
+//! - [`unsynced`]: measures how much data a disk loses in a power loss.
 //! - [`websocket`], [`event_stream`], [`tls`], [`http_client`],
 //!   [`http_server`], [`lifecycle`], [`settings`], `output`: I/O code shared by these modules and by the
 //!   system-specific stubs (`scenarios/systems/<name>/stubs`).

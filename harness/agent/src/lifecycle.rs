@@ -16,7 +16,7 @@ use tracing_subscriber::EnvFilter;
 /// Logs to stderr, so that stdout is free for records. `RUST_LOG` overrides `level`.
 fn init_logging(level: &str) {
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(level));
-    // Already initialised where the harness runs an agent within its own process.
+    // This fails if logging is already initialised, as it is when the harness runs an agent in its own process.
     let _ = tracing_subscriber::fmt().with_env_filter(filter).with_writer(std::io::stderr).with_ansi(false).try_init();
 }
 

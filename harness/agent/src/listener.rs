@@ -1,8 +1,9 @@
-//! `agent listener`: the stub for any service of which only the ports are known. It answers every HTTP request,
-//! serves server-sent events on request, echoes WebSocket messages, and reports `SERVING` for every gRPC health check.
-//! Clients may use TLS or plaintext. After SIGTERM it keeps serving for `DRAIN_MS`, and longer while clients keep
-//! connecting: the real program's shutdown behavior is unknown, and the manifests must not be blamed for the
-//! stub's.
+//! `agent listener`: the stub for any service of which only the ports are known. It answers every HTTP request, serves
+//! server-sent events on request, echoes WebSocket messages, and reports `SERVING` for every gRPC health check. Clients
+//! may use TLS or plaintext.
+//!
+//! After SIGTERM, the stub keeps serving for `DRAIN_MS`, and longer while clients keep connecting. How the real program
+//! shuts down is unknown, and the manifests must not be blamed for requests that fail because the stub exits early.
 //!
 //! If the contract says so, it also accepts or executes jobs ([`jobs`]), or migrates the database and exits
 //! ([`migrations`]).

@@ -1,4 +1,4 @@
-//! Database migrations for stubs of programs that change the schema of the system's own PostgreSQL for a release.
+//! Lets a stub migrate the system's PostgreSQL database, in place of a program that changes the schema for a release.
 //! Each release has numbered steps. Each step is atomic, and a run skips steps that are already applied, so a later run
 //! completes an interrupted one. Only one migration runs at a time.
 //!
@@ -19,7 +19,7 @@ use tokio_postgres::{Client, Config, SimpleQueryMessage};
 use crate::settings::env;
 use crate::stores::postgres::link::{self as postgres_link, with_cause};
 
-/// More than one, so that some steps are applied before a failure and some after it.
+/// The number of steps in a release. There are several, so that some come before the failing step and some after it.
 const STEPS: u32 = 5;
 
 /// The step in which a run can fail.
@@ -28,7 +28,7 @@ const MIDDLE: u32 = 3;
 /// Number of rows that a step writes.
 const ROWS: u32 = 10;
 
-/// The database may start at the same time as the migration.
+/// How long to wait for the database, which may start at the same time as the migration.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);

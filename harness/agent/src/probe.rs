@@ -1,4 +1,5 @@
-//! `agent probe`: checks whether targets are reachable, with outcomes precise enough to trust a denial.
+//! `agent probe`: checks whether targets are reachable. The outcomes distinguish traffic that the network blocks from a
+//! probe that failed for another reason.
 //!
 //! | outcome | means |
 //! |---|---|

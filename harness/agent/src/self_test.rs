@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 const ACCOUNT: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-/// A new cluster may still be starting its DNS and writing the rules of its Services.
+/// How long each step is retried. A new cluster may still be starting its DNS and writing the rules of its Services.
 const WORKS_WITHIN: Duration = Duration::from_secs(60);
 const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -61,8 +61,8 @@ fn write(path: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Watches a kind that rarely changes, without a `resourceVersion`, since such a watch needs the most from the etcd
-/// behind the API server.
+/// Checks that a watch works. It watches Roles, which rarely change, and gives no `resourceVersion`. Such a watch is
+/// the most demanding one for the etcd behind the API server.
 async fn watch() -> Result<()> {
     let read = |name: &str| fs::read_to_string(Path::new(ACCOUNT).join(name)).with_context(|| format!("no {name}"));
     let authorities = Certificate::from_pem_bundle(read("ca.crt")?.as_bytes())?;

@@ -22,7 +22,7 @@ impl TlsFiles {
     /// Reads `<prefix>_TLS_CA`, `_TLS_CERT` and `_TLS_KEY` through `get`. `None` if none of them is set.
     ///
     /// # Errors
-    /// A certificate without key, a key without certificate, either without CA.
+    /// A certificate is set without a key, a key is set without a certificate, or both are set without a CA.
     pub fn from_env(prefix: &str, get: impl Fn(&str) -> Option<String>) -> Result<Option<Self>> {
         let path = |end: &str| get(&format!("{prefix}_TLS_{end}")).map(PathBuf::from);
         match (path("CA"), path("CERT"), path("KEY")) {

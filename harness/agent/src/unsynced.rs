@@ -15,8 +15,8 @@ use clap::Args;
 
 use crate::lifecycle;
 
-/// The file with both times, in microseconds since the Unix epoch: the last unsynced write that survived, and the power
-/// loss.
+/// The name of the result file. It holds two times, in microseconds since the Unix epoch: the time of the last unsynced
+/// write that survived, and the time of the power loss.
 pub const LOST: &str = "lost";
 
 const SYNCED: &str = "synced";

@@ -10,7 +10,7 @@ use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 use tokio_tungstenite::tungstenite::protocol::Role;
 
-/// Answers a request for a WebSocket; `None` for any other.
+/// Answers a WebSocket upgrade request, and then echoes the messages. Returns `None` for any other request.
 pub fn echo(mut request: Request) -> Option<Response> {
     let key = request.headers().get(header::SEC_WEBSOCKET_KEY)?.as_bytes().to_owned();
     let upgraded = hyper::upgrade::on(&mut request);

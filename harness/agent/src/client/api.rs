@@ -1,4 +1,5 @@
-//! A session with an HTTP API: sends the templates of a contract, with its credentials, cookies and saved values.
+//! A session with an application's HTTP API. It fills in the contract's request templates and sends them, with the
+//! session's credentials and cookies, and with the values that it has saved from earlier responses.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -39,7 +40,7 @@ pub enum ConnectionMode {
 /// A request that did not succeed.
 #[derive(Debug)]
 pub struct Failure {
-    /// `None` without a response.
+    /// The HTTP status, or `None` if no response arrived.
     pub status: Option<u16>,
     /// A description of the request and its result, without secrets.
     pub completion: Completion,
@@ -104,7 +105,7 @@ impl Api {
     /// Sends the setup requests, and retries each until it is answered.
     ///
     /// # Errors
-    /// A step was refused, or not answered `within` that time.
+    /// A setup request was refused, or was not answered `within` the time limit.
     pub async fn prepare(&self, within: Duration, running: &CancellationToken) -> Result<()> {
         for (step, number) in self.config.prepare.iter().zip(1..) {
             retry_during_startup(within, running, || self.take(step))
@@ -161,7 +162,8 @@ impl Api {
         Err(self.failure(request, extra_values, &response, ""))
     }
 
-    /// Sends a request that writes. Returns the id that the server chose, or else `{id}`.
+    /// Sends a request that writes. Returns the id that the server chose. If the request does not say where the
+    /// response has an id, returns the value of the placeholder `{id}`.
     ///
     /// # Errors
     /// The write is not acknowledged, or its id is not known.
@@ -201,7 +203,7 @@ impl Api {
         Failure { status: Some(response.status), completion: Completion { outcome, reply: None, error: Some(message) } }
     }
 
-    /// The start of a text from the server on one line, with placeholders in place of secrets.
+    /// Returns the start of a text from the server, on one line. Each secret in it is replaced by its placeholder.
     pub fn quoted(&self, text: &str) -> String {
         let session = self.session.lock();
         let secrets = session.values.iter().chain(&session.cookies).filter(|(_, value)| value.len() >= SHORTEST_SECRET);
@@ -285,7 +287,7 @@ impl Api {
 /// Repeats a request while the server may be starting.
 ///
 /// # Errors
-/// The request was refused, or not answered `within` that time.
+/// The request was refused, or was not answered `within` the time limit.
 pub async fn retry_during_startup<T, F: Future<Output = Result<T, Failure>>>(
     within: Duration,
     running: &CancellationToken,

@@ -1,4 +1,5 @@
-//! A worker for the clients of stores that creates keys, later overwrites or deletes each, and reads old ones.
+//! A worker that the clients of stores run to test changes of data. It creates keys, later overwrites or deletes each
+//! key, and reads old keys.
 //!
 //! The worker reads only after a write has succeeded. This ensures that its reused connection leads to the primary, not
 //! to a replica.
@@ -48,8 +49,9 @@ pub fn reply(step: &Step, values: Vec<String>) -> Reply {
     if *step == Step::Read { Reply::Values { values } } else { Reply::Committed }
 }
 
-/// Runs the worker until it is cancelled, with a pause after each operation. Scenarios wait for successes of every
-/// group of operations, so the pause should let this worker keep up with the others.
+/// Runs the worker until it is cancelled, with a `pause` after each operation. Choose a pause that lets this worker
+/// keep up with the client's other workers, because scenarios wait until every group of operations has had enough
+/// successes.
 ///
 /// # Errors
 /// The history cannot be written.

@@ -26,10 +26,10 @@ pub struct Config {
     pub pause_ms: u64,
     /// How long one operation may take before its outcome is called unknown.
     pub op_timeout_ms: u64,
-    /// How long reaching the system at the start may take.
+    /// How long the client may take to reach the system when it starts.
     pub start_timeout_ms: u64,
-    /// Timeout for reading the final state back. For a stream, it applies to each request; for its consumer, to the
-    /// time without progress.
+    /// The timeout for reading the final state back. For a NATS stream, it limits each request. For the stream's
+    /// consumer, it limits the time without progress.
     pub verify_timeout_ms: u64,
     /// DNS names that are looked up while operations fail, to detect stale DNS answers.
     pub names: Vec<String>,
@@ -50,7 +50,8 @@ pub struct ServiceConfig {
     pub name: String,
     /// `http://HOST:PORT/PATH`, with one of the schemes of [`SCHEMES`](gauntlet_core::contract::objective::SCHEMES).
     pub url: String,
-    /// If `url` is `tcp://…`, the same address with `http` or `dns`. It replaces `url` if the server answers it.
+    /// For a `url` with the scheme `tcp`, the same address with the scheme `http` or `dns`. The client uses this URL
+    /// instead of `url` if the server answers a request to it.
     pub suggested_url: Option<String>,
     /// The host's address. If unset, the name is resolved for each connection.
     pub address: Option<IpAddr>,
@@ -58,14 +59,14 @@ pub struct ServiceConfig {
     pub header: Option<(String, String)>,
     /// The certificate that the server must present over TLS.
     pub certificate: ServerCertificate,
-    /// The HTTP status that counts as success. If unset, every status does.
+    /// The HTTP status that counts as success. If unset, every status does, unless `fails_on_server_errors` is set.
     pub expect: Option<u16>,
     /// If no status is expected, count 500 and above as failures.
     pub fails_on_server_errors: bool,
     /// Overrides the pause between operations for this Service's workers.
     pub pause_ms: Option<u64>,
-    /// Whether a worker stops at its first failure after a success. This is for pod addresses, which another pod may
-    /// reuse.
+    /// Whether a worker stops at its first failure after a success. This is used if `url` is the address of a pod,
+    /// because another pod may get that address later.
     pub until_failure: bool,
 }
 

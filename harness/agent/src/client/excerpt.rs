@@ -3,8 +3,8 @@
 /// How much of a body a message quotes, in characters.
 const MAX_CHARACTERS: usize = 300;
 
-/// The start of a text, on one line. The cut falls between two values, since the redactor would not recognise half a
-/// secret.
+/// Returns the start of a text, on one line. The text is cut only at a separator, such as a space or a quote, because
+/// the redactor would not recognise half of a secret.
 pub fn excerpt(text: &str) -> String {
     let line = text.split_whitespace().take(MAX_CHARACTERS).collect::<Vec<_>>().join(" ");
     let Some((end, _)) = line.char_indices().nth(MAX_CHARACTERS) else { return line };

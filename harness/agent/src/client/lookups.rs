@@ -15,8 +15,8 @@ use super::recorder::Recorder;
 /// The interval between two lookups of a name, and the timeout of each lookup.
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Records lookups of the names until the client stops. While all operations succeed it leaves DNS and
-/// its caches alone.
+/// Looks up the names and records the answers, until the client stops. While all operations succeed, no lookups are
+/// made, so that they do not affect DNS caches.
 ///
 /// # Errors
 /// The history cannot be written.

@@ -1,5 +1,5 @@
-//! The pipeline client: submits jobs to the *gateway*, which is the application's HTTP API for jobs, and records
-//! whether each accepted job completes exactly once.
+//! The pipeline client submits jobs to the *gateway*, which is the application's HTTP API for jobs. It records whether
+//! each accepted job completes exactly once.
 
 use async_trait::async_trait;
 use std::collections::BTreeMap;
@@ -158,7 +158,7 @@ impl Client for PipelineClient {
                 recorder.observe(observation(&job, tracked.last_view.flatten()))?;
                 count += 1;
             }
-            // A submission with an unknown outcome may not have created a job.
+            // Do not wait for jobs that the gateway never confirmed: such a submission may not have created a job.
             if remaining.values().all(|tracked| tracked.last_view.is_some() && !tracked.accepted) {
                 return recorder.observe(Observation::DumpComplete { dump: Dump::Jobs, count });
             }

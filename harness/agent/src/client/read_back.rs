@@ -14,7 +14,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// Values by key, each with the revision of its last write if the store has revisions.
 pub type Values = BTreeMap<String, (String, Option<u64>)>;
 
-/// Tries to `read` until it succeeds, and records each key that was written or found.
+/// Calls `read` until it succeeds. Then records the final state of each key that the client wrote or that `read` found.
 ///
 /// # Errors
 /// No read succeeded `within` the time; the history then holds a failed dump.

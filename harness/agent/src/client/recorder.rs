@@ -123,7 +123,8 @@ impl Recorder {
         self.tallies.lock().groups.entry(group).or_default();
     }
 
-    /// Must be called before the operation leaves the process. Operations of a `group` fail together.
+    /// Records the start of an operation, and returns its id. Call this before the operation is sent. A `group`
+    /// consists of operations that are expected to fail together.
     ///
     /// # Errors
     /// The history cannot be written; then the operation must not happen.

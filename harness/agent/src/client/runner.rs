@@ -1,4 +1,4 @@
-//! The phases of a session.
+//! Takes a client's session through its phases: starts the workers, stops them, and reads the final state back.
 
 use std::sync::Arc;
 use std::time::Duration;

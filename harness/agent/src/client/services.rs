@@ -39,7 +39,8 @@ use crate::{http_client, lifecycle};
 /// Maximum number of in-flight requests per worker.
 const MAX_IN_FLIGHT: usize = 32;
 
-/// NetworkPolicies admit a new pod shortly after it starts. Failures after this time are recorded.
+/// How long a worker waits at its start for a connection to succeed, because NetworkPolicies admit a new pod only
+/// shortly after it starts. Failures are recorded only after this wait.
 const ADMITTED_WITHIN: Duration = Duration::from_secs(3);
 
 /// Time without a response after which a connection counts as dead.
@@ -148,8 +149,8 @@ impl ServicesClient {
     ) -> Result<()> {
         self.await_admission(&service).await;
         let service = self.with_answered_protocol(service).await;
-        // Requests start at a steady rate, regardless of earlier responses, so that one stuck on a dead pod does not
-        // hide that other pods respond.
+        // Start requests at a steady rate, without waiting for earlier responses. Otherwise a request that is stuck on
+        // a dead pod would hide that other pods respond.
         let mut under_way = JoinSet::new();
         let mut has_succeeded = false;
         let mut turns = tokio::time::interval(service.pause_ms.map_or(self.pause, Duration::from_millis));
@@ -386,7 +387,7 @@ impl Client for ServicesClient {
     }
 }
 
-/// The status of a response, and the start of its body without the request's token.
+/// Describes a response by its status and the start of its body. The request's token is redacted from the body.
 async fn described(service: &ServiceConfig, answer: reqwest::Response) -> String {
     let status = format!("status {}", answer.status().as_u16());
     let Ok(Ok(body)) = timeout(BODY_TIMEOUT, answer.bytes()).await else { return status };
@@ -402,8 +403,8 @@ fn unserved<'a>(causes: impl Iterator<Item = &'a (dyn std::error::Error + 'stati
     if is_refusal(causes) { Completion::refused(text) } else { Completion::failed(text) }
 }
 
-/// Whether a status counts as success. On a probe endpoint any status does, since stores' probes may report unhealthy
-/// for a while although they serve.
+/// Whether a status counts as success. For the endpoint of a Kubernetes probe, every status counts, because a store may
+/// report itself as unhealthy for a while although it serves requests.
 fn is_success_status(service: &ServiceConfig, status: StatusCode) -> bool {
     match service.expect {
         Some(expected) => status.as_u16() == expected,

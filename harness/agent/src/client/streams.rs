@@ -1,5 +1,5 @@
-//! Long-lived connections: WebSockets and server-sent events. A broken connection is reopened immediately, and the
-//! operation fails only if that fails.
+//! Tests long-lived connections: WebSockets and server-sent events. A broken connection is reopened immediately, and
+//! the operation fails only if the connection cannot be reopened.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ const READ_TIMEOUT: Duration = Duration::from_millis(5);
 /// Maximum number of chunks read at a time, since a stream may never pause.
 const MAX_CHUNKS: usize = 1000;
 
-/// Kept connections by URL, each with one user at a time.
+/// The connections that are kept open, by URL. Each is used by one operation at a time.
 type ReusedConnections<T> = Mutex<HashMap<String, Arc<Mutex<Option<T>>>>>;
 
 pub struct Streams {

@@ -17,8 +17,8 @@ use std::path::Path;
 /// If more files match, only this many of the most recently changed files are damaged.
 const MAX_FILES: usize = 16;
 
-/// The number of bytes, up to the flipped one, that are compared to detect whether the server has overwritten that part
-/// since.
+/// How many bytes, ending with the damaged byte, are compared to detect whether the server has overwritten that part of
+/// the file since the flip.
 const COMPARED_BYTES: u64 = 64;
 
 const BLOCK: u64 = 1 << 16;
@@ -81,7 +81,7 @@ fn restore_in(root: &Path, flip: &BitFlip) -> io::Result<bool> {
     Ok(is_unchanged)
 }
 
-/// `None` unless it is a regular file.
+/// Opens a file for reading and writing. Returns `None` if the path is not a regular file.
 fn open(path: &Path) -> io::Result<Option<File>> {
     let opened = fs::symlink_metadata(path)
         .and_then(|metadata| metadata.is_file().then(|| File::options().read(true).write(true).open(path)).transpose());

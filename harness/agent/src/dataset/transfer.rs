@@ -22,7 +22,7 @@ pub fn pack(directory: &Path, since: u64) -> Result<()> {
     output::line(packed(directory, UNIX_EPOCH + Duration::from_secs(since))?)
 }
 
-/// Writes the files of the first line of stdin into a directory.
+/// Reads an archive from the first line of stdin, and extracts its files into a directory.
 pub fn unpack(directory: &Path) -> Result<()> {
     let mut line = String::new();
     std::io::stdin().read_line(&mut line).context("the archive could not be received")?;

@@ -1,5 +1,4 @@
-//! Damages a file, usually by truncating it to half its size, and repairs it. A copy of the original is kept in
-//! between.
+//! Damages a file, usually by truncating it to half its size, and repairs it later from a saved copy of the original.
 
 use std::fs;
 use std::io::{self, Read, Seek, SeekFrom, Write};

@@ -132,7 +132,8 @@ impl ConsumerCommand {
     }
 }
 
-/// A delivered message keeps its original subject, so it needs its own inbox to be distinguished from other replies.
+/// Fetches the consumer's next message. The request uses a separate inbox: the message arrives with its original
+/// subject, so on a shared inbox it could not be told from other replies.
 async fn take_next(api: &Api, stream: &str, consumer: &str) -> Result<()> {
     let request = async_nats::Request::new().inbox(api.client.new_inbox()).timeout(Some(api.timeout));
     let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}");

@@ -174,7 +174,7 @@ impl Connected {
             }
             Self::Rtt => {
                 let sent = Instant::now();
-                // The server replies "no responders".
+                // Nobody subscribes to this inbox, so the server itself replies with "no responders".
                 let _ = api.request(&api.client.new_inbox(), None, vec![]).await;
                 output::line(format!("{:?}", sent.elapsed()))
             }

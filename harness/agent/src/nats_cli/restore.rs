@@ -83,8 +83,9 @@ async fn send(client: &Client, deliver_subject: &str, path: &Path, timeout: Dura
     }
 }
 
-/// In a cluster, the subscription to `deliver_subject` may reach the client's server later than the response that names
-/// it. A chunk without responders was not delivered, so it is sent again until the `timeout`.
+/// Sends one chunk, and sends it again until the `timeout` while the reply is "no responders". That reply means that
+/// the chunk was not delivered. In a cluster, the client can learn `deliver_subject` before its server knows the
+/// subscription to that subject.
 async fn send_chunk(client: &Client, deliver_subject: &str, chunk: &[u8], timeout: Duration) -> Result<()> {
     let until = Instant::now() + timeout;
     loop {

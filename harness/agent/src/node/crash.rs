@@ -15,8 +15,8 @@ use nix::unistd::Pid;
 use super::processes::{self, Newcomers, Process};
 
 pub struct Crashes {
-    /// For each crashed container, the longest time its replacement may have run before it was stopped. `None` until it
-    /// is restarted.
+    /// The crashed containers. Each value is an upper bound on how long the restarted container ran before it was
+    /// stopped with SIGSTOP, or `None` if the container has not been restarted yet.
     kept_down: BTreeMap<Container, Option<Duration>>,
     newcomers: Newcomers,
     /// Time of the last scan for new processes.
@@ -82,8 +82,8 @@ impl Crashes {
                 tracing::error!(error = format!("{error:#}"), "a crashed container could not be stopped");
             }
             let at_most = previous_scan.elapsed();
-            // Count only the first process found, and the container's main process. Other processes are exec commands,
-            // such as probes, which cannot reach the stopped program.
+            // Measure the running time only for the first process found, and for the container's main process. Other
+            // processes are exec commands, such as probes, which cannot reach the stopped program.
             if ran_for.is_none() || processes::is_first_of_its_container(proc, process.pid) {
                 *ran_for = (*ran_for).max(Some(at_most));
             }

@@ -1,5 +1,5 @@
-//! `agent node`: the node agent. Performs operations on one node's pods that the Kubernetes API does not offer, under a
-//! lease.
+//! `agent node`: the node agent. It performs operations on one node's pods that the Kubernetes API does not offer. Its
+//! faults last only as long as a *lease*, which the harness renews by sending requests.
 //!
 //! - [`processes`]: maps processes to containers; [`crash`]: crashes containers and keeps them down; [`pause`]: pauses
 //!   and clock skews

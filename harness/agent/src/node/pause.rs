@@ -24,7 +24,8 @@ impl Pauses {
         Self { paused: persisted.unwrap_or_default(), file }
     }
 
-    /// Answers with the state that the process had. A crashed container counts as having no process.
+    /// Applies the requested action to a container's processes, and responds with the state that they had before. A
+    /// crashed container (`is_kept_down`) counts as having no process.
     ///
     /// # Errors
     /// The signal cannot be sent, or the pause cannot be persisted.
@@ -35,7 +36,7 @@ impl Pauses {
         if heals && !self.paused.contains(&key) {
             return Ok(Response::NotInEffect);
         }
-        // An action that differs from its undo injects a fault. Persist the fault before it takes effect.
+        // Only the actions that inject a fault differ from their `undo()`. Persist the fault before it takes effect.
         if action != action.undo() && self.paused.insert(key.clone()) {
             self.persist()?;
         }

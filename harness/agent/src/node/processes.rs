@@ -108,8 +108,8 @@ fn owner(proc: &Path, pid: i32) -> Option<Owner> {
     Some(container.map_or(Owner::Node, |container| Owner::Container(Process { pid, container, state })))
 }
 
-/// Whether SIGSTOP was sent and has not yet reached the process.
-/// `ShdPnd:` is a mask with a bit for each signal, from 1.
+/// Whether SIGSTOP was sent and has not yet reached the process. `ShdPnd:` is a mask of the pending signals, whose
+/// lowest bit stands for signal 1.
 fn has_pending_stop(status: &str) -> bool {
     let mask = status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("ShdPnd:")?.trim(), 16).ok());
     mask.is_some_and(|mask| mask & (1 << (Signal::SIGSTOP as i32 - 1)) != 0)
@@ -127,12 +127,13 @@ fn is_first_in_its_namespace(status: &str) -> bool {
     numbers.is_some_and(|numbers| numbers.split_whitespace().next_back() == Some("1"))
 }
 
-/// A runtime's setup process is already inside the container. Stopping it would block the container's start.
+/// Whether this is the name of a container runtime's setup process. Such a process is already inside the container, but
+/// stopping it would block the container's start.
 fn is_runtime(name: &str) -> bool {
     ["runc", "crun", "youki"].iter().any(|runtime| name.starts_with(runtime))
 }
 
-/// From `PID (NAME) STATE …`; names may hold anything, parentheses too.
+/// Parses a `stat` file, which begins with `PID (NAME) STATE`. The name may contain any character, even parentheses.
 fn name_and_state(stat: &str) -> Option<(String, char)> {
     let (previous_scan, after) = stat.rsplit_once(')')?;
     let (_, name) = previous_scan.split_once('(')?;

@@ -1,6 +1,7 @@
 //! Checks the signature of a request against the values in the deployment's Secrets. Does no I/O.
 //!
-//! Nothing says which value of a Secret is an access key ID and which is its secret key, so any of them may be either.
+//! Gauntlet does not know which value of a Secret is an access key ID and which is a secret key, so it accepts every
+//! value in both roles.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -17,14 +17,15 @@ const SETTINGS: [&str; 10] = [
     "versioning",
 ];
 
-/// The bucket and the key, either of which may be empty. The bucket precedes one of the `domains`, or begins the path.
+/// Returns the bucket and the key of a request, either of which may be empty. The bucket is the part of the host name
+/// before one of the `domains` (`BUCKET.DOMAIN/KEY`), or else the first segment of the path (`DOMAIN/BUCKET/KEY`).
 pub fn bucket_and_key<'a>(host: &'a str, path: &'a str, body: &[u8], domains: &[String]) -> (&'a str, &'a str) {
     let host = host.split(':').next().unwrap_or(host);
     let path = path.strip_prefix('/').unwrap_or(path);
     match domains.iter().filter_map(|domain| subdomain(host, domain)).max_by_key(|bucket| bucket.len()) {
         Some(bucket) if !bucket.is_empty() => (bucket, path),
-        // A request to a bucket can only have an XML body. Any other body is an object, so the host name must be the
-        // bucket.
+        // A path with one segment normally names a bucket, but a request to a bucket can only have an XML body. With
+        // any other body, the request uploads an object, so the path is the key and the host name is the bucket.
         _ if !path.contains('/') && body.first().is_some_and(|byte| *byte != b'<') => (host, path),
         _ => path.split_once('/').unwrap_or((path, "")),
     }

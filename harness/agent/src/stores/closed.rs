@@ -14,7 +14,8 @@ const CLOSING: [ErrorKind; 5] = [
     ErrorKind::UnexpectedEof,
 ];
 
-/// What `describe` prints: the description, or `{"closed": ERROR}` if the connection ended without an answer.
+/// Returns the output for the command `describe`: the server's description, or `{"closed": ERROR}` if the connection
+/// ended without an answer.
 pub(super) fn or_closed(described: Result<Value>) -> Result<Value> {
     match described {
         Err(error) if error.chain().any(is_closed) => Ok(json!({"closed": format!("{error:#}")})),
@@ -31,8 +32,8 @@ fn is_closed(cause: &(dyn Error + 'static)) -> bool {
         || cause.downcast_ref::<ConnectError>().is_some_and(lacks_greeting)
 }
 
-/// A NATS server speaks first. If the connection ends before that, the client reports an I/O error without the error of
-/// a system call.
+/// Whether the connection ended before the NATS server sent its greeting. The client library reports this as an I/O
+/// error whose source is not an `io::Error`.
 fn lacks_greeting(error: &ConnectError) -> bool {
     error.kind() == ConnectErrorKind::Io && error.source().is_some_and(|source| !source.is::<io::Error>())
 }

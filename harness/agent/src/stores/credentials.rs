@@ -26,7 +26,7 @@ pub fn client() -> Result<Credentials> {
     Ok(from_env(env)?.client)
 }
 
-/// Adds the prefix under which the user may write to the name of a key or a subject.
+/// Prepends a prefix to the name of a key or a subject, if the credentials allow writes only under that prefix.
 ///
 /// # Errors
 /// As [`from_env`].

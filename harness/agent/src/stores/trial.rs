@@ -15,7 +15,7 @@ use crate::output;
 /// The timeout of one step of an attempt. A server may never answer a client that uses the wrong transport.
 pub const ANSWERS_WITHIN: Duration = Duration::from_secs(3);
 
-/// The time for one attempt.
+/// The timeout of a whole attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// No attempt begins after this time.
@@ -39,7 +39,7 @@ pub trait Trial: Sync {
     }
 }
 
-/// What a server allows the credentials that it accepts.
+/// The rights that a server grants to a set of credentials that it has accepted.
 pub struct Rights {
     /// The credentials, with the key prefix that they need.
     pub credentials: Credentials,

@@ -38,7 +38,8 @@ pub fn with_name_check(tls: &Tls) -> Result<ClientConfig> {
     Ok(config)
 }
 
-/// Accepts every short and long form of `POD.SERVICE.NAMESPACE.svc`, with and without the pod.
+/// Checks that the certificate covers `name`, which has the form `POD.SERVICE.NAMESPACE.svc`. Shorter and longer forms
+/// are accepted too, with or without the pod, such as `POD.SERVICE` or `SERVICE.NAMESPACE.svc.cluster.local`.
 fn check_name(certificate: &CertificateDer<'_>, name: &ServerName<'_>) -> Result<(), Error> {
     let certificate = ParsedCertificate::try_from(certificate)?;
     let full = format!("{}.cluster.local", name.to_str());

@@ -1,7 +1,7 @@
 //! Keeps a sample of the records from a client's earlier sessions. A fault may damage only old data, for example if the
 //! application starts reusing ids.
 //!
-//! A session checks only the records that it finds intact when it begins.
+//! A session checks only those sampled records that are still intact when the session begins.
 
 use std::sync::Arc;
 

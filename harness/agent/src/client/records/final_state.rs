@@ -1,4 +1,4 @@
-//! Reads every record once more after the last write, and lists them.
+//! Reads every record once more after the last write, and then fetches the API's list of records.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -19,8 +19,8 @@ use super::{CONCURRENCY, READER, RecordsClient};
 use crate::client::api::{ConnectionMode, Failure, retry_during_startup};
 use crate::client::recorder::{Completion, Recorder};
 
-/// How long to keep looking for a missing record, beyond `visibleWithin` and after the last late record appeared. A
-/// record that is only late counts as stale, not as lost.
+/// How long to keep looking for missing records, in addition to the contract's `visibleWithin`. The wait starts again
+/// whenever a late record appears. A record that only appears late counts as stale, not as lost.
 pub(super) const LAGS_AT_MOST: Duration = Duration::from_secs(5);
 pub(super) const PAUSE: Duration = Duration::from_millis(250);
 
@@ -47,7 +47,8 @@ struct Pending {
 }
 
 impl Pending {
-    /// The record to read for an attempt: an acknowledged write, or a refused write whose id the client chose.
+    /// Returns the record that a write `attempt` requires to be read back. These are the records of acknowledged
+    /// writes, and of refused writes if the client chose the id.
     fn from_attempt(attempt: &Attempt, server_chooses_ids: bool) -> Option<Self> {
         let Operation::WriteRecord { id, value } = &attempt.op else { return None };
         let id = match (&attempt.reply, attempt.outcome) {
@@ -114,7 +115,8 @@ impl RecordsClient {
         self.count_listed(recorder, &history.attempts).await
     }
 
-    /// Reads until every record is settled, or nothing has changed for long enough. Returns the last error.
+    /// Reads the records repeatedly, until each has been read and each acknowledged record has its value, or until
+    /// nothing has changed for long enough. Returns the last error.
     async fn read_all(&self, all: &mut [Pending]) -> String {
         let mut last_change = Instant::now();
         let mut last_error = "no response".to_owned();
@@ -205,8 +207,8 @@ impl RecordsClient {
         recorder.observe(Observation::DumpComplete { dump: Dump::List, count })
     }
 
-    /// Lists the records, and repeats a paged listing until two agree. Writes that timed out may still be stored, and
-    /// can shift a record to the next page during the listing.
+    /// Fetches the list of records. A list with pages is fetched again until two consecutive results agree, because a
+    /// write that timed out may still be stored, and can shift a record to the next page meanwhile.
     async fn settled_list(&self, records: &[Record]) -> Result<Listed> {
         let never_cancelled = CancellationToken::new();
         let list = || retry_during_startup(self.verify_timeout * 4, &never_cancelled, || self.list(records));
@@ -223,7 +225,7 @@ impl RecordsClient {
         bail!("the list kept changing while its pages were read")
     }
 
-    /// Lists at least these records.
+    /// Fetches the API's list of records. If the `list` request is a search, only the given `records` are searched for.
     pub(super) async fn list(&self, records: &[Record]) -> Result<Listed, Failure> {
         let Some(list) = &self.config.list else { return Ok(Listed::default()) };
         let placeholders = list.placeholders();
@@ -239,7 +241,8 @@ impl RecordsClient {
                 answered => answered?,
             };
             listed.last = self.api.failure(list, &values, &response, "").message();
-            // The first pages may contain only the application's own data, and some APIs repeat the last page forever.
+            // Stop at a page without new values, because some APIs repeat the last page forever. Before the first value
+            // is found, stop only at a repeated page: the first pages may contain only the application's own data.
             let has_new = values_in(&response.body).any(|value| !listed.mentions.contains_key(value));
             if !has_new && (!listed.mentions.is_empty() || previous.as_ref() == Some(&response.body)) {
                 break;
@@ -250,8 +253,8 @@ impl RecordsClient {
         Ok(listed)
     }
 
-    /// Searches for each record's value. A response may echo the search term, so the mentions in a search for a value
-    /// that was never written are subtracted.
+    /// Searches for each record's value, and counts how often the response mentions it. A response may echo the search
+    /// term. So this first searches for a value that was never written, and subtracts that count from the others.
     async fn search(&self, list: &Request, records: &[Record]) -> Result<Listed, Failure> {
         let (echoes, _) = self.search_one(list, Record::new()).await?;
         let searches: Vec<_> = records.iter().map(|record| self.search_one(list, record.clone())).collect();

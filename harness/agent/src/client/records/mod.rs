@@ -1,5 +1,5 @@
-//! The records client: writes unique values through an HTTP API at a steady rate, reads each back over a new
-//! connection, reads old ones meanwhile, and all of them again at the end.
+//! The records client writes *records*, each with a unique value, through an HTTP API at a steady rate. It reads each
+//! record back over a new connection, and also reads older records. At the end, it reads all records again.
 //!
 //! - `record`: values, ids, and what a response says of a record (pure)
 //! - `program`: a user's own client, which takes the place of the HTTP API
@@ -63,7 +63,7 @@ pub struct RecordsClient {
     mentions: OnceLock<u32>,
     /// Whether updating a deleted record fails instead of recreating it, as measured in the initial trial.
     update_needs_record: OnceLock<bool>,
-    /// The records that have to be visible, and that nobody changes.
+    /// The records that must be visible to reads by now, and that are never updated or deleted.
     visible: Mutex<Vec<Record>>,
     pool: Mutex<shared::Pool>,
     earlier: EarlierRecords,

@@ -123,7 +123,8 @@ impl Program {
         self.defect.get().cloned()
     }
 
-    /// A process whose operation does not succeed is replaced, so that programs need not reconnect.
+    /// Sends a request to a process of the `pool`. If the operation does not succeed, the process is replaced, so that
+    /// the user's program needs no logic to reconnect.
     async fn send(&self, pool: &Pool, request: Value) -> Result<Response, Failure> {
         let failure = |completion| Failure { status: None, completion };
         let slot = pool.slots.clone().acquire_owned().await;

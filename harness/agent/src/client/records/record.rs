@@ -9,7 +9,7 @@ use crate::client::api;
 const PREFIX: &str = "gauntlet-";
 const DIGITS: usize = 12;
 
-/// A numeric id that no test's counter reaches, and that still fits a signed 32-bit integer.
+/// A numeric id that is too large for the application to assign during a test, but fits a signed 32-bit integer.
 const UNUSED_NUMBER: u32 = 2_100_000_000;
 
 /// How many trailing characters of an existing id are changed to make an unused one.

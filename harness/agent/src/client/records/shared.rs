@@ -1,7 +1,8 @@
 //! Records that several workers update and delete at the same moment, each over its own connection.
 //!
-//! Such a record is created, waits in a pool, has one race of changes, and is then only read. Reads before the race
-//! fill the application's caches. Reads after the race begin once the changes have to be visible.
+//! A *race* is one set of such concurrent changes. A shared record is created, waits in a pool, goes through one race,
+//! and is then only read. Reads before the race fill the application's caches. Reads after the race begin once the
+//! changes have to be visible.
 
 use std::collections::VecDeque;
 
@@ -16,12 +17,12 @@ use super::{CHANGER, RecordsClient};
 use crate::client::api::{ConnectionMode, Failure};
 use crate::client::recorder::{Completion, Recorder};
 
-/// In each cycle of this many turns, one turn creates a record and one runs a race. The other turns read, so that every
-/// turn sends a request.
+/// A *turn* is one iteration of the client's request loop. In each cycle of this many turns, one turn creates a record
+/// and one runs a race. The other turns read, so that every turn sends a request.
 const TURNS_PER_RACE: usize = 5;
 
-/// The number of records kept in reserve, so that changes can still be tried while creating records fails. The time
-/// between races then doubles with each race, so that the reserve lasts as long as 256 normal races.
+/// The number of records kept in reserve, so that races can go on while no new records can be created. In that case,
+/// the time between races doubles with each race, so that the reserve lasts as long as 256 normal races.
 const RESERVE: usize = 10;
 
 /// The statuses with which a change is refused because of a concurrent one.
@@ -51,7 +52,7 @@ pub struct Pool {
     changed: Vec<Shared>,
     /// The number of races so far.
     races: usize,
-    /// The number of turns for a race that have passed since a record was last added.
+    /// How many turns were due to run a race since a record was last added.
     race_turns_since_add: usize,
 }
 
@@ -83,7 +84,7 @@ impl Pool {
         self.race_turns_since_add = 0;
     }
 
-    /// Counts a turn for a race, and returns whether to use up a record on it.
+    /// Called in each turn that is due to run a race. Returns whether the race should run, which uses up a record.
     fn may_race(&mut self) -> bool {
         let earlier = self.race_turns_since_add;
         self.race_turns_since_add += 1;
@@ -122,7 +123,7 @@ impl RecordsClient {
         recorder.invoke(CHANGER, &OperationGroup::changes(&self.config.name), operation)
     }
 
-    /// Creates a shared record. The record is changed later only if a read has seen it, since a fault may delay its
+    /// Creates a shared record. The record joins the pool only if a read finds it, since a fault may delay its
     /// creation.
     async fn create(&self, recorder: &Recorder) -> Result<()> {
         let record = Record::new();
@@ -169,7 +170,8 @@ impl RecordsClient {
         let Some(update) = &self.config.update else { return Vec::from_iter(delete) };
         let RaceShape { updates, deletes } = RACES[if delete.is_some() { race % RACES.len() } else { 0 }];
         let is_condition = |name: &String| name == "previous" || self.config.read.save.contains_key(name);
-        // If a race has only one update, that update finds either the initial value or a deleted record.
+        // A race with a delete has only one update, which finds either the initial value or a deleted record. If the
+        // API refuses to update deleted records, that update can only succeed by replacing the initial value.
         let needs_first_value = deletes && self.update_needs_record.get() == Some(&true);
         let step = |value| match needs_first_value || update.placeholders().iter().any(is_condition) {
             _ if self.config.update_appends => Step::Append { value },
@@ -222,8 +224,9 @@ impl RecordsClient {
         recorder.complete(number, completion).map(|()| saved)
     }
 
-    /// Returns the record's values (or whatever the response has instead), and the values that `read` saves. A notice
-    /// that the record was deleted counts as no values.
+    /// Reads a shared record. Returns the versions of its value that the response contains, and the values that the
+    /// contract's `read` request saves. If the response contains no version, the text that it has instead is returned.
+    /// That text is left out if the record may have been deleted, since it may be a notice of the deletion.
     pub(super) async fn read_shared(&self, shared: &Shared) -> Result<(Vec<String>, Option<Values>), Failure> {
         let read = &self.config.read;
         let record_values = shared.record.values();

@@ -69,7 +69,7 @@ async fn change(State(notes): State<Shared>, Path((id, how)): Path<(usize, Strin
     StatusCode::OK
 }
 
-/// Reads a note, and writes it once it has waited. An `upsert` does not need it to exist.
+/// Checks that a note exists, waits 100 ms, and then writes the note. An `upsert` skips the check.
 async fn save(State(notes): State<Shared>, Path((id, how)): Path<(usize, String)>, body: String) -> StatusCode {
     if how != "upsert" && notes.lock().unwrap().texts[id - 1].is_none() {
         return StatusCode::NOT_FOUND;
@@ -79,7 +79,7 @@ async fn save(State(notes): State<Shared>, Path((id, how)): Path<(usize, String)
     StatusCode::OK
 }
 
-/// Each note has its text twice, and a search is repeated in the response.
+/// Lists the notes. The response contains each note's text twice, and echoes the search query.
 async fn list(State(notes): State<Shared>, Query(query): Query<HashMap<String, String>>) -> Json<Value> {
     let notes = notes.lock().unwrap();
     let found = notes.texts.iter().flatten().filter(|text| query.get("text").is_none_or(|wanted| wanted == *text));
@@ -89,7 +89,8 @@ async fn list(State(notes): State<Shared>, Query(query): Query<HashMap<String, S
     )
 }
 
-/// Runs the client with these changes of its templates. `meanwhile` changes the notes after the tenth.
+/// Runs the client with these `changes` to its request templates. `meanwhile` modifies the stored notes once ten notes
+/// have been written.
 async fn run(changes: Value, meanwhile: fn(&mut Notes)) -> anyhow::Result<Report> {
     Ok(records::check(&history(changes, meanwhile, 40).await?, 20, false))
 }

@@ -56,8 +56,8 @@ impl RecordsClient {
         Ok(())
     }
 
-    /// Whether the API refuses to update a deleted record. If deletes take time to propagate, a concurrent update may
-    /// still succeed.
+    /// Whether the API refuses to update a deleted record. Returns `false` without trying if the contract allows
+    /// changes to become visible late, because an update may then succeed before the delete has propagated.
     async fn refuses_update(&self, deleted: &Shared) -> bool {
         let Some(update) = self.config.update.as_ref().filter(|_| self.visible_within.is_zero()) else { return false };
         let sent = self.change(update, deleted, deleted.record.versions().nth(1).as_ref()).await;

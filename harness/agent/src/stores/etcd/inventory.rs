@@ -13,7 +13,7 @@ use crate::stores::credentials;
 /// space.
 const MAX_LISTED_KEYS: usize = 20_000;
 
-/// Bounds the requests if the remaining keys have no common prefixes.
+/// Limits the number of requests. Without common prefixes, keys cannot be counted in groups, and all would be listed.
 const MAX_PAGES: usize = 300;
 
 pub async fn read() -> Result<Inventory> {
@@ -50,8 +50,8 @@ fn kind(name: &Name) -> Kind {
     if name.has_lease { Kind::ExpiringKeys } else { Kind::Keys }
 }
 
-/// Counts the remaining keys of the key space with which the page ends, and returns where the next page begins. The
-/// share of those keys with a lease is estimated from the page.
+/// Counts the remaining keys in the key space of the page's last key, and returns the key at which the next page
+/// begins. How many of the counted keys have a lease is estimated from the keys on the page.
 async fn count_rest_of_space(
     client: &EtcdLink,
     page: &[Name],

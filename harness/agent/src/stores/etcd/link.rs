@@ -202,8 +202,8 @@ impl EtcdLink {
         Ok(Some(token))
     }
 
-    /// Sends a request to one member. The index wraps around. Members forget tokens, so a request that is refused for
-    /// its token is sent with a new one, as etcd's own client does.
+    /// Sends a request to the member with this index, which wraps around. A member may forget a token. If it refuses
+    /// the request for that reason, the request is sent again with a new token, as etcd's own client does.
     async fn post<T: DeserializeOwned>(&self, member: usize, path: &str, body: &Value) -> Result<T, Failure> {
         match self.send(member, path, body, self.token(member).await?).await {
             Err(Failure::Refused(why)) if why.contains("invalid auth token") => {}
@@ -376,7 +376,7 @@ pub(super) async fn describe(address: &str) -> Result<Value> {
     let known: Value = link.post(0, "cluster/member/list", &json!({})).await?;
     let peers: Vec<&Value> = list(&known, "members").flat_map(|member| list(member, "peerURLs")).collect();
     let started = list(&known, "members").filter(|member| member["clientURLs"][0].is_string());
-    // Servers with the same settings get the same ids even in separate clusters, but have their own client URLs.
+    // Add the client URLs to the id: servers with the same settings get the same member id even in separate clusters.
     let id = &known["header"]["member_id"];
     let member = list(&known, "members").find(|member| member["ID"] == *id);
     let server_id = member.map(|member| format!("{id} {}", member["clientURLs"]));

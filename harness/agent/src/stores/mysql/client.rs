@@ -28,8 +28,8 @@ const WORKERS: u32 = 2;
 /// `ER_NO_SUCH_TABLE`
 const NO_SUCH_TABLE: u16 = 1146;
 
-/// Errors after which the row is certainly not there: a missing table, `ER_OPTION_PREVENTS_STATEMENT` of a read-only
-/// server, and `ER_TABLEACCESS_DENIED_ERROR`. Others, such as those of a shutdown, may follow a commit.
+/// The errors that prove that the row was not inserted: a missing table, `ER_OPTION_PREVENTS_STATEMENT` of a read-only
+/// server, and `ER_TABLEACCESS_DENIED_ERROR`. Other errors, such as those of a shutdown, may follow a commit.
 const ERRORS_WITHOUT_EFFECT: [u16; 3] = [NO_SUCH_TABLE, 1290, 1142];
 
 #[derive(Deserialize)]

@@ -37,7 +37,8 @@ pub async fn seed(cycle: u32) -> Result<()> {
     Ok(())
 }
 
-/// Prints the dataset's tables in each database. Definitions depend on a server's settings, and are left out.
+/// Prints the dataset's tables in each database. Table definitions are left out, since they depend on the server's
+/// settings.
 pub async fn print() -> Result<()> {
     let mut connection = connect().await?;
     let databases: Vec<String> = connection.query(DATABASES).await?;

@@ -36,7 +36,8 @@ pub async fn read(args: InventoryArgs) -> Result<Inventory> {
     Ok(inventory)
 }
 
-/// A table that is large, locked or not readable for this user gets the server's estimate as its size.
+/// Lists the inventory items of one database. If a table is large, locked or not readable for this user, its size is
+/// the server's estimate.
 async fn items(connection: &mut Conn, database: &str, args: InventoryArgs) -> Result<Vec<Item>> {
     connection.query_drop(format!("USE {}", quoted(database))).await?;
     let tables: Vec<(String, String, bool, u64, u64)> = connection.query(TABLES).await?;
@@ -57,7 +58,7 @@ async fn items(connection: &mut Conn, database: &str, args: InventoryArgs) -> Re
     Ok(items)
 }
 
-/// The items of a table, each with its name and the query for its size.
+/// The inventory items that a table yields. Each is given as its kind, its name and the query for its size.
 fn size_queries(name: &str, table_type: &str) -> Vec<(Kind, String, String)> {
     let table = quoted(name);
     let rows = (Kind::Table, name.to_owned(), format!("SELECT count(*) FROM {table}"));

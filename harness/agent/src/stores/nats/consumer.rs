@@ -94,9 +94,11 @@ impl ConsumerClient {
         Ok(())
     }
 
-    /// Consumes until every message is delivered and acknowledged, or the backlog has not shrunk for `timeout`, then
-    /// records the consumer's state. A response in which the consumer is behind the stream's last acknowledged message
-    /// may be stale, and counts only after it has persisted for longer than [`STALE_ANSWERS`].
+    /// Consumes until every message is delivered and acknowledged, or until the backlog has not shrunk for `timeout`.
+    /// Then records the consumer's state.
+    ///
+    /// The server may report an empty backlog although the consumer has not reached the last message that the stream
+    /// acknowledged. Such a response may be stale, so it counts only once it has persisted for [`STALE_ANSWERS`].
     ///
     /// # Errors
     /// The history cannot be read or written. If the consumer does not report its state, nothing is recorded and no
@@ -225,8 +227,8 @@ impl ConsumerClient {
     }
 }
 
-/// The smallest number of messages that a consumer had left during a drain. The checker takes messages that are left
-/// at the end as never delivered, so a drain must not end while it is merely slow.
+/// Tracks the smallest backlog that a consumer has had during a drain, to tell a slow consumer from a stalled one. The
+/// drain must not give up on a slow consumer, because the checker reports all remaining messages as never delivered.
 struct Backlog {
     smallest: u64,
     since: Instant,

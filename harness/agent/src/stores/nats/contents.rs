@@ -27,8 +27,8 @@ async fn streams(js: &jetstream::Context) -> Result<Vec<Stream>> {
     Ok(streams)
 }
 
-/// Whether the stream accepts more messages and consumers without discarding any. Buckets are recognised by allowing
-/// roll-ups, and are excluded.
+/// Whether the stream accepts more messages and consumers without discarding any. The stream of a key-value or object
+/// bucket does not qualify. Such a stream is recognised by its setting `allow_rollup`.
 fn can_hold_dataset(config: &Config) -> bool {
     let limits = [config.max_messages, config.max_messages_per_subject, config.max_consumers.into()];
     let is_special = config.sealed || config.no_ack || config.allow_rollup || config.subjects.is_empty();
@@ -37,7 +37,8 @@ fn can_hold_dataset(config: &Config) -> bool {
     config.retention == RetentionPolicy::Limits && !is_special && !has_low_limits
 }
 
-/// Writes the dataset. Skips streams that the application consumes, since it could not parse the test messages.
+/// Writes the dataset. Skips streams that the application consumes, since the application could not parse the test
+/// messages.
 pub async fn seed(cycle: u32) -> Result<()> {
     let (settings, js) = connect().await?;
     let dataset_stream = settings.stream(OWN, &prefixed("gauntlet-kept.own")?);
@@ -51,7 +52,8 @@ pub async fn seed(cycle: u32) -> Result<()> {
     Ok(())
 }
 
-/// Prints the streams without their numbers of replicas, which a single server cannot restore.
+/// Prints the contents of the streams. Replica counts are left out, because a backup may be restored to a single
+/// server, which cannot keep them.
 pub async fn print() -> Result<()> {
     let (_, js) = connect().await?;
     let mut all = StreamsDump::default();

@@ -1,4 +1,5 @@
-//! The client of NATS without JetStream: it publishes on each server, and awaits the message on each other one.
+//! The client of NATS without JetStream. It publishes messages on each server, and checks that they arrive at a
+//! subscriber on every other server.
 
 use super::link::NatsSettings;
 use crate::client::config::Config;
@@ -26,8 +27,8 @@ const CONNECTIONS_PER_SERVER: usize = 10;
 
 pub struct DeliveryClient {
     settings: NatsSettings,
-    /// The number of servers. If `settings` list fewer addresses, the address is that of a Service. With 1, the client
-    /// receives its messages on the connection that publishes them.
+    /// The number of servers. If `settings` has fewer addresses than this, the client reaches the servers through a
+    /// Service. If there is only one server, the client receives its messages on the connection that publishes them.
     servers: usize,
     subject: String,
     pause: Duration,

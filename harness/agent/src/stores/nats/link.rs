@@ -120,7 +120,7 @@ impl NatsSettings {
     }
 }
 
-/// The size of a stream in an account that requires one. The account reserves it for each replica.
+/// The `max_bytes` of a stream, if the account requires such a limit. The account reserves this size for each replica.
 const BOUNDED_BYTES: i64 = 8 << 20;
 
 /// Creates a stream unless it exists.
@@ -160,8 +160,8 @@ pub(super) fn options(credentials: &Credentials) -> Result<ConnectOptions> {
     Ok(if credentials.tls.as_ref().is_some_and(|tls| tls.is_first) { options.tls_first() } else { options })
 }
 
-/// Chooses the server to reconnect to: the one after the last one tried. This skips the server that was just lost,
-/// which could take a full timeout.
+/// Returns a callback that chooses the server to reconnect to, in round-robin order. This skips the server that was
+/// just lost, since an attempt to reach it could take a full timeout.
 fn in_turn() -> impl Fn(Vec<Server>, ServerInfo) -> Ready<Option<ReconnectToServer>> + Send + Sync + 'static {
     let last_tried: Mutex<Option<usize>> = Mutex::default();
     move |servers, _| {

@@ -20,7 +20,7 @@ use crate::tls::{self, unverified};
 /// Timeout for connecting to a member and reading its name.
 const NAME_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Queries all members and all leaders. One that does not respond is listed with its error.
+/// Queries all members and all leaders. A member or leader that does not respond is listed with its error.
 ///
 /// # Errors
 /// The streams cannot be listed.

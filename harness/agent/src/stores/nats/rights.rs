@@ -93,7 +93,8 @@ async fn ask(client: &Client, api: &str, request: Value) -> Result<Value> {
     Ok(serde_json::from_slice(&timeout(ANSWERS_WITHIN, answer).await??.payload)?)
 }
 
-/// Checks that the user may publish to `subject`. If so, the request either comes back or gets a "no responders" reply.
+/// Checks that the user may publish to `subject`, by subscribing to it and sending a request to it. Publishing is
+/// allowed if the subscription receives the request, or if the server replies "no responders".
 async fn may_publish(client: &Client, subject: String) -> Result<()> {
     let streams = ask(client, "STREAM.NAMES", json!({"subject": subject})).await.context("no stream can be listed")?;
     ensure!(streams["error"].is_null(), "no stream can be listed: {}", streams["error"]);

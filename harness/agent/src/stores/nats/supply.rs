@@ -1,7 +1,7 @@
-//! Creates the streams that a backup asks for, in place of an application that does not run.
+//! Creates the streams that a backup Job expects. The application would normally create them, but a stub runs instead.
 //!
-//! Servers publish an advisory for each JetStream API request and its response. A stream records these advisories,
-//! which show the streams that the backup did not find.
+//! NATS servers publish an *advisory* message for each JetStream API request and its response. This module records the
+//! advisories in a stream, and learns from them which streams the backup did not find.
 
 use std::collections::BTreeSet;
 
@@ -39,7 +39,7 @@ pub async fn supply(begin: bool) -> Result<()> {
     output::json(&names)
 }
 
-/// The stream that the request of an advisory did not find.
+/// If an advisory reports that a request did not find a stream, returns the name of that stream.
 fn missing_stream(advisory: &[u8]) -> Option<String> {
     let advisory: Value = serde_json::from_slice(advisory).ok()?;
     let answer: Value = serde_json::from_str(advisory["response"].as_str()?).ok()?;

@@ -62,8 +62,8 @@ pub async fn print() -> Result<()> {
     output::json(&all)
 }
 
-/// Reads the dataset's tables without their definitions. Definitions include owners, which differ on the empty server
-/// of a restore.
+/// Reads the dataset's tables without their definitions. A definition includes the table's owner, which is different on
+/// the empty server into which a backup is restored.
 async fn tables(client: &Client) -> Result<TablesDump> {
     client.batch_execute(BEGIN).await.map_err(with_cause)?;
     let mut relations = BTreeMap::new();

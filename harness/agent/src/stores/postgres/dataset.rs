@@ -30,7 +30,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 const NOW: &str = "SELECT to_char(clock_timestamp() AT TIME ZONE 'UTC', 'YYYY-MM-DD HH24:MI:SS.US+00')";
 
-/// Drops all tables, views and sequences that belong to no extension, and fails where one is left.
+/// Drops all tables, views and sequences that do not belong to an extension, and fails if any of them remains.
 const WIPE: &str = include_str!("wipe.sql");
 
 /// # Errors
@@ -111,7 +111,7 @@ pub async fn probe() -> Result<()> {
 pub async fn moment(within: Duration) -> Result<()> {
     let client = connect().await?;
     let time = value(&client, NOW).await?;
-    // A recovery ends at the first commit after its target, so there has to be one.
+    // A point-in-time recovery ends at the first commit after its target time, so make such a commit.
     client
         .batch_execute(&format!("CREATE TABLE {OWN}_probe (id int); DROP TABLE {OWN}_probe"))
         .await

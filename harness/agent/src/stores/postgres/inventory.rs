@@ -9,11 +9,11 @@ use super::contents::databases;
 use super::dataset::{rows, value};
 use crate::stores::InventoryArgs;
 
-/// The rows of a table with more pages of 8 KiB than this are estimated rather than counted.
+/// If a table has more than this many pages of 8 KiB, its rows are estimated rather than counted.
 const MAX_COUNTED_PAGES: u64 = 128 * 1024;
 
-/// A count must not wait for the application's locks. The settings last for one query, since a connection pooler may
-/// hand the session to the application next.
+/// Timeouts that keep a count from waiting for the application's locks. They apply to only one query, since a
+/// connection pooler may hand the session to the application next.
 const LIMITS: &str = "SET LOCAL lock_timeout = '1s'; SET LOCAL statement_timeout = '10s'";
 
 /// The text of a row must not depend on the settings of its server.
@@ -52,7 +52,8 @@ async fn items(client: &Client, database: &str, args: InventoryArgs) -> Result<V
     Ok(items.into_iter().map(|item| Item { copies, ..item }).collect())
 }
 
-/// A relation that is large, locked or not readable for this user gets the planner's estimate as its size.
+/// Builds the inventory item of a relation. If the relation is large, locked or not readable for this user, its size is
+/// the planner's estimate.
 async fn relation(client: &Client, database: &str, row: &SimpleQueryRow, args: InventoryArgs) -> Result<Item> {
     let column = |number: usize| row.get(number).context("a column is missing from the result");
     let kind = if column(0)? == "t" { Kind::Sequence } else { Kind::Table };

@@ -98,7 +98,8 @@ impl Client for RedisClient {
         })
         .await?;
         let check_replicas = || self.router.check_replicas_known(self.config.wait_replicas);
-        // Replicas that stay unknown are the deployment's defect, which the fault will show.
+        // Only warn if Sentinel does not find the replicas. That is a defect of the deployment, which the fault will
+        // reveal.
         if let Err(error) =
             lifecycle::retry_until_reached("the replicas", REPLICA_DISCOVERY_TIMEOUT, &running, check_replicas).await
         {

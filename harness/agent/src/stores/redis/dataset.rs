@@ -85,8 +85,8 @@ pub async fn wipe() -> Result<()> {
     Ok(())
 }
 
-/// Every key of a cycle with the commands that create it. The first command always deletes the key. A key with no
-/// further command belongs to the previous cycle.
+/// Lists every key of a cycle with the commands that create it. The first command always deletes the key. Keys that
+/// only the previous cycle has are listed too, with no command but that deletion.
 fn keys(prefix: &str, cycle: u32) -> Vec<(String, KeyCommands)> {
     let mut keys = Vec::new();
     for number in 0..KEYS_PER_KIND {

@@ -62,7 +62,7 @@ async fn scan(connection: &mut MultiplexedConnection, prefix: &str) -> Result<Ve
 
 /// Reads a batch of keys. A key that expires or is deleted between the two queries is omitted.
 async fn read(connection: &mut MultiplexedConnection, owner: &str, keys: &[String]) -> Result<Vec<(String, Key)>> {
-    // Before Redis 7, a server only says how long a key has left.
+    // Before Redis 7, a server reports only a key's remaining TTL, not the time at which it expires.
     let is_absolute = redis::cmd("PEXPIRETIME").arg(keys.first()).exec_async(connection).await.is_ok();
     let expiry = if is_absolute { "PEXPIRETIME" } else { "PTTL" };
     let counted_from = if is_absolute { 0 } else { now_ms() };

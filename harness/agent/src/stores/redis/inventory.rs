@@ -14,7 +14,8 @@ use super::dataset::{admitted, router};
 /// Keys per `SCAN`. Each page blocks the server for a few milliseconds.
 const PAGE: usize = 2000;
 
-/// Each type of collection, the command for its length, and parts of the names of the commands that remove entries.
+/// For each type of collection: its name, the command that returns its length, and substrings that identify the
+/// commands that remove entries from it.
 const COLLECTIONS: [(&str, &str, &[&str]); 5] = [
     ("list", "LLEN", &["lpop", "rpop", "lmove", "lmpop", "lrem", "ltrim"]),
     ("set", "SCARD", &["spop", "srem", "smove"]),
@@ -99,7 +100,7 @@ impl Server {
             && self.field("maxmemory") != Some("0")
     }
 
-    /// Whether a client has called a command whose name has one of these parts.
+    /// Whether any client has run a command whose name contains one of these substrings.
     fn has_run(&self, parts: &[&str]) -> bool {
         let mut commands = self.fields().filter_map(|(name, _)| name.strip_prefix("cmdstat_"));
         commands.any(|command| parts.iter().any(|part| command.contains(part)))

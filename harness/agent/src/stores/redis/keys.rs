@@ -1,4 +1,5 @@
-//! The connections of the worker that overwrites, deletes and reads keys, each on the primary that owns it.
+//! The connections of the worker that overwrites, deletes and reads keys. Each command goes to the primary that owns
+//! its key.
 
 use std::collections::HashMap;
 

@@ -127,8 +127,8 @@ impl Router {
         Ok(())
     }
 
-    /// The single server, or the one that Sentinels have chosen last.
-    /// A server that has since become a replica is refused.
+    /// Returns the address of the primary outside a Redis Cluster: the single server, or the server that the Sentinels
+    /// chose most recently. Fails if the server that they chose has since become a replica.
     async fn only_primary(&self) -> Result<String> {
         let Some(Watched { primary, .. }) = self.watched().await?.into_iter().max_by_key(|primary| primary.epoch)
         else {
@@ -196,8 +196,9 @@ impl Router {
         self.settings.open(node, &self.settings.credentials.client, self.timeouts).await
     }
 
-    /// As [`Self::connect`], for `INFO` and `CONFIG`, which the writing user often may not run. Uses the *observer's*
-    /// credentials if there are any: those with the most access to the server's status.
+    /// Like [`Self::connect`], but for the commands `INFO` and `CONFIG`, which the user that writes is often not
+    /// allowed to run. Uses the *observer's* credentials, if there are any. These are the credentials with the most
+    /// access to the server's status.
     ///
     /// # Errors
     /// Connecting failed or timed out.

@@ -1,7 +1,7 @@
 //! The NATS client: publishes messages with unique ids to a replicated stream.
 //!
-//! A publish whose outcome is unknown is tried again under the same `Nats-Msg-Id`, as a careful client does: within
-//! the stream's duplicate window that must not store it twice.
+//! If the outcome of a publish is unknown, the message is sent again with the same `Nats-Msg-Id`, as a careful client
+//! would do. Within its duplicate window, the stream must not store the message twice.
 
 mod read_back;
 
@@ -156,7 +156,7 @@ impl Client for NatsClient {
         read_back::dump(self, &self.config.stream, recorder, self.verify_timeout).await
     }
 
-    /// The members by their own names, and the replicas of every stream and consumer as their leaders see them.
+    /// Returns the server name of each member, and the replicas of every stream and consumer as their leaders see them.
     async fn peers(&self) -> Result<serde_json::Value> {
         peers::query(&self.settings, &self.jetstream().await?).await
     }

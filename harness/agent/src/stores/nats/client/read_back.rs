@@ -23,9 +23,11 @@ const CONCURRENCY: usize = 16;
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// Reads the stream from its first sequence to its last. `timeout` applies to each request, so a long stream may take
-/// longer and one lost response does not discard progress. If the reported last sequence is below the last acknowledged
-/// one, the request is retried while the response may be stale. A stream that is still not found after `timeout` counts
-/// as empty.
+/// longer and one lost response does not discard progress.
+///
+/// A server that has just restarted may report a last sequence below that of the last acknowledged message. It is then
+/// asked again, for as long as its response may be stale. A stream that is still not found after `timeout` counts as
+/// empty.
 ///
 /// # Errors
 /// Not all of it could be read; the history then holds a failed dump.

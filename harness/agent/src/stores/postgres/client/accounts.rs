@@ -1,5 +1,5 @@
-//! Accounts whose sum is constant: amounts are moved between two of them in transactions of several statements,
-//! under locks of both rows.
+//! Tests transactions with accounts whose total balance must stay constant. Each transfer locks the rows of two
+//! accounts, and moves an amount between them in a transaction of several statements.
 //!
 //! The client computes the new balances itself, so a transfer is only correct if its locks hold and it is atomic.
 
@@ -16,7 +16,7 @@ use super::registers::number;
 use super::session::{Session, values};
 use crate::client::recorder::{Completion, Recorder};
 
-/// Few enough that transfers conflict.
+/// The number of accounts, which is small so that transfers conflict.
 pub const ACCOUNTS: u32 = 8;
 
 /// The initial balance of each account.

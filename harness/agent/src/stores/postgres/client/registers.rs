@@ -11,8 +11,8 @@ use super::PostgresClient;
 use super::session::Session;
 use crate::client::recorder::{Completion, Recorder};
 
-/// The reader reconnects this often, like a newly started client, since the Service may route it to another server.
-/// A login costs the server a new process.
+/// The reader reconnects this often, like a newly started client, since the Service may route it to another server. It
+/// does not reconnect for every read, because each login costs the server a new process.
 const RECONNECTS_EVERY: Duration = Duration::from_secs(1);
 
 /// A register with an independent writer and reader: one continues while the other is blocked.
@@ -24,7 +24,7 @@ pub struct RegisterWorker {
 
 impl RegisterWorker {
     pub fn new(client: &Arc<PostgresClient>, recorder: &Arc<Recorder>, writer: u32) -> Self {
-        // A new register after each client restart, since versions restart too.
+        // Use a new register after each restart of the client, since the version numbers start again too.
         let register = format!("{}:{writer}", recorder.client());
         Self { client: client.clone(), recorder: recorder.clone(), register }
     }
@@ -62,7 +62,8 @@ impl RegisterWorker {
             let id =
                 self.recorder.invoke(process, &group, Operation::ReadRegister { register: self.register.clone() })?;
             let completion = self.read(&mut session).await;
-            // The time counts from the end of the login. Otherwise a slow server would get nothing but logins.
+            // Start the interval only after the login. Otherwise, with a slow server, every read would need a new
+            // login.
             if reconnects {
                 renewed = Instant::now();
             }
