@@ -1,4 +1,5 @@
-//! The annotation with which a Service replaces hosts outside of the cluster.
+//! The annotation with which a Service stands in for hosts outside of the cluster. For example, if a Service has
+//! `gauntlet.test/replaces: api.example.com`, DNS resolves that host name to the Service.
 
 use serde_json::Value;
 

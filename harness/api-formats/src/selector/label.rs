@@ -64,8 +64,9 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 fn equalities(map: &Value) -> Vec<Requirement> {
     let requirement = |(key, value): (&String, &Value)| match value.as_str() {
         Some(text) => Requirement::In(key.clone(), vec![text.to_owned()]),
-        // The API server refuses a value that is not a string, and the pods of the same manifest lack that label too.
-        // Matching those pods avoids a second finding for the same error.
+        // The API server refuses a selector value that is not a string. The manifest's pod template has the same
+        // invalid value, so its pods count as lacking the label. Match those pods, to avoid a second finding for the
+        // same error.
         None => Requirement::DoesNotExist(key.clone()),
     };
     map.as_object().into_iter().flatten().map(requirement).collect()

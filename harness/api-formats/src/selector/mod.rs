@@ -14,7 +14,8 @@ use std::collections::BTreeMap;
 /// The labels of an object, or those that it must have.
 pub type Labels = BTreeMap<String, String>;
 
-/// Whether the label selector of a manifest matches these labels. An absent one counts as empty, and matches all.
+/// Whether the label selector of a manifest matches these labels. A missing selector counts as empty, and matches all
+/// labels.
 pub fn selects<S: Borrow<str> + Ord>(selector: &Value, labels: &BTreeMap<S, S>) -> bool {
     !selector.is_object() || LabelSelector::from_object(Some(selector)).is_some_and(|parsed| parsed.matches(labels))
 }
@@ -24,7 +25,8 @@ pub fn matches(selector: &impl Serialize, labels: &Labels) -> bool {
     serde_json::to_value(selector).is_ok_and(|selector| selects(&selector, labels))
 }
 
-/// Whether the selector of a Service matches these labels. An empty one matches none, unlike a label selector.
+/// Whether the selector of a Service matches these labels. Unlike an empty label selector, an empty selector of a
+/// Service matches nothing.
 pub fn service_selects<S: Borrow<str> + Ord>(selector: &Value, labels: &BTreeMap<S, S>) -> bool {
     let selector = LabelSelector::from_map(selector);
     !selector.is_empty() && selector.matches(labels)
