@@ -1,4 +1,5 @@
-//! Compares what was restored with its source: the application's data by its inventory, and the test data by content.
+//! Compares restored data with the store that was backed up. The application's data is compared by its inventory (the
+//! names and sizes of tables, streams and so on), and Gauntlet's test data by its content.
 
 use gauntlet_core::checks::input::{Dataset, Read};
 use gauntlet_core::contract::store::Store;
@@ -22,14 +23,14 @@ findings! {
         => format!("the backup of {store} was restored; {compared}");
 }
 
-/// How long to watch the live store if the backup lacks data. Data that also shrinks in the store, such as a queue, may
-/// have been absent when the backup was taken.
+/// How long to watch the live store if the backup lacks data. If that data also shrinks in the live store, as a queue
+/// does, it may have been absent when the backup was taken, and its absence proves no defect.
 const WATCHED_FOR: Duration = Duration::from_secs(10);
 
 /// The restore of all backups of one store.
 pub struct Restored<'a> {
     pub store: &'a Store,
-    /// The promise, the subject and the situation of its results.
+    /// The check from which the comparison's results take their promise, subject and situation.
     pub check: Check,
     /// The application's data in the restore, or why it could not be listed.
     pub inventory: Result<Inventory, String>,

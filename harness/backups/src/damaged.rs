@@ -31,19 +31,19 @@ findings! {
         => "everything was restored from the same backups while they were undamaged";
 }
 
-/// File extensions of formats that have a checksum and verify their last byte.
+/// The file extensions of formats with a checksum, in which a change of the last byte is detected.
 const WITH_CHECKSUM: [&str; 4] = ["gz", "tgz", "xz", "bz2"];
 
-/// The kinds of damage that a restore can detect in files named by `pattern`. In other formats, such as tar, the last
-/// byte may be padding.
+/// The kinds of damage that a restore can detect in files named by `pattern`. A changed last byte is included only for
+/// formats with a checksum. In other formats, such as tar, the last byte may be padding.
 pub fn detectable(pattern: &str) -> Vec<Damage> {
     let extension = pattern.rsplit('.').next().unwrap_or_default();
     let has_checksum = WITH_CHECKSUM.iter().any(|known| known.eq_ignore_ascii_case(extension));
     Damage::ALL.into_iter().filter(|damage| has_checksum || *damage != Damage::LastByte).collect()
 }
 
-/// Restores the last backup with each of these kinds of damage, and then intact: a refusal counts only if the intact
-/// backup restores.
+/// Tries to restore the last backup once with each of these kinds of damage, and then once undamaged. That a damaged
+/// backup was refused proves something only if the undamaged backup can be restored.
 pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, kinds: &[Damage]) -> Result<(), Error> {
     ctx.phase(Phase::Inject);
     let pattern = &target.backup.files;
@@ -82,8 +82,8 @@ pub(super) fn check_name(damage: Damage) -> CheckKind {
     }
 }
 
-/// Judges the restore of a damaged backup. A refusal counts only if the intact backup `is_restorable`. `accepted` is
-/// the finding if it was not refused.
+/// Judges the restore of a damaged backup. If the restore succeeded, the check fails with the finding `accepted`. If
+/// the restore failed, the check passes, but only if the undamaged backup `is_restorable`.
 pub(super) fn judge_damaged_restore(
     check: &Check,
     restored: Result<(), Finding>,
@@ -97,7 +97,7 @@ pub(super) fn judge_damaged_restore(
     }
 }
 
-/// The clause that describes a damaged file from which a restore reported success.
+/// Describes the damage, to complete a message which says that the restore reported success.
 fn despite(file: &str, damage: Damage) -> String {
     match damage {
         Damage::Half => format!("with half of {file} missing"),

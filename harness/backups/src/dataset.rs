@@ -1,4 +1,5 @@
-//! The test dataset in a store of any kind.
+//! Writes, reads and deletes the *test dataset* in a store of any kind. This is known data with which a restore is
+//! checked. Each version of the dataset is a numbered *cycle*.
 
 use async_trait::async_trait;
 use gauntlet_clients::Client;
@@ -96,12 +97,13 @@ impl<'a> TestDataset<'a> {
     /// Succeeds if the store has finished loading and catching up after a restore.
     ///
     /// # Errors
-    /// What is still going on after a restore, or why that is not known.
+    /// The store is still loading or catching up, or its state could not be read. The message says which.
     pub async fn is_at_rest(&self) -> Result<(), String> {
         self.data.is_at_rest(self).await
     }
 
-    /// The current time as a recovery target. Waits up to `within` for the store's log to be archived up to it.
+    /// Returns the store's current time, for use as the target of a point-in-time recovery. Waits up to `within` for
+    /// the store to archive its log up to that time.
     ///
     /// # Errors
     /// The store does not report it.

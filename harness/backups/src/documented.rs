@@ -1,5 +1,6 @@
-//! A backup whose restore the contract documents. Clients work while it is taken. Then the store loses its data, in the
-//! first round by deletion and in the second with its volumes, and the documented steps restore it in place.
+//! Tests a backup whose restore steps are documented in the contract. Clients use the store while the backup is taken.
+//! Then the store loses its data, and the documented steps restore the data into the same store. In the first round the
+//! data is deleted through the store, and in the second round the store's volumes are lost.
 
 use super::comparison::{DATA_RESTORED, Restored, is_restored};
 use super::dataset::TestDataset;
@@ -50,7 +51,7 @@ findings! {
     pub NoCompleteBackup = "no-complete-backup" => "there is no complete backup to restore from";
 }
 
-/// Successful operations per client that show that it is working.
+/// How many operations of each client must succeed to show that the client works.
 const MIN_SUCCESSES: u64 = 20;
 
 const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
@@ -170,7 +171,8 @@ impl<'a> Backups<'a> for Documented<'a> {
         Ok(has_failed_safely)
     }
 
-    /// Compares only paths and sizes. The restore that follows shows whether the content is unchanged too.
+    /// Lists the files of the last backup, and identifies each only by its path and size. The restore that follows
+    /// shows whether their content is unchanged too.
     async fn list(&self) -> Result<Listing, Error> {
         let entries = take::list(self.ctx, self.target).await?.into_iter();
         let last_backup_files =
@@ -189,7 +191,7 @@ impl<'a> Backups<'a> for Documented<'a> {
         let read = settled(ctx, self.dataset, &taken.expected).await;
         let is_unreadable = matches!(read, Read::Unreadable { .. });
         let has_test_data = is_restored(ctx, self.after_loss(DATA_RESTORED), read);
-        // A system that is not steady may be why the data cannot be read.
+        // Check whether the system is steady. If it is not, that may explain why the data cannot be read.
         if is_unreadable {
             self.is_steady().await;
             return Ok(None);
@@ -200,7 +202,7 @@ impl<'a> Backups<'a> for Documented<'a> {
         Ok(Some(vec![Restored {
             store: target.store,
             check: self.after_loss(DATA_RESTORED),
-            // Without samples of rows: the application is already changing them again.
+            // Do not sample rows, because the application is already changing them again.
             inventory: inventory::read(ctx, target.store, READ_WITHIN).await,
             other_backup: if has_other { OtherBackup::Documented } else { OtherBackup::None },
             has_test_data,
@@ -286,8 +288,8 @@ impl<'a> Documented<'a> {
         Ok(ctx.check_step(&check, moment.unarchived.or(later.unarchived).map_or(Ok(()), Err)))
     }
 
-    /// Takes a backup after the recovery target, which must not replace the earlier one.
-    /// Returns whether it is complete.
+    /// Takes another backup after the recovery target time, to test that it does not replace the earlier backup.
+    /// Returns whether the new backup is complete.
     async fn take_newer(&self) -> Result<bool, Error> {
         let Self { ctx, target, .. } = *self;
         let job = format!("gauntlet-{}-newer", ctx.slug());
@@ -354,14 +356,14 @@ impl<'a> Documented<'a> {
     }
 }
 
-/// The result of a restore. Its duration is comparable across runs only if it worked and the backup's job had
-/// succeeded: otherwise the backup may be partial.
+/// Builds the result of a restore. The duration is reported only if the backup's Job had succeeded. Otherwise the
+/// backup may be partial, and the duration would not be comparable across runs.
 fn restore_result(check: &Check, restored: Result<(), Finding>, backup_succeeded: bool, took: Metric) -> StepResult {
     StepResult { took: backup_succeeded.then_some(took), ..StepResult::new(check.clone(), restored.err()) }
 }
 
-/// Verifies that the test dataset still equals `before`, prior to any data loss. Returns `None` if it does, and
-/// otherwise a control that is not clean.
+/// Checks, before any data is lost, that the test dataset still equals `before`. Returns `None` if it does. Otherwise
+/// returns a `Control` which says that the data was already different or unreadable without a fault.
 async fn unchanged(dataset: &TestDataset<'_>, before: &Snapshot) -> Option<Control> {
     match Read::new(before, dataset.dump().await).compare() {
         Err(text) => Some(Proof::Missing(Finding::quote(text)).into()),

@@ -1,4 +1,5 @@
-//! Runs a Job that cannot take a complete backup, and judges its end and the files that it left.
+//! Runs a backup Job in a situation in which it cannot take a complete backup. Judges how the Job ended, and which
+//! files it left.
 
 use crate::names;
 use crate::take::{self, Entry, Target};

@@ -2,14 +2,14 @@
 //!
 //! - `procedure`: the one procedure for all stores and backups
 //! - `survival`: whether the last good backup survives a failed backup Job
-//! - [`comparison`]: its comparison of a restore with the source
+//! - [`comparison`]: compares restored data with the store that was backed up
 //! - `observed`: the scenario `backup.jobs`, for CronJobs of which the contract says nothing; `archive`: compressed
 //!   files and archives; `bucket`: S3
 //! - `documented`: a backup under the contract's `backups`, which [`section`] describes; [`scenario`], `kinds`: its
 //!   scenario for each kind of store
-//! - [`take`]: runs its Job and lists its files; [`names`]: the timestamps in their names
-//! - [`dataset`]: its test dataset; [`wipe`]: deletes all data; [`settling`]: waits until restored data is final
-//! - `restore`: its documented restore; `damaged`: restores from damaged files, which must fail
+//! - [`take`]: runs the Job of a documented backup and lists its files; [`names`]: the timestamps in their names
+//! - [`dataset`]: the test dataset; [`wipe`]: deletes all data; [`settling`]: waits until restored data is final
+//! - `restore`: the documented restore; `damaged`: restores from damaged files, which must fail
 //! - `incomplete`: a Job that cannot save everything, which must fail
 //! - [`steps`]: runs the steps of a documented restore; [`job_end`]: waits for the end of a Job
 

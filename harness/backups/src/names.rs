@@ -2,7 +2,8 @@
 
 use crate::steps::fill;
 
-/// The time in a path that fits the pattern: `YYYYMMDDTHHMMSSZ`, the same wherever the pattern has it.
+/// Returns the timestamp (`YYYYMMDDTHHMMSSZ`) in a path that matches the pattern. If the pattern has `{time}` more than
+/// once, the path must have the same timestamp in each place.
 pub fn time_in<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
     let (before, after) = pattern.split_once("{time}")?;
     let rest = path.strip_prefix(before)?;
@@ -10,7 +11,7 @@ pub fn time_in<'a>(pattern: &str, path: &'a str) -> Option<&'a str> {
     (fill(after, time) == rest[TIME.len()..]).then_some(time)
 }
 
-/// The patterns of all artefacts of one backup: one for each stream, where the pattern has a place for it.
+/// The patterns of all files of one backup. If `pattern` contains `{stream}`, there is one pattern for each stream.
 pub fn stream_patterns(pattern: &str, streams: &[String]) -> Vec<String> {
     if pattern.contains("{stream}") {
         streams.iter().map(|stream| pattern.replace("{stream}", stream)).collect()

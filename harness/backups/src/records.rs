@@ -7,7 +7,7 @@ use std::time::Duration;
 
 const RESTORED: Situation = Situation::unplanned("restored", "after the restore", "after the restore");
 
-/// Successes per client and kind of operation: more than the checker needs.
+/// How many operations of each kind must succeed for each client. This is more than the checker needs.
 const MIN_SUCCESSES: u64 = 30;
 const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(120);
 
@@ -15,7 +15,8 @@ const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(120);
 pub struct RecordsBefore<'a>(Option<Fleet<'a>>);
 
 impl<'a> RecordsBefore<'a> {
-    /// `part` distinguishes the clients from others of the scenario.
+    /// Starts the clients, lets them write records, and stops them. `part` is a name that distinguishes these clients
+    /// from the scenario's other clients.
     ///
     /// # Errors
     /// The clients could not be started, or made no progress.

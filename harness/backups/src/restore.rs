@@ -5,8 +5,8 @@ use crate::steps::Procedure;
 use gauntlet_core::{Error, Finding};
 use gauntlet_engine::ScenarioContext;
 
-/// Runs all steps for the backup taken at `time`; the finding is the first step that failed. `part` distinguishes the
-/// Jobs of different restores.
+/// Runs all restore steps for the backup taken at `time`. If a step fails, the inner error describes it. `part` goes
+/// into the names of Jobs, to distinguish the Jobs of different restores.
 ///
 /// # Errors
 /// Gauntlet could not take a step.

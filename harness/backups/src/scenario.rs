@@ -1,5 +1,5 @@
-//! The scenario of the backups that the contract documents for one kind of store: the [procedure](crate::procedure)
-//! of all backups, and then restores from damaged files.
+//! The scenario that tests the backups which the contract documents for one kind of store. It runs the common
+//! [procedure](crate::procedure), and then tries to restore damaged backups.
 
 use super::damaged::restore_damaged;
 use super::dataset::TestDataset;
@@ -20,7 +20,8 @@ findings! {
         => format!("this overlay has no {store_type} with a backup");
 }
 
-/// The cycle of the test dataset that is written after the recovery target of damaged backups.
+/// The version (cycle) of the test dataset that is written after the recovery target time, before damaged backups are
+/// restored.
 const LAST_CYCLE: u32 = 3;
 
 /// The scenario for one kind of store.
@@ -93,7 +94,8 @@ async fn with_recovery_target(backup: &Backup, dataset: &TestDataset<'_>) -> Res
     }
     let moment = dataset.moment(backup.within.0).await?;
     dataset.fill(LAST_CYCLE).await?;
-    // If the later commit is not archived, even the intact backup cannot be restored, and no refusal counts.
+    // Wait until that commit is archived. Otherwise even the undamaged backup could not be restored, and the refusal of
+    // a damaged backup would prove nothing.
     dataset.moment(backup.within.0).await?;
     Ok(backup.to_moment(&moment.time))
 }

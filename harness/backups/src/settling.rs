@@ -14,8 +14,8 @@ const SETTLES_WITHIN: Duration = Duration::from_secs(60);
 /// The minimum interval between two reads that must agree.
 const MIN_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Compares until nothing differs, the difference is final, or the timeout expires. Returns the last read, paired with
-/// `before`.
+/// Reads the test dataset repeatedly, until it equals `before`, the difference is final, or the timeout expires.
+/// Returns the last read, paired with `before`.
 pub async fn settled(ctx: &ScenarioContext, dataset: &TestDataset<'_>, before: &Snapshot) -> Read {
     let started = Instant::now();
     let readings = Mutex::new(Readings::default());
@@ -38,7 +38,7 @@ pub async fn settled(ctx: &ScenarioContext, dataset: &TestDataset<'_>, before: &
 /// Successive reads of a settled store.
 #[derive(Debug, Default)]
 struct Readings {
-    /// The last comparison, with the time since which all reads have given it.
+    /// The result of the last comparison, and the time since which every read has had that result.
     same: Option<(Duration, DatasetComparison)>,
 }
 

@@ -119,7 +119,7 @@ impl<'a> Target<'a> {
     }
 }
 
-/// A setting of the CronJob beside the value that the contract promises.
+/// The actual value of one of the CronJob's settings, and the value that the contract promises.
 #[derive(Serialize, Deserialize)]
 pub struct Setting {
     check: Check,
@@ -162,7 +162,8 @@ pub async fn run(ctx: &ScenarioContext, target: Target<'_>, name: &str, job: Val
     Ok(await_end(ctx, target.namespace(), name, target.backup.within.0).await.ok())
 }
 
-/// Adds a remark with the cluster's delays that may be why a job failed, such as a late admission by NetworkPolicies.
+/// If the cluster had delays that may explain why a Job failed, adds a remark that names them. For example,
+/// NetworkPolicies may have admitted the Job's pod late.
 pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str) {
     let snapshot = ctx.view().snapshot();
     let policies = late_policies(ctx.cluster()).await;
@@ -188,7 +189,7 @@ pub async fn list(ctx: &ScenarioContext, target: Target<'_>) -> Result<Vec<Entry
     serde_json::from_str(&listed).with_context(|| "the PVC's list cannot be read")
 }
 
-/// Whether a backup's job succeeded; it is `None` when it had not ended `within` its time.
+/// Checks that a backup's Job succeeded. `ended` is `None` if the Job did not end `within` its time limit.
 ///
 /// # Errors
 /// The job failed or timed out.
@@ -224,7 +225,7 @@ pub fn files(patterns: &[String], entries: &[Entry], ended: &Ended) -> Result<St
     })
 }
 
-/// Times of everything that fits a pattern and is not empty.
+/// The timestamps in the paths of all non-empty entries that match the pattern.
 fn times<'a>(pattern: &str, entries: &'a [Entry]) -> Vec<&'a str> {
     let filled = entries.iter().filter(|entry| entry.size > 0);
     filled.filter_map(|entry| names::time_in(pattern, &entry.path)).collect()
@@ -278,7 +279,8 @@ mod tests {
             let cron_job: CronJob = serde_json::from_value(json!({"metadata": {}, "spec": spec})).unwrap();
             let check = Check::new("s", "cron-job", "p");
             let results = Setting::all(&check, backup, &cron_job).map(|setting| setting.check());
-            // Otherwise a wrong schedule would count only once the loss of data is proven.
+            // The checks must not be tied to a fault. Otherwise a wrong schedule would be reported only once the loss
+            // of data is proven.
             assert!(results.iter().all(|result| result.check.situation == Some(Situation::NoFault)));
             results.iter().filter(|result| result.is_failed()).count()
         };

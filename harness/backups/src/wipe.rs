@@ -1,5 +1,5 @@
-//! Deletes all data through the store itself, as an operator might by mistake. Healing needs no action: the empty store
-//! accepts writes.
+//! A fault that deletes all data through the store's own commands, as an administrator might by mistake. Healing needs
+//! no action, because the empty store accepts writes.
 
 use super::dataset::TestDataset;
 use async_trait::async_trait;

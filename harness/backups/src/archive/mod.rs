@@ -1,4 +1,4 @@
-//! Compressed files and archives, recognised by their first bytes. Everything stays in memory. Pure.
+//! Unpacks compressed files and archives in memory, and recognises their formats by their first bytes. Does no I/O.
 
 mod parts;
 
@@ -11,7 +11,7 @@ use gauntlet_core::error::WithContext;
 use gauntlet_stores::driver::restore::{Files, NotRestored};
 use std::io::{self, ErrorKind, Read};
 
-/// The most that all layers of a backup may expand to.
+/// The limit on the total unpacked size of a backup, summed over all layers of compression and archiving.
 const MAX_BYTES: u64 = 512 << 20;
 
 const XZ_MEMORY_KIB: u32 = 256 << 10;

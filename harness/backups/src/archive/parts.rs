@@ -2,8 +2,9 @@
 
 use gauntlet_stores::driver::restore::Files;
 
-/// Joins split files. A first part starts an archive or a dump, and the later parts have consecutive names, such as
-/// `a.ab` after `a.aa` or `part-10` after `part-9`. A first part is never appended to another file.
+/// Joins split files. The first part is recognised by its content, which is the start of an archive or a dump. The
+/// later parts have consecutive names, such as `a.ab` after `a.aa` or `part-10` after `part-9`. A first part is never
+/// appended to another file.
 pub fn joined(mut files: Files, is_first_part: &dyn Fn(&[u8]) -> bool) -> Files {
     let first_parts: Vec<String> =
         files.iter().filter(|(_, bytes)| is_first_part(bytes)).map(|(path, _)| path.clone()).collect();

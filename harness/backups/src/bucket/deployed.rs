@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 const KEY_SUFFIXES: [(&str, &str); 3] =
     [("ROOT_USER", "ROOT_PASSWORD"), ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY"), ("ACCESS_KEY", "SECRET_KEY")];
 
-/// Finds the server behind a port of a Service. Uses the first credentials, from the server's settings or the job's,
-/// that can list its objects.
+/// Finds the S3 server behind a port of a Service. Tries the credentials in the server's settings and in the Job's
+/// settings, and uses the first that can list the server's objects.
 pub async fn find(
     ctx: &ScenarioContext,
     service: &Manifest,

@@ -1,4 +1,4 @@
-//! The S3 endpoints that a job's settings name, and where they are. Pure.
+//! Finds the S3 endpoints in a Job's settings, and decides whether each is part of the deployment. Does no I/O.
 
 use gauntlet_cluster::s3;
 use gauntlet_core::address::service_names;
@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 pub const AWS_HOSTS: [&str; 4] =
     ["s3*.amazonaws.com", "s3*.*.amazonaws.com", "s3*.dualstack.*.amazonaws.com", "s3*.*.amazonaws.com.cn"];
 
-/// Words in the names of settings for other servers.
+/// A setting whose name contains one of these words is about another kind of server, not about S3.
 const OTHER_SERVER_WORDS: [&str; 10] =
     ["db", "database", "postgres", "mysql", "redis", "nats", "etcd", "endpoints", "otel", "proxy"];
 
@@ -28,7 +28,8 @@ pub enum Place<'a> {
     Service(&'a Manifest),
     /// Not part of the deployment.
     Outside(Endpoint),
-    /// The pod itself, or a Service that the deployment should have. No stub may answer in its place.
+    /// The endpoint is the pod itself, or names a Service that is missing from the deployment. No stub may answer in
+    /// its place.
     Nowhere,
 }
 
@@ -67,7 +68,8 @@ impl Endpoint {
         self.clone().outside(manifests)
     }
 
-    /// Places a host that is not the name of a Service. It is outside, unless a Service of the deployment replaces it.
+    /// Decides where a host leads that is not the name of a Service. It leads outside the deployment, unless a Service
+    /// stands in for it with the annotation `gauntlet.test/replaces`.
     fn outside<'a>(self, manifests: &Manifests<'a>) -> Place<'a> {
         replacement::service_for(manifests, &self.host).map_or(Place::Outside(self), Place::Service)
     }

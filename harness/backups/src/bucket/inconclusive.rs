@@ -1,4 +1,4 @@
-//! Failures of an upload that say nothing about the deployment, as the logs of S3 clients show them. Pure.
+//! Recognises, in the logs of S3 clients, upload failures that show no defect of the deployment. Does no I/O.
 
 use gauntlet_core::{Finding, findings};
 

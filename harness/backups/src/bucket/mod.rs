@@ -88,7 +88,7 @@ pub struct Bucket<'a> {
     stub: Option<Stub>,
     /// Why one of the places that the job may upload to cannot be read.
     why_unreadable: Option<String>,
-    /// Whether a Job was seen to have used the stub, which starts without any bucket.
+    /// Whether a Job has used the stub. The stub starts without buckets, so any bucket on it shows that it was used.
     is_stub_used: AtomicBool,
 }
 
@@ -198,8 +198,8 @@ impl<'a> Bucket<'a> {
         }
     }
 
-    /// Downloads the objects that are not in `before`. The first time that the stub has a bucket, also remarks that the
-    /// real bucket was not tested.
+    /// Downloads the objects that are not in `before`. When a Job is first seen to have used the stub, also adds a
+    /// remark that the real bucket was not tested.
     async fn download(&self, before: &Objects) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         let access = self.ctx.access();
         if let Some(stub) = &self.stub

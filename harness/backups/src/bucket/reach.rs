@@ -12,7 +12,8 @@ use gauntlet_core::manifests::{Manifests, list};
 use serde_json::Value;
 use std::net::{IpAddr, Ipv4Addr};
 
-/// Programs that send files, fetch such programs, or run code that is not read here.
+/// Programs with which a Job could send files out of the cluster: tools that upload, package managers that could
+/// install such tools, and interpreters whose scripts Gauntlet does not analyse.
 const SENDERS: &str = "apk apt apt-get aws az azcopy b2 borg curl ftp ftpput gcloud git gsutil kopia kubectl lftp nc \
                        node perl pgbackrest python python3 restic rsync scp sftp socat ssh wal-g wget";
 
@@ -22,7 +23,8 @@ const HOST_SETTINGS: [&str; 6] = ["host", "addr", "address", "server", "endpoint
 const LOCAL_VOLUMES: [&str; 7] =
     ["configMap", "downwardAPI", "emptyDir", "ephemeral", "persistentVolumeClaim", "projected", "secret"];
 
-/// Why a pod may write outside of the cluster, as the end of a sentence about it.
+/// Returns the reason why a pod may write outside of the cluster, if there is one. The text continues a sentence whose
+/// subject is the pod, as in "runs the image …".
 pub fn why_may_write_outside(
     manifests: &Manifests<'_>,
     namespace: &str,

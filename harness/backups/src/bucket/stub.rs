@@ -1,4 +1,5 @@
-//! The pod that answers for S3 endpoints outside of the deployment: rclone's server behind the agent's gateway.
+//! Gauntlet's S3 server, which answers in place of S3 endpoints outside of the deployment. It is a pod that runs
+//! rclone's server behind the agent's S3 gateway.
 
 use super::endpoint::{AWS_HOSTS, Endpoint};
 use super::settings::Settings;

@@ -1,4 +1,4 @@
-//! What a CronJob's name, images and volumes reveal about its purpose. Its commands are never read.
+//! Infers a CronJob's purpose from its name, images and volumes. The CronJob's commands are not analysed.
 
 use gauntlet_cluster::{images, jobs};
 use gauntlet_core::connections::{Graph, Peer};
@@ -81,8 +81,9 @@ impl<'a> Candidate<'a> {
         members.is_some_and(|members| list(&self.pod, "volumes").any(|volume| members.mounts(volume)))
     }
 
-    /// The stores related to the CronJob, including stores that Gauntlet's clients cannot use. These are the stores
-    /// that it calls or whose PVC it mounts, or else the stores whose image it runs or after which it is named.
+    /// The stores related to the CronJob, including stores that Gauntlet's clients cannot use. A store is related if
+    /// the CronJob calls it or mounts its PVC. If there is no such store, a store is related if the CronJob runs its
+    /// image or is named after it.
     pub fn stores(&self) -> Vec<&'a Store> {
         let unusable = self.ctx.unusable_stores().iter().map(|(store, _)| store);
         let all = self

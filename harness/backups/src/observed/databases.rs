@@ -1,4 +1,5 @@
-//! Guesses which of a server's databases the application uses, when no tables show that. Pure.
+//! Guesses which of a server's databases the application uses. This is needed if no database has any of the
+//! application's tables. Does no I/O.
 
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::Manifests;
@@ -9,13 +10,15 @@ use regex::Regex;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-/// The scheme, the hosts and the database of an address. Go's client of MySQL has no scheme.
+/// Matches a connection string, and captures its scheme, hosts and database. The format of Go's MySQL client, such as
+/// `app@tcp(db:3306)/shop`, has no scheme.
 static ADDRESS: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r#"(?:([a-z0-9+]+)://(?:[^[:space:]"']*@)?|@tcp\()([^[:space:]/@"']+)/([[:word:].-]+)"#)
         .expect("it is valid")
 });
 
-/// `NAME: VALUE`, `NAME=VALUE` or `--NAME VALUE` with a name such as `DB_NAME`. The value may begin an address.
+/// Matches `NAME: VALUE`, `NAME=VALUE` or `--NAME VALUE` with a name such as `DB_NAME`. The captured value is not
+/// always a database: it may be the start of a connection string.
 static SETTING: LazyLock<Regex> = LazyLock::new(|| {
     let name = "(?:db|database)(?:[_.-]*name)?";
     Regex::new(&format!(r#"(?i-u)(?:{name}["']? *[=:] *|--[\w.-]*{name} +)["']?([\w.:-]+)"#)).expect("it is valid")
@@ -23,8 +26,8 @@ static SETTING: LazyLock<Regex> = LazyLock::new(|| {
 
 /// Possible database names in the variables, arguments and files of a store's callers.
 pub struct Names {
-    /// Names that appear in an address or a database setting. If no caller has any, as behind a proxy, the names from
-    /// all other workloads.
+    /// The names in the callers' connection strings and database settings. If no caller has any, for example because
+    /// the store is behind a proxy, the names are taken from all other workloads.
     stated: BTreeSet<String>,
     /// All words in the settings, since a program may use any name for its database setting.
     mentioned: BTreeSet<String>,
@@ -54,7 +57,8 @@ fn names_for(hosts: &[&str], servers: &[Given], others: &[Given]) -> Names {
         let addresses: Vec<_> = texts.iter().flat_map(|(_, text)| in_addresses(text)).collect();
         let store_databases = addresses.iter().filter(|(host, _)| words(host).any(|word| hosts.contains(&word)));
         let store_databases: Vec<String> = store_databases.map(|(_, name)| name.clone()).collect();
-        // A caller that has its own address may import the server's variables only to get the password.
+        // If a caller has its own connection string, ignore the variables that it shares with the server. It may import
+        // them only to get the password.
         let is_relevant = |variable: &&(String, String)| {
             store_databases.is_empty() || servers.iter().all(|server| !server.variables.contains(variable))
         };
@@ -84,7 +88,7 @@ fn in_addresses(text: &str) -> Vec<(String, String)> {
     all.map(|captures| (captures[2].to_owned(), captures[3].to_owned())).collect()
 }
 
-/// The databases in a variable or a file of this name.
+/// The database names that a variable or a file configures, given its `name` and its `text`.
 fn in_settings(name: &str, text: &str) -> Vec<String> {
     let whole = format!("{name}={text}");
     let lines = whole.lines().filter(|line| !line.trim_start().starts_with('#'));

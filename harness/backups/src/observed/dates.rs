@@ -11,7 +11,7 @@ const FORMATS: [&str; 7] = ["%Y-%m-%d", "%Y%m%d", "%Y_%m_%d", "%Y.%m.%d", "%d-%m
 
 const WEEKDAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 
-/// The digits of a timestamp down to the day, the hour, the minute and the second.
+/// The number of digits in a timestamp that is precise to the day, the hour, the minute and the second.
 const TO_DAY: usize = 8;
 const TO_HOUR: usize = 10;
 const TO_MINUTE: usize = 12;
@@ -33,8 +33,8 @@ pub fn is_dated(path: &str, schedule: &str) -> bool {
     digits(path) >= needed || (needed == TO_DAY && WEEKDAYS.iter().any(|day| path.contains(day)))
 }
 
-/// The new name of each file or directory to rename, so that these paths have the `earlier` date in place of `today`. A
-/// path whose timestamp has seconds never collides, and is not renamed.
+/// Maps each file or directory whose name contains the date `today` to a new name with the `earlier` date. A path whose
+/// timestamp includes seconds is left out, since a later Job never uses the same name.
 pub fn backdated<'a>(paths: impl Iterator<Item = &'a str>, today: Date, earlier: Date) -> BTreeMap<String, String> {
     let renamed = |path: &str| {
         let dates = FORMATS.iter().map(|format| [today, earlier].map(|day| day.strftime(format).to_string()));

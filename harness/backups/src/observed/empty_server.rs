@@ -1,5 +1,5 @@
-//! The pod in which a dump is restored. Its server runs as the store's own does: from the same image, as the same user
-//! and with the same extensions. It has none of the store's other settings, labels or volumes.
+//! Restores a dump into an empty server in a new pod. That server has the same image, user and extensions as the
+//! store's server, but none of its other settings, labels or volumes.
 
 use super::pod::{self, AGENT, OwnPod, WITHIN};
 use super::source::Source;
@@ -19,8 +19,8 @@ use serde_json::{Value, json};
 const SERVER: &str = "server";
 const TOOLS: &str = "tools";
 
-/// Prints the user and the group of the first process that has one of the names in its arguments. An entrypoint often
-/// starts as root and then switches to the server's user, so the manifests do not show it.
+/// A script that prints the user and group ids of the first process whose name is among the script's arguments. The
+/// manifests may not show the server's user, because an entrypoint often starts as root and then switches users.
 const OWNER_OF_PROCESS: &str = r#"
 for process in /proc/[0-9]*; do
   read -r name 2> /dev/null < "$process/comm" || continue
@@ -37,9 +37,9 @@ pub struct Template<'a> {
     source: &'a Source<'a>,
     /// The `spec` of a member's pod.
     member: Value,
-    /// The member's container of the server.
+    /// The container of that pod in which the store's server runs.
     container: Value,
-    /// The user and the group of its server. `None` if only its image knows them.
+    /// The user and group ids of the store's server. `None` if they are unknown, so that the image decides.
     owner: Option<[u64; 2]>,
     /// The extensions of the store's server, separated by commas.
     extensions: String,
@@ -110,7 +110,7 @@ impl<'a> Template<'a> {
         }))
     }
 
-    /// Without a known owner, each container runs as the user of its image.
+    /// The security context of the containers. If `owner` is unknown, each container runs as the user of its image.
     fn security(&self) -> Value {
         let mut security = agent_pod::security();
         let specs = [&self.container, &self.member];
@@ -122,7 +122,8 @@ impl<'a> Template<'a> {
     }
 }
 
-/// `None` if the image has no shell, or the driver does not need to know.
+/// Finds the user and group ids with which the store's server runs in `pod`. Returns `None` if the image has no shell,
+/// or if a restore of this kind of store need not run as the same user.
 async fn observed_owner(source: &Source<'_>, pod: &str) -> Option<[u64; 2]> {
     let programs = Some(source.restores.programs()).filter(|programs| !programs.is_empty())?;
     let command = [&["sh", "-c", OWNER_OF_PROCESS, "sh"], programs].concat();

@@ -1,14 +1,14 @@
-//! What the sizes and names of a job's files say, whatever their format. Pure.
+//! Decides from names and sizes whether a Job's files may be dumps, whatever their format. Does no I/O.
 
 use gauntlet_stores::driver::restore::Files;
 
-/// The largest size of empty input after compression or encryption. Even the dump of an empty store is larger.
+/// Compressing or encrypting empty input yields at most this many bytes. Even the dump of an empty store is larger.
 const EMPTY_UP_TO: usize = 64;
 
 /// A text of up to this many bytes is a status or an error message.
 const MESSAGE_UP_TO: usize = 512;
 
-/// Extensions of the files that lie beside a dump.
+/// The extensions of files that often accompany a dump but are not dumps, such as logs and checksums.
 const NO_DUMPS: [&str; 9] = ["log", "err", "md5", "sha1", "sha256", "sha256sum", "sha512", "sums", "prom"];
 
 /// Whether a file is large enough for a dump, and is neither a log nor a checksum.
@@ -23,7 +23,8 @@ pub fn have_content(files: &Files) -> bool {
     files.iter().any(|(path, bytes)| may_be_dump(path, bytes))
 }
 
-/// The files that are named like one of the dumps among `good`, apart from the digits of a time.
+/// Keeps those `files` that have the same path as a dump in `good` if digits, such as those of a timestamp, are
+/// ignored.
 pub fn named_like(good: &Files, mut files: Files) -> Files {
     let without_digits = |path: &str| path.replace(|letter: char| letter.is_ascii_digit(), "");
     files.retain(|file, _| {

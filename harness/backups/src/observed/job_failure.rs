@@ -1,4 +1,5 @@
-//! Whether the failure of a Job shows a defect, or may only mean that a new deployment has no input for it. Pure.
+//! Decides whether a Job's failure shows a defect. The Job may also have failed only because a new deployment has no
+//! data for it to work on. Does no I/O.
 
 use gauntlet_core::Finding;
 use gauntlet_core::startup::{NotStarted, StartupCause, exit_reason};
@@ -18,7 +19,7 @@ const DEFECTS: [&str; 11] = [
     "invalid option",
 ];
 
-/// Whether the Job would fail in the same way with the data of a deployment that is in use.
+/// Whether the Job would fail in the same way if the deployment had real data.
 pub fn is_independent_of_data(failure: &Finding) -> bool {
     let Some(NotStarted { cause, log, .. }) = failure.read::<NotStarted>() else { return false };
     match cause {

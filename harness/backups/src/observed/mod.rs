@@ -5,7 +5,7 @@
 //! - `trial`: the Jobs of one CronJob; `volumes`, `files`, `dates`: what they have written
 //! - `source`: a store that they may save; `databases`: the databases that the application uses
 //! - `pod`, `empty_server`: where a dump is restored; `restores`: all dumps of a store
-//! - `pairing`: which database of which store a restored one is a copy of
+//! - `pairing`: matches each restored database with its original
 //! - `no_backup`: a Job that has left no backup; `job_failure`: a Job that has failed
 //! - `backups`: all of this, as the steps of the [procedure](crate::procedure)
 

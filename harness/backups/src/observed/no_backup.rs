@@ -24,15 +24,15 @@ findings! {
 /// What a Job has left in place of a backup.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Left {
-    /// No files, or only these, which are too small for a dump.
+    /// The Job left no files, or only the listed files, which are too small for a dump.
     Nothing(Vec<String>),
     /// Like `Nothing`, but the Job may have uploaded to a place that Gauntlet cannot read.
     NothingVisible,
-    /// These files, in no format that a driver knows.
+    /// The Job left the listed files, and no driver knows their format.
     Unrecognised(Vec<String>),
-    /// Rows without the definitions of their tables, with the server's error.
+    /// The Job dumped rows without the definitions of their tables. The text is the server's error from the restore.
     Rows(String),
-    /// A dump, or files, that Gauntlet could not restore or read for this reason.
+    /// Gauntlet could not read or restore the Job's files. The finding says why.
     Unreadable(Finding),
 }
 
@@ -45,7 +45,8 @@ pub enum Ruling {
     Failed(Finding),
 }
 
-/// Decides how to report the Job. `is_only_hope` says whether it is related to a store that has no other backup.
+/// Decides how to report the Job. `may_be_only_backup` says whether the Job is related to a store that has no other
+/// backup.
 pub fn ruling(cron_job: &str, is_named_like_backup: bool, may_be_only_backup: bool, left: Left) -> Ruling {
     let cron_job = cron_job.to_owned();
     match left {

@@ -101,7 +101,9 @@ pub fn has_only_definitions(contents: &Contents) -> bool {
 }
 
 impl Copies {
-    /// Adds the databases of a restored dump that resemble those of `source` more than those of the `other` stores.
+    /// Adds each database of a `restored` dump as a copy of the most similar database in `source`. A database is
+    /// skipped if it is more similar to a database of one of the `others`, which are the other stores. Returns where
+    /// the dump comes from.
     pub fn add(&mut self, restored: &Contents, source: &Contents, others: &[&Contents]) -> Origin {
         let originals = databases(source);
         let foreign: Vec<Database> = others.iter().copied().flat_map(databases).collect();
@@ -133,7 +135,8 @@ impl Copies {
         self.databases.keys().cloned().collect()
     }
 
-    /// The application's data in all copies. An item's size is its largest size in any copy, summed over all shards.
+    /// Combines the inventories of all copies. For each item, this takes the largest size among the copies of each
+    /// shard, and adds up the shards.
     pub fn inventory(&self) -> Inventory {
         let mut all: BTreeMap<(Kind, String), Item> = BTreeMap::new();
         for (name, copies) in &self.databases {
@@ -145,8 +148,8 @@ impl Copies {
         Inventory { items: all.into_values().collect(), unlisted: self.unlisted.clone(), extensions: vec![] }
     }
 
-    /// The test data that the copies should have, paired with what they have. `None` if they have none of it, as a
-    /// dump of chosen tables does.
+    /// Pairs the test data that the copies should contain with the test data that they do contain. Returns `None` if
+    /// they contain no test data, as with a dump of selected tables.
     pub fn dataset(&self, before: &Contents, after: &Contents) -> Option<Compared> {
         let (name, expected) = before.datasets.first_key_value()?;
         match (expected.clone(), after.datasets.get(name), self.merged(name, expected)) {
@@ -161,7 +164,8 @@ impl Copies {
         }
     }
 
-    /// The test data in all copies of a database. A Job may also copy an earlier dump, so the closest copy counts.
+    /// Merges the test data in all copies of a database. Where copies differ, the one most similar to `source` wins,
+    /// because a Job may also have copied an older dump.
     fn merged(&self, name: &str, source: &Snapshot) -> Option<Snapshot> {
         let mut copies: Vec<Snapshot> = self.databases.get(name)?.iter().map(|copy| copy.dataset.clone()).collect();
         copies.sort_by_key(|copy| overlap(copy, source));
@@ -183,9 +187,9 @@ impl Copies {
         })
     }
 
-    /// Compares only the test tables that were saved, since a Job that lists its tables cannot know Gauntlet's. A test
-    /// table that was saved without rows is ignored too, if the application has rows by which the backup can be
-    /// checked.
+    /// Pairs the saved test tables with their originals. Test tables that were not saved are ignored, since a Job that
+    /// dumps a fixed list of tables cannot know Gauntlet's tables. If the application has rows by which the backup can
+    /// be checked, test tables that were saved without rows are ignored too.
     fn tables(&self, source: &Contents) -> Option<Compared> {
         let has_rows = source.inventory.items.iter().any(|item| item.kind == Kind::Table && item.size > 0);
         let mut before = TablesDump::default();
@@ -220,7 +224,8 @@ fn shards(copies: &[Database]) -> Vec<Vec<&Database>> {
     shards
 }
 
-/// The largest version of each item, named as in the store's own `database`. Parts of a table add up.
+/// Returns the largest version of each item in the `copies`, and assigns it to `database`, which is the name in the
+/// original store. If copies hold different parts of one table, their sizes are added.
 fn largest_items(database: &str, copies: &[&Database]) -> Vec<Item> {
     let mut items: Vec<Item> = copies.iter().flat_map(|copy| copy.items.clone()).collect();
     if !database.is_empty() {
@@ -248,7 +253,8 @@ fn keys(mut before: KeysDump, after: &KeysDump, mut now: KeysDump) -> Option<Com
     (!before.keys.is_empty()).then(|| Compared::Keys { before, now, own: keys::OWN.to_owned() })
 }
 
-/// Only the saved streams are compared, with the messages that the store still had after the Job.
+/// Pairs the streams `before` the backup with the restored streams (`now`). Leaves out streams that were not saved, and
+/// messages that the store no longer had `after` the Job.
 fn streams(mut before: StreamsDump, after: &StreamsDump, now: StreamsDump) -> Option<Compared> {
     before.streams.retain(|name, stream: &mut streams::Stream| {
         let Some(later) = after.streams.get(name) else { return false };

@@ -1,4 +1,5 @@
-//! A short-lived pod of Gauntlet in a namespace of the deployment, whose PVCs and pull secrets it needs.
+//! Runs a short-lived helper pod. The pod is in a namespace of the deployment, because it needs the PVCs and image pull
+//! secrets there.
 
 use gauntlet_cluster::agent_pod::{self, AGENT_LABEL};
 use gauntlet_cluster::exec::ContainerRef;
@@ -24,7 +25,7 @@ pub struct OwnPod<'a> {
     name: String,
 }
 
-/// A container with room for a small server or an archive.
+/// A container with enough resources to run a small server or to hold an archive.
 pub fn container(name: &str, image: &str, mounts: &Value) -> Value {
     let mut container = agent_pod::container(name, image);
     container["resources"] =

@@ -1,4 +1,4 @@
-//! Restores all dumps that may be of one store, each into an empty server.
+//! Restores all dumps that may come from a given store, each into its own empty server.
 
 use super::empty_server::Template;
 use super::pairing::has_only_definitions;

@@ -1,4 +1,4 @@
-//! A store that a CronJob may save: Gauntlet writes to it, and reads what it holds.
+//! A *source* is a store that a CronJob may back up. This module writes test data to it, and reads its contents.
 
 use super::pod::WITHIN;
 use gauntlet_clients::Client;
@@ -53,7 +53,8 @@ impl<'a> Source<'a> {
 
     pub async fn contents(&self) -> Result<Contents, String> {
         let datasets = self.parse(&self.run_agent(&["contents"]).await?)?;
-        // The procedure reports an inventory that cannot be read. Here it only helps to tell databases apart.
+        // Ignore an inventory that cannot be read, since the backup procedure reports that error itself. Here the
+        // inventory only helps to tell databases apart.
         let inventory = inventory::read(self.members.ctx, self.members.store, READ_WITHIN).await.unwrap_or_default();
         Ok(Contents { datasets, inventory })
     }
@@ -67,7 +68,8 @@ impl<'a> Source<'a> {
         parsed.map_err(|error| format!("cannot parse the agent's output: {error}"))
     }
 
-    /// Runs the agent's `supply`, and returns the parts that it has created.
+    /// Runs the agent's command `supply`, which creates the objects, such as streams, that a backup Job did not find.
+    /// Returns their names.
     pub async fn supply(&self, options: &[&str]) -> Result<Vec<String>, Error> {
         let printed = self.run_agent(&[&["supply"], options].concat()).await;
         let created = printed.and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string()));

@@ -1,4 +1,5 @@
-//! The Jobs that Gauntlet makes from one CronJob, and what they leave behind.
+//! A *trial* is the test of one CronJob. It creates Jobs from the CronJob, runs them, and collects the files that they
+//! write.
 
 use super::candidate::Candidate;
 use super::source::Source;
@@ -48,8 +49,8 @@ const RETRIES: i32 = 2;
 /// The path prefix of objects in a bucket.
 pub const UPLOADED: &str = "s3://";
 
-/// The most Jobs to run to find what a backup script needs. A script exits at the first missing part, so each part may
-/// take one Job.
+/// The maximum number of Jobs that are run to learn which objects, such as streams, a backup script expects. A script
+/// exits at the first missing object, so each object may take one Job.
 const MAX_REHEARSALS: usize = 12;
 
 /// One CronJob under test.
@@ -132,7 +133,8 @@ impl<'a> Trial<'a> {
         self.ctx.check(kind, built_in_check::DUMPS.id).about(subject).when(Situation::NoFault)
     }
 
-    /// Whether the CronJob is named like a backup of this store, and not of any store that it has actually saved.
+    /// Whether the CronJob is named like a backup of this store, and its name mentions none of the stores that it has
+    /// actually backed up.
     pub fn is_meant_only_for(&self, store: &Store) -> bool {
         let name = format!("-{}-", self.name());
         let name_contains = |store: &str| name.contains(&format!("-{store}-"));
@@ -169,8 +171,9 @@ impl<'a> Trial<'a> {
         let mut job = jobs::from_template(&self.cron_job, &name, &self.ctx.run, &BTreeMap::new());
         let spec = &mut job["spec"];
         spec["backoffLimit"] = json!(spec["backoffLimit"].as_i64().unwrap_or(i64::MAX).min(retries.into()));
-        // With `OnFailure`, Kubernetes deletes the pod and its log once `backoffLimit` is reached. To keep them, raise
-        // the limit above the restarts after which `success` gives up, or else let each retry use a new pod.
+        // With `OnFailure`, Kubernetes deletes the pod and its log once `backoffLimit` is reached. To keep the log of a
+        // normal run, raise the limit, so that the function `success` gives up first. For a run with fewer retries, use
+        // `Never`, so that each retry gets a new pod.
         if spec["template"]["spec"]["restartPolicy"] == "OnFailure" {
             match retries {
                 RETRIES => spec["backoffLimit"] = json!(RETRIES + 2),
@@ -286,7 +289,7 @@ impl<'a> Trial<'a> {
         self.has_stubs() && (stores.is_empty() || has_named_parts || self.candidate.calls_others())
     }
 
-    /// Whether the CronJob's Jobs have tried a call that their settings declare, and that cannot work.
+    /// Whether the CronJob's Jobs have tried to call an address from their settings, and that call cannot work.
     async fn has_failed_call(&self) -> bool {
         let Ok(calls) = self.ctx.recent_calls().await else { return false };
         let all = Manifest::rendered(&[self.ctx.deployed_objects(), self.ctx.left_out()].concat());
@@ -332,7 +335,7 @@ impl<'a> Trial<'a> {
     }
 }
 
-/// Removes compression and archives from files. Dumps of these `sources` may be in parts.
+/// Decompresses the files and extracts archives. A dump of one of the `sources` that was split into parts is joined.
 pub fn unpack(files: Files, sources: &[Source<'_>]) -> Unpacked {
     let is_dump = |bytes: &[u8]| {
         let opening = [(String::new(), bytes[..bytes.len().min(4096)].to_vec())].into();
@@ -341,8 +344,8 @@ pub fn unpack(files: Files, sources: &[Source<'_>]) -> Unpacked {
     archive::unpack(files, &is_dump)
 }
 
-/// How a job ended if it succeeded, or `None` once it is certain to fail. While undecided, the error describes its
-/// state.
+/// Returns how a Job ended if it succeeded, or `None` once it is certain to fail. While neither is known, the error
+/// describes the Job's state.
 fn success(job: &startup::WorkloadRef, snapshot: &Snapshot) -> Result<Option<Ended>, String> {
     let problems = problems(std::slice::from_ref(job), snapshot, &Existing::default());
     let is_stuck = problems.iter().any(|problem| match &problem.cause {

@@ -17,7 +17,8 @@ use std::collections::BTreeMap;
 /// Volumes that keep nothing of what a pod writes.
 const TRANSIENT: [&str; 7] = ["emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI", "image"];
 
-/// The files on the volumes of a Job's pod, each below the name of its volume. `since` is in seconds since 1970.
+/// Fetches the files that were written to the volumes of a Job's pod after the time `since`, in seconds since 1970.
+/// Each path begins with the name of the volume.
 pub async fn of_job(ctx: &InspectionContext, pod: &Pod, stores: &[Members<'_>], since: i64) -> Result<Files, Error> {
     let spec = json!(pod.spec);
     let volumes = writable(&spec, |_| true);
@@ -33,7 +34,8 @@ pub async fn of_job(ctx: &InspectionContext, pod: &Pod, stores: &[Members<'_>], 
     Ok(files)
 }
 
-/// The files on the volumes that only the sidecars of a store write to: a Job may ask one of those for a backup.
+/// Fetches the new files on the PVCs that a store's sidecars can write to, but its server cannot. A Job may ask such a
+/// sidecar to take the backup.
 pub async fn of_sidecars(members: &Members<'_>, since: i64) -> Result<Files, Error> {
     let mut files = Files::new();
     for pod in members.pods() {
@@ -108,7 +110,7 @@ fn helper_pod_spec(ctx: &InspectionContext, spec: &Value, volumes: &[Value]) -> 
         let mut values = list(spec, "containers").chain([spec]).map(|owner| &owner["securityContext"][key]);
         values.find(|value| !value.is_null()).cloned()
     };
-    // Where the image chooses the user, only root is sure to read its files.
+    // If the manifest sets no user, the image chooses one. Only root can then be sure to read that user's files.
     let default_user = if stated("runAsNonRoot") == Some(json!(true)) { Value::Null } else { json!(0) };
     let user = stated("runAsUser").unwrap_or(default_user);
     let security = &mut agent["securityContext"];

@@ -27,8 +27,8 @@ pub enum Round {
     Second,
 }
 
-/// The backups of some stores, and a way to restore them. Each method records the results of its own checks, and one
-/// that returns `false` ends the procedure. An error means that Gauntlet could not take a step.
+/// The backups of some stores, and a way to restore them. Each method records the results of its own checks. If a
+/// method returns `false`, the procedure ends. An error means that Gauntlet could not take a step.
 #[async_trait]
 pub trait Backups<'a>: Send + Sync {
     /// The stores that may be backed up.

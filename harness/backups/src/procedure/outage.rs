@@ -1,5 +1,5 @@
-//! Runs the backups of a store while all its servers are down. No Job may report success, as `pg_dump | gzip` without
-//! `pipefail` does, and none may destroy the last good backup.
+//! Runs the backups of a store while all its servers are down. No Job may destroy the last good backup, or report
+//! success. For example, `pg_dump | gzip` wrongly reports success unless `pipefail` is set.
 
 use super::Backups;
 use crate::damaged::{BackupsRestored, INCOMPLETE_BACKUP_REPORTED};
@@ -13,8 +13,9 @@ use gauntlet_engine::ScenarioContext;
 use gauntlet_stores::driver::Members;
 use kube::ResourceExt;
 
-/// Runs the backups while the servers are down. Call this after a successful restore, which is the control. Returns
-/// whether the procedure can continue: no check has failed, and the system is steady again.
+/// Runs the backups while the servers are down. Call this after a successful restore, which proves that the backup
+/// works without the fault. Returns whether the procedure can continue: no check has failed, and the system is steady
+/// again.
 ///
 /// # Errors
 /// Gauntlet could not take a step.

@@ -54,7 +54,7 @@ struct Evidence {
     saves: BTreeSet<String>,
     /// The path of each dump, with the reason why it could not be restored. `None` if it was restored.
     dumps: BTreeMap<String, Option<NotRestored>>,
-    /// Whether a dump has data that Gauntlet's credentials show in no store.
+    /// Whether a dump contains data that Gauntlet cannot see in any store with its credentials.
     has_unseen_data: bool,
 }
 
@@ -87,7 +87,8 @@ impl<'a> Observed<'a> {
         compared.collect()
     }
 
-    /// Restores the dumps of the source with this index. `None` if there is nothing to compare them with.
+    /// Restores the dumps that may come from the store `self.sources[index]`. Returns `None` if there is nothing to
+    /// compare them with.
     async fn restore_for(&self, index: usize, round: Round, evidence: &mut [Evidence]) -> Option<Copies> {
         let source = &self.sources[index];
         let store_backups = self.backups_of(source.members.store);
@@ -110,7 +111,8 @@ impl<'a> Observed<'a> {
         let restores = restores::all(source, &self.trials, &before.inventory.extensions).await;
         for Restore { trial, dump, contents } in restores {
             let origin = contents.as_ref().ok().map(|contents| copies.add(contents, before, &others));
-            // An empty dump has no data that identifies its store, so attribute it by the Job's calls.
+            // An empty dump has no data that identifies its store. Attribute it to this store if there is no other
+            // store of its kind, or if the Job calls this store.
             let may_be_from_store = others.is_empty() || self.trials[trial].candidate.calls(source.members.store);
             let evidence = &mut evidence[trial];
             if origin == Some(Origin::ThisStore) || (origin == Some(Origin::Empty) && may_be_from_store) {
@@ -124,7 +126,8 @@ impl<'a> Observed<'a> {
         Some(copies)
     }
 
-    /// Records what a Job has left. Returns the stores of which it may have left more than could be restored.
+    /// Records the results for the files that a Job has left. If Gauntlet could not read or restore all of the Job's
+    /// output, returns the stores that this output may be a backup of.
     fn judge_trial(&self, trial: &Trial<'_>, evidence: &Evidence, round: Round) -> Vec<String> {
         let ctx = self.ctx;
         let stores: Vec<String> = trial.candidate.stores().iter().map(|store| store.name.value.clone()).collect();
@@ -244,7 +247,8 @@ impl<'a> Observed<'a> {
         Target::all(self.ctx.overlay_contract()).any(|target| target.store.name.value == store.name.value)
     }
 
-    /// Compares the test data in the copies of the source with this index. `None` if no Job is a backup of it.
+    /// Compares the test data in the restored `copies` with that of the store `self.sources[index]`. Returns `None` if
+    /// no Job backs up this store, or if the comparison is not possible.
     fn compare(&self, index: usize, copies: &Copies, has_undecided: bool, round: Round) -> Option<Restored<'a>> {
         let source = &self.sources[index];
         let store = source.members.store;
@@ -281,7 +285,8 @@ impl<'a> Observed<'a> {
         Some(Restored { store, check, inventory: Ok(copies.inventory()), other_backup, has_test_data })
     }
 
-    /// What is wrong with the backup of a store that has no application data. An inventory cannot reveal such a defect.
+    /// Detects a backup that saved no database at all, or only databases that the application does not use. The second
+    /// case is checked only if the store has no application data, because comparing inventories then reveals nothing.
     fn omission(&self, source: &Source<'_>, before: &Contents, copies: &Copies) -> Option<Finding> {
         let saved = copies.names();
         if saved.is_empty() {
@@ -296,7 +301,7 @@ impl<'a> Observed<'a> {
     }
 }
 
-/// Adds a hint with the contract lines that let the user's own steps restore the backup.
+/// Adds a hint to the finding. The hint shows the lines with which the user can describe the restore in the contract.
 fn with_contract_lines(trial: &Trial<'_>, why: Finding) -> Finding {
     let name = trial.name();
     let mut volumes = list(&trial.candidate.pod, "volumes");

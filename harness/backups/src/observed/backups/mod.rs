@@ -1,5 +1,6 @@
-//! The CronJobs of a deployment as the [`Backups`] of the procedure. The first round shows which of them are backups,
-//! and of which stores. Only those take part in the second.
+//! Implements [`Backups`] for the CronJobs that the contract does not describe, so that the common procedure can test
+//! them. The first round shows which CronJobs are backups, and of which stores. Only those CronJobs run in the second
+//! round.
 //!
 //! - `selection`: which CronJobs are run
 //! - `taking`: runs their Jobs without a fault; `outage`: runs them while the store is down

@@ -26,15 +26,15 @@ findings! {
         => "{finding}";
 }
 
-/// How much longer than without a fault the Job may take to give up.
+/// The extra time that a Job gets to give up while its store is down, in addition to its duration without a fault.
 const GIVES_UP_WITHIN: Duration = Duration::from_secs(90);
 
 const HIDDEN_FAILURE: &str =
     "a script has to exit with an error if its dump fails; a shell hides that in a pipe unless `pipefail` is set";
 
 impl<'a> Observed<'a> {
-    /// The backups of the store that need its servers. A Job that never calls them can still copy the files on their
-    /// PVC, or the dumps that an earlier Job has left.
+    /// Returns the store's backups that work only while its servers run. A Job that never calls the servers is left out
+    /// if it mounts their PVC, or if it only copies the dump of an earlier Job.
     pub(super) fn backups_needing_servers(&self, store: &Store) -> Vec<&Trial<'a>> {
         let mut needing = Vec::new();
         let mut earlier_files: Vec<&Vec<u8>> = Vec::new();
@@ -52,7 +52,7 @@ impl<'a> Observed<'a> {
         needing
     }
 
-    /// The dumps that were written since the last good Jobs began.
+    /// Lists the dumps that were written since the start of each backup's last successful Job.
     pub(super) async fn list_backups(&self) -> Result<Listing, Error> {
         let mut listing = Listing::default();
         for trial in self.backups() {

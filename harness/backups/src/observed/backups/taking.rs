@@ -42,7 +42,8 @@ impl Observed<'_> {
         Ok(())
     }
 
-    /// Runs the backup CronJobs again, as if the first Jobs had run two days ago and these one day ago.
+    /// Runs the backup CronJobs again. The dates in file names are moved back, as if the first Jobs had run two days
+    /// ago and the second Jobs one day ago.
     pub(super) async fn run_backups_again(&mut self) -> Result<(), Error> {
         for other in self.trials.iter_mut().filter(|trial| trial.saves.is_empty()) {
             other.unpacked = Unpacked::default();
@@ -69,8 +70,9 @@ impl Observed<'_> {
     }
 }
 
-/// Handles a Job that took no second backup. It may rightly refuse to take two in one day, but if no file name has a
-/// date, it may never take another.
+/// Handles a Job that took no second backup. If its file names have a date, the Job may rightly refuse to take two
+/// backups in one day, so the check is skipped. Otherwise the Job may never take another backup, and the CronJob is
+/// reported as untested.
 fn not_repeated(trial: &mut Trial<'_>) {
     trial.is_stale = true;
     let why = NoSecondDump { cron_job: trial.name() };
