@@ -1,9 +1,10 @@
-//! Stops the API server until healed. Just before, the scheduler is stopped and pods are killed, so their
-//! replacements cannot start until the API server is back and the cluster has work to catch up on.
+//! Stops the API server until the fault is healed. If pods are given, the scheduler is stopped and those pods are
+//! killed just before. Their replacements cannot start during the outage, so the cluster has work to catch up on
+//! afterwards.
 //!
-//! The proof opens new connections, which must be refused. Behind a proxy they must fail,
-//! and the provider must see that no API server runs. The fault is healed when the API server reports ready,
-//! nodes renew their leases, and watches are up to date.
+//! The fault is proven when new connections to the API server are refused. If the API server is behind a proxy, the
+//! connections may fail in another way, and the provider must then confirm that no API server runs. The fault is healed
+//! when the API server reports ready, nodes renew their leases, and watches are up to date.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -27,10 +28,11 @@ findings! {
     ApiBack = "api-back" => "the API server is ready, nodes renew their leases, and watches are current";
 }
 
-/// Allows the API server to finish in-flight requests.
+/// How long the API server may take to stop, since it first finishes the requests in flight.
 const STOPS_WITHIN: Duration = Duration::from_secs(30);
 
-/// Nodes renew their leases every 10 s, and watches back off after a long interruption.
+/// How long the cluster may take to recover. Nodes renew their leases every 10 s, and watches back off after a long
+/// interruption.
 const BACK_WITHIN: Duration = Duration::from_secs(120);
 
 /// Stops the API server until healed.
@@ -69,8 +71,9 @@ async fn probe_readiness(fault_context: &FaultContext) -> Result<Readiness, Stri
     Ok(access.map_err(|error| error.message)?.readiness().await)
 }
 
-/// The error message of a refused connection. Any other result is an `Err`: an API server that is slow or resets
-/// connections may still work, unless the provider sees that none runs.
+/// Returns the connection's error message if the `answer` proves that the API server is down, and `Err` otherwise. A
+/// refused connection is such a proof. A timeout or a reset is a proof only if the provider also sees that no API
+/// server runs (`is_seen_stopped`), because the server may otherwise still work.
 fn refusal(answer: Readiness, is_seen_stopped: bool) -> Result<String, String> {
     match answer {
         Readiness::Refused(why) => Ok(why),

@@ -1,4 +1,5 @@
-//! The list of all disturbances, by which they are written to the fault journal and read from it.
+//! Lists all types of disturbances. The list generates the code that writes each type to the fault journal and reads it
+//! back.
 
 use crate::disturbance::{Disturbance, Listed};
 use serde::Serialize;

@@ -167,7 +167,8 @@ pub(crate) async fn started(
     view.wait_for(&format!("{namespace}/{pod} {container} to run"), within, progress.as_ref(), runs).await.ok()
 }
 
-/// Checks that the victim itself was killed by SIGKILL. The caller checks that any running replacement is paused.
+/// Checks that the original container, the `victim`, was killed by SIGKILL. If a new container runs in its place, the
+/// caller checks that the new container is paused.
 fn check_killed(victim: &ContainerStatus, now: &ContainerStatus) -> Result<(), String> {
     let state = now.state.clone().unwrap_or_default();
     if state.running.is_some() && now.container_id == victim.container_id {
@@ -184,8 +185,9 @@ fn check_killed(victim: &ContainerStatus, now: &ContainerStatus) -> Result<(), S
     }
 }
 
-/// The longest that a kubelet delays the next start of a container with so many restarts: not at all at first,
-/// then 10 s, doubling up to five minutes (Kubernetes documentation, Pod Lifecycle).
+/// The longest time for which a kubelet delays the next start of a container with this many restarts. The first restart
+/// is immediate. The delay then starts at 10 s and doubles up to five minutes (Kubernetes documentation, Pod
+/// Lifecycle).
 fn back_off(restarts: i32) -> Duration {
     Duration::from_secs(match restarts {
         ..=0 => 0,

@@ -20,7 +20,7 @@ findings! {
     JobRemoved { job: String } = "cron-job-removed" => format!("the job {job} is removed");
 }
 
-/// The Job's image may have to be pulled.
+/// How long the Job may take to start, including the time to pull its image.
 const STARTS_WITHIN: Duration = Duration::from_secs(180);
 
 /// Starts one Job from a CronJob.

@@ -1,4 +1,4 @@
-//! Rolls out a release's database migration that fails in the middle of a step, in every attempt. Stubs run the
+//! Rolls out a release whose database migration fails in the middle of a step, in every attempt. Stubs run the
 //! migration, since a real program cannot be made to fail halfway. Scenarios check that the old release goes on
 //! serving, and that it can be restored.
 
@@ -28,7 +28,7 @@ findings! {
         => format!("failed attempts in the middle of a step: {attempts}");
 }
 
-/// The second attempt is the first that finds a half-migrated database.
+/// The number of failed attempts to wait for. The second attempt is the first that finds a half-migrated database.
 const ATTEMPTS: u32 = 2;
 
 /// Timeout for a migration to fail: a pod has to start and connect to the database.
@@ -220,7 +220,8 @@ impl Fault for FailingMigration {
     }
 }
 
-/// The number of failed attempts. Returns `Err` until the migration has failed halfway and was retried or given up.
+/// Returns the number of failed attempts. Returns `Err` until the migration has failed halfway, and has then either
+/// been retried or been given up by its Job.
 fn failed_attempts(migration: &DatabaseMigration, snapshot: &Snapshot) -> Result<u32, String> {
     let statuses = snapshot.pods.iter().filter_map(|pod| {
         let name = &migration.container(pod)?.name;
@@ -239,7 +240,8 @@ fn failed_attempts(migration: &DatabaseMigration, snapshot: &Snapshot) -> Result
     }
 }
 
-/// How many runs of a container have failed. A restart is counted when it starts, not during its back-off.
+/// How many runs of a container have failed. `restartCount` increases only when the next run starts, so a run that has
+/// just failed, or is followed by a back-off, is added here.
 fn failures(status: &ContainerStatus) -> u32 {
     let is_waiting = status.state.as_ref().is_some_and(|state| state.waiting.is_some());
     let last = exit_code(if is_waiting { &status.last_state } else { &status.state });

@@ -1,5 +1,5 @@
-//! Denies all ingress to harness pods with a NetworkPolicy until healed. This proves that policies are enforced before
-//! anything is concluded from a probe that gets no response.
+//! Denies all ingress to Gauntlet's own pods with a NetworkPolicy, until the fault is healed. This proves that the
+//! cluster enforces policies. Only then can an unanswered probe be taken as evidence that a policy blocks the traffic.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -76,7 +76,8 @@ impl Canary {
         self.tries(fault_context, false).await.0
     }
 
-    /// Probes until the results consistently match the presence or absence of a policy. Also returns all attempts.
+    /// Probes until consecutive results agree with what is expected: denied if `has_policy` is set, and open otherwise.
+    /// Returns the proof and all attempts.
     async fn tries(&self, fault_context: &FaultContext, has_policy: bool) -> (Proof, Vec<Attempt>) {
         let is_expected = if has_policy { is_denied } else { is_open };
         let tries = Mutex::new(Vec::new());

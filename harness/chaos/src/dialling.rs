@@ -39,8 +39,8 @@ pub async fn dial_all(
     join_all(paths.iter().map(|path| dial(fault_context, path, within))).await
 }
 
-/// The paths that get a response, including a refusal. If any path is open, only open paths count: a refusal may
-/// come from a policy on the nearest node, and then does not cross the partition.
+/// Returns the paths that get a response. A refusal counts as a response only if no path is open. It may come from a
+/// NetworkPolicy on the nearest node, so that the packets never cross the link that a partition would cut.
 pub async fn answered(fault_context: &FaultContext, paths: Vec<Path>) -> Vec<Path> {
     let outcome = dial_all(fault_context, &paths, ANSWERS_WITHIN).await;
     let is_open = |outcome: &Result<DialOutcome, Error>| matches!(outcome, Ok(DialOutcome::Open));

@@ -1,4 +1,5 @@
-//! What a fault does to a cluster, as data with which another process can heal it.
+//! A *disturbance* describes what a fault does to a cluster. It is plain data, with which another process can heal the
+//! fault.
 
 use async_trait::async_trait;
 use gauntlet_cluster::Cluster;
@@ -40,8 +41,8 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         false
     }
 
-    /// What the fault does to a pod that runs when the fault is injected. Pods that are shut down gracefully are
-    /// observed instead.
+    /// What the fault does to a pod that is running when the fault is injected. Graceful shutdowns are not declared
+    /// here: the engine observes them on the cluster.
     fn impact(&self, _pod: &Pod) -> Option<Impact> {
         None
     }

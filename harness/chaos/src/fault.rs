@@ -1,4 +1,4 @@
-//! Injecting a fault, proving that it took effect, healing it, proving that it is healed.
+//! The life cycle of a fault: it is injected, proven to have taken effect, healed, and proven to be healed.
 
 use crate::disturbance::Disturbance;
 use crate::journal::Journal;
@@ -44,8 +44,8 @@ pub trait Fault: Send + Sync {
     /// The data that another process needs to heal the fault.
     fn disturbance(&self) -> Arc<dyn Disturbance>;
 
-    /// Checks that the fault may be injected. If its condition already exists, Gauntlet did not cause it and must not
-    /// revert it.
+    /// Checks that the fault may be injected. If the cluster is already in the state that the fault would cause,
+    /// Gauntlet did not cause that state, and must not revert it by healing.
     ///
     /// # Errors
     /// The fault must not be injected; nothing was changed.
@@ -86,7 +86,8 @@ pub async fn inject_unproven<F: Fault>(fault_context: &FaultContext, mut fault: 
     Ok(Injected { fault_context: fault_context.clone(), fault, id, effect: Proof::Missing(NotRecorded.into()) })
 }
 
-/// Not generic, so that it is compiled once instead of once per fault type.
+/// Checks, journals and injects the fault, and returns its id in the journal. This function is not generic, so that it
+/// is compiled once instead of once per fault type.
 fn begin<'a>(fault_context: &'a FaultContext, fault: &'a mut dyn Fault) -> BoxFuture<'a, Result<u64, Error>> {
     let work = async move {
         let disturbance = fault.disturbance();
@@ -103,8 +104,8 @@ fn begin<'a>(fault_context: &'a FaultContext, fault: &'a mut dyn Fault) -> BoxFu
     work.boxed()
 }
 
-/// A fault that is in effect until it is healed. Dropped without healing it stays in the journal, from which the
-/// engine heals it at the end of the scenario.
+/// A fault that is in effect until it is healed. If this value is dropped without healing, the fault stays in the
+/// journal, and the engine heals it at the end of the scenario.
 #[must_use = "the fault stays until it is healed"]
 pub struct Injected<F: Fault> {
     fault_context: FaultContext,

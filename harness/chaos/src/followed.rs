@@ -1,4 +1,5 @@
-//! A container in which a fault is injected again and again, so that it also hits new processes and restarts.
+//! Injects a fault into a container again and again, so that the fault also hits new processes and restarted
+//! containers.
 
 use crate::crash::started;
 use crate::fault::FaultContext;

@@ -28,10 +28,11 @@ findings! {
         => format!("{autoscaler} sees pods use {percent} % of the CPU that they request");
 }
 
-/// Metrics are collected every 15 s and autoscalers sync every 15 s; a busy machine takes longer.
+/// How long the autoscaler may take to observe the load. Metrics are collected every 15 s and autoscalers sync every 15
+/// s, and a busy machine takes longer.
 const SHOWS_WITHIN: Duration = Duration::from_secs(60);
 
-/// Dozens of pods may have to terminate, each within its grace period.
+/// How long scaling down may take. Dozens of pods may have to terminate, each within its grace period.
 const GONE_WITHIN: Duration = Duration::from_secs(180);
 
 /// The scaled workload and its original replica count.
@@ -119,9 +120,9 @@ impl LoadPods {
         Self { memory_percent: Some(percent), ..self }
     }
 
-    /// Gives an autoscaler without `spec.behavior` the documented default one. Without it, the controller applies its
-    /// highest recommendation of the last five minutes even if that adds pods. It would undo the scale-down that ends a
-    /// load, and a later load could not tell at which usage pods are added.
+    /// Sets the documented default `spec.behavior` on an autoscaler that has none. Without that field, the controller
+    /// applies its highest recommendation of the last five minutes, even if that adds pods. It would then undo the
+    /// scale-down at the end of a load, and a later load could not measure at which usage pods are added.
     async fn set_default_behavior(&self, access: &Access) -> Result<(), Error> {
         let api: Api<HorizontalPodAutoscaler> = Api::namespaced(access.client.clone(), &self.scaled.namespace);
         let doing = || format!("cannot set the default behavior of {}", self.autoscaler);
