@@ -1,4 +1,4 @@
-//! Refuses other systems than Linux, and chooses how the program is linked.
+//! Fails the build on operating systems other than Linux, and chooses how the program is linked.
 
 const ONLY_LINUX: &str =
     "Gauntlet runs only on Linux: on macOS and Windows use its container image (see docs/guide/installation.md)";
@@ -9,8 +9,9 @@ fn main() {
     if !is("CARGO_CFG_TARGET_OS", "linux") {
         println!("cargo::error={ONLY_LINUX}");
     } else if is("OPT_LEVEL", "0") && is("CARGO_CFG_TARGET_ENV", "gnu") {
-        // Pods start this program for every request to a client, and a position-independent executable first applies
-        // half a million relocations. Optimised builds have few, and stay position-independent.
+        // Link unoptimised builds without PIE, so that they start faster. Pods start this program for every request to
+        // a client, and as a position-independent executable it would first apply half a million relocations. Optimised
+        // builds have few relocations, and stay position-independent.
         println!("cargo::rustc-link-arg=-no-pie");
     }
 }

@@ -24,7 +24,7 @@ fn new_id() -> String {
     format!("{:016x}", RandomState::new().hash_one(()))
 }
 
-/// The first attempt may meet a connection that Redis has closed.
+/// Tries twice, because the first attempt may use a connection that Redis has closed.
 fn twice<T>(attempt: impl Fn() -> io::Result<T>) -> io::Result<T> {
     attempt().or_else(|_| attempt())
 }
