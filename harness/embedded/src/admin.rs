@@ -101,7 +101,7 @@ pub enum Request {
     NetworkCounters { id: String },
     /// The current forwarding rules, as `nft` prints them.
     NetworkRules,
-    /// The delays that affected a pod; the reply is a list of [`Delay`]s.
+    /// The simulated delays that affected a pod, such as an image pull; the reply is a list of [`Delay`]s.
     MetDelays { namespace: String, pod: String },
     /// The hosts outside of the cluster that a pod has failed to reach; the reply is a list of names.
     MissedHosts { namespace: String, pod: String },

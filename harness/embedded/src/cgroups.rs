@@ -11,8 +11,8 @@ use crate::config::{CGROUP_PARENT, Paths};
 use crate::error::{Doing, Result};
 use crate::sweep::{cgroup_mounts, own_mounts};
 
-/// The control group of supervisors and their servers, beside those of the clusters' pods.
-/// Version 2 lets a process move others only within a group that it owns and is in.
+/// The cgroup of all supervisor and server processes. It is a sibling of the cgroups that hold each cluster's pods,
+/// because cgroup v2 lets a process move other processes only within a subtree that it owns and belongs to.
 const SUPERVISORS: &str = "supervisors";
 
 /// The CPU weight of [`SUPERVISORS`], as a multiple of the weight of one cluster's pods. A real control plane has its
@@ -20,13 +20,14 @@ const SUPERVISORS: &str = "supervisors";
 /// requests to a healthy deployment would fail.
 const SUPERVISORS_WEIGHT: usize = 8;
 
-/// The group to which the processes of a container's top group are moved. Docker in Docker uses the same.
+/// If Gauntlet itself runs in a container, the processes in that container's top cgroup are moved to this child group.
+/// Docker in Docker uses the same name.
 const CONTAINER_PROCESSES: &str = "init";
 
 /// How often to try to empty the top group. Processes may fork while others are moved.
 const MOVE_ATTEMPTS: usize = 100;
 
-/// Lets the groups of version 2 have the controllers that limits need.
+/// Enables the cgroup v2 controllers that resource limits need.
 ///
 /// Only the machine's root group may have both processes and controllers for its children
 /// (docs.kernel.org/admin-guide/cgroup-v2, "No Internal Process Constraint"). A container sees another group at the
@@ -66,7 +67,8 @@ pub(crate) fn delegate(paths: &Paths, owner: u32) -> Result<()> {
     with_retries(|| delegate_in_each_hierarchy(paths, owner))
 }
 
-/// Repeats a step that failed: a cluster that ends at the same moment removes the shared groups while they are empty.
+/// Tries a step up to three times. A step can fail because another cluster ends at the same moment, and removes the
+/// shared cgroups while they are still empty.
 fn with_retries(step: impl Fn() -> Result<()>) -> Result<()> {
     step().or_else(|_| step()).or_else(|_| step())
 }
@@ -94,8 +96,8 @@ fn delegate_in_each_hierarchy(paths: &Paths, owner: u32) -> Result<()> {
             let _ = with_retries(|| join(&supervisors));
         }
         set_cpu_weight(&supervisors, SUPERVISORS_WEIGHT);
-        // As the kubelet does for `kubepods`. With less, one busy process outside gets as much CPU time as
-        // all pods together.
+        // Scale the weight by the number of CPUs, as the kubelet does for `kubepods`. With the default weight, one busy
+        // process outside of the clusters would get as much CPU time as all pods together.
         set_cpu_weight(&parent_group, cpus);
         for group in [&parent_group, &cluster] {
             chown_group(group, owner).doing(|| format!("give {} to the cluster", group.display()))?;

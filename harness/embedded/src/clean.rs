@@ -37,8 +37,8 @@ pub async fn stop(state_dir: &Path, id: &str, deadline: Duration) -> Result<()> 
     }
 }
 
-/// Removes everything that a dead cluster left. [`Error::Running`] when it is not dead, [`Error::Unknown`] when there
-/// is nothing of it.
+/// Removes everything that a dead cluster left. Fails with [`Error::Running`] if the cluster is still running, and with
+/// [`Error::Unknown`] if no trace of it exists.
 pub fn clean(state_dir: &Path, id: &str) -> Result<()> {
     check_id(id)?;
     let paths = Paths::new(state_dir, id);
@@ -70,7 +70,8 @@ pub(crate) fn main(mut arguments: impl Iterator<Item = String>) -> ExitCode {
     code
 }
 
-/// Removes everything that dead clusters left; goes on after errors. The ids that were cleaned, and the errors.
+/// Removes everything that dead clusters left, and continues after errors. Returns the ids of the cleaned clusters, and
+/// the errors.
 pub fn clean_dead(state_dir: &Path) -> (Vec<String>, Vec<Error>) {
     let mut cleaned = Vec::new();
     let mut errors = Vec::new();

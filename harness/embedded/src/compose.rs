@@ -1,4 +1,4 @@
-//! The parts of a cluster, put together.
+//! Starts the parts of a cluster and connects them: the control plane, the network, the nodes and the provisioner.
 
 use std::fs;
 use std::net::Ipv4Addr;
@@ -36,7 +36,8 @@ use crate::nodes::Nodes;
 use crate::state::{ClusterInfo, OutsideHost, write_whole};
 use crate::{admin, bootstrap, load_balancers, provisioner, readiness};
 
-/// What the network, the provisioner and the check of readiness read, besides what nodes do.
+/// The resources that the network, the provisioner and the readiness check watch, in addition to those that the nodes
+/// watch.
 const ALSO_WATCHED: [GroupResource; 6] =
     [ENDPOINT_SLICES, NETWORK_POLICIES, NAMESPACES, STORAGE_CLASSES, SERVICE_ACCOUNTS, API_SERVICES];
 
@@ -165,7 +166,7 @@ impl Parts {
     /// Awaits `work`. Fails if a part of the cluster fails or exits first.
     pub async fn meanwhile<T>(&mut self, work: impl Future<Output = T>) -> Result<T> {
         let ended = tokio::select! {
-            // Parts end at a shutdown too.
+            // Check `work` first: the parts also end during a normal shutdown, and that is not a failure.
             biased;
             done = work => return Ok(done),
             Some(ended) = self.tasks.join_next() => ended,
@@ -199,7 +200,8 @@ async fn always_ok(part: impl Future<Output = ()>) -> Result<()> {
     Ok(())
 }
 
-/// The images of the cluster, and the part that passes its requests for further ones to the user's process.
+/// Returns the cluster's image catalogue, and a task that forwards requests for further images to the pull service,
+/// which runs as the launching user.
 fn catalogue(config: &Config) -> Result<(Arc<Catalogue>, impl Future<Output = std::io::Result<()>> + use<>)> {
     let (sender, mut requests) = tokio::sync::mpsc::unbounded_channel();
     let service = config.pulls.is_some().then_some(sender);

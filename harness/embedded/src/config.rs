@@ -91,7 +91,8 @@ pub struct Config {
     /// Real images that are in the cache, by their names in pods; `None` where the packaged program runs. They take
     /// precedence over recipes.
     pub pulled: BTreeMap<String, Option<Image>>,
-    /// Where further images come from. Without it, only recipes run for them.
+    /// The settings for pulling images on demand. If `None`, an image that is not in `pulled` can only run from a
+    /// recipe.
     pub pulls: Option<Settings>,
     /// The directory of the cache. Set by the launcher.
     pub image_cache: PathBuf,
@@ -167,7 +168,7 @@ impl Config {
         Duration::from_millis(self.image_pull_milliseconds.into())
     }
 
-    /// How long the slowest node takes to begin with a pod.
+    /// How long the slowest node waits before it begins to start a new pod.
     pub(crate) fn pod_start(&self) -> Duration {
         Duration::from_millis(self.pod_start_milliseconds.into())
     }
@@ -189,7 +190,7 @@ impl Config {
         self
     }
 
-    /// The nodes by name, with the numbers that their addresses follow from.
+    /// Maps each node's name to its index, from which the node's addresses are derived.
     pub(crate) fn node_indices(&self) -> HashMap<String, NodeIndex> {
         self.nodes.iter().map(|node| node.name.clone()).zip((1..).map_while(NodeIndex::new)).collect()
     }
@@ -200,7 +201,7 @@ impl Config {
         if self.rootless { 0o644 } else { 0o600 }
     }
 
-    /// All ids that the cluster's containers need, with those that images bring.
+    /// All user and group ids that the cluster's containers need, including the ids that their images specify.
     pub fn wanted_ids(&self) -> BTreeSet<u32> {
         let pulled_users = self.pulled.values().flatten().flat_map(|image| &image.config.user);
         let users = self.images.iter().map(|image| &image.user).chain(pulled_users);
@@ -260,7 +261,7 @@ pub fn default_state_dir() -> PathBuf {
     let user = nix::unistd::geteuid();
     let default =
         || if user.is_root() { DEFAULT_STATE_DIR.into() } else { format!("{STATE_DIR_OF_USER}{user}").into() };
-    // An empty value has no absolute path, and counts as none.
+    // An empty value cannot be made absolute, so it is treated as unset.
     std::env::var_os(STATE_DIR_VARIABLE).and_then(|path| std::path::absolute(path).ok()).unwrap_or_else(default)
 }
 
@@ -287,8 +288,8 @@ impl Paths {
         &self.directory
     }
 
-    /// The cgroup, in every hierarchy, that holds all of the cluster's. Different for clusters of one name in
-    /// different state directories.
+    /// The parent of all cgroups of this cluster; it has the same path in every hierarchy. Clusters with the same id in
+    /// different state directories get different cgroups.
     pub fn cgroup(&self) -> &str {
         &self.cgroup
     }

@@ -17,8 +17,8 @@ pub type Result<T, E = Error> = std::result::Result<T, E>;
 pub enum Error {
     #[error("this user cannot have an embedded cluster, which needs a user namespace: {reason}")]
     NoUserNamespace { reason: String },
-    /// Subordinate ids would not help. `has_apparmor` means that AppArmor restricts user namespaces to programs with a
-    /// profile.
+    /// The kernel forbids user namespaces, so giving the user subordinate ids would not help. `has_apparmor` means that
+    /// AppArmor restricts user namespaces to programs with a profile.
     #[error("the kernel allows no user namespace here, which an embedded cluster needs: {reason}")]
     UserNamespaceForbidden { reason: String, is_root: bool, has_apparmor: bool },
     #[error("the embedded cluster needs the program {program}, which is not in PATH")]

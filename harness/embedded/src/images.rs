@@ -19,13 +19,14 @@ use crate::error::{Doing, Error, Result};
 use crate::protocol::{LAYERS, PULL, SUBCOMMAND};
 use crate::{rootless, user_namespace};
 
-/// The cache whose files have the ids of a user namespace, and the one for clusters with the machine's own ids.
+/// The directory names of the two caches: the first for clusters in a user namespace, the second for clusters that use
+/// the machine's ids. The owners of the files differ between the two.
 const DIRECTORIES: [&str; 2] = ["images", "host-images"];
 
 /// Tells a worker that it has to enter the user namespace of root's clusters.
 const MAPPED: &str = "mapped";
 
-/// The directory of the cache that such clusters of this user share.
+/// The cache directory that this user's clusters share if they have this `host_access` setting.
 pub(crate) fn directory(state_dir: &Path, host_access: bool) -> Result<PathBuf> {
     let has_own_ids = rootless::is_needed() || user_namespace::is_wanted(host_access);
     fs::create_dir_all(state_dir)
@@ -90,7 +91,7 @@ pub(crate) fn work(mut arguments: impl Iterator<Item = String>) -> ExitCode {
     }
 }
 
-/// The argument of the service.
+/// The settings of the pull service, which it gets as a JSON argument.
 #[derive(Serialize, Deserialize)]
 struct Service {
     state_dir: PathBuf,
@@ -100,8 +101,8 @@ struct Service {
     layers: Vec<String>,
 }
 
-/// Starts the service of a cluster that is ready, if it pulls images. It ends with the cluster, or when the next
-/// one is started.
+/// Starts the pull service for a cluster that is ready, unless the cluster pulls no images. The service exits when the
+/// cluster ends, or when a later run starts another service for the same cluster.
 pub fn start_service(config: &Config) -> Result<()> {
     let Some(settings) = config.pulls.clone() else { return Ok(()) };
     let doing = || "start the process that pulls images";
@@ -113,7 +114,8 @@ pub fn start_service(config: &Config) -> Result<()> {
     command.stdin(cluster).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0).spawn().map(drop).doing(doing)
 }
 
-/// Runs this process as the service. Its standard input is the connection to the cluster, which reports its end.
+/// Runs this process as the pull service. Its standard input is the connection to the cluster, and closes when the
+/// cluster ends.
 pub(crate) fn serve(argument: &str) -> Result<()> {
     let doing = || "pull images for a cluster";
     let service: Service = serde_json::from_str(argument).doing(doing)?;

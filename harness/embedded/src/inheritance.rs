@@ -11,8 +11,8 @@ use nix::sys::signal::{SigHandler, SigSet, Signal, signal};
 use nix::sys::stat::{Mode, umask};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// The limit of open files, if the caller's allows it: the kernel's default `fs.nr_open`. With a much higher one,
-/// programs that close every possible descriptor hang.
+/// The open files limit to set, if the hard limit allows it. This is the kernel's default `fs.nr_open`. With a much
+/// higher limit, programs that close every possible descriptor hang.
 const OPEN_FILES: u64 = 1 << 20;
 
 /// The kernel's default size of a stack, in bytes. It is also that of each thread of a C program.
@@ -21,8 +21,8 @@ const STACK: u64 = 8 << 20;
 /// Resources that containers of real nodes have without a limit.
 const UNLIMITED: [Resource; 5] = [Resource::As, Resource::Cpu, Resource::Data, Resource::Fsize, Resource::Nproc];
 
-/// The variables that a cluster gets, besides Gauntlet's own. Others would reach `runc`, which waits for every
-/// container if it has systemd's `NOTIFY_SOCKET`, or name a `TMPDIR` that the cluster cannot enter.
+/// The environment variables that a cluster inherits, besides `GAUNTLET_*`. Other variables can do harm: with systemd's
+/// `NOTIFY_SOCKET`, `runc` waits for every container, and `TMPDIR` may name a directory that the cluster cannot enter.
 const VARIABLES: [&str; 3] = ["PATH", "LD_LIBRARY_PATH", "RUST_BACKTRACE"];
 
 /// Lets this process open many files, get signals and wait for its children. It must have one thread.
@@ -36,13 +36,14 @@ pub(crate) fn reset_for_launcher() {
     restore_default(Signal::SIGCHLD);
 }
 
-/// Gives a process of a cluster the state of a system service. It must have one thread.
+/// Resets the umask, limits, signals and open files of a cluster's process to those of a system service. The process
+/// must have only one thread.
 pub(crate) fn reset_for_cluster() {
     umask(Mode::from_bits_truncate(0o022));
     UNLIMITED.into_iter().for_each(|resource| set_soft_limit(resource, None));
     set_soft_limit(Resource::Stack, Some(STACK));
     set_soft_limit(Resource::Core, Some(0));
-    // Rust's runtime has set these, and children get their defaults.
+    // Skip the signals that Rust's runtime has set up itself. Child processes get the default actions for them.
     let is_inherited = |signal: &Signal| ![Signal::SIGPIPE, Signal::SIGSEGV, Signal::SIGBUS].contains(signal);
     Signal::iterator().filter(is_inherited).for_each(restore_default);
     give_up_oom_protection();

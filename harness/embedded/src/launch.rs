@@ -51,7 +51,7 @@ async fn start(mut config: Config, deadline: Duration) -> Result<Handle> {
     };
     let mut line = serde_json::to_string(&config).doing(|| "write the cluster's configuration")?;
     line.push('\n');
-    // A supervisor that ends at once does not read; its last line says why.
+    // Ignore a write error: if the supervisor has exited at once, its last report says why.
     let _ = lifeline.write_all(line.as_bytes()).await;
     let mut reports = BufReader::new(output).lines();
     match timeout_at(until, next_report(&mut reports)).await {
@@ -160,8 +160,9 @@ fn signal_end(supervisor: &Child) {
     }
 }
 
-/// Reads all reports. Fails with the first failure, which is the cause of later ones, or with what was left behind.
-/// Also fails if the supervisor died without a final report.
+/// Reads the remaining reports, and succeeds if the supervisor reports `Ended`. Otherwise the error is the report of
+/// leftovers if there is one, or else the first failure, which is the cause of later ones. Also fails if the supervisor
+/// died without a final report.
 async fn last_error(reports: &mut Lines<BufReader<ChildStdout>>) -> Result<()> {
     let mut failure = None;
     while let Some(report) = next_report(reports).await {

@@ -55,13 +55,13 @@ pub trait NetworkFaults: Send + Sync {
     /// The current forwarding rules, in human-readable form.
     async fn rules(&self) -> Result<String, String>;
 
-    /// The delays that affected a pod.
+    /// The simulated delays that affected a pod, such as an image pull.
     fn met_delays(&self, namespace: &str, pod: &str) -> Vec<Delay>;
 
     /// The hosts outside of the cluster that a pod has failed to reach.
     fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String>;
 
-    /// What pods have tried to reach, since it was last forgotten.
+    /// What pods have tried to reach since the last call of `forget_activity`.
     async fn activity(&self) -> Result<Activity, String>;
 
     async fn forget_activity(&self) -> Result<(), String>;

@@ -1,4 +1,4 @@
-//! Whether this machine can run a cluster at all: checked before anything is made.
+//! Checks whether this machine can run a cluster, before the cluster is started.
 
 use std::fs;
 use std::io::Write;
@@ -13,7 +13,8 @@ use crate::error::{Error, Result};
 use crate::id_map::{self, Ids};
 use crate::{rootless, user_namespace};
 
-/// Required programs: alternatives of which one must exist, with the Debian package of the first.
+/// The required programs. Each entry lists alternatives, one of which must be installed, and the Debian package of the
+/// first alternative.
 const PROGRAMS: [(&[&str], &str); 2] = [(&["runc", "crun"], "runc"), (&["nft"], "nftables")];
 
 /// The size of `sun_path` less the final zero, see unix(7).
@@ -42,7 +43,8 @@ pub fn has_ids(config: &Config) -> bool {
     ids(config) != Ids::Missing
 }
 
-/// How the cluster gets its ids. One with host access as root has the machine's ids, and no others.
+/// Decides how the cluster gets the user and group ids that it needs. A cluster that root starts with host access has
+/// no user namespace, so it cannot map additional ids.
 pub(crate) fn ids(config: &Config) -> Ids {
     match id_map::plan(highest_ids(), &config.wanted_ids()) {
         Ids::Mapped(_) if config.host_access && !config.rootless && !rootless::is_needed() => Ids::Missing,
@@ -50,8 +52,8 @@ pub(crate) fn ids(config: &Config) -> Ids {
     }
 }
 
-/// The highest user id and group id in containers of this process's clusters, apart from the ids in a cluster's
-/// configuration.
+/// The highest user id and group id that containers can use in clusters that this process launches. A cluster can have
+/// higher ids only if its configuration lists them.
 pub fn highest_ids() -> [u64; 2] {
     ["/proc/self/uid_map", "/proc/self/gid_map"].map(|map| {
         let text = if rootless::is_needed() { rootless::read(map) } else { fs::read_to_string(map).ok() };
@@ -80,7 +82,8 @@ fn check_length(socket: &Path) -> Result<()> {
     Err(Error::StateDir { path: socket.parent().unwrap_or(socket).to_owned(), reason })
 }
 
-/// Programs run from the state directory: Gauntlet's copy, and scripts in volumes.
+/// Checks that the state directory's file system allows executing programs. Gauntlet's copy of itself and scripts in
+/// volumes run from there.
 fn check_executable(state_dir: &Path) -> Result<()> {
     let disk = state_dir.ancestors().find_map(|path| statvfs(path).ok());
     if disk.is_some_and(|disk| disk.flags().contains(FsFlags::ST_NOEXEC)) {

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use crate::config::Config;
 use crate::error::{Doing, Result};
 
-/// Replaces the paths of the cluster's programs with paths that the cluster can read. Its root is a different user on
-/// the host.
+/// Replaces the paths of the cluster's programs with paths that the cluster can read. This is needed because the
+/// cluster's root user is not the launching user on the host.
 pub(crate) fn programs(config: &mut Config) -> Result<()> {
     let crate::Programs { etcd, api_server, controller_manager, scheduler, .. } = &mut config.kubernetes;
     for path in [etcd, api_server, controller_manager, scheduler].into_iter().chain(config.programs.values_mut()) {

@@ -1,4 +1,4 @@
-//! When a cluster that has just started can be used: its nodes accept pods, the namespace `default` admits them, and
+//! Waits until a new cluster can be used: its nodes accept pods, pods can be created in the namespace `default`, and
 //! the metrics API is served.
 
 use std::time::Duration;
@@ -15,7 +15,8 @@ const NOT_READY: &str = "node.kubernetes.io/not-ready";
 /// The interval at which a slow start logs what it waits for.
 const LOG_INTERVAL: Duration = Duration::from_secs(20);
 
-/// Waits until a cluster with this many nodes can run pods. The launcher has the deadline.
+/// Waits until a cluster with this many nodes can run pods. There is no timeout here: the launcher enforces the
+/// deadline.
 pub(crate) async fn wait(store: &Store, nodes: usize) {
     let ready = || {
         store.until(&[NODES, SERVICE_ACCOUNTS, CONFIG_MAPS, API_SERVICES], |objects| missing(objects, nodes).is_none())

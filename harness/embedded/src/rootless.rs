@@ -4,8 +4,9 @@
 //! nor the user's, so a process that escapes from a container can access neither. `unshare` of util-linux creates the
 //! namespace, with the help of `newuidmap`.
 //!
-//! Both sides share the state directory: it belongs to the user, `clusters` in it to the cluster's root, and other
-//! users cannot enter it. This program is copied there, since its original path may be readable only by the user.
+//! The user and the cluster share the state directory. The directory belongs to the user, its subdirectory `clusters`
+//! belongs to the cluster's root, and other users cannot enter it. This program is copied there, since its original
+//! path may be readable only by the user.
 
 use std::fs::{self, Permissions};
 use std::io::{BufRead, BufReader};
@@ -24,7 +25,8 @@ use crate::protocol::{CLEAN, Report, SUBCOMMAND};
 /// Whether only programs with a profile get user namespaces, as on Ubuntu since 24.04.
 const APPARMOR_RESTRICTS: &str = "/proc/sys/kernel/apparmor_restrict_unprivileged_userns";
 
-/// Whether clusters of this process need a user namespace: it may not make the other kinds of namespaces without one.
+/// Whether this process's clusters need a user namespace. An ordinary user can create the other kinds of namespaces
+/// only inside a user namespace.
 pub(crate) fn is_needed() -> bool {
     !nix::unistd::geteuid().is_root()
 }
@@ -41,8 +43,8 @@ pub(crate) fn check() -> Result<()> {
     })
 }
 
-/// Why this user cannot run a cluster, from the errors of creating a namespace with subordinate ids and one without
-/// (`without_subordinate_ids`).
+/// Explains why this user cannot run a cluster. `stderr` is from the failed attempt to create a user namespace with
+/// subordinate ids, and `without_subordinate_ids` is the result of a second attempt without them.
 fn namespace_error(stderr: String, without_subordinate_ids: Result<(), String>, has_apparmor: bool) -> Error {
     let forbidden = |reason| Error::UserNamespaceForbidden { reason, is_root: false, has_apparmor };
     match without_subordinate_ids {
@@ -69,7 +71,7 @@ pub(crate) fn supervisor(config: &mut Config) -> Result<Command> {
     Ok(within(&program))
 }
 
-/// As [`crate::clean::clean`], by the cluster's own root: what a dead cluster left belongs to it.
+/// Runs [`crate::clean::clean`] as the cluster's root user, who owns the files that a dead cluster left.
 pub(crate) fn clean(state_dir: &Path, id: &str) -> Result<()> {
     let program = prepare(state_dir)?;
     let mut cleaner = within(&program);
@@ -91,7 +93,8 @@ pub(crate) fn within(program: &Path) -> Command {
     command
 }
 
-/// The command that creates a user namespace. Its errors are read, so it must not have the user's locale.
+/// The `unshare` command, which creates a user namespace. It runs without the user's locale, because its error messages
+/// are parsed.
 fn unshare() -> Command {
     let mut command = Command::new("unshare");
     clear_environment(&mut command).arg("--user");
@@ -103,7 +106,8 @@ pub(crate) fn prepare(state_dir: &Path) -> Result<PathBuf> {
     let unusable = |reason: String| Error::StateDir { path: state_dir.to_owned(), reason };
     let io = |error: std::io::Error| unusable(error.to_string());
     fs::create_dir_all(state_dir).map_err(io)?;
-    // The default directory has a predictable name in a world-writable directory.
+    // Check the owner: the default directory has a predictable name in a world-writable directory, so another user
+    // could have created it.
     let found = fs::symlink_metadata(state_dir).map_err(io)?;
     if !found.is_dir() || found.uid() != nix::unistd::geteuid().as_raw() {
         return Err(unusable("it is not a directory owned by this user".into()));
@@ -126,7 +130,8 @@ pub(crate) fn give(directory: &Path) -> Result<()> {
     given.map_err(|reason| Error::StateDir { path: directory.to_owned(), reason })
 }
 
-/// Runs a script with the user as root and the clusters' root as 1, so that files can be given from one to the other.
+/// Runs a script in a user namespace in which the user has id 0 and the clusters' root has id 1. The script can
+/// therefore change the owner of files from one to the other.
 fn with_both_roots(script: &str, directory: &Path) -> Result<(), String> {
     run_checked(unshare().args(["--map-root-user", "--map-auto", "--", "sh", "-c", script]).current_dir(directory))
 }

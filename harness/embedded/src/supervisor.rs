@@ -1,7 +1,9 @@
-//! The process between launcher and server: it holds the cluster's directory, makes the server the first process of a
-//! PID namespace, ends it when it should end, and cleans up after it however it ended.
+//! The supervisor, which is the process between the launcher and the server. It locks the cluster's directory, starts
+//! the server as the first process of a PID namespace, stops the server on request, and cleans up however the server
+//! has ended.
 //!
-//! It does little, so that it does not fail. Should it be killed, the server sees its own standard input end, and ends.
+//! The supervisor does little, so that it is unlikely to fail. If it is killed, the server's standard input closes, and
+//! the server exits.
 
 use std::fs::OpenOptions;
 use std::io::{self, Write};
@@ -21,7 +23,8 @@ use crate::state::{Claim, how_ended, last_words};
 use crate::termination::termination_signal;
 use crate::{cgroups, preflight, sweep, user_namespace};
 
-/// How long the server may take to end by itself. There is nothing to save: its data goes with it.
+/// How long the server may take to exit before it is killed. It has nothing to save, since its data is deleted with the
+/// cluster.
 const GRACE: Duration = Duration::from_secs(5);
 
 /// Runs a cluster to its end. Called before anything else in the process, as long as it has one thread.
@@ -64,7 +67,8 @@ fn supervise() -> Result<()> {
     }
 }
 
-/// No launcher learns why a detached cluster has failed, so it is listed as dead, with its log, until it is cleaned.
+/// Removes all files of a failed detached cluster except its lock and its log. No launcher is there to receive the
+/// error, so the cluster stays listed as dead, with its log, until the user cleans it up.
 fn keep_only_log(paths: &Paths) -> Vec<String> {
     sweep::remove_all_but(paths, &[paths.lock(), paths.log()])
 }
@@ -94,7 +98,7 @@ fn run(config: &Config, paths: &Paths, program: &Path) -> Result<()> {
     if let Some(input) = &mut lifeline {
         let mut line = serde_json::to_string(config).doing(|| "write the cluster's configuration")?;
         line.push('\n');
-        // A server that ends at once does not read; its exit says why.
+        // Ignore a write error: if the server has exited at once, its exit status says why.
         let _ = input.write_all(line.as_bytes());
     }
     let (exited, exit) = oneshot::channel();

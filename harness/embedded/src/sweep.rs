@@ -34,7 +34,8 @@ pub(crate) fn sweep(paths: &Paths) -> Vec<String> {
     errors
 }
 
-/// Removes a cluster's directory, unless something is still mounted in it: then files would be removed elsewhere.
+/// Removes a cluster's directory, unless something is still mounted in it. The removal would otherwise delete files in
+/// the mounted file system.
 pub(crate) fn remove_directory(paths: &Paths) -> Vec<String> {
     let directory = paths.directory();
     let mut errors = empty_directory(paths);
@@ -69,7 +70,8 @@ fn removal_error(path: &Path, result: std::io::Result<()>) -> Option<String> {
     Some(format!("remove {}: {error}", path.display()))
 }
 
-/// Kills processes until there are none: one that is just being started may be seen late.
+/// Kills the cluster's processes repeatedly until none is left, because one pass can miss a process that is just
+/// starting.
 fn end_processes(paths: &Paths) -> Option<String> {
     let start = Instant::now();
     loop {

@@ -3,7 +3,7 @@
 //!
 //! The supervisor enters it once everything is done that only the machine's root can do.
 //! The cluster's directory and its control groups then belong to the ids of the namespace.
-//! Clusters of ordinary users have theirs from [`crate::rootless`].
+//! [`crate::rootless`] creates the user namespaces for clusters of ordinary users.
 
 use std::fs::{self, File};
 use std::io::Write;

@@ -23,7 +23,7 @@ enum MatchKind {
 }
 
 impl Process {
-    /// From the files of these names in `/proc/PID`, see proc(5).
+    /// Parses the contents of `/proc/PID/stat` and `/proc/PID/cmdline`, see proc(5).
     pub fn from_files(stat: &str, cmdline: &str) -> Option<Self> {
         let (pid, rest) = stat.split_once(" (")?;
         let (name, rest) = rest.rsplit_once(") ")?;
@@ -55,8 +55,8 @@ impl Process {
     }
 }
 
-/// The processes that the name fits, the best and then the oldest first. Without a name, only the oldest,
-/// unless that is a wrapper with a program beside it.
+/// Returns the processes that match `name`, sorted by best match and then oldest first. Without a name, returns only
+/// the oldest process that is not a wrapper such as a shell, or the oldest wrapper if there is nothing else.
 pub fn candidates(mut processes: Vec<Process>, name: Option<&str>) -> Vec<Process> {
     processes.sort_by_key(|process| (name.and_then(|name| process.match_kind(name)), process.started, process.pid));
     match name {

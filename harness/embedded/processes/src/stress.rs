@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What a stressor, which is a process of the node, uses of a container's resources.
+/// The resource of a container that a stressor uses up. A stressor is a process that the node starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Stress {

@@ -19,7 +19,7 @@ use std::process::Command;
 /// What a dynamically linked program loads. A machine has only some of these.
 pub const LIBRARIES: [&str; 6] = ["/lib", "/lib64", "/usr/lib", "/usr/lib64", "/etc/ld.so.cache", "/nix/store"];
 
-/// The version of Landlock whose rights on files are restricted: it is the first with `truncate`.
+/// The Landlock ABI version whose file access rights the sandbox restricts. It is the first that covers `truncate`.
 const FILE_RIGHTS: ABI = ABI::V3;
 
 /// What a program may use, besides [`LIBRARIES`] and `/dev/null`.
@@ -48,7 +48,8 @@ pub enum Network {
     Any,
 }
 
-/// What this kernel cannot enforce of a sandbox with that network, as the end of a sentence about the kernel.
+/// Describes the part of a sandbox with this `network` that the kernel cannot enforce, or returns `None` if it enforces
+/// everything. The text continues a sentence about the kernel, as in "has no Landlock".
 pub fn lacking(network: Network) -> Option<&'static str> {
     let strict = || Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
     if strict().handle_access(AccessFs::ReadFile).and_then(Ruleset::create).is_err() {
@@ -60,7 +61,7 @@ pub fn lacking(network: Network) -> Option<&'static str> {
 }
 
 impl Sandbox {
-    /// Makes the next start of a command confined, except for what the kernel is [`lacking`].
+    /// Confines the next process that `command` starts. Restrictions that the kernel is [`lacking`] are left out.
     ///
     /// # Errors
     /// The kernel refuses a rule.

@@ -29,8 +29,9 @@ pub(super) fn etcd() -> Vec<String> {
 
 /// Settings that only some versions of etcd know. It refuses an unknown flag, and ignores an unknown variable.
 pub(super) const ETCD_VARIABLES: [(&str, &str); 2] = [
-    // For a watch without a `resourceVersion`, the API server waits 3 s until its cache is known to be current. It asks
-    // etcd for that only from 3.4.31 and 3.5.13 on, so older ones must report it by themselves.
+    // For a watch without a `resourceVersion`, the API server waits up to 3 s until its cache is known to be current.
+    // It requests a progress notification from etcd only if etcd is at least 3.4.31 or 3.5.13, so older versions must
+    // send such notifications periodically.
     ("ETCD_EXPERIMENTAL_WATCH_PROGRESS_NOTIFY_INTERVAL", "500ms"),
     // Version 3.4 refuses to run on Arm without it.
     ("ETCD_UNSUPPORTED_ARCH", "arm64"),
@@ -63,8 +64,8 @@ pub(super) fn api_server(at: SocketAddr) -> Vec<String> {
     )
 }
 
-/// An API server in the machine's own network, which therefore must call no webhook. No controller creates default
-/// service accounts for it.
+/// The flags of an API server without a cluster. Admission webhooks are off, because this server runs in the machine's
+/// network. The ServiceAccount plugin is off, because no controller creates default service accounts.
 pub(super) fn lone_api_server(at: SocketAddr) -> Vec<String> {
     any_api_server(
         at,

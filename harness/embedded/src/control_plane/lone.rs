@@ -1,4 +1,4 @@
-//! An API server with its etcd and nothing else, which says whether Kubernetes accepts objects. It needs no root and no
+//! Runs only an API server and its etcd, to check whether Kubernetes accepts objects. The server needs no root and no
 //! namespaces, and listens on loopback for one administrator. A sandbox keeps it from other files and ports.
 //!
 //! A second instance of this program, the *owner*, holds both processes and their temporary directory, and removes them

@@ -34,7 +34,7 @@ pub(crate) struct Pki {
 }
 
 impl Pki {
-    /// Generates what the API server needs, which is reached under these `names` and addresses.
+    /// Generates the keys and certificates that the API server needs. `names` are its host names and addresses.
     pub fn generate(directory: &Path, names: &[String]) -> Result<Self> {
         let pki = Self {
             directory: directory.to_owned(),
@@ -77,7 +77,8 @@ impl Pki {
         }))
     }
 
-    /// Writes the kubeconfig of a program of the control plane, for the user to which Kubernetes gives its role.
+    /// Writes the kubeconfig of a control plane program. Its user is `system:<program>`, to which Kubernetes' default
+    /// RBAC rules grant the program's role.
     pub fn write_kubeconfig(&self, program: &str, server: &str) -> Result<()> {
         let kubeconfig = self.kubeconfig(program, server, &format!("system:{program}"), None)?;
         self.write(&format!("{program}.conf"), &kubeconfig.to_string())

@@ -1,8 +1,8 @@
 //! The root directory of a program of the control plane, in a mount namespace of its own.
 //!
-//! These programs act on paths that the deployment has written: the controller manager removes the directory of a
-//! released `hostPath` PersistentVolume. So they see only the control plane's directory, and read-only their own
-//! program and the machine's libraries.
+//! These programs act on paths that come from the manifests under test. For example, the controller manager removes the
+//! directory of a released `hostPath` PersistentVolume. Each program therefore sees only the control plane's directory,
+//! plus read-only mounts of its executable and of the machine's libraries.
 
 use std::fs::{self, File};
 use std::io;
@@ -14,7 +14,7 @@ use nix::sched::{CloneFlags, unshare};
 use nix::sys::statvfs::statvfs;
 use nix::unistd::{chdir, pivot_root};
 
-/// Where the control plane's directory is, which is the working directory.
+/// The path of the control plane's directory within the new root. It is also the program's working directory.
 const DIRECTORY: &str = "/control-plane";
 
 pub(super) struct Root {

@@ -1,4 +1,5 @@
-//! The provisioner as a pod of another cluster, whose nodes share a directory. It serves load balancers too.
+//! Runs the volume provisioner as a pod in a cluster that is not embedded, such as kind, whose nodes share a directory.
+//! The pod also assigns addresses to LoadBalancer Services.
 
 use std::error::Error;
 use std::process::ExitCode;

@@ -101,8 +101,8 @@ async fn launch_busy(sandbox: &Sandbox) -> Result<Handle, Failed> {
     let idle = Host::look(sandbox);
     pods::run(cluster.kubeconfig(), &["pause", "redis"]).await?;
     let busy = Host::look(sandbox);
-    // Without this, tests that look for what is left could be looking at nothing. Programs that only ran to set up the
-    // network may have been seen before.
+    // Check that the snapshot shows the pods; otherwise tests for leftovers would pass trivially. Count only new
+    // processes, because the earlier snapshot may include short-lived programs that set up the network.
     let started = busy.processes.difference(&idle.processes).count();
     if started < 2 || busy.cgroups.is_empty() || busy.files.is_empty() {
         return Err(format!("pods run, but nothing is seen of them: {idle:?}, then {busy:?}").into());
@@ -170,7 +170,8 @@ async fn the_api_and_dns_answer_inside_the_cluster() -> Outcome {
             }
         }
     }
-    // Pods on the host's network see these too. Nothing else listens, so that no pod reaches etcd.
+    // Pods with `hostNetwork` can reach every port that listens here. Only the expected ports may listen, so that no
+    // pod can reach etcd.
     let table = namespace.run(|| Ok(std::fs::read_to_string("/proc/thread-self/net/tcp"))).await??;
     let listening = table.lines().map(|line| line.split_whitespace().collect::<Vec<_>>()).filter(|row| row[3] == "0A");
     let ports = listening.filter_map(|row| u16::from_str_radix(row[1].rsplit(':').next()?, 16).ok());
@@ -231,7 +232,7 @@ async fn a_launch_given_up_at_any_moment_leaves_nothing() -> Outcome {
     let sandbox = Sandbox::new()?;
     let before = Host::look(&sandbox);
     for moment in [0, 2, 4, 8, 16, 32, 64, 128, 512].map(Duration::from_millis) {
-        // Either way the handle, or what was to become one, is dropped.
+        // This drops either the cluster's handle or, after a timeout, the unfinished launch.
         drop(tokio::time::timeout(moment, launch(sandbox.config("a"), DEADLINE)).await);
         eventually("everything is gone", || Host::look(&sandbox).same_as(&before)).await?;
     }

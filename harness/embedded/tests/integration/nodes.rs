@@ -1,5 +1,5 @@
-//! Nodes that are stopped, frozen, disconnected and brought back, with what Kubernetes makes of it, and what
-//! nodes measure: needs root, `runc` and `nft`.
+//! Tests how Kubernetes reacts when nodes are stopped, frozen, disconnected and brought back, and tests the metrics of
+//! nodes. Needs root, `runc` and `nft`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -108,13 +108,13 @@ impl TestContext {
             let found = node["spec"]["taints"].as_array().cloned().unwrap_or_default();
             let found = found.iter().map(|taint| (text(taint, "/key").to_owned(), text(taint, "/effect").to_owned()));
             let wanted = taints.iter().map(|(key, effect)| (format!("node.kubernetes.io/{key}"), (*effect).to_owned()));
-            // Two controllers set them, in any order.
+            // Two controllers set the taints, in any order.
             (condition(node, "Ready") == status && BTreeSet::from_iter(found) == wanted.collect()).then_some(())
         })
         .await
     }
 
-    /// A file in a volume of a pod.
+    /// The number of lines of a file in a pod's volume.
     fn lines(&self, pod: &Value, file: &str) -> usize {
         let path = self.root.join(text(pod, "/metadata/uid")).join("volumes").join(file);
         fs::read_to_string(path).map_or(0, |text| text.lines().count())
@@ -172,7 +172,8 @@ fn workload(app: &str) -> Value {
         "replicas": 1, "serviceName": app, "selector": {"matchLabels": {"app": app}}, "template": template(app)}})
 }
 
-/// A pod of node-1 that notes each of its runs on disk and in memory, and then each tenth of a second.
+/// A pod on node-1. At each start it appends a line to a file on disk and to a file in memory. It then appends a line
+/// to another file ten times a second.
 fn noting_pod() -> Value {
     let script = "echo >> /memory/runs; echo >> /disk/runs; while :; do echo >> /disk/beats; sleep 0.1; done";
     json!({"metadata": {"name": "noting"}, "spec": {

@@ -1,4 +1,4 @@
-//! A pod that answers for hosts outside of the cluster.
+//! A diversion redirects connections that are meant for hosts outside of the cluster to a pod, which answers instead.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;

@@ -1,4 +1,5 @@
-//! The specification of a traffic fault between two groups of parties.
+//! The specification of a traffic fault between two groups of *parties*. A party is a pod, a workload, a node or an
+//! address.
 //!
 //! Runs record these types in `events.jsonl`, so their JSON form is stable.
 
@@ -13,8 +14,8 @@ use std::fmt;
 pub struct TrafficFault {
     pub from: Vec<Party>,
     pub to: Vec<Party>,
-    /// Whether the fault also applies from `to` to `from`. With `ports`, it then affects whole conversations with these
-    /// ports on either side; otherwise only what `from` sends to these ports of `to`.
+    /// Whether the fault also applies from `to` to `from`. If `ports` are set, a two-way fault affects all packets to
+    /// or from these ports on either side. A one-way fault affects only what `from` sends to these ports of `to`.
     pub both_ways: bool,
     /// Empty means all traffic.
     pub ports: Vec<u16>,
@@ -78,7 +79,7 @@ impl Party {
         Self::Address { address: address.into() }
     }
 
-    /// Whether the party means this pod, by its name or by its workload.
+    /// Whether this party selects the pod, by the pod's name or by its workload.
     pub fn names(&self, pod: &PodIdentity) -> bool {
         match self {
             Self::Pod { namespace, name } => *namespace == pod.namespace && *name == pod.name,

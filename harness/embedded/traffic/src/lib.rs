@@ -5,7 +5,8 @@
 //! - [`fault`]: the specification of a fault, with Kubernetes names
 //! - [`rules`]: the same fault as the kernel applies it: rules of nftables
 //!
-//! The network of the embedded cluster and the node agents of other clusters share both. Runs record the specification.
+//! The embedded cluster's network and the node agents of other clusters both use `fault` and `rules`. Runs record the
+//! specification.
 
 pub mod activity;
 pub mod diversion;

@@ -1,4 +1,4 @@
-//! A fault as rules of nftables, for a table of its own that has the counters `seen` and `dropped`.
+//! Translates a fault to nftables rules. Each fault has its own table, with the counters `seen` and `dropped`.
 
 use crate::fault::{Counters, Effect, TrafficFault};
 use serde_json::Value;
@@ -21,8 +21,9 @@ pub fn drops(fault: &TrafficFault, addresses: &str) -> Vec<String> {
     ports(fault).into_iter().map(rule).collect()
 }
 
-/// A rejection resets only the sender of a packet. To reset both ends, a client's data passes and the server's reply is
-/// rejected. The server's kernel then answers the client's retransmission with a reset of its own.
+/// The rules that reset or refuse connections. An nftables `reject` resets only the sender of a packet. To reset both
+/// ends, the rules let the client's data pass and reject the server's reply. The server's kernel then answers the
+/// client's retransmission with a reset of its own.
 fn rejections(fault: &TrafficFault, addresses: &str) -> Vec<String> {
     const RESET: &str = "reject with tcp reset";
     let ports = port_set(fault);

@@ -7,7 +7,7 @@ use crate::failure::Kind;
 /// The pauses before the second attempt and the later ones.
 const PAUSES_MILLISECONDS: [u64; 5] = [250, 1000, 2000, 4000, 8000];
 
-/// A server that asks for a longer pause is not asked again.
+/// If a server asks for a longer pause than this, the request is not retried.
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
 /// The pause before the next attempt, after these failures of a request. `None` if there is no next one.

@@ -32,7 +32,8 @@ pub struct Client {
     http: reqwest::Client,
     proxies: Proxies,
     notify: Notify,
-    /// Once the site has answered, a server that cannot be reached does not mean that there is no network.
+    /// Whether the site has ever answered. If so, the machine has a network, and an unreachable server is treated as a
+    /// temporary failure.
     was_reached: Arc<AtomicBool>,
 }
 
@@ -70,9 +71,10 @@ impl Client {
         Ok(Self { http, proxies, notify, was_reached: Arc::default() })
     }
 
-    /// One attempt of a GET request, to which `complete` may add.
+    /// Sends a GET request once. `complete` can add to the request, for example headers.
     ///
-    /// # Errors There is no response, or its status asks for a retry. Other statuses are left to the caller.
+    /// # Errors
+    /// There is no response, or its status asks for a retry. Other statuses are left to the caller.
     pub async fn get(
         &self,
         url: &str,

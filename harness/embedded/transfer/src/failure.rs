@@ -73,7 +73,8 @@ impl Failure {
     }
 }
 
-/// `source()` of an `io::Error` would skip the error that it wraps.
+/// Returns the error that caused `error`. An `io::Error` needs special handling, because its `source()` skips the error
+/// that it wraps.
 fn cause<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a (dyn Error + 'static)> {
     match error.downcast_ref::<io::Error>() {
         Some(error) => error.get_ref().map(|wrapped| wrapped as &dyn Error),

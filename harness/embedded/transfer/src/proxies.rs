@@ -1,4 +1,4 @@
-//! The proxies that the environment names. This machine itself is never reached through one.
+//! Chooses HTTP proxies from environment variables such as `HTTPS_PROXY`. Requests to this machine never use a proxy.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -18,7 +18,8 @@ const EXCEPTIONS: [&str; 2] = ["NO_PROXY", "no_proxy"];
 /// because kind may write it into a kubeconfig.
 const THIS_MACHINE: [&str; 5] = ["localhost", "127.0.0.1", "127.0.0.0/8", "::1", "0.0.0.0"];
 
-/// The variables that are not empty. Has no `Debug`, because of the passwords.
+/// The proxy variables that are set and not empty. The type does not implement `Debug`, because the values may contain
+/// passwords.
 #[derive(Clone)]
 pub struct Proxies(Arc<BTreeMap<&'static str, String>>);
 
@@ -47,8 +48,8 @@ impl Proxies {
         self.urls().filter(|(_, url)| url.is_none()).map(|(name, _)| name)
     }
 
-    /// The variables in a form that other libraries and programs accept, and with this machine among the exceptions.
-    /// Those with `None` have no effect.
+    /// The proxy variables in a form that other libraries and programs accept, with this machine added to `NO_PROXY`. A
+    /// variable whose value is `None` has no effect.
     pub fn normalised(&self) -> Vec<(&'static str, Option<String>)> {
         let exceptions = self.exceptions();
         let is_off = exceptions.contains(&"*");
@@ -75,7 +76,8 @@ impl Proxies {
         matcher.intercept(url).map(|_| proxy)
     }
 
-    /// The entries of both lists, since programs differ in which one they read.
+    /// The hosts that bypass the proxy. Combines `NO_PROXY` and `no_proxy`, since programs differ in which one they
+    /// read.
     fn exceptions(&self) -> Vec<&str> {
         let lists = EXCEPTIONS.iter().filter_map(|name| self.0.get(name));
         let entries = lists.flat_map(|list| list.split([',', ';', ' ', '\t', '\n']));

@@ -18,7 +18,8 @@ pub struct Presented<'a> {
 
 /// Which servers a client trusts.
 pub trait Trust: Debug + Send + Sync + 'static {
-    /// Whether the server has to prove that it has the key of its certificate, for which that must be parsed.
+    /// Whether the server must prove that it has the private key of its certificate. This check fails for a certificate
+    /// that cannot be parsed.
     const CHECKS_SIGNATURES: bool = true;
 
     /// # Errors

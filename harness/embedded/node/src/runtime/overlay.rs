@@ -12,7 +12,7 @@ use rustix::fs::{Mode, OFlags, ResolveFlags, openat2};
 
 use super::config::{Mount, MountKind};
 
-/// The directory of a bundle with what the container has written.
+/// The name of the writable layer: the directory in a container's bundle that holds what the container has written.
 pub const WRITTEN: &str = "written";
 
 /// Mounts `layers`, the lowest first, at `root` in a bundle. The mount is in this process's own namespace,
@@ -20,10 +20,11 @@ pub const WRITTEN: &str = "written";
 pub fn mount_root(bundle: &Path, root: &Path, layers: &[PathBuf]) -> io::Result<()> {
     let [upper, work, empty] = [WRITTEN, "work", "empty"].map(|name| bundle.join(name));
     [&upper, &work, &empty].into_iter().try_for_each(fs::create_dir_all)?;
-    // An image may have a layer twice, or none; overlayfs allows neither.
+    // An image may list the same layer twice, or have no layers at all. Overlayfs allows neither.
     let topmost = layers.iter().enumerate().filter(|(at, layer)| !layers[at + 1..].contains(layer));
     let lower = topmost.map(|(_, layer)| layer).rev().chain(layers.is_empty().then_some(&empty));
-    // All options must fit into a page, and a path may have a comma or a colon.
+    // Refer to the directories by file descriptor: all mount options must fit into one page, and a real path may
+    // contain a comma or a colon.
     let directories = [&upper, &work].into_iter().chain(lower).map(File::open).collect::<io::Result<Vec<File>>>()?;
     let paths: Vec<String> =
         directories.iter().map(|directory| format!("/proc/self/fd/{}", directory.as_raw_fd())).collect();
@@ -41,7 +42,7 @@ pub fn try_layers(directory: &Path) -> io::Result<()> {
     let root = directory.join("rootfs");
     fs::create_dir_all(&root)?;
     mount_root(directory, &root, &[])?;
-    // With some file systems below it, overlayfs falls back to a read-only mount.
+    // Try a write: on some underlying file systems, overlayfs falls back to a read-only mount.
     let written = fs::write(root.join("file"), "");
     unmount_root(&root);
     written
@@ -53,7 +54,8 @@ pub fn unmount_root(root: &Path) {
     let _ = umount2(root, MntFlags::MNT_DETACH);
 }
 
-/// The mount that keeps a volume which the image declares writable below a read-only root.
+/// Returns a writable mount for a `path` that the image declares as a volume. This keeps the path writable in a
+/// container with a read-only root.
 pub fn volume(root: &Path, path: &Path) -> io::Result<Mount> {
     let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
     let kind = match openat2(File::open(root)?, path, flags, Mode::empty(), ResolveFlags::IN_ROOT) {

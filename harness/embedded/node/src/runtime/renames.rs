@@ -1,4 +1,4 @@
-//! Files that a process is about to rename over others.
+//! Finds the file that a process is about to rename over an existing file.
 //!
 //! File systems write such a file to the disk before it takes the other one's place, so that either the old or the new
 //! content survives a power loss. ext4 does this by default (`auto_da_alloc`). Programs that replace files without a
@@ -22,7 +22,7 @@ const ATTEMPTS: u32 = 100;
 /// A path as a process gives it to the kernel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Name {
-    /// The descriptor of the directory that it begins at.
+    /// The descriptor of the directory from which a relative path is resolved.
     directory: u32,
     /// Where the text is in the memory of the process.
     text: u64,
@@ -55,8 +55,8 @@ pub fn replacing(process: u32, [from, to]: [Name; 2]) -> io::Result<Option<File>
     if fs::metadata(&place)?.is_file() { File::open(place).map(Some) } else { Ok(None) }
 }
 
-/// The process's root, and the path below it. A link there must not lead to files of this machine,
-/// so [`find_in`] resolves it.
+/// Returns the root directory of the process, and the path that `name` refers to within that root. Open the path with
+/// [`find_in`], which keeps symlinks from leading to the host's files.
 ///
 /// # Errors
 /// As [`replacing`].

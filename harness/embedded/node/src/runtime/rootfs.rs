@@ -1,4 +1,5 @@
-//! The root file system of the containers of recipes: what the host has installed, and nothing else of the host.
+//! Builds the root file system of a container that runs from a recipe, that is, with a program installed on the host
+//! instead of a real image.
 //!
 //! A container's root is a fresh skeleton directory. The host's programs (`/usr`) and a few harmless directories of
 //! `/etc` are mounted into it read-only by the runtime, inside the container's own mount namespace: nothing is mounted
@@ -57,7 +58,8 @@ const DIRECTORIES: [(&str, u32); 18] = [
     ("var/tmp", 0o1777),
 ];
 
-/// Makes the skeleton at `root` and returns the mounts that complete it. `targets` are paths that volumes will have.
+/// Creates the skeleton directory at `root`, and returns the mounts that complete it. `targets` are the paths at which
+/// the container's volumes will be mounted.
 pub fn build(root: &Path, user: &User, targets: &[&Path]) -> io::Result<Vec<Mount>> {
     for (name, mode) in DIRECTORIES {
         let path = root.join(name);
@@ -150,7 +152,7 @@ fn programs(root: &Path, directory: &Path, targets: &[&Path]) -> io::Result<Vec<
     Ok(mounts)
 }
 
-/// Whether something is to be mounted in a directory of the host, at a path that it does not have.
+/// Whether one of the mount `targets` is below this directory of the host, but does not exist there.
 fn lacks_any(directory: &Path, targets: &[&Path]) -> bool {
     targets.iter().any(|target| target.starts_with(directory) && fs::symlink_metadata(target).is_err())
 }

@@ -39,7 +39,8 @@ use crate::programs::find_program;
 /// Programs that can run containers, the preferred one first: `crun` refuses hosts that mix cgroup versions.
 const PROGRAMS: [&str; 2] = ["runc", "crun"];
 
-/// How long a container's output may stay open after it exits: only a process that escaped it could hold it.
+/// How long to keep reading a container's output after it exits. Only a process that has escaped from the container
+/// could keep the output open.
 const OUTPUT_DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Runs containers of one cluster.

@@ -134,12 +134,13 @@ const REFUSED_SYSTEM_CALLS: [&str; 29] = [
 
 const EPERM: i32 = 1;
 
-/// `system_mounts` are those of the root file system (the host's programs); `cgroup` is the absolute cgroup path,
-/// `None` where the host's cgroups cannot be written: then there are no limits either.
+/// Builds the OCI specification. `system_mounts` complete the root file system, for example with the host's programs.
+/// `cgroup` is the absolute path of the container's cgroup. It is `None` if the host's cgroups cannot be written, and
+/// the container then has no limits.
 pub fn render(config: &ContainerConfig, system_mounts: &[Mount], cgroup: Option<&str>) -> Value {
     let unconfined = config.privileged && config.host_access;
     let mut mounts = standard_mounts(unconfined);
-    // Runtimes such as Java's size their heaps and pools by the limits that they read there.
+    // Mount the cgroup, because runtimes such as the JVM read their limits from it to size their heaps and pools.
     let sees_cgroup = cgroup.is_some() && matches!(config.root, Root::Layers { .. });
     mounts.extend(sees_cgroup.then(|| {
         json!({

@@ -1,7 +1,7 @@
 //! Freezes containers with signals where cgroups are not available.
 //!
-//! Unlike a frozen process, a stopped one is reported as stopped to a parent that waits for that, and other processes
-//! of the container can resume it. Servers do neither.
+//! Signals differ from a cgroup freeze in two ways: a parent can observe that its child has stopped, and another
+//! process of the container can resume the child. Typical servers do neither.
 
 use std::collections::BTreeSet;
 use std::fs;

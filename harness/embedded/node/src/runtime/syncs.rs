@@ -23,7 +23,7 @@ use super::write_through::PendingOpens;
 /// `SECCOMP_USER_NOTIF_FLAG_CONTINUE`: the kernel does what the process has asked for.
 const CONTINUE: u32 = 1;
 
-/// `MS_SYNC`: without it, `msync` only hands over what is to be written.
+/// The flag `MS_SYNC`. Without this flag, `msync` does not wait until the data is on the disk.
 const MS_SYNC: u64 = 4;
 
 /// How often to look for files that a container is about to create, in milliseconds.
@@ -48,7 +48,7 @@ enum Synced {
     Nothing,
     /// The file open on this descriptor.
     Opened(u64),
-    /// A file that may take the place of another one: both names.
+    /// A file that is being renamed, possibly over another file. Holds the old name and the new name.
     Renamed([Name; 2]),
     /// Every write to the file that is being opened.
     WrittenThrough(Name),

@@ -1,7 +1,8 @@
-//! Files that a process opens with `O_SYNC` or `O_DSYNC`, so that each write is on the disk without a sync.
+//! Tracks files that a process opens with `O_SYNC` or `O_DSYNC`. Each write to such a file reaches the disk without a
+//! sync call.
 //!
-//! The call is seen before it runs, when the file may not exist. So the file is polled for afterwards, and is also
-//! looked up before the container's next rename can move it.
+//! The `open` call is intercepted before it runs, so the file may not exist yet. The node therefore polls for the file
+//! afterwards. It also looks for the file before it lets the container's next rename proceed, which could move it.
 
 use std::fs::{self, File, Metadata};
 use std::io;

@@ -1,4 +1,4 @@
-//! The files in the places to which a container may write: its own file system and its volumes.
+//! Lists the files in a container's writable layer and in its writable volumes.
 
 use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};

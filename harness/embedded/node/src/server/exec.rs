@@ -1,5 +1,5 @@
-//! `exec` and `attach`: a stream for the input, one for each output, one for the size of the terminal, and one that
-//! carries a `Status` at the end.
+//! Serves `exec` and `attach`. A session has a stream each for stdin, stdout, stderr and the terminal size, and an
+//! error stream that carries a `Status` at the end.
 
 use std::collections::HashMap;
 
@@ -46,7 +46,7 @@ pub(super) async fn attach(
 fn options(container: String, parameters: &Parameters) -> ExecOptions {
     let [stdin, stdout, stderr, tty] = ["input", "output", "error", "tty"].map(|name| is_set(parameters, name));
     let command = values(parameters, "command").map(str::to_owned).collect();
-    // A terminal has one output.
+    // With a terminal, stderr is merged into stdout.
     ExecOptions { container, command, stdin, stdout, stderr: stderr && !tty, tty }
 }
 
@@ -103,7 +103,7 @@ async fn relay_streams(streams: &mut Streams, session: ExecSession) -> Result<i3
         let Some(resize) = resize else { return };
         while let Some(bytes) = sizes.input.recv().await {
             if let Some(size) = terminal_size(&bytes) {
-                // The command may have ended.
+                // Sending fails if the command has already ended.
                 let _ = resize.send(size).await;
             }
         }

@@ -39,7 +39,8 @@ pub enum Outgoing {
     Close,
 }
 
-/// The side of a stream that goes to the client. A client that is gone is noticed by the connection.
+/// Sends the data of one stream to the client. Send errors are ignored, because the task that reads the connection
+/// notices when the client is gone.
 pub struct Output {
     id: u32,
     connection: mpsc::Sender<Outgoing>,
@@ -86,9 +87,9 @@ pub fn upgrade<F: Future<Output = ()> + Send>(
     response.body(Body::empty()).map_err(Status::internal)
 }
 
-/// Runs a connection until its client is gone, which ends `read`, or `work` is done and `write` has sent its output.
-/// Reading and writing do not wait for each other: otherwise a program that writes before it reads more input would
-/// deadlock.
+/// Runs a connection until one of two things happens: `read` ends because the client is gone, or `work` is done and
+/// `write` has sent its output. Reading and writing do not wait for each other: otherwise a program that writes before
+/// it reads more input would deadlock.
 pub async fn drive(
     work: impl Future<Output = ()>,
     outgoing: &mpsc::Sender<Outgoing>,

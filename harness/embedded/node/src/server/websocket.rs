@@ -50,7 +50,7 @@ async fn multiplex<F: Future<Output = ()>>(connection: Connection, count: u8, wo
                 [CLOSE, id] => inputs.get_mut(usize::from(id)).into_iter().for_each(|input| *input = None),
                 [id, _, ..] => {
                     if let Some(Some(input)) = inputs.get(usize::from(id)) {
-                        // A command need not read its input.
+                        // Ignore send errors: the command may have stopped reading its input.
                         let _ = input.send(bytes.slice(1..)).await;
                     }
                 }

@@ -21,7 +21,7 @@ const STOPS_WITHIN: Duration = Duration::from_secs(1);
 const POLL: Duration = Duration::from_millis(1);
 
 /// Shifts the clocks of the processes by this offset, and returns a time that one of them has read, if any. An offset
-/// of zero resets patched processes, and patches no others.
+/// of zero resets the clocks of processes that are already patched, and leaves the other processes untouched.
 pub fn skew(proc: &Path, processes: &[Process], offset_ms: i64) -> Result<ProcessState> {
     let patch = Patch::new()?;
     let mut state = ProcessState::Missing;
@@ -51,7 +51,7 @@ pub fn skew(proc: &Path, processes: &[Process], offset_ms: i64) -> Result<Proces
 /// Restores the original vDSO functions of the processes. The state is `Missing` if none was patched.
 pub fn restore(proc: &Path, processes: &[Process]) -> Result<ProcessState> {
     let mut state = ProcessState::Missing;
-    // What cannot be patched needs no restoring.
+    // If no patch can be built on this machine, no process was patched either.
     let Ok(patch) = Patch::new() else { return Ok(state) };
     each(proc, processes, |process, directory| {
         let Ok(vdso) = Vdso::open(&patch, directory) else { return Ok(()) };
@@ -59,14 +59,15 @@ pub fn restore(proc: &Path, processes: &[Process]) -> Result<ProcessState> {
             return Ok(());
         }
         state = ProcessState::Running;
-        // The time is then right even if the process cannot be stopped.
+        // Reset the offset first, so that the time is right even if the process cannot be stopped.
         vdso.set_offset(0)?;
         while_stopped(proc, process, |_| vdso.uninstall())
     })?;
     Ok(state)
 }
 
-/// Acts on every process and its directory in `/proc`, and returns the first error of one that has not exited.
+/// Calls `act` with each process and its directory in `/proc`. Returns the first error, ignoring errors from processes
+/// that have exited.
 fn each(proc: &Path, processes: &[Process], mut act: impl FnMut(&Process, &Path) -> Result<()>) -> Result<()> {
     let mut outcome = Ok(());
     for process in processes {

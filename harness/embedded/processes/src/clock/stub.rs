@@ -5,14 +5,15 @@
 
 pub const SIZE: usize = 256;
 
-/// The functions of the vDSO, and where their replacements begin.
+/// The names of the vDSO's functions, each with the position in the stub at which its replacement begins.
 pub const ENTRIES: [(&str, usize); 3] =
     [("__vdso_clock_gettime", 0), ("__vdso_gettimeofday", 48), ("__vdso_time", 112)];
 
-/// Where the offset is, in nanoseconds.
+/// The position in the stub that holds the clock offset, in nanoseconds.
 pub const OFFSET: usize = 240;
 
-/// Where the address of the note is. The note has the last time that was returned, in nanoseconds since 1970.
+/// The position in the stub that holds the address of the *note*. The note is a word in the memory of the process, in
+/// which the stub stores the last time that it returned, in nanoseconds since 1970.
 pub const NOTE_ADDRESS: usize = 248;
 
 #[cfg(not(target_arch = "x86_64"))]

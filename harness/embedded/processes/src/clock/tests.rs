@@ -1,4 +1,4 @@
-//! Skews the clock of a child process, which is this test program once more.
+//! Tests clock skew on a child process, which is a second instance of this test program.
 
 use super::now_ms;
 use crate::{ProcessAction, ProcessState};
@@ -11,7 +11,8 @@ use std::time::Instant;
 const IS_CHILD: &str = "GAUNTLET_TELLS_TIME";
 const OFFSET_MS: i64 = -3_600_500;
 
-/// Answers each line with the time by all three functions, while a thread calls the vDSO without a pause.
+/// For each line of input, prints the time according to each of the three patched functions. Meanwhile, another thread
+/// calls the vDSO continuously.
 #[allow(unsafe_code)]
 fn tell_time() {
     std::thread::spawn(|| {

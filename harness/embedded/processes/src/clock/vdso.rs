@@ -1,4 +1,4 @@
-//! The vDSO of a process, through which it reads the time (see vdso(7)), and how it is patched.
+//! Patches the vDSO of a process, which is the code through which the process reads the time (see vdso(7)).
 //!
 //! The stub goes to the unused end of the vDSO, and each function begins with a jump to it. The kernel gives the
 //! process a private copy of the pages that are written.
@@ -18,7 +18,8 @@ const PAGE: u64 = 4096;
 const JUMP: usize = 5;
 const JUMP_OPCODE: u8 = 0xe9;
 
-/// What to write where. All 64-bit processes of a kernel have the same vDSO, so it is derived from this process's own.
+/// The bytes to write into a vDSO, and their positions. The patch is derived from this process's vDSO, because all
+/// 64-bit processes on one kernel have the same vDSO.
 pub struct Patch {
     code: [u8; stub::SIZE],
     stub_at: u64,
@@ -84,7 +85,8 @@ impl<'a> Vdso<'a> {
         let value = |key| words.chunks_exact(2).find(|pair| pair[0] == key).map(|pair| pair[1]);
         let found = value(AT_SYSINFO_EHDR).zip(value(AT_EXECFN));
         let (base, program_name) = found.ok_or_else(|| Error::other("it has no 64-bit vDSO"))?;
-        // The vDSO is read-only. Linux leaves one word unused at the top of the stack, after the program's name.
+        // The vDSO is read-only, so the stub notes the last time on the stack instead. Linux leaves one word unused at
+        // the top of the stack, after the program's name.
         let note = program_name.next_multiple_of(PAGE) - 8;
         Ok(Self { patch, memory, base, note })
     }

@@ -37,7 +37,7 @@ impl<'a> Request<'a> {
 pub struct Answer {
     pub status: u16,
     pub headers: HeaderMap,
-    /// The body as JSON, or as a string when it is none.
+    /// The body as JSON, or as a string if it is not valid JSON.
     pub body: Value,
 }
 

@@ -1,4 +1,5 @@
-//! Where the embedded Kubernetes is known not to match, and why. The list only shrinks: what matches must leave it.
+//! Lists the known differences between the embedded cluster and the recordings, each with a reason. The list can only
+//! shrink: a test fails if a listed difference no longer occurs.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +8,8 @@ use serde::Deserialize;
 /// By file name without the extension.
 pub type Known = BTreeMap<String, Differences>;
 
-/// What is known of a file. Places are the beginnings of differences: `step 9 (status): /body/status/replicas`.
+/// The known differences of one recording. Each entry of `at` and `races` is a prefix of a difference's message, such
+/// as `step 9 (status): /body/status/replicas`.
 #[derive(Debug, PartialEq)]
 pub struct Differences {
     pub reason: String,
@@ -28,8 +30,8 @@ struct Entry {
     races: Vec<String>,
 }
 
-/// Reads the list, in YAML. An entry without a reason or places, for no recording, or a second one for the same, is an
-/// error.
+/// Parses the list from YAML. It is an error if an entry has no reason, lists no differences, names an unknown
+/// recording, or names the same recording as an earlier entry.
 pub fn parse(text: &str, recordings: &[String]) -> Result<Known, String> {
     let mut known = Known::new();
     for Entry { file, reason, at, races } in
@@ -48,7 +50,7 @@ pub fn parse(text: &str, recordings: &[String]) -> Result<Known, String> {
     Ok(known)
 }
 
-/// The outcome of a file, given what was found to differ and what is known to.
+/// Fails if a `found` difference is not `known`, or if a difference that should always occur was not found.
 pub fn verdict(found: &[String], known: Option<&Differences>) -> Result<(), String> {
     let (at, races) = known.map_or((&[][..], &[][..]), |known| (&known.at, &known.races));
     let listed = |found: &&str| at.iter().chain(races).any(|place| found.starts_with(place.as_str()));

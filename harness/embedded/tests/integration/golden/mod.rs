@@ -1,7 +1,7 @@
 //! Replays recordings of real kubelets against the nodes of an embedded cluster.
 //!
-//! Every file of `tests/golden` is a test. One fails when an answer differs from the recording,
-//! and also when one that is listed in its `known-differences.yaml` does not, so that the list only shrinks.
+//! Every file of `tests/golden` is a test. A test fails if a response differs from the recording. It also fails if a
+//! difference listed in `known-differences.yaml` no longer occurs, so that the list only shrinks.
 //!
 //! - [`rules`]: what the format means, as pure functions
 //! - [`client`], [`socket`]: requests, watches and WebSockets to the cluster

@@ -27,7 +27,8 @@ fn read(file: &Path) -> Result<Value, Failed> {
     serde_json::from_str(&text).map_err(|error| format!("{}: {error}", file.display()).into())
 }
 
-/// All differences between a recording and this cluster. The error is a cluster that cannot be reached.
+/// Replays a recording, and returns all differences between it and this cluster. Fails if the cluster cannot be
+/// reached.
 pub async fn differences(client: &Client, file: &Path) -> Result<Vec<String>, Failed> {
     let recording = read(file)?;
     let namespace = format!("g-{}", &uuid::Uuid::new_v4().simple().to_string()[..8]);
@@ -46,7 +47,8 @@ pub async fn differences(client: &Client, file: &Path) -> Result<Vec<String>, Fa
     Ok(replay.differences)
 }
 
-/// Nodes are compared by number in files whose requests name them.
+/// Whether the recording's requests refer to specific nodes, such as `{node1}`. Only then must the responses name the
+/// same nodes as in the recording.
 fn names_nodes(recording: &Value) -> Result<bool, Failed> {
     let pattern = Regex::new(r"\{node\d\}")?;
     let steps = recording["steps"].as_array().into_iter().flatten();
@@ -91,7 +93,7 @@ impl Replay<'_> {
         Ok(())
     }
 
-    /// The error is a wait that timed out, or a cluster that does not answer: the steps after it are not tried.
+    /// Runs the steps in order. Stops with an error if a wait times out or the cluster does not answer.
     async fn steps(&mut self, recording: &Value) -> Result<(), Failed> {
         for (index, step) in recording["steps"].as_array().into_iter().flatten().enumerate() {
             let place = format!("step {index} ({})", step["note"].as_str().unwrap_or_default());
@@ -194,7 +196,8 @@ impl Replay<'_> {
         Ok(Vec::new())
     }
 
-    /// Polls until the conditions hold. A watch catches states between two polls of an object that is then deleted.
+    /// Polls until the conditions hold. The object is also watched, in case it meets the conditions between two polls
+    /// and is then deleted.
     async fn wait_for(&self, path: &str, until: &[Value], deadline: Instant) -> Result<Value, Failed> {
         let mut changes = match watch_of(path) {
             Some(watch) => {
@@ -311,7 +314,7 @@ fn deadline(step: &Value) -> Instant {
     Instant::now() + Duration::from_secs_f64(step["timeout_s"].as_f64().unwrap_or(60.0))
 }
 
-/// One or several.
+/// Returns the elements of an array, a single value as a list of one, or an empty list for null.
 fn list(value: &Value) -> Vec<Value> {
     match value {
         Value::Null => Vec::new(),

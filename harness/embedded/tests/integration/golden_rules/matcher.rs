@@ -1,4 +1,4 @@
-//! Placeholders, scopes, free and fixed order.
+//! Tests how responses are matched: placeholders, their scopes, and ordered and unordered lists.
 
 use crate::golden::rules::matcher::*;
 use serde_json::{Value, json};

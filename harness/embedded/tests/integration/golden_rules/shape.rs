@@ -1,4 +1,4 @@
-//! Cutting answers down.
+//! Tests how a response is reduced to the fields that were recorded.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! Names for what differs from run to run.
+//! Tests the variables that stand for values which differ from run to run.
 
 use crate::golden::rules::variables::*;
 use serde_json::json;

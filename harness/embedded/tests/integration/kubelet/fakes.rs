@@ -1,4 +1,4 @@
-//! A container runtime and a pod network without processes, and a node over them.
+//! Fakes of a container runtime and a pod network that start no processes, and a test node that uses them.
 
 use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
@@ -220,7 +220,7 @@ impl TestNode {
         Self { store, runtime, network, agent, directory, provisioned, _disks: disks, _shutdown: shutdown }
     }
 
-    /// Creates pod `ns/p` of one container `c` that does what `words` say; both can be changed before.
+    /// Creates the pod `ns/p` with one container `c`, whose command is `words`. `change` can edit the pod's spec first.
     pub fn create(&self, words: &[&str], change: impl FnOnce(&mut Value)) {
         let mut spec = json!({
             "nodeName": NODE, "restartPolicy": "Always", "terminationGracePeriodSeconds": 30,

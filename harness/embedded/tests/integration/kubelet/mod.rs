@@ -251,7 +251,7 @@ async fn a_pull_that_backs_off_is_not_tried_again_because_the_pod_changes() {
             pod["metadata"]["annotations"]["change"] = change.to_string().into();
         });
     }
-    // Changes are taken in order, so these were looked at once the pod is gone.
+    // The kubelet processes changes in order, so once the pod is gone, it has seen all of the edits above.
     node.delete(0);
     node.gone().await;
     assert_eq!(node.times("Pulling"), 1);

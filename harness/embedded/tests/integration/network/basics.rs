@@ -121,13 +121,13 @@ async fn services_lead_to_ready_endpoints_and_refuse_without() {
 
     cluster.set_endpoints("web", &[]);
     eventually(&cluster, web, |reply| *reply == Err(std::io::ErrorKind::ConnectionRefused)).await;
-    // So is the API server when it calls a webhook.
+    // A connection from the node is refused too, as when the API server calls a webhook.
     let from_node = tokio::time::timeout(Duration::from_secs(5), cluster.network.connect(web)).await;
     assert!(from_node.is_ok_and(|connected| connected.is_err()));
     cluster.stop().await;
 }
 
-/// The runtime has one thread, so that blocking it stands for a control plane that gets no CPU.
+/// The Tokio runtime has one thread, so blocking that thread simulates a control plane that gets no CPU.
 #[tokio::main(flavor = "current_thread")]
 async fn an_update_of_service_rules_that_was_held_up_is_recorded_as_late() {
     const HELD_UP: Duration = Duration::from_secs(2);
@@ -141,7 +141,7 @@ async fn an_update_of_service_rules_that_was_held_up_is_recorded_as_late() {
     cluster.serve("web", WEB, &[one.address]);
     eventually(&cluster, web, Result::is_ok).await;
     let start = Instant::now();
-    // The change is not seen before the stall if the previous update is still being loaded.
+    // Retry, because the network does not see the change before the stall if it is still loading the previous update.
     for (name, pod) in [("two", &two), ("one", &one)].into_iter().cycle() {
         cluster.set_endpoints("web", &[pod.address]);
         tokio::task::yield_now().await;

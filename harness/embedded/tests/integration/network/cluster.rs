@@ -1,4 +1,4 @@
-//! A network of two nodes over a bare store.
+//! A test network of two nodes, which reads its objects from an in-memory store instead of an API server.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;

@@ -47,7 +47,7 @@ async fn a_partition_affects_only_the_named_parties_until_it_is_healed() {
     assert_eq!(udp(&a, at(&b, 53), NEVER).await, ProbeResult::Timeout);
     for target in [&a, &b] {
         assert_eq!(tcp(&client, at(target, 80), SOON).await, ProbeResult::Open);
-        // As probes do.
+        // Connect from the node, as the kubelet's probes do.
         assert!(cluster.network.connect(at(target, 80)).await.is_ok());
     }
     let counters = cluster.network.counters("one").await.unwrap();
@@ -76,7 +76,7 @@ async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
         }
     };
     cluster.serve("web", service, &[b.address]);
-    // Not from the client, so that nothing but its SYN is dropped.
+    // Wait from pod `a`, not from the client, so that the fault drops no packet of the client other than the SYN below.
     until_open(&a).await;
     cluster.network.disturb("lost", partition(pod("client"), pod("b"))).await.unwrap();
     let from = client.clone();
@@ -107,7 +107,8 @@ async fn a_partition_may_be_one_way_and_of_some_ports_only() {
     assert_eq!(tcp(&a, at(&b, 80), NEVER).await, ProbeResult::Timeout);
     assert_eq!(tcp(&b, at(&a, 80), NEVER).await, ProbeResult::Timeout);
     assert_eq!(tcp(&b, at(&a, 81), SOON).await, ProbeResult::Open);
-    // Without ports, answers of what is partitioned one way do not arrive either, but datagrams the other way do.
+    // A one-way partition without ports drops everything from `a` to `b`, including replies. So `b` cannot open a TCP
+    // connection to `a` either, although its datagrams arrive.
     let all = TrafficFault { both_ways: false, ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("f", all).await.unwrap();
     assert_eq!(tcp(&b, at(&a, 81), NEVER).await, ProbeResult::Timeout);
@@ -219,7 +220,7 @@ async fn delayed_packets_are_filtered_like_others() {
     let [a, b, _] = three(&cluster).await;
     let effect = Effect::Delay { ms: 50 };
     cluster.network.disturb("late", TrafficFault { effect, ..partition(pod("a"), pod("b")) }).await.unwrap();
-    // Other faults see a packet once.
+    // A second fault must count each delayed packet only once.
     let all = TrafficFault { effect: Effect::Loss { percent: 1 }, ..partition(pod("a"), pod("b")) };
     cluster.network.disturb("counted", TrafficFault { both_ways: false, ports: vec![53], ..all }).await.unwrap();
     let socket = embedded_network::netns::NetNs::open(&a.netns).unwrap();
@@ -237,7 +238,7 @@ async fn delayed_packets_are_filtered_like_others() {
     let tcp_53 =
         embedded_network::netns::NetNs::open(&b.netns).unwrap().listen(([0, 0, 0, 0], 53).into()).await.unwrap();
     tokio::spawn(async move { while tcp_53.accept().await.is_ok() {} });
-    // Behind a Service too, whose rules follow it a moment later.
+    // Also connect through a Service. Its rules are loaded a moment after it is created.
     while tcp(&a, (service, 80).into(), Duration::from_secs(1)).await != ProbeResult::Open {}
     cluster.network.disturb("partition", partition(pod("a"), pod("b"))).await.unwrap();
     assert_eq!(tcp(&a, (b.address, 80).into(), NEVER).await, ProbeResult::Timeout);

@@ -1,4 +1,5 @@
-//! Enforced policies, compared with a naive reading of the same objects, and how soon they take effect.
+//! Compares the enforcement of NetworkPolicies with a naive reference implementation, and tests how soon policies take
+//! effect.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -36,7 +37,8 @@ impl Cluster {
         self.store.remove(&NETWORK_POLICIES, &embedded_apimachinery::ObjectKey::new(namespace, name));
     }
 
-    /// Waits until the policies that are there now are in force: a pod that is attached then is covered by all of them.
+    /// Waits until all current policies are enforced. It does so by attaching a pod, since all current policies apply
+    /// to a pod once it is attached.
     async fn settled(&self, pod: &str) {
         self.attach(pod, node(2)).await.unwrap();
     }
@@ -234,7 +236,7 @@ async fn a_new_pod_is_refused_until_it_is_known_as_a_peer() {
     let web = json!({"podSelector": {}, "ingress": [{"from": [{"podSelector": {}}], "ports": [{"port": 80}]}]});
     cluster.restrict(policy("web", web));
     cluster.settled("last").await;
-    // As long as the API knows of no container that has started.
+    // The client is refused until the API reports that one of its containers has started.
     assert_eq!(tcp(&client, (server.address, 80).into(), ALLOWED).await, ProbeResult::Refused);
     assert_eq!(tcp(&client, (server.address, 81).into(), DENIED).await, ProbeResult::Timeout);
     let running = json!({"containerStatuses": [{"state": {"running": {}}}]});

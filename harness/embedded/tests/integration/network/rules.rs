@@ -1,4 +1,5 @@
-//! Compiled policies against a naive reading of the same objects, on random clusters; and each kind of rule by itself.
+//! Compares compiled NetworkPolicies with a naive reference implementation on random clusters, and tests each kind of
+//! rule separately.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;

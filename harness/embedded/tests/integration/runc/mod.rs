@@ -1,6 +1,6 @@
 //! Real containers under the host's OCI runtime: needs root.
 //!
-//! Commands inside containers begin as this program started again.
+//! A command that is executed in a container starts as another instance of this test program.
 
 mod binds;
 pub mod reader;
@@ -424,7 +424,8 @@ async fn a_starting_command_has_nothing_that_its_container_could_read() {
     config.user = User::default();
     config.limits = Limits::default();
     config.args = ["/reader", reader::ARGUMENT, &secret].map(str::to_owned).to_vec();
-    // While the program is searched for, the command's process is there already.
+    // A long `PATH` slows down the search for the command's program, so that the reader has time to see the process
+    // before it calls exec.
     config.env = vec![("PATH".into(), "/x:".repeat(10_000) + "/usr/bin:/bin")];
     let program = MountKind::Bind { source: std::env::current_exe().unwrap() };
     config.mounts = vec![Mount { target: "/reader".into(), kind: program, read_only: true }];

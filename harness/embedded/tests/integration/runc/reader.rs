@@ -8,7 +8,7 @@ use std::os::unix::fs::FileExt;
 /// The argument that makes this program the reader; the next one is what it looks for.
 pub const ARGUMENT: &str = "read-others";
 
-/// The exit code of a reader that found nothing, though it met starting commands.
+/// The reader's exit code if it did not find the secret, and was denied access to enough starting commands.
 pub const REFUSED: i32 = 42;
 
 /// How many commands must have denied access before the reader stops.

@@ -41,8 +41,8 @@ impl Drop for Disk {
     }
 }
 
-/// The host state that a cluster may change. Only the sandbox's processes, mounts and files are included: others change
-/// meanwhile.
+/// The host state that a cluster may change. Only the sandbox's processes, mounts and files are included, because the
+/// rest of the host changes independently of the test.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Host {
     /// Processes that have mounts of the sandbox, or share a PID namespace with one that does.

@@ -34,7 +34,8 @@ pub async fn run(kubeconfig: &Path, kinds: &[&str]) -> Result<(), Failed> {
     waited.unwrap_or_else(|_| Err(format!("of {kinds:?}, only {running:?} run").into()))
 }
 
-/// Runs a privileged pod that has its node's disk at `/host` and a ConfigMap at `/settings`; what it printed.
+/// Runs a script in a privileged pod, and returns its output. The pod has its node's disk at `/host` and a ConfigMap at
+/// `/settings`.
 pub async fn finish(kubeconfig: &Path, script: &str) -> Result<String, Failed> {
     let client = Client::new(kubeconfig).await?;
     let settings = json!({"metadata": {"name": "settings"}, "data": {"text": "first"}});

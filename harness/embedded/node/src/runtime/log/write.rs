@@ -81,11 +81,12 @@ impl Sink {
         }
     }
 
-    /// Writes the complete lines of `buffer` at once and leaves the rest; at the end, the rest too.
+    /// Writes the complete lines of `buffer` in one write, and leaves an incomplete last line in the buffer. If the
+    /// stream has `ended`, that line is written too.
     fn write(&self, buffer: &mut Vec<u8>, stream: &str, ended: bool) -> io::Result<()> {
         let (mut parts, mut used) = split(buffer);
         if ended && used < buffer.len() {
-            // A last line without its newline is a part, so that reading it adds none.
+            // Mark a last line without a newline as partial, so that readers of the log do not add a newline.
             parts.push(LinePart { range: used..buffer.len(), ends_line: false });
             used = buffer.len();
         }

@@ -28,7 +28,7 @@ pub fn dispatch() {
         return;
     }
     let stress = arguments.next().and_then(|text| serde_json::from_slice(text.as_encoded_bytes()).ok());
-    // The first byte says that this process is in the container's cgroup.
+    // The node sends the first byte once it has moved this process into the container's cgroup.
     if is_renewed() && stress.is_some_and(|stress| start(stress).is_ok()) {
         while is_renewed() {}
     }

@@ -7,7 +7,8 @@ use miniz_oxide::inflate::TINFLStatus;
 use miniz_oxide::inflate::core::inflate_flags::TINFL_FLAG_HAS_MORE_INPUT;
 use miniz_oxide::inflate::core::{DecompressorOxide, decompress};
 
-/// Words of the dictionary that are written with their lengths; the rest follows as it is (SPDY/3.1, 2.6.10.1).
+/// The first part of SPDY's compression dictionary. In the dictionary, each of these words is preceded by its length.
+/// The remaining text has no such prefixes (SPDY/3.1, 2.6.10.1).
 const WORDS: &str = "options,head,post,put,delete,trace,accept,accept-charset,accept-encoding,accept-language,\
     accept-ranges,age,allow,authorization,cache-control,connection,content-base,content-encoding,\
     content-language,content-length,content-location,content-md5,content-range,content-type,date,etag,\

@@ -1,5 +1,5 @@
-//! Streams over SPDY/3.1, which the API server speaks to kubelets. The client opens each, with headers that say what it
-//! is for. Kubernetes uses no flow control.
+//! Streams over SPDY/3.1, the protocol that the API server uses to talk to kubelets. The client opens each stream, with
+//! headers that state its purpose. Kubernetes uses no flow control.
 //!
 //! - [`frame`]: frames; [`headers`]: their compressed headers
 
@@ -86,7 +86,7 @@ async fn read(
             }
             Frame::Data { stream: id, bytes, fin } => {
                 if let Some(input) = inputs.get(&id).filter(|_| !bytes.is_empty()) {
-                    // A command need not read its input.
+                    // Ignore send errors: the command may have stopped reading its input.
                     let _ = input.send(bytes).await;
                 }
                 if fin {

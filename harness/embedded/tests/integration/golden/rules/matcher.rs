@@ -26,9 +26,9 @@ const KINDS: [(&str, &str); 18] = [
     ("duration", "[0-9.]+(?:ms|m|s|h|µs)[0-9.ms]*"),
     ("any", r"[\s\S]*"),
 ];
-/// Equal placeholders of these stand for equal values throughout a file.
+/// For these kinds, a placeholder must match the same value throughout a file.
 const FILE_WIDE: [&str; 3] = ["uid", "hash", "suffix"];
-/// Equal placeholders of these stand for equal values within an object.
+/// For these kinds, a placeholder must match the same value within one object.
 const OBJECT_WIDE: [&str; 1] = ["ip"];
 /// Lists whose order is not part of the contract.
 const UNORDERED: [&str; 3] = ["conditions", "endpoints", "hostIPs"];
@@ -56,8 +56,8 @@ impl Matcher {
 
     /// Compares watch events: all of them in order, or, for a subsequence, the expected ones in order among others.
     ///
-    /// A subsequence need not repeat itself: how often an object is modified without a change in what is compared (its
-    /// status, mostly) depends on how many changes a controller sees at once.
+    /// In a subsequence, repeated events need not occur as often as in the recording. How often an object is modified
+    /// without a change in the compared fields depends on how many changes a controller sees at once.
     pub fn events(&mut self, wanted: &[Value], found: &[Value], subsequence: bool) -> Vec<String> {
         if !subsequence {
             return self.lists(wanted, found, "/events", &mut Bindings::new(), false, true);
@@ -141,7 +141,8 @@ impl Matcher {
         differences
     }
 
-    /// Compares, and forgets what was bound on the way unless everything fits.
+    /// Compares two values. Placeholders that get bound during the comparison stay bound only if there is no
+    /// difference.
     fn attempt(&mut self, wanted: &Value, found: &Value, path: &str, object: &mut Bindings) -> Vec<String> {
         let file = self.file.clone();
         let mut scope = object.clone();
@@ -185,7 +186,8 @@ impl Matcher {
         placeholders.into_iter().zip(values).all(|(placeholder, value)| self.bind(placeholder, value, object))
     }
 
-    /// Whether a placeholder may stand for a value, given what it and its like stand for already.
+    /// Binds a placeholder to a value. Returns false if the placeholder is already bound to another value, or if
+    /// another placeholder of the same kind is bound to this value.
     fn bind(&mut self, placeholder: (String, String), value: String, object: &mut Bindings) -> bool {
         let kind = placeholder.0.as_str();
         let scope = if FILE_WIDE.contains(&kind) {

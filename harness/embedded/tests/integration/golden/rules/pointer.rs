@@ -1,7 +1,7 @@
 //! JSON pointers with three extensions, and conditions on what they reach.
 //!
-//! `[k=v]` is the first element of a list whose `k` is `v`, `#` the length of a list, and where several places may be
-//! meant `*` is every element.
+//! `[k=v]` selects the first element of a list whose field `k` is `v`. `#` is the length of a list. `*` selects every
+//! element, and is valid only in pointers that may refer to several values.
 
 use serde_json::Value;
 
@@ -10,7 +10,7 @@ pub fn segments(pointer: &str) -> Vec<String> {
     pointer.split('/').skip(1).map(|segment| segment.replace("~1", "/").replace("~0", "~")).collect()
 }
 
-/// The value that a pointer reaches. The length of what is not there is 0.
+/// The value that a pointer refers to. For a missing list, `#` is 0.
 pub fn resolve(value: &Value, pointer: &str) -> Option<Value> {
     let mut at = value.clone();
     for segment in segments(pointer) {

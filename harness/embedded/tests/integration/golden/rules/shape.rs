@@ -36,7 +36,8 @@ fn drop_managed_fields(value: &mut Value) {
     }
 }
 
-/// Of an object the keys that are listed; of a list the elements whose value at the first pointer is one of the rest.
+/// Filters a value in place. For an object, `rule` lists the keys to keep. For a list, `rule` is a pointer followed by
+/// allowed values, and an element is kept if it has one of these values at that pointer.
 fn keep_only(found: &mut Value, rule: &[Value]) {
     match found {
         Value::Object(map) => map.retain(|key, _| rule.iter().any(|kept| kept == key)),
@@ -48,7 +49,7 @@ fn keep_only(found: &mut Value, rule: &[Value]) {
     }
 }
 
-/// What the paths reach, with the structure above it; `None` when they reach nothing.
+/// A copy of `value` with only the fields at these paths and their parents; `None` if no path exists.
 fn pick(value: &Value, paths: &[&[String]]) -> Option<Value> {
     if paths.iter().any(|path| path.is_empty()) {
         return Some(value.clone());

@@ -1,4 +1,4 @@
-//! Names for what differs from run to run: `{ns}`, `{node1}`, and whatever steps saved.
+//! Variables for values that differ from run to run: `{ns}`, `{node1}`, and the values that steps have saved.
 
 use std::collections::BTreeMap;
 
@@ -15,14 +15,15 @@ pub struct Variables {
 }
 
 impl Variables {
-    /// `nodes` are in order. `pin_nodes` is for files that name nodes; in others a node is a placeholder.
+    /// `nodes` become `{node1}`, `{node2}` and so on. Set `pin_nodes` if the recording's requests refer to specific
+    /// nodes. Otherwise, node names in responses are matched by a placeholder.
     pub fn new(namespace: &str, nodes: &[String], pin_nodes: bool) -> Result<Self, regex::Error> {
         let mut values = BTreeMap::from([("ns".to_owned(), namespace.to_owned())]);
         let mut pinned = Vec::new();
         for (node, number) in nodes.iter().zip(1..) {
             values.insert(format!("node{number}"), node.clone());
             if pin_nodes {
-                // Not within a longer name.
+                // Do not match a node's name inside a longer name.
                 let pattern = format!(r"(^|[^-\w.]){}($|[^-\w])", regex::escape(node));
                 pinned.push((Regex::new(&pattern)?, format!("{{node{number}}}")));
             }
@@ -49,7 +50,7 @@ impl Variables {
         map_texts(value, &|text| {
             let mut text = text.replace(&self.namespace, "{ns}");
             for (node, variable) in &self.nodes {
-                // Neighbours share their delimiter, so one pass may leave every other one.
+                // Repeat the replacement: two adjacent names share a delimiter, so one pass may miss the second name.
                 while node.is_match(&text) {
                     text = node.replace_all(&text, format!("${{1}}{variable}${{2}}").as_str()).into_owned();
                 }
@@ -59,7 +60,7 @@ impl Variables {
     }
 }
 
-/// Every text of a value, keys included, changed.
+/// Applies `change` to every string in a value, including the keys.
 fn map_texts(value: &Value, change: &dyn Fn(&str) -> String) -> Value {
     match value {
         Value::String(text) => change(text).into(),

@@ -1,5 +1,5 @@
-//! The rules of NetworkPolicies as their documentation states them, read from the objects packet by packet. Nothing of
-//! the compiler is used.
+//! A reference implementation of NetworkPolicies, which follows their documentation and evaluates the objects for each
+//! packet. It shares no code with the policy compiler.
 
 use std::net::Ipv4Addr;
 
