@@ -24,7 +24,7 @@ const MAX_LOAD_AT_PEAKS: f64 = 1.2;
 /// The number of samples over which a peak is averaged.
 const PEAK_SAMPLES: usize = 20;
 
-/// The number of samples over which the present, the sustained and the usual load are averaged.
+/// The number of samples that are averaged for the present load, the sustained load and the usual load, respectively.
 const PRESENT_SAMPLES: usize = 3;
 const SUSTAINED_SAMPLES: usize = 8;
 const USUAL_SAMPLES: usize = 30;
@@ -116,8 +116,8 @@ impl Capacity {
         None
     }
 
-    /// Whether there are enough processors for these workers. An idle deployment does not show what it needs under
-    /// load, so one processor is reserved per worker until a load has been measured.
+    /// Whether there is a processor for one more worker besides these `workers`. An idle deployment does not show what
+    /// it needs under load, so one processor is reserved per worker until a load has been measured.
     fn has_reserve(&self, workers: usize) -> bool {
         workers < self.processors || !self.is_load_unknown.load(Ordering::Relaxed)
     }

@@ -83,7 +83,7 @@ impl Connections {
             return self.record(has_failed).await;
         }
         let mut edges = self.edges().await;
-        // Diagnostics may have been collected during a fault.
+        // Ignore calls to DNS: diagnostics that were collected during a fault may have made these lookups.
         edges.retain(|edge| edge.to != Peer::dns());
         self.explain(&edges);
         edges

@@ -47,7 +47,7 @@ const QUIET_FOR: Duration = Duration::from_secs(3);
 /// The interval between lists. A watch for each kind would cost more for these few seconds.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// How many attempts of a Job may fail by chance.
+/// How many failed attempts of a Job are tolerated, because they may be transient.
 const CHANCE_FAILURES: i32 = 2;
 
 /// How often controllers may change their set of workloads.
@@ -62,8 +62,8 @@ pub(crate) fn are_expected(release: &Release) -> bool {
     !resources(release).is_empty() || controllers::find(&Manifests::new(&all)).iter().any(is_real)
 }
 
-/// The custom resources that controllers may reconcile. Resources that a contract only assumes are left out, because
-/// the contract names their workloads.
+/// The custom resources that controllers may reconcile. With a written contract, a resource is left out if its CRD is
+/// not in the manifests, because the contract then names the resource's workloads.
 pub(crate) fn resources(release: &Release) -> Vec<Manifest> {
     let applied = Manifest::rendered(&release.objects);
     custom::active(&applied, !release.system.generates_prerequisites()).into_iter().cloned().collect()
@@ -78,14 +78,14 @@ pub(crate) struct Controllers<'a> {
     pub resources: Vec<Manifest>,
     /// Whether to wait for Jobs and other pods that run to completion.
     pub awaits_ends: bool,
-    /// Which of the created objects count.
+    /// Selects the created objects to wait for and to return. All others are ignored.
     pub is_wanted: &'a (dyn Fn(&Value) -> bool + Sync),
 }
 
 /// What the controllers have done so far.
 struct ControllerState {
     created: Created,
-    /// Whether there is a resource that no controller appears to have started on.
+    /// Whether there is a custom resource that no controller appears to have started reconciling.
     is_silent: bool,
 }
 

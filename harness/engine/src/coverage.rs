@@ -1,4 +1,4 @@
-//! What a scenario has tested of each workload, from the clients that ran, the faults and the results.
+//! Works out what a scenario has tested of each workload, based on the clients that ran, the faults and the results.
 
 use crate::confirmed::Confirmed;
 use crate::context::{DeploymentContext, ResultContext};
@@ -93,9 +93,9 @@ struct ScenarioFacts<'a> {
     deployment: OverlayContract<'a>,
     manifests: &'a Manifests<'a>,
     endpoints: &'a [Endpoint],
-    /// The clients that ran, with the groups of their operations.
+    /// The names of the clients that ran, each with the groups of its operations, such as the Services that it called.
     clients: &'a BTreeMap<String, BTreeSet<OperationGroup>>,
-    /// The groups whose operations did more than open a connection.
+    /// The operation groups in which a client sent a request, as opposed to only opening a connection.
     requested: &'a BTreeSet<OperationGroup>,
     seen: &'a Observations,
 }
@@ -167,8 +167,8 @@ impl<'a> ScenarioFacts<'a> {
             || self.endpoints.iter().any(|endpoint| endpoint.host() == host && is_behind(workload, endpoint))
     }
 
-    /// Whether clients sent requests to the endpoint. A writing client may have a group with the same name as an
-    /// endpoint.
+    /// Whether clients sent requests to the endpoint. Clients that write data are ignored, because one of their
+    /// operation groups may have the same name as the endpoint.
     fn was_asked(&self, endpoint: &Endpoint) -> bool {
         let group = OperationGroup::Service(endpoint.name.clone());
         self.clients.iter().any(|(client, groups)| {

@@ -134,8 +134,8 @@ impl DiagnosticsSession {
         self.took(taken.unwrap_or(0));
     }
 
-    /// Removes the precautionary logs after a successful scenario. Returns the directory if a collection has already
-    /// been reported.
+    /// After a successful scenario, removes the logs of deleted pods, which were saved in case it failed. Returns the
+    /// scenario's diagnostics directory if diagnostics were collected during a fault.
     pub fn forget(&self) -> Option<String> {
         let directory = self.collector.path(&self.directory);
         // Errors are expected: a directory may not exist, or may hold other files and must stay.

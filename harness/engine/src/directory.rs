@@ -141,8 +141,8 @@ impl RunRecord {
         std::fs::remove_dir_all(path).with_context(|| format!("cannot remove {}", path.display()))
     }
 
-    /// Records of dead runs. Each holds its lock, so that no other process cleans up the same run. An inner error
-    /// stands for a record whose lock cannot be tested.
+    /// Returns the records of dead runs. Each record is locked, so that no other process cleans up the same run. The
+    /// list has an `Err` for each record whose lock cannot be tested.
     ///
     /// # Errors
     /// The directory of records cannot be read.

@@ -1,5 +1,5 @@
-//! Tracks values that Gauntlet generated, such as missing Secrets, because no contract lists them. A failure that such
-//! a value may have caused is not blamed on the deployment.
+//! Tracks values that Gauntlet generated because neither the manifests nor a contract supply them, such as the contents
+//! of a missing Secret. A failure that such a value may have caused is not blamed on the deployment.
 
 use crate::system::System;
 use gauntlet_cluster::images::PROGRAM;
@@ -32,7 +32,8 @@ impl System {
         values
     }
 
-    /// The objects with SOPS-encrypted values among the workload itself and the ConfigMaps that its pod uses.
+    /// The names of the objects that configure this pod and contain SOPS-encrypted values. The candidates are the
+    /// workload itself and the ConfigMaps that the pod uses.
     fn encrypted_settings(&self, workload: &WorkloadRef, pod: Value) -> Vec<String> {
         let pod = Manifest { object: pod, file: String::new() };
         let needs = Workload::from_pod(&pod).map(|pod| pod.needs()).unwrap_or_default();

@@ -48,7 +48,8 @@ pub(crate) fn header(options: &Options) -> RunHeader {
     }
 }
 
-/// What the run deploys of these rendered objects. The system's images must already be resolved.
+/// Summarizes what the run deploys: the digests of the rendered objects, the number of containers, and how many of them
+/// run real images. The system's images must already be resolved.
 pub(crate) fn contents(options: &Options, objects: &[Value]) -> Contents {
     let system = &options.system;
     let is_real = |name: &&str| match system.resolved_images.get(*name) {
@@ -69,7 +70,8 @@ fn mutant(directory: &Path) -> String {
     names[names.len().saturating_sub(2)..].join("/")
 }
 
-/// A redactor with no known secrets yet that exempts names from the contract, the scenarios and the rerun command.
+/// Creates a redactor that knows no secrets yet. It never redacts the names that occur in the contract, the scenarios
+/// and the rerun command.
 pub fn redactor(contract: &Contract, rerun: &RerunCommand, scenarios: &[Planned]) -> Redactor {
     let certificates = contract.prerequisites.certificates.iter().map(|certificate| &certificate.secret);
     let secrets = contract.prerequisites.secrets.iter().map(|secret| &secret.name).chain(certificates);

@@ -73,7 +73,8 @@ pub(crate) fn missing(release: &Release) -> Vec<Problem> {
 
 /// The error for images that pods need and that are not available.
 pub(crate) fn unavailable(release: &Release) -> Option<Error> {
-    // A contract that asks for packaged programs has chosen what runs, and need not cover a CronJob's image.
+    // If the contract asks for packaged programs, its author has chosen which images can run. A CronJob's image without
+    // a packaged program is then not an error.
     let is_left_out = |object: &Value| object["kind"] == "CronJob" && release.system.contract.packaged_programs;
     let started = release.objects.iter().filter(|object| object["spec"]["replicas"] != 0);
     let is_unusable =
@@ -108,8 +109,8 @@ pub(crate) struct Failing<'a> {
 }
 
 impl Failing<'_> {
-    /// Why the container's failure says nothing about the deployment, whose manifests are `objects`. If the contract
-    /// asks for packaged programs, their failures do count.
+    /// Returns the reason why the container's failure is not the deployment's fault, if there is one. `objects` are the
+    /// deployment's manifests. Always `None` for a packaged program that the contract itself asks for.
     pub fn why_inconclusive(&self, objects: &[Value]) -> Option<Error> {
         if matches!(self.resolved, ResolvedImage::Packaged { because: None, .. }) {
             return None;
@@ -148,7 +149,8 @@ impl Failing<'_> {
     }
 
     fn outside_host(&self, objects: &[Value]) -> Option<String> {
-        // `db.shpo` is a Service with a wrong namespace.
+        // If `db` is a Service, a name such as `db.shpo` is that Service with a misspelled namespace, not an external
+        // host.
         let is_service =
             |name: &str| objects.iter().any(|object| object["kind"] == "Service" && object["metadata"]["name"] == name);
         let is_outside =
@@ -212,7 +214,8 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
         .filter(|word| !word.is_empty())
 }
 
-/// The absolute paths in a log line, except that of the shell or the script that has written it.
+/// The absolute paths in a log line. If the line begins with the path of the shell or script that printed it, that path
+/// is left out.
 fn absolute_paths(line: &str) -> Vec<&str> {
     let begins_with_writer = line.starts_with('/') && line.matches(": ").count() > 1;
     words(line).skip(usize::from(begins_with_writer)).filter(|word| word.starts_with('/')).collect()

@@ -6,7 +6,8 @@ use gauntlet_core::error::WithContext;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-/// Mutants are not part of the system; the digest of the rendered manifests identifies the one that was used.
+/// The directory of mutants, which the listing leaves out. If a run uses a mutant, the digest of the rendered manifests
+/// identifies it.
 const MUTANTS: &str = "mutants";
 
 /// The list of the files in a system's directory, in the form of `sha256sum`.

@@ -144,8 +144,9 @@ impl Entrances {
     }
 }
 
-/// Picks the first served entry point that has an address, and accepts the certificates of all served entry points with
-/// that address. Without any Ingress or Gateway, falls back to DNS. `None` if no controller has published an address.
+/// Chooses how clients reach a host: through the first entry point that is not denied and has an address. Clients
+/// accept the certificates of all such entry points with that address. Without any Ingress or Gateway, clients use DNS.
+/// If no entry point is usable, returns a denied one, or else `None`.
 fn choose(entry_points: &[EntryPoint]) -> Option<EntryPoint> {
     if entry_points.is_empty() {
         return Some(EntryPoint::default());

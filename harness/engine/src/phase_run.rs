@@ -24,8 +24,8 @@ const SHOWS_WITHIN: Duration = Duration::from_secs(60);
 
 const PACE: Pace = Pace::Every(Duration::from_millis(200));
 
-/// This field is set on a hook only after it has succeeded. Otherwise a Job that failed and was deleted would count as
-/// complete.
+/// Gauntlet removes this field from a hook, and sets it only after the hook has succeeded. Otherwise Kubernetes could
+/// delete a failed Job, which would then count as complete.
 const TIME_TO_LIVE: &str = "ttlSecondsAfterFinished";
 
 pub(crate) struct PhaseRun<'a> {
@@ -38,7 +38,8 @@ pub(crate) struct PhaseRun<'a> {
 }
 
 impl<'a> PhaseRun<'a> {
-    /// Creates one value for each phase of a release. A chart belongs to the first phase that has one of its objects.
+    /// Creates a `PhaseRun` for each phase of a release. A chart belongs to the first phase that has one of its
+    /// objects.
     pub fn from_phases(
         phases: &'a [Phase],
         release: &'a Release,

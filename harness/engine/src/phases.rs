@@ -139,7 +139,7 @@ pub(crate) fn split(objects: &[Value], inputs: &[Input]) -> Vec<Phase> {
         last_phases.push(last);
     }
     if let [first, only] = &mut phases[..] {
-        // Without an order, everything is applied at once.
+        // Only one phase follows the first, so there is no order to keep. Apply everything at once.
         only.objects.splice(..0, first.objects.drain(..));
     }
     phases
@@ -169,7 +169,7 @@ pub(crate) async fn advance<'a, E>(
     result.map_err(|error| (error, phases.iter().filter(waits).collect()))
 }
 
-/// The objects of one input in groups, each of which waits for the one before. There is at least one.
+/// Splits the objects of one input into groups that are applied one after the other. Returns at least one group.
 fn groups(manifests: &[&Manifest], rules: Rules, resources: &[&Manifest]) -> Vec<Vec<Value>> {
     let has_webhook = manifests.iter().any(|manifest| {
         INTERCEPTING.contains(&manifest.kind()) || manifest.object["spec"]["conversion"]["strategy"] == "Webhook"

@@ -1,4 +1,5 @@
-//! Records where a scenario's pods are when it begins, and compares that with the run that is repeated.
+//! Records which node each pod is on when a scenario begins. A rerun compares this placement with that of the original
+//! run.
 
 use crate::context::ResultContext;
 use crate::shared::Shared;

@@ -176,7 +176,8 @@ pub(crate) fn awaits_helm(scenario: &dyn Scenario, system: &System) -> bool {
     scenario.checks_installed_charts() && !system.charts().is_empty()
 }
 
-/// Each scenario once for each version of Kubernetes. A shard may have only later repetitions.
+/// Keeps the first entry of each scenario for each version of Kubernetes. That entry need not be repetition 1, because
+/// a shard may contain only later repetitions.
 pub fn without_repeats(planned: &[Planned]) -> Vec<Planned> {
     let mut names = BTreeSet::new();
     planned.iter().copied().filter(|planned| names.insert(Planned { repetition: 1, ..*planned }.name())).collect()

@@ -87,7 +87,7 @@ impl Release {
         for hook in
             objects.iter().filter(|object| sync::is_transient(object) && phases::is_synced(object, &system.inputs))
         {
-            // The hook's phase waits for the hook.
+            // Leave the hook out of the workloads, because the phase that creates the hook waits for it.
             workloads.retain(|workload| !is_workload(hook, workload));
         }
         let endpoints = endpoints(&system, &objects);
@@ -148,7 +148,7 @@ impl Release {
         }
     }
 
-    /// The release of a system that is deployed before another.
+    /// Renders the previous release, which is deployed first and then upgraded.
     pub(crate) async fn before(
         system: &System,
         provider: &dyn Provider,
@@ -291,7 +291,7 @@ fn endpoints(system: &System, objects: &[Value]) -> Arc<[Endpoint]> {
         members.any(|workload| manifests.services(workload).any(|service| service.name() == endpoint.service))
     };
     let mut endpoints = endpoint::without_peer_discovery(endpoints, objects, is_store_endpoint);
-    // The client of a store already follows its primary.
+    // Stores get no endpoints for their roles, because a store's client already follows the primary.
     let has_no_driver = |workload: &&Workload<'_>| !stores.iter().any(|store| store.involves(workload.name));
     let serving = manifests.workloads.iter().filter(|workload| workload.is_serving());
     let mut role_endpoints = endpoint::of_roles(&manifests, &Vec::from_iter(serving.filter(has_no_driver)));

@@ -20,7 +20,7 @@ const GONE_WITHIN: Duration = Duration::from_secs(300);
 
 const PACE: Pace = Pace::Every(Duration::from_millis(200));
 
-/// The workload that an object is, if it is one.
+/// A reference to the object as a workload. Does not check that the object's kind is a workload kind.
 pub fn workload(object: &Value) -> WorkloadRef {
     let text = |pointer| object.pointer(pointer).and_then(Value::as_str).unwrap_or("default");
     WorkloadRef::new(text("/kind"), text("/metadata/namespace"), text("/metadata/name"))

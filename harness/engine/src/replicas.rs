@@ -1,4 +1,4 @@
-//! Detects workloads that have scaled up since the deployment, and so may have used up a ResourceQuota.
+//! Detects workloads that have scaled up since they were deployed, and so may have used up a ResourceQuota.
 //!
 //! An autoscaler keeps the pods that it added under one scenario's load for minutes. They use up a ResourceQuota,
 //! so that the next scenario could not replace pods, and its result would depend on the order of scenarios.

@@ -72,7 +72,8 @@ impl RerunCommand {
         )
     }
 
-    /// The options and their name values, which are never redacted even if a Secret contains them.
+    /// The words of the command that are never redacted, even if a Secret contains them: the options themselves, and
+    /// option values that are names, such as an overlay's.
     pub(crate) fn names(&self) -> Vec<String> {
         let argv: Vec<&str> = [&self.command, &self.previous, &self.selection]
             .into_iter()

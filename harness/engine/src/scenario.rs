@@ -24,8 +24,9 @@ pub trait Scenario: Send + Sync {
     /// The reason why there is no subject. The scenario is skipped with this reason.
     fn plan<'a>(&'a self, deployment: OverlayContract<'a>) -> Result<Vec<Plan<'a>>, Finding>;
 
-    /// Whether the running servers may reveal a subject that the manifests do not show. If so, the scenario gets a
-    /// cluster even without a plan, and is planned again with the confirmed stores.
+    /// Whether the scenario may find something to test once the running stores have been queried, although the
+    /// manifests show nothing. If so, the scenario gets a cluster even without a plan, and is planned again with the
+    /// confirmed stores.
     fn awaits_answers(&self, _deployment: OverlayContract<'_>) -> bool {
         false
     }
@@ -168,7 +169,7 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// The plans, as [`Scenario::plan`] returns them.
+/// Collects plans into the result of [`Scenario::plan`].
 ///
 /// # Errors
 /// The reason `none` if there is no plan, or the first plan's obstacle if all plans are impossible.

@@ -59,7 +59,8 @@ pub struct Deployed {
     pub(crate) earlier_runs: u32,
     /// The highest position in the plan of any scenario that has disturbed the cluster.
     pub(crate) disturbed_by: Option<usize>,
-    /// A scenario with an expected failure under a fault, which may have left damage like any other failure.
+    /// The name of a scenario that had an expected failure under a fault on this cluster. Like any other failure, that
+    /// may have damaged the deployment.
     pub(crate) damaged_by: Option<String>,
     /// The replica counts right after the deployment.
     pub(crate) replicas: Replicas,
@@ -87,7 +88,8 @@ pub struct Deployer<'a> {
     pub scenario: &'a str,
     pub provider: &'a dyn Provider,
     pub release: &'a Release,
-    /// Whether another release is going to replace this one. The upgrade must not remove what operators have created.
+    /// Whether this release will be upgraded to another one. If so, objects that operators create are not listed as
+    /// deployed, so that the upgrade does not delete them.
     pub is_upgraded: bool,
     /// Group the nodes into zones of several nodes each.
     pub has_zones: bool,
@@ -126,8 +128,8 @@ impl Deployer<'_> {
     pub async fn deploy(&self, wanted: ClusterSpec, launch: Option<SemaphorePermit<'_>>) -> Result<Deployed, Failed> {
         let stages = Stages { emitter: self.emitter };
         let keep = wanted.detached;
-        // Not cancelled from here: only the provider knows what to clean up, so the spec passes it the cancellation
-        // token.
+        // Do not cancel the launch from here, because only the provider knows what to clean up. The provider gets the
+        // cancellation token in `wanted`.
         let detail = format!("{} {}", self.provider.name(), wanted.id);
         let launched = stages.stage(Stage::Cluster, detail, self.provider.launch(wanted)).await?;
         drop(launch);
@@ -381,7 +383,7 @@ impl Deployer<'_> {
         stage_with_checks(stages, Stage::SteadyState, format!("of {}", names.join(", ")), phase.finish(&release)).await
     }
 
-    /// The installed release with what its controllers create, once that is up.
+    /// Waits until the workloads that controllers create are up, and returns the installed release with them added.
     async fn with_created(
         &self,
         installed: Result<Release, StartupFailure>,

@@ -1,4 +1,5 @@
-//! The part of the control that the scenarios of a run share: clients write without any fault, and read the data back.
+//! Lets scenarios share part of the *control*, the phase in which clients run without any fault. Once a set of clients
+//! has written data and read it back, later scenarios of the run can skip that read-back.
 
 use super::ScenarioContext;
 use gauntlet_core::{Control, Error};

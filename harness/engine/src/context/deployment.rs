@@ -177,7 +177,8 @@ impl DeploymentContext {
         system.mutant.clone().unwrap_or_else(|| system.directory.join(&self.overlay_contract().overlay.path.value))
     }
 
-    /// Ports on which stubs answer although the real programs may not. Checks of these ports are not evaluated.
+    /// Ports that a Service or a probe uses, but that no container declares. Stubs answer on them, but the real
+    /// programs may not, so checks of these ports are not evaluated.
     pub fn undeclared_ports(&self) -> &[UndeclaredPort] {
         &self.release.undeclared_ports
     }

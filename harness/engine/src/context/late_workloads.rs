@@ -76,7 +76,8 @@ impl ScenarioContext {
         let Some(search) = &self.release.search else { return Ok(vec![]) };
         let known: Vec<String> = self.release.created.objects.iter().map(name_of).collect();
         let is_wanted = |object: &Value| {
-            // Other scenarios create objects through kubectl and Helm, and their faults may let a Job fail.
+            // Only the startup scenario checks all created objects. Other scenarios create objects themselves through
+            // kubectl and Helm, and their faults may make a Job fail, so both are ignored there.
             let may_be_from_scenario =
                 object["metadata"]["labels"][RUN_LABEL].is_string() && !custom::has_custom_owner(object);
             let is_judged =

@@ -6,10 +6,10 @@
 //! 3. [`InspectionContext`] also names Gauntlet's own pods, and knows what was noticed in the background.
 //! 4. [`ScenarioContext`] also injects faults and rolls out releases.
 //!
-//! These modules belong to the last one:
+//! These modules add methods to [`ScenarioContext`]:
 //! - `releases`: upgrades and rollbacks
 //! - `late_workloads`: workloads that controllers create during a scenario
-//! - `controls`: the controls that scenarios share
+//! - `controls`: the fault-free read-back of data that scenarios share
 
 pub(crate) mod controls;
 mod deployment;
@@ -47,8 +47,7 @@ pub struct ScenarioContext {
     pub(crate) controls: Option<Arc<controls::Controls>>,
     /// Whether the command line sets the number of nodes.
     pub has_given_nodes: bool,
-    /// Whether the command line has `--only`, which then selected this scenario. If not, the scenario may run in a
-    /// short form.
+    /// Whether the user selected this scenario with `--only`. If not, the scenario may run in a short form.
     pub is_selected: bool,
     /// Whether `--only` has the scenario's full name, and not just a part of it. Only the full name permits effects
     /// outside of the cluster.

@@ -75,8 +75,8 @@ impl ScenarioContext {
         Ok(refusals)
     }
 
-    /// The objects that Gauntlet applies itself rather than through Helm. Helm does not touch `crds/` after the
-    /// installation.
+    /// The objects that Gauntlet applies itself rather than through Helm. The CRDs in the `crds/` directory of an
+    /// installed chart are left out too, because Helm does not update them after the installation.
     fn without_charts(&self, release: &Release, objects: &[Value]) -> Vec<Value> {
         let installed = release.charts().into_iter().filter(|chart| self.is_installed(chart));
         let definitions: Vec<String> = installed.flat_map(|chart| &chart.definitions).map(name_of).collect();

@@ -74,7 +74,7 @@ fn rejected_routes_are_distinguished_from_pending_ones() {
         (fine.clone(), condition("Accepted", "True", "Accepted"), None),
         (fine.clone(), condition("Accepted", "False", "Pending"), None),
         (fine.clone(), condition("Accepted", "Unknown", "Pending"), None),
-        // Requests to such a route fail by themselves.
+        // A route with a missing backend does not count as rejected: clients send requests to it, and those fail.
         (fine.clone(), condition("ResolvedRefs", "False", "BackendNotFound"), None),
         (
             fine.clone(),

@@ -38,8 +38,8 @@ pub fn unless_overloaded(result: CheckResult, readings: &Readings, now_us: u64) 
 }
 
 /// Changes the outcome to inconclusive if a workload stayed unready or kept restarting during a long start under
-/// extreme CPU pressure. Its clustered dependencies may never have formed, which its own probes do not show as
-/// timeouts.
+/// extreme CPU pressure. The workload's probes need not have timed out: the pressure may have kept a clustered store
+/// that it depends on from forming.
 pub fn unless_start_overloaded(result: CheckResult, readings: &Readings, from_us: u64, to_us: u64) -> CheckResult {
     let cause = result.finding.read::<NotStarted>().map(|not_started| not_started.cause);
     let may_be_late = matches!(cause, Some(StartupCause::NotReady { .. } | StartupCause::CrashLoop { .. }));
@@ -89,7 +89,8 @@ fn explaining_pressure(result: &CheckResult, readings: &Readings, now_us: u64) -
     readings.during(from_us, to_us).filter(Pressure::is_overload)
 }
 
-/// The sustained extreme pressure under which a store or Service was unavailable. It never explains lost or wrong data.
+/// Returns the CPU pressure if a store or Service was unavailable during sustained extreme pressure. Pressure never
+/// explains lost or wrong data.
 fn starvation(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<Pressure> {
     let at_us = moment_us(result, now_us);
     match result.finding.read() {
@@ -105,7 +106,8 @@ fn starvation(result: &CheckResult, readings: &Readings, now_us: u64) -> Option<
     }
 }
 
-/// The pressure in this interval, extended backwards to [`SUSTAINED_US`], if it was extreme.
+/// Returns the CPU pressure in this interval if it was extreme. An interval shorter than [`SUSTAINED_US`] is first
+/// extended backwards to that length.
 fn sustained(readings: &Readings, from_us: u64, to_us: u64) -> Option<Pressure> {
     let from_us = from_us.min(to_us.checked_sub(SUSTAINED_US)?);
     readings.during(from_us, to_us).filter(|pressure| readings.began_by(from_us) && pressure.explains_any_delay())

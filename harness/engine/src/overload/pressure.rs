@@ -8,8 +8,8 @@ const PROBE_DURATION: Duration = Duration::from_millis(200);
 /// The shortest interval considered: any machine is busy for a few seconds when pods start.
 const SHORTEST_US: u64 = 10_000_000;
 
-/// Runnable tasks are sampled at instants. The samples represent an interval only if tasks waited for a CPU for this
-/// share of it.
+/// The number of runnable tasks is sampled only at instants. The samples count as representative of an interval only if
+/// tasks waited for a CPU during at least this percentage of it.
 const WAITED_PERCENT: f64 = 90.0;
 
 /// A sample of the kernel's CPU counters.

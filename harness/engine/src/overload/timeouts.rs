@@ -12,7 +12,8 @@ use std::time::Duration;
 /// program.
 const EXIT_CODES_OF_KILLED: [i32; 3] = [0, 143, 137];
 
-/// When pods were late. Times are in microseconds since 1970.
+/// The interval in which pods were *late*: their probes timed out, or their containers were still being created. Times
+/// are in microseconds since 1970.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Late {
     pub from_us: u64,
@@ -21,7 +22,8 @@ pub struct Late {
     pub timeout: Duration,
 }
 
-/// The interval since `since` in which these pods were late; `None` if one was not, or has any other known problem.
+/// The interval since `since` in which these pods were late. `None` if one of the pods was not late, or has any other
+/// known problem.
 pub fn only_late(events: &[Event], pods: &[Arc<Pod>], since: Timestamp, now: Timestamp) -> Option<Late> {
     let each = pods.iter().map(|pod| late(events, pod, since, now));
     let each: Vec<Late> = each.collect::<Option<_>>()?;
@@ -46,7 +48,8 @@ fn late(events: &[Event], pod: &Pod, since: Timestamp, now: Timestamp) -> Option
         let message = event.message.as_deref().unwrap_or_default();
         match event.reason.as_deref() {
             Some("Unhealthy") if is_timeout(message) => times.push((first.max(since), last)),
-            // Scripts with their own timeout fail without output. That counts only alongside real probe timeouts.
+            // A probe script with its own timeout fails without output. Such a failure is tolerated, but does not by
+            // itself show that the pod was late.
             Some("Unhealthy") if message.trim_end().ends_with(" probe failed:") => {}
             Some("Killing") if is_by_probe(message) => killed += event.count.unwrap_or(1),
             Some("BackOff") if message.starts_with("Back-off restarting ") => is_backing_off = true,

@@ -1,5 +1,5 @@
-//! Decides what has to be rolled out to turn one deployment into another, or why that would not be the same as
-//! deploying it afresh.
+//! Decides which objects to roll out to turn the deployment on a reused cluster into the new one. If the result could
+//! differ from a fresh deployment, gives the reason instead.
 
 use gauntlet_cluster::apply::name_of;
 use gauntlet_cluster::images;
@@ -136,7 +136,8 @@ fn uses(workload: &Value, object: &Value) -> bool {
     has_kind(object, &CONFIGURATION) && spec.is_some_and(|spec| refers(spec, field, &object["metadata"]["name"]))
 }
 
-/// Whether a field at any depth that begins with `prefix`, such as `secretKeyRef`, has this name.
+/// Whether `value` refers to the object `name`, at any depth, in a field whose key begins with `prefix`. For example,
+/// the prefix `secret` matches `secretKeyRef`.
 fn refers(value: &Value, prefix: &str, name: &Value) -> bool {
     let mut fields = nested(value).filter_map(Value::as_object).flatten();
     fields.any(|(key, field)| key.starts_with(prefix) && (field == name || field["name"] == *name))

@@ -35,8 +35,8 @@ struct Exit {
 }
 
 impl Exit {
-    /// How much of the `waited` window is back-off left over from faults that made the container exit. `hindrances` are
-    /// the windows in which faults explain such an exit.
+    /// How much of the `waited` window is back-off that remained after the end of the fault that made the container
+    /// exit. `hindrances` are the time windows in which a fault can explain such an exit.
     fn tolerated_us(&self, waited: TimeWindow, hindrances: &[TimeWindow]) -> u64 {
         // Timestamps in the API have a resolution of one second.
         let overlapping = hindrances

@@ -13,8 +13,8 @@ use std::time::Duration;
 
 impl InspectionContext {
     /// Changes a failed result to inconclusive in two cases: the only problem of these pods is that their probes timed
-    /// out on an overloaded machine, or the failure follows a minute of extreme CPU pressure. If a container was
-    /// killed, a result that stays failed also gets the reason for that.
+    /// out on an overloaded machine, or the failure follows a minute of extreme CPU pressure. If the result stays
+    /// failed and a container was killed, the reason for the kill is added to the result.
     pub async fn unless_overloaded(
         &self,
         result: CheckResult,

@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The end of a window that has not ended.
+/// The end time of a window that is still open.
 pub(super) const OPEN: u64 = u64::MAX;
 
 /// The faults of a scenario, and their observed effects on workloads.
@@ -119,8 +119,8 @@ impl Intervals {
         fault.targets.iter_mut().for_each(|target| target.window.to_us = healing.to_us);
     }
 
-    /// The index of the fault that caused a pod to stop: the last fault before the stop, or a concurrent fault that may
-    /// shut this pod down.
+    /// The index of the fault that caused a pod to stop. This is the last fault that began before the stop. If that
+    /// fault does not shut this pod down but an overlapping earlier fault may, the earlier fault is chosen.
     fn cause_of(&self, stop: &Target) -> Option<usize> {
         let last = self.faults.iter().rposition(|fault| fault.window.from_us <= stop.window.from_us)?;
         let is_cause = |index: &usize| {
@@ -148,8 +148,8 @@ impl Intervals {
         faults
     }
 
-    /// The windows in which faults explain why a container of this workload exits: while a fault is active, and until
-    /// any other workload that the fault hit has recovered.
+    /// The time windows in which a fault can explain why a container of the workload `key` exits. A window lasts while
+    /// the fault is active. If the fault hit another workload, the window lasts until that workload has recovered.
     pub(super) fn hindrances(&self, key: &str) -> Vec<TimeWindow> {
         let untargeted = self.faults.iter().filter(|fault| fault.targets.is_empty() && fault.window.to_us != OPEN);
         let mut windows: Vec<TimeWindow> = untargeted.map(|fault| fault.window).collect();

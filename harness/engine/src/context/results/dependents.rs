@@ -15,7 +15,8 @@ impl ResultContext {
         if absent.is_empty() { Dependents::new() } else { absent.dependents_with(&self.connections()) }
     }
 
-    /// Changes the outcome to inconclusive if the check concerns only such workloads, their pods or their Services.
+    /// Changes the outcome to inconclusive if every workload that the check is about depends on an absent operator. A
+    /// check of a pod or a Service is about the workloads behind it.
     pub(super) fn unless_operator_absent(&self, result: CheckResult) -> CheckResult {
         let is_judged = matches!(result.outcome, Outcome::Passed | Outcome::Failed);
         if !is_judged || self.release.system.absent_operators.is_empty() {

@@ -33,9 +33,10 @@ pub struct ResultContext {
     pub(crate) name: String,
     pub(crate) grading: Arc<Grading>,
     pub(crate) observations: Arc<Mutex<Observations>>,
-    /// The clients that have run, with the groups of their operations.
+    /// The names of the clients that have run, each with the groups of its operations, such as the Services that it
+    /// called.
     pub(crate) clients: Arc<Mutex<BTreeMap<String, BTreeSet<OperationGroup>>>>,
-    /// The groups whose operations did more than open a connection.
+    /// The operation groups in which a client sent a request, as opposed to only opening a connection.
     pub(crate) requested: Arc<Mutex<BTreeSet<OperationGroup>>>,
     pub(crate) diagnostics: Arc<DiagnosticsSession>,
     pub(crate) emitter: Emitter,
@@ -113,8 +114,8 @@ impl ResultContext {
         self.observe(|observations| observations.metrics.push(metric));
     }
 
-    /// Reports that a promise seems to fail before it can be checked:
-    /// diagnostics are collected before the fault is healed.
+    /// Notes that a check is likely to fail later. Diagnostics are then collected before the fault is healed, while the
+    /// cause is still visible.
     pub fn suspect(&self, why: impl Into<String>) {
         self.note(why);
         self.diagnostics.suspect();
@@ -171,7 +172,7 @@ impl ResultContext {
         input.judge(&|client| histories.get(client).map(|(_, history)| history))
     }
 
-    /// Reports what every source was expected to reach, and what it reached.
+    /// Reports the connections that each source was expected to be able to open, and those that it could open.
     pub fn network_matrix(&self, matrix: Matrix) {
         self.emitter.emit(Event::NetworkMatrix { scenario: self.name.clone(), matrix });
     }

@@ -1,6 +1,9 @@
-//! Background checks in every scenario: OOM-killed containers; before any fault, container exits, unready or replaced
-//! pods and repeated warnings; during a fault, container exits outside of its target. Also tracks how many pods of each
-//! Service serve, and their addresses.
+//! Background checks that run in every scenario. They look for:
+//! - OOM-killed containers, at any time
+//! - container exits, unready or replaced pods and repeated warnings, before the first fault
+//! - container exits in pods that a fault does not target, during that fault
+//!
+//! This module also tracks the number of serving pods of each Service, and the addresses of pods.
 
 mod addresses;
 mod pods;
@@ -140,7 +143,7 @@ impl InspectionContext {
         let pods = ready.moved(workload, snapshot);
         let check = self.undisturbed(PODS_STAY, built_in_check::STAYS_READY.id, Subject::workload(&workload.name));
         let result = (!pods.is_empty()).then(|| check.failed(PodsReplaced { pods }))?;
-        // Failed probes never cause a pod to be replaced.
+        // Leave `pods` empty: probes that time out on an overloaded machine cannot explain a replaced pod.
         Some(Change { result, namespace: workload.namespace.clone(), pods: BTreeSet::new() })
     }
 

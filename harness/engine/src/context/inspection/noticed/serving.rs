@@ -1,5 +1,5 @@
-//! The number of serving pods of each Service over the course of a scenario. Stubs start instantly and real
-//! programs do not, so any time without a serving pod matters, not only the unavailability that clients saw.
+//! Tracks the number of serving pods of each Service during a scenario. A stub starts instantly, so clients may barely
+//! notice a gap that would be long with the real program. Any time without a serving pod therefore matters.
 
 use crate::context::InspectionContext;
 use gauntlet_cluster::ready::is_ready;
@@ -18,7 +18,8 @@ pub struct ServingPods(BTreeMap<String, Vec<(u64, usize)>>);
 impl ServingPods {
     pub fn observe(&mut self, endpoints: &[Endpoint], snapshot: &Snapshot, at_us: u64) {
         for endpoint in endpoints {
-            // Terminating pods do not count: a `preStop` hook may outlast a stub's startup, but no real program's.
+            // Terminating pods do not count. A `preStop` hook may keep an old pod serving until a stub has started, but
+            // the real program would take longer to start.
             let serving = snapshot.pods.iter().filter(|pod| is_behind(endpoint, pod) && is_ready(pod)).count();
             let moments = self.0.entry(endpoint.name.clone()).or_default();
             if moments.last().is_none_or(|(_, last)| *last != serving) {
@@ -27,8 +28,8 @@ impl ServingPods {
         }
     }
 
-    /// The longest part of the window without a serving pod, which may be empty; `None` if nothing was recorded by its
-    /// end.
+    /// The longest part of `window` in which the endpoint had no serving pod. The result is an empty window if there
+    /// was always a pod, and `None` if nothing was recorded before `window` ended.
     fn longest_without(&self, endpoint: &str, window: TimeWindow) -> Option<TimeWindow> {
         let moments =
             self.0.get(endpoint).filter(|moments| moments.first().is_some_and(|moment| moment.0 <= window.to_us))?;

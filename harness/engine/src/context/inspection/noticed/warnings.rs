@@ -7,12 +7,13 @@ use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How often a warning must occur to be reported, while undisturbed and in total. Single warnings are common while pods
-/// start.
+/// A warning is reported only if it occurred `MIN_IN_SCENARIO` times in the undisturbed part of the scenario, and
+/// `MIN_IN_TOTAL` times overall. Single warnings are common while pods start.
 const MIN_IN_SCENARIO: usize = 2;
 const MIN_IN_TOTAL: i32 = 3;
 
-/// The event reason of failed probes. Probes fail during faults, so occurrences before the scenario do not count.
+/// The Event reason of failed probes. Probes may have failed during the faults of earlier scenarios, so all
+/// `MIN_PROBE_FAILURES` occurrences must be within this scenario.
 const PROBE_FAILED: &str = "Unhealthy";
 const MIN_PROBE_FAILURES: usize = 3;
 
@@ -105,7 +106,8 @@ impl Warnings {
         known.seen.push(now);
     }
 
-    /// The warnings repeated since `since`, by workload, or by object for objects that belong to none.
+    /// The warnings that have repeated since `since`, keyed by the name of their workload. If a warning's object
+    /// belongs to no workload, the key is the object's name.
     pub fn repeated(
         &self,
         workloads: &[WorkloadRef],
