@@ -51,8 +51,8 @@ pub(crate) struct Shared {
 
 impl Shared {
     /// Takes the next scenario for a worker. The first worker starts with the scenarios most likely to fail; the others
-    /// also start long scenarios early, to shorten the run. `disturbed_by` is the highest position in the plan of a
-    /// scenario that has changed the worker's cluster.
+    /// also start long scenarios early, to shorten the run. Of the scenarios that have changed the worker's cluster,
+    /// `disturbed_by` is the position of the one that comes last in the plan.
     pub fn next(&self, is_first: bool, disturbed_by: Option<usize>) -> Option<Queued> {
         let workers = if is_first { 1 } else { u32::try_from(self.options.schedule.parallel).unwrap_or(1) };
         queue::take(&mut self.state.lock().queue, disturbed_by, workers)
@@ -96,7 +96,8 @@ impl Shared {
         self.state.lock().abandoned.clone()
     }
 
-    /// The controls that a scenario shares with others; `None` if it needs a different kind of cluster.
+    /// The record of clients that have already passed a control, which this scenario shares with the others of its
+    /// repetition. `None` if the scenario needs a special kind of cluster.
     pub fn controls(&self, planned: &Planned) -> Option<Arc<Controls>> {
         let is_usual = !planned.cluster(&self.options.system).is_particular();
         is_usual.then(|| self.state.lock().controls.entry(planned.repetition).or_default().clone())
@@ -182,7 +183,7 @@ impl Shared {
         state.given_up.take_if(|why| matches!(why, AbortReason::NotStarted));
     }
 
-    /// Keeps a scenario's placement for the command that repeats it.
+    /// Remembers on which nodes a scenario's pods ran, for the command that repeats the scenario.
     pub fn record_placement(&self, scenario: &str, placement: String) {
         self.state.lock().placements.insert(scenario.to_owned(), placement);
     }
@@ -252,7 +253,7 @@ pub(crate) struct State {
     postponed: Vec<Queued>,
     workers: usize,
     abandoned: CancellationToken,
-    /// The shared controls of each repetition.
+    /// For each repetition, the clients that have already passed a control.
     controls: BTreeMap<u32, Arc<Controls>>,
     verdicts: Vec<Verdict>,
     /// If set, no further scenario runs.

@@ -36,8 +36,8 @@ fn most_on_one(nodes: &[String]) -> usize {
     nodes.iter().map(|node| nodes.iter().filter(|other| *other == node).count()).max().unwrap_or(0)
 }
 
-/// Whether one node has more pods than `before`, and the workload could not survive the loss of that node. The members
-/// of a StatefulSet may need a majority.
+/// Whether one node has more pods than `before`, and the workload could not survive the loss of that node. A
+/// StatefulSet is assumed to need a majority of its pods, and any other workload one pod.
 fn has_gathered(kind: &str, before: usize, nodes: &[String]) -> bool {
     let most = most_on_one(nodes);
     let needed = if kind == "StatefulSet" { nodes.len() / 2 + 1 } else { 1 };

@@ -1,4 +1,4 @@
-//! Runs the plans of one scenario, subject after subject, on one cluster.
+//! Runs the plans of one scenario on one cluster. There is one plan for each subject, such as a store.
 
 use crate::confirmed::{ONE_SYSTEM, Unusable};
 use crate::context::{DeploymentContext, InspectionContext, ResultContext, ScenarioContext};
@@ -48,7 +48,8 @@ impl InspectionContext {
     }
 }
 
-/// The context with the confirmed stores. The startup scenario begins to watch pods without waiting for confirmation.
+/// Gives the context the stores that are confirmed on the cluster. The startup scenario is exempt, so that it can begin
+/// to watch pods without waiting for the confirmation.
 async fn with_stores(mut ctx: ScenarioContext, confirm: StoreConfirmation) -> Result<ScenarioContext, Error> {
     if ctx.info.name != startup::SCENARIO && (confirm.is_needed)(&ctx) {
         ctx.deployed_mut().contract = ctx.confirmed_model(confirm).await?;
@@ -143,7 +144,7 @@ fn record_unusable_stores(scenario: &dyn Scenario, planned: &DeploymentContext, 
     }
 }
 
-/// Whether this store, or another untestable store of its kind, might have been a subject of the scenario.
+/// Whether the scenario might have tested this store if the store, and the others of its kind, had been usable.
 fn might_be_subject(scenario: &dyn Scenario, ctx: &InspectionContext, store: &Store) -> bool {
     let untestable = ctx.unusable_stores().iter().filter(|(other, why)| {
         let counts = match why {

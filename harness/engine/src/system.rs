@@ -69,7 +69,7 @@ pub struct System {
     /// The files that the manifests are rendered from. Patches come before the files that they patch.
     pub sources: Arc<[Source]>,
     pub commit: Option<Commit>,
-    /// What runs for each image that Gauntlet supplies.
+    /// The resolved image for each image name that Gauntlet supplies to the cluster.
     pub(crate) resolved_images: ResolvedImages,
     rendered: Arc<OnceCell<Rendered>>,
 }
@@ -132,7 +132,8 @@ impl System {
         Ok(self.with_objects(model.objects, renderer))
     }
 
-    /// Checks the Services that replace hosts outside of the cluster, once the system is rendered.
+    /// Checks the *replacements*: Services that are annotated to receive the traffic for a host outside of the cluster.
+    /// The system must already be rendered.
     ///
     /// # Errors
     /// A replacement is invalid, or the cluster would let pods reach the real host.
@@ -219,15 +220,15 @@ impl System {
         self
     }
 
-    /// Builds observations from results: marks expected failures.
+    /// Builds observations from results. Applies `--strict` to the results, and marks the expected failures among them.
     pub(crate) fn counted(&self, results: Vec<CheckResult>) -> Observations {
         let counted =
             |result: CheckResult| expected_failure::counted(&self.expected_failures, result.strict(self.is_strict));
         Observations { checks: results.into_iter().map(counted).collect(), ..Observations::default() }
     }
 
-    /// Chooses what runs for each image: the image itself if the cluster pulls images, otherwise this machine's
-    /// programs in place of stubs, where the contract names them.
+    /// Chooses what runs for each image. If the cluster pulls images, the image itself runs. Otherwise, where the
+    /// contract names a program on this machine for an image, that program runs instead of a stub.
     #[must_use]
     pub(crate) fn with_programs(&self, pulls_images: bool) -> Self {
         let changed = if pulls_images { programs::with_pulled } else { programs::with_own };
@@ -276,7 +277,8 @@ impl System {
         !self.contract.promises.is_empty()
     }
 
-    /// Whether Gauntlet generates what the manifests need and lack, since no contract lists it.
+    /// Whether Gauntlet generates the objects that the manifests need but do not contain, such as Secrets. It does so
+    /// unless the contract lists these prerequisites.
     pub(crate) fn generates_prerequisites(&self) -> bool {
         !self.contract.origin.lists_prerequisites
     }
@@ -341,7 +343,8 @@ fn all_named(objects: &[Value]) -> Result<(), Error> {
     }
 }
 
-/// The resolved images that these objects and the later hooks of a system run under their own names.
+/// The entries of `all` for the images that these objects and the system's later hooks use. Images that a stub replaces
+/// are left out.
 pub(crate) fn used_images(all: &ResolvedImages, system: &System, objects: &[Value]) -> ResolvedImages {
     let hooks = images::listening(system.later_hooks(), &system.contract.images);
     let names = objects

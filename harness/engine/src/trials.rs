@@ -17,8 +17,8 @@ pub trait Trials: Sync {
     /// Takes the result of the current trial.
     fn learn(&self, trial: Trial) -> Vec<Decision>;
 
-    /// Decides on the remaining trials, and returns the verdict of the whole scenario. `error` is set if it ended
-    /// early.
+    /// Decides which of the remaining trials are reported, and returns the verdict of the whole scenario. `error` is
+    /// set if the scenario ended early.
     fn conclude(&self, error: Option<String>) -> (Vec<Decision>, Verdict, Observations);
 }
 

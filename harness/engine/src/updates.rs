@@ -1,4 +1,5 @@
-//! What Flux and Argo CD delete when they roll a release out: objects that are gone, and ones that cannot be updated.
+//! Decides which objects Flux and Argo CD delete during a rollout: objects that the new release no longer contains, and
+//! objects that must be recreated because they cannot be updated.
 
 use crate::phases::{Input, input_of};
 use gauntlet_cluster::apply::name_of;

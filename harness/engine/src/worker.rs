@@ -134,8 +134,8 @@ impl Worker<'_> {
         finish(shared, (&planned.name(), planned), verdict, observations, elapsed_ms(started), None);
     }
 
-    /// The manifests including what Helm has installed, for a scenario that checks those. The cluster is kept for the
-    /// next scenario.
+    /// Returns the manifests including the objects that Helm has installed, if the scenario checks those objects.
+    /// Deploys the system if necessary, and keeps the cluster for the next scenario.
     async fn installed(&mut self, planned: &Planned) -> Option<Arc<[Value]>> {
         let shared = self.shared;
         if !awaits_helm(planned.scenario, &shared.options.system) {
@@ -311,7 +311,8 @@ fn handle_setup_failure(shared: &Shared, planned: &Planned, cause: StartupFailur
     }
 }
 
-/// Finishes a scenario that cannot run because the deployment does not come up. Only one scenario fails for that.
+/// Finishes a scenario that cannot run because the deployment does not come up. Only [`startup::SCENARIO`] reports that
+/// failure; every other scenario is skipped.
 fn not_started(shared: &Shared, planned: &Planned) {
     if planned.scenario.info().name != startup::SCENARIO || !report_start_failure(shared, Some(planned)) {
         finish_without_running(shared, planned, Verdict::Skipped { reason: SkipReason::NotStarted });
@@ -658,7 +659,8 @@ async fn diagnose(
 /// Why a scenario cannot run on this cluster; `None` when it can.
 fn why_skipped(shared: &Shared, planned: &Planned, deployed: &Deployed) -> Option<SkipReason> {
     let deployment = shared.options.system.overlay_contract()?;
-    // A scenario names the stores that it cannot test only if it runs.
+    // Skip the scenario only if all stores are usable. Otherwise it has to run, to report the stores that it cannot
+    // test.
     if let Some(confirmed) = deployed.confirmed.get().filter(|confirmed| confirmed.unusable.is_empty())
         && let Err(cause) = planned.scenario.plan(OverlayContract { contract: &confirmed.contract, ..deployment })
     {

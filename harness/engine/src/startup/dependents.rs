@@ -1,5 +1,6 @@
-//! The start of dependents: workloads that depend on an operator which is not installed. The wait for them is short,
-//! and only problems that the missing operator cannot explain count. All other workloads are checked as usual.
+//! Handles the start of *dependents*: workloads that depend on an operator which is not installed. Gauntlet waits only
+//! briefly for them, and fails them only for problems that the missing operator cannot explain. All other workloads are
+//! checked as usual.
 
 use super::{NAMED, Start, StartupDelays, last_lines, result};
 use crate::generated::may_depend_on_values;
@@ -21,7 +22,8 @@ use tokio::time::Instant;
 const OTHERS_UP_FOR: Duration = Duration::from_secs(15);
 
 impl Start<'_> {
-    /// Returns the problems that no absent operator explains, and an inconclusive result for each remaining workload.
+    /// Splits the problems in two. Returns the problems that no absent operator explains, and an inconclusive result
+    /// for each workload whose problem an absent operator may have caused.
     pub(super) async fn set_dependents_aside(
         &self,
         deployment: OverlayContract<'_>,
@@ -48,7 +50,7 @@ impl Start<'_> {
         (unexplained, results)
     }
 
-    /// The dependents that the manifests and the calls so far show.
+    /// Finds the dependents, from the manifests and from the calls that pods have tried so far.
     async fn dependents(&self) -> Dependents {
         let absent = &self.system.absent_operators;
         let calls = if absent.is_empty() { None } else { self.calls().await };
@@ -120,8 +122,8 @@ impl DependentsTimer {
         (start.workloads.iter().filter(is_awaited).cloned().collect(), problems)
     }
 
-    /// The problems of the dependents, once the `awaited` workloads have stayed up. `waited` is the time elapsed so
-    /// far.
+    /// Returns the problems of the dependents once the `awaited` workloads have stayed up for [`OTHERS_UP_FOR`], and
+    /// nothing before then. `waited` is the time elapsed so far.
     pub fn given_up(
         &mut self,
         start: &Start<'_>,

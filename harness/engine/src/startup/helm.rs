@@ -172,7 +172,7 @@ impl HelmRun<'_> {
         failed.ok().or_else(|| hooks.unfinished(&self.start.view.snapshot(), &existing))
     }
 
-    /// The result for a hook's problem, followed by those of workloads that it may be waiting for.
+    /// Turns a hook's problem into a check result, and adds results for the workloads that the hook may be waiting for.
     async fn judge(&self, problem: Problem, hooks: &Hooks<'_>, processors: &Processors) -> StartupFailure {
         // Earlier hooks may have created Secrets whose values appear in this hook's log.
         if let Err(error) = learn_secrets(self.start.access(), self.start.redactor, self.start.namespaces).await {

@@ -19,7 +19,7 @@ const READ_EVERY: Duration = Duration::from_secs(5);
 /// The number of log lines fetched per read.
 const LINES: i64 = 5;
 
-/// What has been read so far.
+/// Remembers which workloads have crashed, whose logs were shown, and when the logs were last read for progress.
 #[derive(Default)]
 pub(crate) struct StartLogs {
     first_crashes: BTreeMap<WorkloadRef, Instant>,

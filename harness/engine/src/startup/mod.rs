@@ -59,8 +59,8 @@ pub const SCENARIO: &str = "deployment.ready";
 /// Interval between checks for startup problems.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Pods with failing probes are reported along with certain failures only after this time. Before it, most programs are
-/// still starting.
+/// When a deployment is certain to fail, pods with failing probes are reported too, but only if this much time has
+/// passed. Until then, most programs are still starting.
 const PROBED_FOR: Duration = Duration::from_secs(30);
 
 /// Lines of a container's log that a result quotes.
@@ -245,7 +245,8 @@ impl Start<'_> {
         }
     }
 
-    /// Whether the next attempt of a container that crashes may succeed, because it met a delay of the cluster.
+    /// Whether any crashing container was affected by a delay of the cluster, such as a NetworkPolicy that took effect
+    /// late, and may therefore succeed at its next attempt.
     async fn is_any_tolerated(&self, startup: &mut Startup, certain: &[Problem], snapshot: &Snapshot) -> bool {
         let mut is_tolerated = false;
         for crash in certain.iter().filter(|problem| problem.is_crash()) {
@@ -507,8 +508,8 @@ fn jobs_first(mut problems: Vec<Problem>) -> Vec<Problem> {
     problems
 }
 
-/// An error if the problem is a limitation of the embedded cluster. With `should_fit`, insufficient capacity counts
-/// against the pods instead.
+/// Returns an error if the problem is a limitation of the embedded cluster. If `should_fit` is true, a lack of capacity
+/// is not such a limitation, and is blamed on the pods.
 fn limit_of_simulation(problem: &Problem, should_fit: bool) -> Option<Error> {
     // Fragments of scheduler messages: problems that other node labels would fix, and problems that more nodes would
     // fix.

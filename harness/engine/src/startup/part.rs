@@ -18,7 +18,7 @@ pub(crate) struct Part {
 }
 
 impl Part {
-    /// Names what has not succeeded yet.
+    /// Describes each Job or Pod of `ending` that has not succeeded yet.
     pub(super) fn unmet_conditions(&self, snapshot: &Snapshot) -> Vec<String> {
         let running = self.ending.iter().filter(|workload| !has_succeeded(workload, snapshot));
         running
@@ -27,8 +27,9 @@ impl Part {
     }
 }
 
-/// Whether a problem counts against the part. While other inputs are starting, one of their later waves may still
-/// create an object that the part lacks.
+/// Whether a problem is reported as a problem of this part. Problems of the workloads `beside` the part are not.
+/// Neither is a missing object while those workloads are starting, because a later wave of their application may still
+/// create it.
 pub(super) fn is_judged(problem: &Problem, beside: &[WorkloadRef], present: &[Problem], snapshot: &Snapshot) -> bool {
     let is_starting = |workload: &WorkloadRef| {
         workload.is_pending(snapshot) && present.iter().all(|other| other.workload != *workload)
