@@ -15,7 +15,7 @@ const SHOWN_LINES: usize = 20;
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Operators {
-    /// A part of a text, or what one item of a list matches.
+    /// A text must contain this substring, and a list must have an item that matches this value.
     #[serde(rename = "$contains")]
     contains: Option<Value>,
     /// A regular expression, which may match anywhere in a text.
@@ -25,7 +25,7 @@ struct Operators {
     at_least: Option<f64>,
     #[serde(rename = "$atMost")]
     at_most: Option<f64>,
-    /// What the value does not match. `{$not: null}` asks for any value.
+    /// The value must not match this. `{$not: null}` accepts any value other than null.
     #[serde(rename = "$not", default, deserialize_with = "given")]
     not: Option<Value>,
 }
@@ -119,7 +119,7 @@ fn differences_at(path: &str, expected: &Value, actual: &Value) -> Vec<Differenc
                 .flat_map(|(index, (item, other))| differences_at(&format!("{path}[{index}]"), item, other))
                 .collect();
         }
-        // A body or an output that is JSON.
+        // If a map or a list is expected of a text, such as a response body, parse the text as JSON.
         (Value::Object(_) | Value::Array(_), Value::String(text)) => match serde_json::from_str(text) {
             Ok(parsed @ (Value::Object(_) | Value::Array(_))) => return differences_at(path, expected, &parsed),
             _ => false,

@@ -86,8 +86,8 @@ pub fn fault(target: &Target) -> LoadPods {
     LoadPods::new(target.scaled.clone(), &target.autoscaler, target.target_utilization * LOAD_FACTOR)
 }
 
-/// Reports promised autoscalers that are not among the `targets`. Otherwise a tested autoscaler with the same promise
-/// could make that promise pass.
+/// Records a skipped check for each autoscaler that the contract promises but that is not among the `targets`.
+/// Otherwise its promise could pass just because another autoscaler with the same promise was tested.
 fn record_untested(ctx: &ScenarioContext, targets: &[Target]) {
     for scaler in ctx.overlay_contract().autoscalers() {
         let name = scaler.workload.name.as_str();

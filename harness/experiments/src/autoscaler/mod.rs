@@ -21,7 +21,8 @@ use gauntlet_core::Finding;
 use gauntlet_core::built_in_check::BuiltInCheck;
 use gauntlet_core::contract::OverlayContract;
 
-/// The promises that a scenario judges: those of the autoscalers, and of their rules for this direction.
+/// The ids of the promises that an autoscaler scenario tests: the promises about autoscalers, and the promises about
+/// their scaling rules for `direction`, which is `scaleUp` or `scaleDown`.
 ///
 /// # Errors
 /// The deployment has no autoscaler, and none is promised.

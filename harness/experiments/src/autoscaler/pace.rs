@@ -1,5 +1,5 @@
-//! Whether autoscalers add pods as fast as the contract says, and no faster. Without such a promise nothing is checked:
-//! that would only test the cluster's controller.
+//! Checks that autoscalers add pods as fast as the contract says, and no faster. If the contract promises no rate,
+//! nothing is checked, because the check would only test Kubernetes' own controller.
 
 use super::replicas::ReplicaHistory;
 use super::target::{Target, merged, timed_out};

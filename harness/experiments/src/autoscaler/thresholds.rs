@@ -132,8 +132,8 @@ impl Undecided {
     }
 }
 
-/// Whether the autoscaler has added pods at this usage. The workload had `before` pods; `pods` are its ready and
-/// desired ones now.
+/// Whether the autoscaler has added pods at this step's usage. `before` is the workload's earlier number of pods, and
+/// `pods` has its current numbers of ready and desired pods.
 fn decision(
     status: &HorizontalPodAutoscalerStatus,
     step: Step,

@@ -1,4 +1,4 @@
-//! The dependencies of the running deployment, and faults on the calls of one.
+//! Finds which workloads of the running deployment call which others, and builds the faults that disturb these calls.
 //!
 //! - `edges`: the dependencies in the graph of connections, and which can fail at the same time (pure)
 
@@ -57,8 +57,8 @@ pub fn has_real_requests(ctx: &ScenarioContext) -> bool {
     is_chosen || deployment.records().next().is_some() || deployment.pipelines().next().is_some()
 }
 
-/// The dependencies that settings declare or that pods have used so far.
-/// A stub makes only the calls that were seen.
+/// The dependencies that the workloads' settings declare or that pods have used so far. If the caller is a stub, only
+/// calls that were observed can count.
 ///
 /// # Errors
 /// The cluster does not answer.
@@ -82,7 +82,7 @@ pub async fn find(ctx: &ScenarioContext) -> Result<Vec<Dependency>, Error> {
     Ok(found.into_iter().filter(|dependency| !ports(ctx, dependency).is_empty()).collect())
 }
 
-/// The groups of dependencies that can fail together. Without any, the scenario is skipped.
+/// The groups of dependencies that can fail together. If there are no dependencies, the scenario is skipped.
 ///
 /// # Errors
 /// As [`find`].

@@ -1,8 +1,8 @@
 //! The certificates of a deployment.
 //!
-//! - [`secrets`]: those in Secrets, and their renewal as a fault
+//! - [`secrets`]: the certificates in Secrets, and their renewal as a fault
 //! - [`servers`]: which port presents which certificate
-//! - [`section`]: the documented commands that make servers use renewed ones
+//! - [`section`]: the documented commands that make servers use renewed certificates
 
 pub mod secrets;
 pub mod section;

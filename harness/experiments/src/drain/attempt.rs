@@ -1,4 +1,4 @@
-//! Deliberate evictions: those that the PDB allows must be granted, and one more must be refused.
+//! Evicts the pods of a PDB on purpose. The API must grant the evictions that the PDB allows, and refuse one more.
 
 use crate::eviction::pdbs::allowed;
 use crate::eviction::pdbs::selects;
@@ -157,8 +157,8 @@ fn all_ready(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> Re
     if ready >= replicas as usize { Ok(()) } else { Err(format!("{ready}/{replicas} ready")) }
 }
 
-/// Whether the PDBs that select the workload, if any, have observed all of its pods: a PDB's status covers only
-/// those.
+/// Checks that each PDB that selects the workload has an up-to-date status, and counts at least `replicas` pods as
+/// healthy.
 fn all_counted(workload: &WorkloadEntry, replicas: u32, snapshot: &Snapshot) -> Result<(), String> {
     let pods = ready::pods_of(workload, snapshot);
     for pdb in snapshot.pdbs.iter().filter(|pdb| pods.iter().any(|pod| selects(pdb, pod))) {

@@ -235,7 +235,7 @@ impl Answers {
     }
 }
 
-/// The [`Answers`] for the pods of one PDB, by their names.
+/// The [`Answers`] for the pods of one PDB. `granted` and `refused` hold the names of pods.
 #[derive(Serialize, Deserialize)]
 pub struct PdbAnswers {
     check: Check,

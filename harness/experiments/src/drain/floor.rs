@@ -1,5 +1,5 @@
-//! The quorums of a deployment as floors: minimum numbers of ready pods. Stores report their own quorums, and a
-//! contract can only add further ones.
+//! Turns the quorums of a deployment into *floors*: minimum numbers of ready pods. Stores report their own quorums, and
+//! a contract can only add further quorums.
 
 use crate::eviction::pdbs::selects;
 use gauntlet_clients::Fleet;
@@ -121,7 +121,8 @@ pub async fn find<'a>(ctx: &'a ScenarioContext, fleet: &Fleet<'_>) -> Result<Vec
     Ok([floors, unconfirmed].concat())
 }
 
-/// The floor of a store's quorum, if losing that quorum should fail the deployment.
+/// Records whether PDBs can protect a store's quorum, and returns the quorum's floor. Returns `None` if the store
+/// cannot spare a member, or if it has no PDB and is not required to have one.
 fn required_floor<'a>(ctx: &'a ScenarioContext, namespace: &str, quorum: &Quorum) -> Option<Floor<'a>> {
     let mut pods = ctx.view().snapshot().pods.clone();
     pods.retain(|pod| pod.namespace().as_deref() == Some(namespace) && quorum.pods.contains(&pod.name_any()));

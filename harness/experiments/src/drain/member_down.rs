@@ -76,8 +76,9 @@ pub async fn await_absence(ctx: &ScenarioContext, pods: &[Arc<Pod>]) -> Result<(
     attempt::await_count(ctx, pods).await
 }
 
-/// The workloads of each quorum that can spare the fewest members, or else each StatefulSet with a PDB. The pods of a
-/// Deployment that is not a store do not count as members, because they are interchangeable.
+/// The groups of workloads from which the member is chosen: one group for each of the quorums that can spare the fewest
+/// members. Without such quorums, each StatefulSet with a PDB is a group. The pods of a Deployment that is not a store
+/// do not count as members, because they are interchangeable.
 fn groups<'a>(
     deployment: OverlayContract<'a>,
     floors: &[Floor<'a>],
@@ -95,7 +96,7 @@ fn groups<'a>(
     sets.filter(|set| pods_of(set, snapshot).iter().any(has_pdb)).map(|set| vec![set]).collect()
 }
 
-/// Each ready member on one of the `workers`, with the first other worker that has a member.
+/// Pairs each ready member on the worker nodes with a node to drain: the first other worker node that has a member.
 fn candidates(workloads: &[&WorkloadEntry], workers: &[String], snapshot: &Snapshot) -> Vec<MemberDown> {
     let ready = workloads.iter().flat_map(|workload| pods_of(workload, snapshot)).filter(|pod| is_ready(pod));
     let pod_and_node = |pod: Arc<Pod>| {

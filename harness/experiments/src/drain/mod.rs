@@ -1,9 +1,9 @@
 //! Quorums and PDBs under evictions.
 //!
-//! - [`floor`]: how many pods have to stay ready, by the stores and the contract
-//! - [`watch`]: how many members were ready at every moment, and why they went
+//! - [`floor`]: how many pods have to stay ready, according to the stores and the contract
+//! - [`watch`]: how many members were ready at every moment, and why members went down
 //! - [`attempt`]: deliberate evictions, and what the contract promises of them
-//! - [`exhaustion`]: uses up every PDB
+//! - [`exhaustion`]: evicts pods until no PDB allows a further eviction
 //! - [`member_down`]: the member that is down when a drain begins
 
 pub mod attempt;

@@ -1,4 +1,4 @@
-//! How many members of each quorum every eviction left ready.
+//! Records how many members of each quorum were still ready after each eviction.
 //!
 //! Evicting a member can make others unready: a replica that has lost its primary is not ready either. That is not an
 //! eviction below the quorum. What counts is how many were ready when a member began terminating.

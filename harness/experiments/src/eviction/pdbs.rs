@@ -32,7 +32,7 @@ pub fn blocking(snapshot: &Snapshot, pods: &[Arc<Pod>]) -> Option<String> {
     snapshot.pdbs.iter().filter(selects_one).find(|pdb| allows_none(pdb)).map(|pdb| pdb.name_any())
 }
 
-/// The names of the PDBs with which the manifests forbid drains.
+/// The names of the PDBs that forbid every drain, according to the lint rules for the manifests.
 pub fn forbidding(manifests: &[Manifest]) -> Vec<&str> {
     let errors = gauntlet_lint::errors(&Manifests::new(manifests)).into_iter();
     errors.filter(|error| error.breaks == DRAINS).map(|error| error.manifest.name()).collect()

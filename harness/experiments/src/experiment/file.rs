@@ -131,7 +131,7 @@ async fn run(ctx: &ScenarioContext, entry: &Schedule, store: Option<&Store>) -> 
     if is_steady { checks::after(ctx, entry).await } else { Ok(()) }
 }
 
-/// Starts the clients, and reads what later steps are compared with.
+/// Starts the clients, and reads the initial state that later checks need: the quorums, Secrets and ConfigMaps.
 async fn start<'a>(ctx: &'a ScenarioContext, entry: &Schedule) -> Result<Option<RunningExperiment<'a>>, Error> {
     let pause_ms = entry.clients.pause.map_or(Load::USUAL.pause_ms, |pause| pause.0.as_millis() as u64);
     let load = Load { pause_ms, timeout: entry.clients.timeout.map(|timeout| timeout.0) };

@@ -92,7 +92,7 @@ impl<'a> LiveInjector<'a> {
         self.state().injected_us.clone()
     }
 
-    /// Why a fault has found no target after an earlier one, if that has happened.
+    /// The error of a fault that found no target after an earlier fault of the step had been injected.
     pub fn target_error(&self) -> Option<Error> {
         self.state().target_error.clone()
     }
@@ -127,7 +127,7 @@ impl<'a> LiveInjector<'a> {
         ResolvedTargets::new(self.experiment.ctx, fault, victims, other_side)
     }
 
-    /// The pods with these names among those of the fault's workloads and their stores.
+    /// Finds the pods with these names. Searches the fault's workloads, and the other workloads of their stores.
     fn named(&self, fault: &Fault, names: &[String]) -> Result<Vec<Victim>, Error> {
         let ctx = self.experiment.ctx;
         let mut workloads = Vec::new();

@@ -3,13 +3,14 @@
 //!
 //! - [`file`]: plans an experiment; `run`: takes its steps in order
 //! - `running`: the clients and their control
-//! - [`placeholders`]: from a written step to its turns, with real names
-//! - `turn`: one step, from its first fault to the recovery; `step_settings`: how it is worded and judged
-//! - `actions`: what a test does and checks; `reversals`: what reverts its changes
-//! - [`checks`]: the checks that a file can name; `store`, [`nodes`]: those of stores and of lost nodes
-//! - `moments`: how checks follow a step; `unjudged`: the checks that had nothing to judge
+//! - [`placeholders`]: expands a step with a placeholder, such as `$all`, into *turns*: copies with real names
+//! - `turn`: runs one step, from its first fault to the recovery; `step_settings`: how a step is worded and judged
+//! - `actions`: what a test does and checks; `reversals`: reverts the changes that actions have made
+//! - [`checks`]: the checks that a file can name; `store`, [`nodes`]: the checks of stores and of lost nodes
+//! - `moments`: synchronizes checks with a step; `unjudged`: notes the checks that had nothing to judge
 //! - `injector`: acts on the cluster for the timeline
-//! - `roles`: from a role to its pods; `work`: what follows the injection of some faults
+//! - `roles`: finds the pods with a role, such as `primary`
+//! - `work`: the work that follows the injection of some faults, such as the evictions of a drain
 
 mod actions;
 pub mod checks;

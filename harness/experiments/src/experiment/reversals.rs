@@ -151,7 +151,7 @@ pub(super) async fn await_seen(ctx: &ScenarioContext, changed: &DynamicObject) {
             |seen: &ObjectMeta| seen.uid == changed.metadata.uid && seen.generation >= changed.metadata.generation;
         all.any(is_current).then_some(()).ok_or_else(|| "the watch has not delivered it".to_owned())
     };
-    // Something else may have deleted it, which the next step then sees.
+    // Ignore a timeout: something else may have deleted the workload, which the next step then sees.
     ctx.view().wait_for("the change to be seen", Duration::from_secs(10), ctx.progress(), is_seen).await.ok();
 }
 

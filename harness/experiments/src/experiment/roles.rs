@@ -106,7 +106,7 @@ impl VictimSearch<'_> {
     }
 }
 
-/// For each earlier victim the pod of its name, or else one of its workload that was created later.
+/// Finds the successor of each earlier victim: the pod with the same name, or else a newer pod of the same workload.
 fn successors(earlier: &[Victim], mut now: Vec<Victim>) -> Vec<Victim> {
     now.sort_by_key(|victim| std::cmp::Reverse(victim.pod.creation_timestamp()));
     let successor = |old: &Victim| {

@@ -20,7 +20,7 @@ pub struct RunningExperiment<'a> {
     pub fleet: Fleet<'a>,
     pub load: Load,
     pub control: Control,
-    /// The quorums that evictions have to keep, if the experiment is about them.
+    /// Watches the quorums that evictions must preserve, if the experiment checks quorums.
     pub quorums: Watcher<'a>,
     /// The Secrets and ConfigMaps before the first step, if any step applies a release.
     pub configuration: Option<Configuration>,

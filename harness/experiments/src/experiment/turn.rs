@@ -202,8 +202,10 @@ impl Turn<'_> {
         self.step.meanwhile.last().is_some_and(|action| matches!(action.value, Action::AwaitSteady))
     }
 
-    /// # Errors
     /// Reports why a fault was not injected, in the cases that no check result explains.
+    ///
+    /// # Errors
+    /// The fault's `after` was never met, or the fault found no target and may not be skipped.
     fn explain_halt(&self, injected: &InjectionOutcome) -> Result<(), Error> {
         if let Some(StopReason::NeverDue(index)) = injected.halt {
             let place = format!("fault {} of step {}", index + 1, self.number + 1);

@@ -13,7 +13,7 @@ use kube::api::{Api, ListParams};
 
 const PORT: u16 = 53;
 
-/// Whether all pods on the worker nodes belong to the run, as on the clusters whose nodes it may stop.
+/// Whether all pods on the worker nodes belong to the run. This is assumed if the run may stop the cluster's nodes.
 pub fn owns_nodes(ctx: &ScenarioContext) -> bool {
     ctx.cluster().capabilities().contains(&Capability::StopNode)
 }

@@ -1,4 +1,4 @@
-//! The members whose files a fault may damage.
+//! Builds the faults that damage files on the volumes of a store's members.
 
 use super::DamagedFiles;
 use super::victims::{self, Victim};

@@ -1,9 +1,10 @@
 //! The faults that an experiment can name. Each has one row in the table below: its key and settings, its kind, and
 //! what is injected for it.
 //!
-//! - `table`: the form of a row; `injection`: what is injected
-//! - `settings`, `target`: what a file says of a fault; [`victims`], `resolved`: what that stands for on a cluster
-//! - the other modules prepare the faults of one family
+//! - `table`: the macro that defines a row; `injection`: what is injected
+//! - `settings`, `target`: the settings and the targets of a fault, as written in a file
+//! - [`victims`], `resolved`: the pods, nodes and workloads that those targets select on a cluster
+//! - each other module prepares one family of faults
 
 mod containers;
 pub mod dns;

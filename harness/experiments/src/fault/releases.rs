@@ -1,4 +1,5 @@
-//! Releases as faults: the next one, the same one again, bad ones, and their database migrations.
+//! Faults that roll out a release: an upgrade, the same release again, a release with a defect, or a release whose
+//! database migrations fail.
 
 use crate::replacement::changes::changes_anything;
 use gauntlet_chaos::database_migration::{DatabaseMigration, FailingMigration};
@@ -81,7 +82,7 @@ pub fn failing_migrations(ctx: &ScenarioContext) -> Vec<FailingMigration> {
     faults
 }
 
-/// A release that is new to the database, which earlier scenarios and runs may have used.
+/// A release name that the database has not seen before, even if earlier scenarios and runs have used that database.
 fn release_name(ctx: &ScenarioContext) -> String {
     format!("{}-{}", ctx.slug(), ctx.run.rsplit('-').next().unwrap_or_default())
 }

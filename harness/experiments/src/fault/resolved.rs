@@ -9,7 +9,7 @@ use gauntlet_core::Error;
 use gauntlet_engine::ScenarioContext;
 use std::collections::BTreeSet;
 
-/// Where a fault is injected.
+/// The inputs for preparing a fault: the scenario's context, the clients and the resolved targets.
 #[derive(Clone, Copy)]
 pub struct Site<'a> {
     pub ctx: &'a ScenarioContext,

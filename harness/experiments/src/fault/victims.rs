@@ -94,8 +94,8 @@ pub fn members(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<WorkloadRef
     std::iter::once(workload.clone()).chain(others).collect()
 }
 
-/// The pods of a workload that are not terminating. Names of replicas are random, so they are sorted by ordinal or
-/// else by node.
+/// The pods of a workload that are not terminating. Pod names may be random, so the pods are sorted by their hostname,
+/// which has a StatefulSet's ordinal, and then by their node.
 pub fn pods(ctx: &ScenarioContext, workload: &WorkloadRef) -> Vec<Victim> {
     let snapshot = ctx.view().snapshot();
     let mut pods: Vec<&Arc<Pod>> =

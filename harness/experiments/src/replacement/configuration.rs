@@ -54,12 +54,12 @@ impl Configuration {
         self.object([&workload.kind, &workload.namespace, &workload.name])
     }
 
-    /// The keys of a ConfigMap or Secret that are `now` changed, new or gone.
+    /// The keys of a ConfigMap or Secret that were changed, added or removed between `self` and `now`.
     pub fn changed_keys(&self, now: &Self, object_key: [&str; 3]) -> Vec<String> {
         changed_data(self.object(object_key), now.object(object_key))
     }
 
-    /// The Secrets that `now` have other data, each as `Secret db (password)`.
+    /// The Secrets whose data differs between `self` and `now`, each as `Secret db (password)`.
     pub fn changed_secrets(&self, now: &Self) -> Vec<String> {
         let changed = self.0.keys().filter(|[kind, ..]| kind == "Secret").filter_map(|[kind, namespace, name]| {
             let keys = self.changed_keys(now, [kind, namespace, name]);
@@ -68,7 +68,7 @@ impl Configuration {
         changed.collect()
     }
 
-    /// The fields of a workload's pod template that `now` differ. Any of them starts a rollout.
+    /// The fields of a workload's pod template that differ between `self` and `now`. Any of them starts a rollout.
     pub fn changed_template(&self, now: &Self, workload: &WorkloadRef) -> Vec<String> {
         let [old, new] = [self, now].map(|configuration| &configuration.workload(workload)["spec"]["template"]);
         changed_fields("", old, new)

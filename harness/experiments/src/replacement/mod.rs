@@ -1,4 +1,4 @@
-//! What is compared between two releases.
+//! Compares the deployment before and after one release replaces another.
 //!
 //! - [`configuration`], [`changes`]: which Secrets, ConfigMaps and pod templates a release changes
 //! - [`immutable`]: why the API refuses a release; [`stale`]: pods that keep old settings; [`old_pods`]: pods that stay

@@ -32,7 +32,7 @@ pub struct Answering {
 }
 
 impl Answering {
-    /// `old` are the workloads that the release with these objects should have removed.
+    /// `objects` are the objects of the new release, and `old` are the workloads that it should have removed.
     pub fn new(check: Check, old: &[WorkloadRef], objects: &[Value], snapshot: &Snapshot) -> Self {
         Self { check, services: answered_by(old, objects, snapshot) }
     }

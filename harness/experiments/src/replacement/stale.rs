@@ -208,7 +208,8 @@ fn mounts<'a>(spec: &'a Value, volume: &Value) -> Vec<(KeyUse, Option<&'a str>)>
     found
 }
 
-/// The keys whose files are at or below a path of the volume. `None` stands for its root, and for all keys.
+/// The keys whose files are at or below `path` in the volume. A `path` of `None` is the volume's root. In the result,
+/// `None` stands for all keys.
 fn keys_at<'a>(source: &'a Value, path: Option<&'a str>) -> Vec<Option<&'a str>> {
     if source["items"].is_null() {
         return vec![path];

@@ -99,7 +99,8 @@ impl Placeholder {
     }
 }
 
-/// `$store` is replaced before the other placeholders, and may stand beside them.
+/// Whether the name is a placeholder. `$store` does not count: it is replaced earlier, and a step may use it together
+/// with a placeholder.
 pub(super) fn is_placeholder(name: &str) -> bool {
     name.contains('$') && name != STORE
 }
@@ -123,8 +124,8 @@ impl Step {
         step
     }
 
-    /// The step with these workloads in place of its placeholder, each in the same role. A condition gets the first
-    /// workload.
+    /// A copy of the step with these workloads in place of its placeholder. An `all` target stays `all`, and any other
+    /// target becomes `one`. A `ready` condition with a placeholder gets the first workload.
     #[must_use]
     pub fn with_workloads(&self, names: &[String]) -> Self {
         let role = |target: &Target| if matches!(target, Target::All(_)) { Target::All } else { Target::One };
@@ -141,7 +142,7 @@ impl Step {
         step
     }
 
-    /// The step with several faults in place of the one that has its placeholder.
+    /// A copy of the step in which `faults` replace the fault that has the placeholder.
     #[must_use]
     pub fn with_faults_in_place(&self, faults: &[Fault]) -> Self {
         let mut step = Self { faults: vec![], ..self.clone() };

@@ -52,7 +52,7 @@ impl SetUp {
 }
 
 impl Schedule {
-    /// The set-ups that the experiment asks for, one for each such key.
+    /// The set-ups that the experiment needs, one for each fault, check or setting that needs one.
     pub fn set_ups(&self) -> impl Iterator<Item = SetUp> {
         let of_faults = self.faults().filter_map(|fault| match fault {
             Fault::Upgrade => Some(SetUp::PreviousRelease),

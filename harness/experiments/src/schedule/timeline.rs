@@ -19,7 +19,8 @@ use tokio::time::{Instant, sleep_until};
 /// Acts on a cluster. Faults are known by their index in the step.
 #[async_trait]
 pub trait Injector: Sync {
-    /// Waits until the fault's targets have their pods. Returns `false` if they have none after an earlier fault.
+    /// Waits until the fault's targets have their pods. Returns `false` if the pods are missing and an earlier fault
+    /// was injected, which may have removed them.
     async fn resolve_targets(&self, index: usize) -> Result<bool, Error>;
 
     async fn inject(&self, index: usize) -> Result<(), Error>;
@@ -152,9 +153,9 @@ impl<'a> Timeline<'a> {
         true
     }
 
-    /// The injection time of the earlier fault, if that fault lasts and this fault waits only for its start. The
-    /// earlier fault's `for` counts from its injection, so this fault's `plus` must too. Otherwise a slow proof could
-    /// keep the two faults from overlapping.
+    /// The time from which this fault's `plus` counts, if this fault waits only for the start of an earlier, lasting
+    /// fault: the injection of that earlier fault. The earlier fault's `for` counts from the same time. If `plus`
+    /// counted from the proof instead, a slow proof could keep the two faults from overlapping.
     fn injection_before(&self, index: usize) -> Option<Instant> {
         let Moment::Began(earlier) = self.step.trigger(index)? else { return None };
         let awaits_workload =

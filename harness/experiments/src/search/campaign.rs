@@ -1,4 +1,5 @@
-//! Drives a search: runs rounds of random steps while time remains, and opens an inquiry into each new symptom. Pure.
+//! Drives a search: runs rounds of random steps while time remains. Each new *symptom*, such as a failed check, opens
+//! an *inquiry*, which replays and shrinks the steps that caused it. Pure.
 
 use super::generator::Generator;
 use super::inquiry::{Inquiry, Replay};

@@ -37,7 +37,8 @@ pub fn possible(space: &SearchSpace) -> Exposures {
     all
 }
 
-/// The proven faults of a trial, step by step. The records of a fault are those between its injection and the next.
+/// The proven faults of a trial, step by step. A fault record is attributed to the fault whose injection began most
+/// recently before the record's start.
 pub fn proven<'a>(trial_result: &'a TrialResult, space: &'a SearchSpace) -> Vec<Vec<Proven<'a>>> {
     let log = &trial_result.log;
     let begins_us = || log.injections_us.iter().flat_map(BTreeMap::values).copied();

@@ -110,7 +110,8 @@ impl Draw<'_> {
         likelihood.powi(2) / f64::from(1 + self.times_tried(first, second)).powi(3)
     }
 
-    /// Adds one of the site's faults, if any can follow the chain. Those that were drawn least come first.
+    /// Draws one of the site's faults that can follow the chain, and appends it. Faults that were drawn less often are
+    /// more likely.
     fn extend(&mut self, chain: &mut Vec<Link>, site: Site) {
         let uses = |fault: &Fault| self.generator.uses.get(&json!(fault).to_string()).copied().unwrap_or(0);
         let possible = self.faults[&site].iter().filter(|fault| self.can_follow(chain, fault));
@@ -219,7 +220,8 @@ fn without_conflicts(mut step: Step) -> Step {
     step
 }
 
-/// The workload whose pods start at the second site, if the first is DNS or a workload that they call.
+/// The workload whose pods have to start without something that they need. That happens if `second` starts the
+/// workload's pods, and `first` hits DNS or a workload that they call.
 fn starting_without<'a>(space: &'a SearchSpace, first: &Site, second: &Site) -> Option<&'a Workload> {
     let caller = second.workload.as_ref().filter(|_| second.effect.starts_pods())?;
     let is_needed =

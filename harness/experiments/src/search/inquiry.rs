@@ -1,4 +1,5 @@
-//! What happens to one symptom: it is replayed on a fresh deployment, shrunk, and replayed again. Pure.
+//! An inquiry investigates one symptom, such as a failed check. It replays the schedule on a fresh deployment, shrinks
+//! the schedule, and replays the shrunk schedule. Pure.
 
 use super::settings::Settings;
 use super::shrinker::{Candidate, Shrinker};
@@ -171,7 +172,8 @@ impl Inquiry {
         matches!(self.symptom.severity, SymptomSeverity::Suspected | SymptomSeverity::Undecided) && !self.has_recurred
     }
 
-    /// The best trial as it is reported, and the text of the file `NAME.yaml` if faults have caused the symptom.
+    /// Returns the best trial, prepared for the report. If faults have caused the symptom, also returns the text of the
+    /// schedule file `NAME.yaml`.
     pub fn report(self, name: &str) -> (Trial, Option<String>) {
         let steps = &self.best.log.steps;
         if steps.is_empty()

@@ -65,7 +65,7 @@ impl Effect {
     }
 }
 
-/// An effect on one workload.
+/// A site is what a search draws before it picks a fault: an effect on one workload, such as a crash of `db`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Site {
     pub effect: Effect,

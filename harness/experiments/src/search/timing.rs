@@ -59,7 +59,7 @@ impl Gap<'_> {
         later.timing.plus = (delay > 0).then(|| HumanDuration::from_secs(delay));
     }
 
-    /// The seconds that new pods need to start, and to give up their first tries.
+    /// How many seconds new pods need to start, and then to give up their first attempts to reach a dependency.
     fn start_under_fault(&self) -> u64 {
         self.starting.map_or(0, |workload| start_of(Some(workload)).min(*MEDIUM.end()) + MEDIUM.start())
     }

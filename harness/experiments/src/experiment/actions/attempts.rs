@@ -1,4 +1,5 @@
-//! Tries a command or a request once, until it passes, or throughout a time.
+//! Runs a command or a request in one of three ways: once, repeatedly until it passes (`retry`), or repeatedly for a
+//! given time (`throughout`).
 
 use crate::matching;
 use crate::schedule::RetryLimits;

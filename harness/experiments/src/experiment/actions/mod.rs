@@ -1,6 +1,7 @@
 //! Takes one action of a test, and records its result with the file and the line.
 //!
-//! - `objects`: from a written object to those on the cluster; `changes`, `assertions`: what is done with them
+//! - `objects`: finds the objects on the cluster that an object in the test file selects
+//! - `changes`: `apply`, `patch`, `scale` and `delete`; `assertions`: `assert` and `error`
 //! - `commands`: `exec` and `run`; `requests`: `http`; `attempts`: how often these are tried
 
 mod assertions;

@@ -1,4 +1,5 @@
-//! Finds what an object of a test stands for on the cluster: its kind, its namespace, and the objects that it selects.
+//! Resolves an object in a test file against the cluster: finds its kind, its namespace, and the objects that it
+//! selects.
 
 use gauntlet_cluster::access::error_message;
 use gauntlet_cluster::{apply, ownership};

@@ -96,7 +96,7 @@ pub(super) fn of_step<'a>(check: StepCheck, turn: &'a Turn<'_>, moments: Moments
     }
 }
 
-/// The limits for clients that the checks of a step add to the judge's.
+/// The limits for clients that the checks of a step impose, in addition to the judge's own limits.
 pub(super) fn limits(ctx: &ScenarioContext, step: &Step, promise: &str) -> Vec<StatedLimits> {
     let of_check = |check: StepCheck| match check {
         StepCheck::JobsDone => api::limits(ctx),

@@ -1,5 +1,5 @@
-//! The check of a power loss of all nodes with members of stores. When one member of several is lost, the others still
-//! have its unsynced data; here no member does.
+//! Checks that stores keep their data when all nodes with their members lose power at once. If only one member lost
+//! power, the other members would still have the data that it had not synced to disk.
 //!
 //! Unsynced writes also reach the disk eventually. A harness pod reports how much unsynced data was lost. If that is
 //! less than a store may lose, the nodes are powered off again, since a store that never syncs would be
@@ -105,7 +105,8 @@ async fn follow(
     ctx.note(format!("a disk lost the unsynced writes of the last {} ms", loss.lost_us / 1000));
     let loss = loss.before(times.injected_us);
     if !moments.recovered().await? {
-        // The client of a stream gets less time to recover than a store has here.
+        // Keep waiting for the stores' clients. The failed recovery may have given the client of a stream less time
+        // than this check allows a store.
         fleet.await_service_of(is_store, MIN_SUCCESSES, turn.settings.recovers_within).await?;
     } else if !turn.is_last_attempt() && !stores.iter().all(|store| loss.is_conclusive(store.may_lose)) {
         ctx.note("disks lost almost no unsynced data: powering off again");
@@ -240,7 +241,8 @@ async fn read_power_loss(ctx: &ScenarioContext, volumes: &OwnVolumes<'_>) -> Res
     reported.map_err(|late| Error::harness(late.to_string()))
 }
 
-/// Checks that the store's clients are served again, and that the power loss could have shown a loss.
+/// Checks that the store's clients are served again, and that the disks lost enough unsynced data to expose a store
+/// that does not sync.
 fn judge(turn: &Turn<'_>, store: &StoreOnDisk<'_>, loss: PowerLoss, (window, limit): (TimeWindow, Duration)) {
     let ctx = turn.experiment.ctx;
     let client = store.name().to_owned();

@@ -29,7 +29,7 @@ findings! {
     NoZoneSpreadWorkload = "no-zone-spread-workload" => "no workload with several pods asks to be spread over zones";
 }
 
-/// The nodes of each zone that can be lost. Without any, the scenario is skipped.
+/// The nodes of each zone that can be lost. If there is no such zone, the scenario is skipped.
 pub(in crate::experiment) fn groups_or_skip(ctx: &ScenarioContext) -> Option<Vec<Vec<String>>> {
     let groups = groups(&zones(&ctx.view().snapshot(), ctx.cluster().workers()));
     if groups.is_none() {
@@ -86,8 +86,9 @@ fn is_promised(deployment: OverlayContract<'_>) -> bool {
     deployment.expects(&built_in_check::SPREADS) || deployment.quorums().any(|quorum| quorum.after_zone_loss)
 }
 
-/// Checks the quorums that are promised after the loss of a zone. The placement shows that for every zone, though only
-/// one is stopped. Readiness is not required: the pods' dependencies may be lost with the zone.
+/// Checks the quorums that the contract promises after the loss of a zone. Only one zone is stopped, but the placement
+/// of the pods shows for every zone whether a quorum would remain. Readiness is not required: the pods' dependencies
+/// may be lost with the zone.
 fn check_quorums(ctx: &ScenarioContext, snapshot: &Snapshot, zones: &BTreeMap<String, String>) {
     let deployment = ctx.overlay_contract();
     for promised in deployment.quorums().filter(|quorum| quorum.after_zone_loss) {
@@ -122,14 +123,16 @@ impl ZoneQuorum {
     }
 }
 
-/// The zone whose loss leaves the fewest pods, and how many. `nodes` has the node of each pod; `None` if there is none.
+/// The zone whose loss leaves the fewest pods, and the number of pods left. `nodes` has the node of each pod. Returns
+/// `None` if there are no pods.
 fn fewest_left(nodes: &[&str], zones: &BTreeMap<String, String>) -> Option<(String, u32)> {
     let outside = |zone: &String| nodes.iter().filter(|node| zones.get(**node) != Some(zone)).count();
     let (pods, zone) = zones.values().map(|zone| (outside(zone), zone)).min()?;
     (!nodes.is_empty()).then(|| (zone.clone(), u32::try_from(pods).unwrap_or(u32::MAX)))
 }
 
-/// The nodes of each zone that has several, where there are at least two zones.
+/// Groups the nodes by zone, and leaves out zones with a single node. Returns `None` if no group remains, or if the
+/// cluster has only one zone.
 fn groups(zones: &BTreeMap<String, String>) -> Option<Vec<Vec<String>>> {
     let mut groups = BTreeMap::<&String, Vec<String>>::new();
     for (node, zone) in zones {

@@ -39,7 +39,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 /// exceeded.
 const FAILED_PERCENT: u64 = 15;
 
-/// The fewest requests of one worker that give a meaningful percentage.
+/// A percentage is meaningful only if one worker of the client has sent at least this many requests.
 const MIN_REQUESTS: u64 = 25;
 
 /// The clients' requests after the cluster detected the loss.
@@ -119,8 +119,8 @@ impl LostPodsAvoided {
     }
 }
 
-/// The requests of the worker with the most failures. A worker that reuses its connections stays with a pod that
-/// answers, and would halve the share of failures that new connections meet.
+/// The requests of the client's worker that had the most failures. Workers are not added up: a worker that reuses its
+/// connections stays with a pod that answers, and would halve the failure rate that new connections see.
 fn of_worst_worker<'a>(attempts: impl Iterator<Item = &'a Attempt>) -> Vec<&'a Attempt> {
     let mut workers: BTreeMap<u32, Vec<&Attempt>> = BTreeMap::new();
     for attempt in attempts {

@@ -1,4 +1,4 @@
-//! Whether PDBs protect the pods that an outage has left, so that a drain does not add to it.
+//! Checks that PDBs protect the pods that survive a node outage, so that a drain cannot make the outage worse.
 
 use crate::eviction::pdbs::allowed;
 use crate::placement::pods::node_of;

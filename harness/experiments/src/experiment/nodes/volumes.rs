@@ -20,8 +20,8 @@ use std::time::Duration;
 /// How long a controller may take to create a replacement, and the scheduler to decide on it.
 const DECIDED_WITHIN: Duration = Duration::from_secs(60);
 
-/// Force-deletes these pods on the `lost` nodes, and checks that their volumes keep the replacements from other nodes.
-/// The nodes must be stopped: elsewhere the old pod would go on writing to the volume.
+/// Force-deletes the pods with node-bound volumes on the `lost` nodes, and checks that the volumes keep the replacement
+/// pods off other nodes. The nodes must be stopped: on a running node, the old pod would go on writing to the volume.
 ///
 /// # Errors
 /// A pod could not be deleted.

@@ -1,5 +1,5 @@
-//! How many workloads lose their pods at the same time. Nodes that share this machine's CPUs cannot start as many pods
-//! at once as a real cluster, and clients would measure that.
+//! Limits how many workloads lose their pods at the same time. Nodes that share this machine's CPUs cannot start as
+//! many pods at once as a real cluster, so clients would otherwise measure the machine instead of the deployment.
 
 use gauntlet_cluster::startup::WorkloadRef;
 use gauntlet_core::{Capability, findings};

@@ -2,8 +2,8 @@
 //! before the clients start. Pods, nodes and calls are resolved when their step is due, since earlier steps and the
 //! clients change them.
 //!
-//! - `workloads`: the placeholders that stand for workloads; `batches`: how many of those lose pods at once
-//! - `pods`, `nodes`, `dependencies`: the others
+//! - `workloads`, `pods`, `nodes`, `dependencies`: the placeholders that stand for each of these
+//! - `batches`: how many workloads lose pods at once
 
 mod batches;
 mod dependencies;

@@ -45,8 +45,8 @@ fn turns(
     if turns.is_empty() { Err(reason_if_empty.into()) } else { Ok(turns) }
 }
 
-/// The long-running workloads that have a ready pod. Workloads with a single replica come last, since an outage of
-/// their callers is then tolerated.
+/// The long-running workloads that have a ready pod. Workloads with a single replica come last, since a fault on such a
+/// workload excuses an outage of its callers.
 fn ready_workloads(ctx: &ScenarioContext) -> Vec<WorkloadRef> {
     let snapshot = ctx.view().snapshot();
     let is_up = |workload: &&WorkloadRef| workload.is_serving() && workload.pods(&snapshot).any(|pod| is_ready(pod));
@@ -181,8 +181,8 @@ pub fn workers(ctx: &ScenarioContext, step: &Step) -> Turns {
     if turns.is_empty() { Err(NoWorkersPromised.into()) } else { Ok(turns) }
 }
 
-/// The stores that have volumes. With records in the contract, any workload with a volume counts, since it may hold
-/// them.
+/// One turn for each store workload that has volumes. If the contract has `records`, every workload with a volume gets
+/// a turn, since any of them may hold the records.
 pub async fn with_volumes(ctx: &ScenarioContext, step: &Step) -> Result<Turns, Error> {
     let has_records = ctx.overlay_contract().records().next().is_some();
     let mut groups = Vec::new();

@@ -31,7 +31,8 @@ const GOSSIP_DELAY: Duration = Duration::from_secs(3);
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long a fault goes on once the old primary should have stopped accepting writes, so that it shows if it has not.
+/// How long a fault continues after the old primary should have stopped accepting writes. This gives clients time to
+/// notice if the old primary still accepts them.
 const BEYOND_LIMIT: Duration = Duration::from_secs(5);
 
 impl StoreChecks<'_> {
@@ -82,7 +83,8 @@ impl StoreChecks<'_> {
         is_healthy_again && (!turn.has(StepCheck::ReplicasInSync) || self.question(experiment).judge(expected).await)
     }
 
-    /// Samples the status until the future is dropped, if the samples can show that two primaries have overlapped.
+    /// Samples the store's status until the future is dropped. Takes no samples unless the step checks `one-primary`
+    /// and members report their start times, which are needed to show that two primaries have overlapped.
     pub(super) async fn sample_primaries(
         &self,
         experiment: &RunningExperiment<'_>,
@@ -132,8 +134,8 @@ impl StoreChecks<'_> {
         }
     }
 
-    /// Keeps the fault in place until a new primary exists and the old primary's settings should have stopped it from
-    /// accepting writes. If no setting does that, two primaries are only a warning.
+    /// Keeps the fault in place until a new primary exists, and until the old primary should have stopped accepting
+    /// writes according to its settings. If it has no such setting, two primaries are only a warning.
     async fn provoke_second_primary(
         &self,
         experiment: &RunningExperiment<'_>,

@@ -115,7 +115,8 @@ impl<'a> StoreChecks<'a> {
             return Ok(false);
         };
         settings.situation = targets.situation.clone();
-        // The injector finds a named pod by itself, and Sentinels with their containers.
+        // Pass the victims on only if the targets are roles. The injector itself finds a pod that is given by name, and
+        // the Sentinels together with their containers.
         let is_by_role = |target: &Target| !matches!(target, Target::Pod(_) | Target::MostSentinels(_));
         if step.1.faults.iter().flat_map(|timed| timed.fault.targets()).all(is_by_role) {
             settings.victims.insert(0, targets.victims.clone());

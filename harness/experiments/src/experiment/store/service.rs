@@ -1,4 +1,5 @@
-//! The checks of what the clients of a store have seen in a step: who had to be served, and who had to be refused.
+//! Checks what the clients of a store have seen during a step. Depending on the fault, a client must be served or must
+//! be refused.
 
 use super::{StoreChecks, StoreTurn};
 use crate::experiment::running::RunningExperiment;

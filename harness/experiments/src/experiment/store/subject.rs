@@ -33,7 +33,7 @@ fn has(deployment: OverlayContract<'_>, store: &Store, feature: Feature) -> bool
     }
 }
 
-/// The plan that says why the experiment cannot run for a store that it selects.
+/// If the experiment selects this store but cannot run for it, returns a plan that only reports the reason.
 pub fn without_experiment<'a>(deployment: OverlayContract<'_>, store: &Store, entry: &Schedule) -> Option<Plan<'a>> {
     let replicated = replicated::of(deployment, store).filter(|_| is_about_members(entry))?;
     if replicated::observable(deployment, store).is_none() {

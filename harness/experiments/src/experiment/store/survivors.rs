@@ -1,4 +1,4 @@
-//! The members that no fault was injected into must keep running, also when their probes depend on a quorum.
+//! Checks that the members which no fault has hit keep running, even if their probes depend on a quorum.
 
 use gauntlet_clients::now_us;
 use gauntlet_cluster::ready;

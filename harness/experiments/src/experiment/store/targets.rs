@@ -95,9 +95,9 @@ impl TargetMembers {
     }
 }
 
-/// The primaries whose node the fault may take down; `None` for another kind of fault or target. In a sharded store,
-/// prefers the primaries without whose node the store can fail over, since an earlier step may have put most primaries
-/// on one node.
+/// The primaries whose node the fault may take down; `None` for another kind of fault or target. In a sharded store, an
+/// earlier step may have put most primaries on one node, and the store could not fail over after losing that node.
+/// Primaries on such a node are returned only if there are no others.
 ///
 /// # Errors
 /// Why the fault cannot be injected.

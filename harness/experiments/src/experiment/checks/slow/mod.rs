@@ -46,7 +46,8 @@ const SAMPLE_LENGTH: Duration = Duration::from_secs(4);
 /// The time for queues to drain once the pods are ready.
 const RETURNS_WITHIN: Duration = Duration::from_secs(60);
 
-/// The samples of requests to Services and for records that began in the window.
+/// Samples the requests that began in the window. Only the client of the Services and the clients of the contract's
+/// `records` are sampled.
 async fn sampled(
     experiment: &RunningExperiment<'_>,
     window: TimeWindow,
@@ -93,14 +94,15 @@ pub async fn speed_returns(turn: &Turn<'_>, moments: Moments<'_>) -> Result<(), 
         speeds.last = Some(last.into_iter().collect());
         speeds.difference_from_control().map_or(Ok(Ok(())), Err)
     };
-    // The last sample shows what was still missing.
+    // If the wait times out, the last sample shows which requests had not returned to normal.
     let returned = ctx.poll_until("requests to be as in the baseline", RETURNS_WITHIN, look).await;
     moments.require(returned.ok().transpose()?.is_some());
     ctx.check_input(Speeds { after: began.elapsed(), ..speeds.into_inner().unwrap_or_else(PoisonError::into_inner) });
     Ok(())
 }
 
-/// The samples before the first fault, and the last ones, which were taken this long `after` the recovery.
+/// The samples from before the first fault, and the last samples. `after` is the time from the recovery until the last
+/// samples were taken.
 #[derive(Serialize, Deserialize)]
 pub struct Speeds {
     check: Check,

@@ -60,12 +60,13 @@ pub(super) async fn graceful_shutdown(ctx: &ScenarioContext, moments: Moments<'_
 struct Member<'a> {
     service: &'a Endpoint,
     pod: Arc<Pod>,
-    /// The Service's request, at the pod's own address.
+    /// The same request as for the Service, but sent to the pod's own address.
     direct: Endpoint,
 }
 
 impl<'a> Member<'a> {
-    /// `None` unless several replicas of a real program serve the endpoint, and no request to it may fail.
+    /// Chooses a ready pod behind the endpoint. Returns `None` if the endpoint has fewer than two replicas, is not
+    /// served by a real program, or is allowed to fail some requests.
     fn for_endpoint(ctx: &ScenarioContext, service: &'a Endpoint, snapshot: &Snapshot) -> Option<Self> {
         let promised = allowance::promised_errors(ctx, service, &Situation::Restarted, true);
         let allowed = promised.unwrap_or_else(|| allowance::default_errors(ctx, Some(service)));
