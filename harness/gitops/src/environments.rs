@@ -1,5 +1,5 @@
-//! Which overlays of a repository are deployed together. No file says so: it follows from their paths, and from
-//! which of them are variants of the same thing.
+//! Decides which overlays of a repository are deployed together, and so form an *environment*. No file states this. It
+//! is inferred from the overlays' paths, and from which overlays are variants of the same application.
 
 use crate::kinds::Tool;
 use gauntlet_core::manifests::Manifest;

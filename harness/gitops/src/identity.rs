@@ -1,4 +1,4 @@
-//! Which Git URLs mean the repository of the checkout.
+//! Decides which Git URLs refer to the repository that is checked out.
 
 use crate::checkout::Checkout;
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 /// A path that a declaration reads in a Git repository.
 pub struct Mention {
-    /// `None` if its source is not in the manifests.
+    /// The repository's URL; `None` if the declaration's source is not in the manifests.
     pub url: Option<String>,
     pub path: PathBuf,
     /// Whether the source is the one that `flux bootstrap` makes for the repository that it writes to.

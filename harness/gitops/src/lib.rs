@@ -1,9 +1,10 @@
 //! Resolves the objects of Flux and Argo CD to what kustomize and Helm have to render. It renders nothing, and sees
 //! files only through a [`Checkout`].
 //!
-//! - [`declaration`]: what the object of an application says; `flux`, `argo`: for each controller; `kinds`
-//! - `resolution`: the result; `unknown`: a setting that is not understood; `shape`: finds such settings
-//! - [`checkout`]: the files of the repository; [`identity`]: the URLs that mean it; `ignore`: files that Flux omits
+//! - [`declaration`]: reads the object that declares an application; `flux`, `argo`: the details for each controller
+//! - `kinds`: the kinds of these objects; `resolution`: what has to be rendered for one application
+//! - `unknown`: a setting that is not understood; `shape`: finds such settings
+//! - [`checkout`]: the files of the repository; [`identity`]: the repository's URLs; `ignore`: files that Flux omits
 //! - `objects`: what declarations refer to; `variables`: Flux's substitution; `edits`: changes to a kustomization
 //! - [`environments`]: which overlays are deployed together; [`order`]: dependencies
 

@@ -119,7 +119,7 @@ fn data(manifest: &Manifest) -> Data {
     Data { values, is_complete: true }
 }
 
-/// What a definition adds to Helm's `.Capabilities.APIVersions`.
+/// The entries that a CustomResourceDefinition adds to Helm's `.Capabilities.APIVersions`.
 fn api_versions(spec: &Value) -> impl Iterator<Item = String> {
     let versions = list(spec, "versions").map(|version| format!("{}/{}", text(&spec["group"]), text(&version["name"])));
     versions.flat_map(|version| [format!("{version}/{}", text(&spec["names"]["kind"])), version])

@@ -64,7 +64,7 @@ impl Context<'_> {
         ))
     }
 
-    /// The `components` of these settings, which both controllers name alike.
+    /// The kustomize `components` in these settings. Flux and Argo CD use the same keys for them.
     pub(crate) fn components(&self, directory: &Path, settings: &Value) -> Result<Vec<Value>, Error> {
         let mut components = Vec::new();
         for component in list(settings, "components") {
@@ -197,7 +197,8 @@ impl Resolution {
         self.unknowns.push(Unknown::new(format!("{setting} is not understood")));
     }
 
-    /// Accepts the checkout for a revision of a Git repository, and records what that assumes.
+    /// Lets the checkout stand in for a revision of a Git repository. Adds a remark if the URL is only assumed to mean
+    /// this repository, or if the revision is not a default branch.
     pub(crate) fn use_checkout(&mut self, url: &str, revision: &str, context: &Context<'_>) -> Result<(), NotRead> {
         context.check_own(url)?;
         if !context.identity.is_certain(url) {
@@ -230,7 +231,8 @@ impl Resolution {
         Ok(existing(checkout, path)?)
     }
 
-    /// Records a file of values that is inside of a packaged chart. The default one is read anyway.
+    /// Records that the values in a file of a packaged chart are unknown. `values.yaml` is exempt, since Helm reads it
+    /// anyway.
     pub(crate) fn packaged_values(&mut self, file: &str) {
         if file.trim_start_matches("./") != "values.yaml" {
             self.unknowns.push(Unknown::new(format!("the values in {file} of a remote chart are not read")));

@@ -11,7 +11,7 @@ pub(crate) enum Shape {
     /// A mapping with any keys.
     Map,
     List(&'static Shape),
-    /// Each entry has names, separated by blanks, and their shape.
+    /// A mapping with known keys. Each entry lists keys, separated by spaces, and gives the shape of their values.
     Keys(&'static [(&'static str, Shape)]),
 }
 

@@ -8,7 +8,8 @@ use serde_json::Value;
 /// Keys by which objects find each other. An unknown value below one of them can affect any object.
 const LINKING_KEYS: [&str; 5] = ["labels", "selector", "matchLabels", "ports", "namespace"];
 
-/// Keys below which any text is valid, or is quoted by the finding that it causes.
+/// Keys that hold free text. A placeholder below one of them is either valid, or causes a finding whose message quotes
+/// the placeholder.
 const FREE_TEXT_KEYS: [&str; 9] =
     ["value", "args", "command", "image", "annotations", "stringData", "host", "hosts", "hostnames"];
 
@@ -56,13 +57,14 @@ impl Unknown {
         self.objects.is_none()
     }
 
-    /// The same setting, for an application whose declaration it affects.
+    /// Copies the setting for a child application whose declaration it affects. The copy can affect all objects of that
+    /// application.
     pub fn inherited(&self) -> Self {
         Self { objects: None, is_only_text: false, ..self.clone() }
     }
 
-    /// Limits the setting's effect to the objects that contain its placeholder. If none does, a template may have
-    /// branched on the value.
+    /// Limits the setting's effect to the objects that contain its placeholder. If no object does, the effect stays
+    /// unlimited, because a template may have branched on the value.
     pub(crate) fn narrow(&mut self, all: &[Manifest]) {
         let Some(placeholder) = &self.placeholder else { return };
         let encoded = BASE64_STANDARD.encode(placeholder);

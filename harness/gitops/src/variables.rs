@@ -82,7 +82,8 @@ impl Variables {
         Ok((users.into_iter().map(unknown).collect(), missing.unset))
     }
 
-    /// Flux substitutes in YAML that has quotes only where they are needed, so the result may have another type.
+    /// Substitutes the variables in one string. Flux substitutes in YAML text that has quotes only where they are
+    /// needed, so the result may have another type: `${REPLICAS}` can become a number.
     fn scalar(&self, text: &str, missing: &mut MissingVariables) -> Result<Value, Error> {
         let expanded = self.expanded(text, MAX_DEPTH, missing)?;
         if expanded == text || needs_quotes(text) {

@@ -24,7 +24,8 @@ use std::path::Path;
 /// The annotation that orders the objects of an application.
 pub const WAVE: &str = "argocd.argoproj.io/sync-wave";
 
-/// The paths beside each `repoURL` in a value, up to their first wildcard or placeholder.
+/// Finds each `repoURL` in a value, at any depth, and returns the paths that are read from that repository. A path is
+/// cut off before its first wildcard or placeholder.
 pub fn mentions(value: &Value) -> Vec<Mention> {
     let mention = |source: &Value, path: &str| {
         let literal_prefix =
@@ -41,7 +42,7 @@ pub fn mentions(value: &Value) -> Vec<Mention> {
     direct_mentions.chain(referred).chain(children.flat_map(mentions)).collect()
 }
 
-/// The source and the path that `$REF/PATH` means.
+/// Resolves a value file written as `$REF/PATH` to the source whose `ref` is `REF`, and to `PATH`.
 fn referred<'a, 'b>(spec: &'a Value, file: &'b str) -> Option<(&'a Value, &'b str)> {
     let (name, path) = file.strip_prefix('$')?.split_once('/')?;
     Some((list(spec, "sources").find(|source| source["ref"] == name)?, path))

@@ -126,7 +126,7 @@ fn from_git(git: &Value, outer: &Parameters, context: &Context<'_>) -> Result<Ve
     Ok(rows)
 }
 
-/// The paths that an entry includes and none excludes.
+/// The paths that match at least one including entry, and no entry with `exclude: true`.
 fn matching<'a>(mut paths: Vec<&'a Path>, entries: &Value, options: MatchOptions) -> Result<Vec<&'a Path>, NotRead> {
     let mut patterns = Vec::new();
     for entry in entries.as_array().into_iter().flatten() {
@@ -142,7 +142,8 @@ fn matching<'a>(mut paths: Vec<&'a Path>, entries: &Value, options: MatchOptions
     Ok(paths)
 }
 
-/// The parameters of a directory, under their names in both kinds of templates.
+/// The parameters of a directory. Each is set under its name in Go templates, such as `path.path`, and under its name
+/// in plain templates, such as `path`.
 fn directory_parameters(prefix: &str, directory: &Path) -> Parameters {
     let path = directory.to_string_lossy();
     let segments: Vec<&str> = path.split('/').collect();

@@ -1,4 +1,5 @@
-//! The placeholders of an ApplicationSet. Of Go's templates, only those that name a parameter are understood.
+//! Fills in the placeholders of an ApplicationSet's template. A Go template expression is understood only if it just
+//! names a parameter.
 
 use crate::resolution::NotRead;
 use crate::shape::{map_texts, text};
@@ -19,7 +20,7 @@ pub fn parameters(prefix: &str, value: &Value) -> Parameters {
     }
 }
 
-/// A template with the values of its placeholders.
+/// A copy of the template in which each placeholder is replaced by its parameter's value.
 pub fn filled(template: &Value, parameters: &Parameters) -> Result<Value, NotRead> {
     map_texts(template, &mut |mut rest| {
         let mut result = String::new();

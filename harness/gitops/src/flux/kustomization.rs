@@ -84,7 +84,8 @@ fn exclusions(directory: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> R
     Ok(ignore)
 }
 
-/// The kustomization of a directory that has none: all YAML files, and subdirectories with a kustomization as a whole.
+/// Generates a kustomization for a directory that has none. It lists all YAML files, except that a subdirectory with
+/// its own kustomization is listed as one resource.
 fn generated(directory: &Path, files: &[PathBuf], checkout: &dyn Checkout) -> Value {
     let resource = |file: &PathBuf| {
         let relative_path = file.strip_prefix(directory).ok()?;

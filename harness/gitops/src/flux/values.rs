@@ -65,7 +65,8 @@ fn has_stray_comma(value: &str) -> bool {
     !value.starts_with('{') && value.split(',').skip(1).any(|part| !part.is_empty() && !part.contains('='))
 }
 
-/// The values that make these files replace the `values.yaml` of a chart's directory. Subcharts keep their defaults.
+/// Merges these files into values that replace the chart's `values.yaml`, instead of being merged over it. Subcharts
+/// keep their defaults.
 pub fn in_place_of_defaults(chart: &Path, files: Vec<PathBuf>, checkout: &dyn Checkout) -> Result<Vec<Value>, Error> {
     if files.is_empty() {
         return Ok(vec![]);
@@ -88,7 +89,7 @@ pub fn in_place_of_defaults(chart: &Path, files: Vec<PathBuf>, checkout: &dyn Ch
     Ok(vec![values])
 }
 
-/// Adds null, by which Helm drops a default, for each key that only the defaults have.
+/// Sets each key that is in `defaults` but not in `values` to null, which makes Helm drop the default.
 fn unset(values: &mut Value, defaults: &Value) {
     if let Some(values) = values.as_object_mut() {
         entries(defaults).for_each(|(key, default)| unset(values.entry(key).or_insert(Value::Null), default));
