@@ -59,8 +59,9 @@ impl Report {
     }
 }
 
-/// Checks the attempts that `select` picks and the gaps that begin between `from_us` and `to_us` (wall clock). Each
-/// group, and all attempts together, must have at least `min_successes` successes in that span.
+/// Measures the availability of the attempts that `select` picks, from the gaps that begin between `from_us` and
+/// `to_us` (wall clock). The history is insufficient unless each group, and all attempts together, have at least
+/// `min_successes` successes in that span.
 pub fn check(
     history: &History,
     from_us: u64,
@@ -157,9 +158,9 @@ pub struct Share {
     pub of: u64,
 }
 
-/// The `span_us`-long part of the window with the highest share of failures among the requests begun in it. A part
-/// counts only if it has as many requests as `min_requests` returns for its number of failures. If no part does, the
-/// whole window is used.
+/// Finds the `span_us`-long part of the window in which the highest share of requests failed. A request belongs to the
+/// part in which it began. A part with `n` failures is considered only if it has at least `min_requests(n)` requests.
+/// If no such part is worse than the whole window, the result is the share of the whole window.
 pub fn worst_share(
     history: &History,
     window: TimeWindow,
@@ -183,7 +184,8 @@ pub fn worst_share(
             first += 1;
         }
         let share = Share { failed, of: (last - first + 1) as u64 };
-        // Ignore a part that would begin before the window, or that lacks further requests with the same start time.
+        // Ignore a part that would begin before the window. Also wait until the part includes all requests that began
+        // at the time `at`.
         let covers_full_span =
             at - window.from_us >= span_us && requests.get(last + 1).is_none_or(|(next, _)| next > at);
         if covers_full_span && share.of >= min_requests(failed) && share.failed * worst.of > worst.failed * share.of {

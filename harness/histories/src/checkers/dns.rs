@@ -34,8 +34,8 @@ pub struct Stale<'a> {
     pub remaining_us: u64,
 }
 
-/// The name whose stale answers explain most of `gap`. It must have been stale until shortly before the gap ended.
-/// `pods` must be in chronological order.
+/// Finds the DNS name whose stale answers explain the largest part of `gap`. A name qualifies only if it was stale
+/// until shortly before the gap ended. `pods` must be in chronological order.
 pub fn stalest<'a>(history: &'a History, pods: &[PodAddress], gap: &Gap) -> Option<Stale<'a>> {
     // For each name and each time that its pod became ready, the time of the last stale answer.
     let mut last_stale_answers: BTreeMap<&str, BTreeMap<u64, u64>> = BTreeMap::new();

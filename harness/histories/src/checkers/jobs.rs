@@ -45,8 +45,9 @@ impl Report {
         Conclusion::new(&losses, &self.insufficient)
     }
 
-    /// The conclusion from all other anomalies: a second completion, an unnecessary run, a shared id, or more jobs than
-    /// submissions. A lost job cannot show any of these, so at least one job must remain.
+    /// The conclusion from the anomalies other than losses: a second completion, an unnecessary run, a shared id, or
+    /// more jobs than submissions. A lost job cannot show any of these, so the history is insufficient if all jobs were
+    /// lost.
     pub fn conclude_duplicates(&self) -> Conclusion {
         let duplicates: Vec<Anomaly> = self.findings.iter().filter(|found| !is_loss(found)).cloned().collect();
         let mut insufficient = self.insufficient.clone();
@@ -219,8 +220,8 @@ impl Report {
         }
     }
 
-    /// A job whose id no client received may stem from a submission with unknown outcome. If there are more such jobs
-    /// than such submissions, they are phantoms.
+    /// Checks the jobs whose id no client received. Each submission with an unknown outcome can explain one such job.
+    /// If there are more such jobs than such submissions, the jobs are reported as phantoms.
     fn judge_unacknowledged(&mut self, accepted: &BTreeMap<&str, u64>, ends: &BTreeMap<&str, FinalJobState<'_>>) {
         let unacknowledged: Vec<_> =
             ends.iter().filter(|(job, end)| !accepted.contains_key(*job) && end.state.is_some()).collect();

@@ -106,9 +106,11 @@ fn is_tolerated(at_us: u64, tolerated: &[TimeWindow]) -> bool {
 }
 
 /// The lower bounds of the ack floor, as `(time, sequence)` pairs: from `time` on, every delivered message up to
-/// `sequence` was confirmed. The list stops at the first delivered message that was never confirmed. A confirmation in
-/// a tolerated window may not be replicated yet, so another server may report a lower floor. It therefore counts only
-/// if its message was never redelivered, and only once a later message is confirmed outside the tolerated windows.
+/// `sequence` was confirmed. The list stops at the first delivered message that was never confirmed.
+///
+/// A confirmation in a tolerated window may not be replicated yet, so another server may report a lower floor. Such a
+/// confirmation raises the bound only once a later message is confirmed outside the tolerated windows, and only if its
+/// own message was never redelivered.
 fn prefixes(acks: &[(u64, &Attempt)], confirmed: &BTreeMap<u64, Confirmed>) -> Vec<(u64, u64)> {
     let mut deliveries: BTreeMap<u64, u64> = BTreeMap::new();
     for (sequence, _) in acks {

@@ -130,7 +130,8 @@ fn floor_that_was_right_after_the_final_drain_was_a_stale_answer() {
 fn floor_waits_for_a_message_whose_first_delivery_was_lost() {
     let second = 1_000_000;
     let tolerated = [TimeWindow { from_us: 5 * second, to_us: 6 * second }];
-    // Message 2 is redelivered only when the next server is lost, which may undo its confirmation and nothing before.
+    // Message 2 is redelivered only at the next server failure, in the tolerated window. That failure may undo the
+    // confirmation of message 2, but no earlier confirmation.
     let waits = [ack(1, 0, Outcome::Ok), ack(3, second, Outcome::Ok)].into_iter();
     let waits = waits.chain([floor(1, 2 * second), floor(1, 4 * second + 900_000), ack(2, 5 * second, Outcome::Ok)]);
     let goes_on = waits.clone().chain([floor(3, 5 * second + 100_000)]).collect();

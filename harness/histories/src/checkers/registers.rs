@@ -44,7 +44,7 @@ struct Register<'a> {
 }
 
 impl Register<'_> {
-    /// The anomaly of a read whose version no write explains.
+    /// Reports a read that returned `version` although no write can have stored that version by then.
     fn unwritten(&self, clock: &Clock<'_>, what: &Item, read: &Attempt, version: u64) -> Option<Anomaly> {
         let writes = self.writes.get(&version).map_or(&[][..], Vec::as_slice);
         let possible = writes.iter().filter(|write| !write.outcome.is_without_effect());

@@ -59,8 +59,8 @@ impl<'a> Key<'a> {
         }
     }
 
-    /// The first observation of the key, which is the operation that first showed it, and the revision then.
-    /// A key that only the final dump shows has no first observation.
+    /// The operation that first showed the key, and the revision that it showed. The operation is `None` if only the
+    /// final dump shows the key.
     fn first_seen(&self, clock: &Clock<'_>) -> Option<(Option<&'a Attempt>, u64)> {
         let answers = self.reads.iter().copied().chain([(self.write, self.acknowledged())]);
         let shown = answers.filter_map(|(attempt, revision)| Some((attempt, revision?)));
@@ -70,7 +70,7 @@ impl<'a> Key<'a> {
         }
     }
 
-    /// The anomaly of a key that was seen though its write was refused, or had not begun.
+    /// Reports a key that was seen although its write was refused, or had not begun yet.
     fn unwritten(&self, clock: &Clock<'_>, first_observation: Option<&Attempt>, revision: u64) -> Option<Anomaly> {
         let found = Item::Revision { revision };
         if self.write.outcome.is_without_effect() {

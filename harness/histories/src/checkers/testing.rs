@@ -25,7 +25,7 @@ pub fn set(key: &str, value: &str, begin: u64, outcome: Outcome) -> Attempt {
     attempt(op, begin, Some(begin + 5), outcome, reply)
 }
 
-/// A write with `WAIT 1` that `replicas` answered.
+/// A write with `WAIT 1`. `replicas` is the number of replicas that confirmed it.
 pub fn set_wait(key: &str, value: &str, begin: u64, replicas: u32) -> Attempt {
     let op = Operation::Write { key: key.into(), value: value.into(), wait: Some(1) };
     attempt(op, begin, Some(begin + 5), Outcome::Ok, Some(Reply::Write { replicas: Some(replicas) }))

@@ -1,8 +1,8 @@
 //! Checks acknowledged writes against the values read back.
 //!
 //! Plain writes and writes that replicas confirmed (Redis's `WAIT`) are checked separately: asynchronous replication
-//! may lose plain writes on a failover (Redis Cluster specification, "Write safety"), and the contract sets how many. A
-//! write whose `WAIT` too few replicas answered counts as plain.
+//! may lose plain writes on a failover (Redis Cluster specification, "Write safety"), and the contract says how many
+//! may be lost. A write counts as plain if fewer replicas confirmed it than its `WAIT` asked for.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -154,8 +154,8 @@ impl Report {
         }
     }
 
-    /// The key may hold any value that no acknowledged write definitely replaced. An acknowledged write is lost if the
-    /// key is missing, or if the value found was definitely written before it.
+    /// Compares the final value of a key with the key's writes. An acknowledged write is lost if the key is missing, or
+    /// if the value found was definitely written before that write. A value that no write can have stored is a phantom.
     fn judge_key(&mut self, clock: &Clock<'_>, key: &str, writes: &[Write<'_>], found: Option<&str>) {
         let writes_of_found_value =
             || writes.iter().filter(|write| Some(write.value) == found).map(|write| write.attempt);

@@ -77,7 +77,8 @@ impl Operation {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Reply {
-    /// `replicas` confirmed the write in time; absent if that was not asked or not answered.
+    /// `replicas` is the number of replicas that confirmed the write in time. It is `None` if the client did not ask
+    /// for confirmation, or got no answer.
     Write {
         replicas: Option<u32>,
     },
@@ -129,7 +130,7 @@ pub enum Reply {
     Values {
         values: Vec<String>,
     },
-    /// The change of a shared record was refused because of another one.
+    /// The change of a shared record was refused because it conflicts with another change.
     Conflict,
     /// The change did not find the shared record, which a delete explains.
     Gone,
@@ -173,7 +174,8 @@ pub enum Outcome {
     Refused,
     /// The system reported failure, or the request provably never left the client.
     Failed,
-    /// Timeout, broken connection, dead client: it may have happened, now or later, or not.
+    /// The operation may have taken effect, may still take effect, or may never do so. This is the outcome after a
+    /// timeout, a broken connection or the death of the client.
     Unknown,
 }
 
@@ -240,7 +242,8 @@ pub enum Observation {
 }
 
 impl Observation {
-    /// The dump that this observation belongs to; `None` for the lines that end a dump.
+    /// The dump that this observation belongs to. `None` for observations outside of dumps, and for the lines that end
+    /// a dump.
     pub fn dump(&self) -> Option<Dump> {
         match self {
             Self::Value { .. } => Some(Dump::Values),

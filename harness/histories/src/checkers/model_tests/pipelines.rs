@@ -52,7 +52,8 @@ fn a_job_runs_only_while_it_is_not_done_and_no_other_run_holds_it() {
         let runs: Vec<JobRun> = (0..dice.below(5)).map(|_| run(dice)).collect();
         let mut holder: Option<&JobRun> = None;
         let mut is_done = false;
-        // The end of a run that met the fault is not stored within the few microseconds of the model.
+        // Whether the job's completion is stored. If a run overlaps the fault, storing its completion may take longer
+        // than the few microseconds that the model covers.
         let mut is_stored = false;
         let mut is_correct = true;
         for now in 0..20 {

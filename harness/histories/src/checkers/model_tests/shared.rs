@@ -5,7 +5,8 @@ use crate::checkers::shared::{Consistency, check};
 use crate::checkers::testing::attempt;
 use crate::history::{Attempt, History, Observation, Operation, Outcome, Reply, Step};
 
-/// A record with two updates of one kind, perhaps a delete, and this number of `reads`. Also returns its final state.
+/// Generates the history of a record with two updates of the same kind, perhaps a delete, and up to `reads` reads. Also
+/// returns the record's final state.
 fn random(dice: &mut Dice, reads: u64) -> (History, String) {
     let on_record = |step| Operation::Shared { record: "a".into(), step };
     let values = |letters: &str| letters.chars().map(String::from).collect();
@@ -29,7 +30,8 @@ fn random(dice: &mut Dice, reads: u64) -> (History, String) {
     (History { attempts, observations }, last.to_owned())
 }
 
-/// The state is the letters of the record, sorted.
+/// Whether some order of the operations explains the history and the final state `last`. A state is a string with the
+/// record's values, which are letters, in sorted order.
 fn is_explained(history: &History, last: &str) -> bool {
     let step = |state: &String, attempt: &Attempt| {
         let Operation::Shared { step, .. } = &attempt.op else { return None };

@@ -68,7 +68,8 @@ fn position_in(log: &Log, name: &str) -> Option<u64> {
     log.iter().find(|(known, _)| known == name).map(|(_, position)| *position)
 }
 
-/// The log with one more entry, at the position that it has in the end.
+/// Appends `name` to `log`, at the position that `name` has in the final log `last`. `None` if `last` lacks the name,
+/// or if `log` has already reached that position.
 fn appended(log: &Log, name: &str, last: &Log) -> Option<Log> {
     let position = position_in(last, name)?;
     log.iter().all(|(_, taken)| *taken < position).then(|| [log.clone(), vec![(name.to_owned(), position)]].concat())

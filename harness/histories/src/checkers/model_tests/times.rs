@@ -19,7 +19,8 @@ fn requests(dice: &mut Dice) -> History {
     History { attempts: (0..=dice.below(7)).map(|_| request(dice)).collect(), observations: vec![] }
 }
 
-/// The longest time that begins in the window, has no success within, and of which every second `counts`.
+/// The length of the longest period without a success that begins in the window. `counts` must return true for every
+/// second of the period.
 fn longest_without_success(history: &History, window: TimeWindow, counts: impl Fn(u64) -> bool) -> u64 {
     let events = history.attempts.iter().flat_map(|attempt| [begin(attempt), end(attempt)]);
     let last = events.filter(|at| *at != u64::MAX).fold(window.to_us, u64::max);

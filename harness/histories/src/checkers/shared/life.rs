@@ -127,8 +127,8 @@ impl<'a> RecordHistory<'a> {
         read.found.iter().find(|value| !is_written(*value))
     }
 
-    /// The first change that was acknowledged before the read began, but that the read does not reflect. A read that
-    /// returned a wrong value is not evidence of a missed change.
+    /// The first change that was acknowledged before the read began, but that the read does not reflect. `None` if the
+    /// read returned a value that no change could have written, since that is a different anomaly.
     pub fn missed(&self, read: &Event<'a>) -> Option<&Event<'a>> {
         let missed = self.changes.iter().find(|change| change.precedes(read) && !self.reflects(read, change));
         missed.filter(|_| self.unwritten(read).is_none())

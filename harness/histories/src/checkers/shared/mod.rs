@@ -69,7 +69,8 @@ pub fn check_outside(history: &History, consistency: Consistency, tolerated: &[T
     report
 }
 
-/// A record whose final state is still to be read, or lacks a change that may only be late.
+/// A record that a client still has to read at the end. Either its final state has not been read yet, or that state
+/// lacks a change that may still become visible.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unsettled {
     pub record: String,

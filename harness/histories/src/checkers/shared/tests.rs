@@ -1,4 +1,4 @@
-//! Each anomaly of a shared record, and the correct histories that resemble it.
+//! Tests each anomaly of a shared record, and the correct histories that resemble the anomaly.
 
 use super::AnomalyKind::{Lost, LostUpdate, NotLinearizable, Phantom, StaleRead, Undeleted};
 use super::*;
@@ -11,7 +11,8 @@ fn values(letters: &str) -> Vec<String> {
     letters.chars().map(String::from).collect()
 }
 
-/// `verb:values`. A change ends in `?` if its outcome is unknown, in `!` after a conflict and in `-` after a 404.
+/// Parses an operation that is written as `verb:values`. A change ends in `?` if its outcome is unknown, in `!` after a
+/// conflict and in `-` after a 404.
 fn operation(word: &str, begin_us: u64) -> Attempt {
     let (verb, letters) = word.trim_end_matches(['?', '!', '-']).split_once(':').unwrap();
     let value = letters.to_owned();
