@@ -1,6 +1,8 @@
-//! Reports calls between workloads that fail although the pods are ready. The check fails for a call to an address in
-//! the caller's settings, and for a call that succeeds only because a pod replaces its external host. Other failed
-//! calls are warnings, since a program may try what it does not need, and a policy may deny that on purpose.
+//! Reports calls between workloads that fail although the pods are ready.
+//!
+//! The check fails in two cases: a call to an address in the caller's settings fails, or a NetworkPolicy would block a
+//! call to an external host, which succeeds here only because a pod stands in for that host. Other failed calls are
+//! warnings, since a program may attempt calls that it does not need, and a policy may deny them on purpose.
 
 use super::manifests::{InManifests, MANIFESTS_CONSISTENT};
 use gauntlet_cluster::connections::NotResolved;

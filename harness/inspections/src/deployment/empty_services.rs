@@ -1,4 +1,5 @@
-//! Services that select a label that pods get only at run time, such as the leader's, when no pod has got that label.
+//! Finds Services that are empty because no pod has received a label that is set at run time, such as the label of a
+//! leader.
 
 use gauntlet_cluster::ready::lacks_role;
 use gauntlet_core::checks::kinds::SERVICE_ANSWERS;
@@ -12,12 +13,14 @@ findings! {
         => "{finding}";
 }
 
-/// Warns of each such Service. It is not a failure, since the Service of standbys is empty with a single replica.
+/// Warns of each such Service. This is not a failure: a Service that selects standbys is rightly empty if the store has
+/// a single replica.
 pub(super) fn check(ctx: &InspectionContext) {
     let snapshot = ctx.view().snapshot();
     let manifests = Manifest::rendered(ctx.deployed_objects());
     for endpoint in ctx.deployed_release().endpoints.iter().filter(|endpoint| lacks_role(endpoint, &snapshot)) {
-        // Warn only of Services that lint could not decide. It has already reported those whose label nothing can set.
+        // Warn only of Services that lint left unchecked. If nothing can set a Service's label, lint has already
+        // reported that Service.
         let unchecked = gauntlet_lint::check(&manifests, &[], gauntlet_stores::stores::needs).unchecked;
         let mut objects = unchecked.iter().map(|finding| (finding.manifest.kind(), finding.manifest.name()));
         if objects.any(|object| object == ("Service", endpoint.service.as_str())) {

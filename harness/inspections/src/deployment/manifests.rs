@@ -64,7 +64,7 @@ impl Scenario for Manifests {
         manifests.extend(deployment.pvcs().map(pvc));
         let Findings { mut findings, mut unchecked } =
             gauntlet_lint::check(&manifests, refusals.as_deref().unwrap_or_default(), gauntlet_stores::stores::needs);
-        // A remark of the run already lists encrypted values as generated.
+        // Drop the findings about encrypted values: a remark of the run already says that these values were generated.
         unchecked.retain(|finding| !finding.problem.kind.is::<EncryptedValues>());
         let origin = &deployment.contract.origin;
         let definitions = Manifest::rendered(if origin.twins.is_empty() { objects } else { &origin.twins });
@@ -79,7 +79,8 @@ impl Scenario for Manifests {
             let promise = deployment.contract.promise_of(built_in.id);
             let check = Check::new(self.info().name, MANIFESTS_CONSISTENT, promise).when(Situation::NoFault);
             let judged = match combine(&findings, built_in) {
-                // Only a cluster can show that workloads start and nodes can be drained.
+                // Without findings, only `REFERS` passes here. The other built-in checks, such as whether workloads
+                // start and nodes can be drained, need a cluster to pass.
                 None => (built_in == REFERS).then(|| check.passed(AsExpected)),
                 Some(finding) => Some(check.failed(finding)),
             };
@@ -106,7 +107,8 @@ pub(super) async fn already_decided(_ctx: &InspectionContext) -> Result<(), Erro
     Err(Error::harness("this scenario is decided by the manifests alone"))
 }
 
-/// The result for an expected finding. Its subject is the id, by which the engine matches this result and no other.
+/// The result for the expected finding `id`. The id is also the result's subject, so that the engine applies the
+/// expected failure to this result only.
 fn expected_finding_result(
     check: &Check,
     id: &str,
@@ -141,7 +143,8 @@ fn finding(findings: &[LintFinding<'_>], built_in: BuiltInCheck) -> Option<Findi
     (!found.is_empty()).then_some(Finding::from(InManifests { findings: found }))
 }
 
-/// A PVC that is created before anything is applied, since the contract says so.
+/// The manifest of a PVC that the contract lists as a prerequisite. The run creates it before it applies the
+/// deployment.
 fn pvc(pvc: &Pvc) -> Manifest {
     let metadata = json!({"name": pvc.name.value, "namespace": pvc.namespace.value});
     let object = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata});

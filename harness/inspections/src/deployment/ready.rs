@@ -1,5 +1,5 @@
-//! `deployment.ready`: nothing is disturbed. Everything that was deployed is ready and stays so, no container restarts,
-//! and Services answer.
+//! `deployment.ready`: checks that, without any fault, everything that was deployed is ready and stays ready, no
+//! container restarts, and Services answer.
 //!
 //! If the deployment does not come up at all, this scenario runs first and reports the reasons.
 
@@ -114,7 +114,7 @@ impl Scenario for Ready {
         ]))])
     }
 
-    /// No cluster brings up more replicas than the manifests ask for.
+    /// Fails without a cluster if the manifests ask for fewer replicas than the contract promises.
     fn check_manifests(
         &self,
         deployment: OverlayContract<'_>,
@@ -202,8 +202,8 @@ impl Ready {
     }
 }
 
-/// Checks that the members of each store are connected, and that its proxies lead to it. Inferred stores are confirmed
-/// only if one may have several members or a proxy.
+/// Checks that the members of each store are connected, and that its proxies lead to it. The inferred stores are
+/// confirmed on the cluster first, but only if some store may have several members or a proxy.
 async fn check_members(planned: &InspectionContext, listed: &InspectionContext) -> Result<(), Error> {
     let may_have_proxy = planned.overlay_contract().stores().any(|store| stores::may_have_proxy(planned, store));
     if !may_be_replicated(planned.overlay_contract(), None) && !may_have_proxy {
@@ -244,8 +244,9 @@ fn confirm_start(ctx: &InspectionContext) {
     }
 }
 
-/// Names the custom resources for which nothing was created. Unless an operator has at least written a status,
-/// a part of the deployment has not run.
+/// Records a result for each custom resource that is unfinished, or for which nothing was created. The result is
+/// inconclusive, since a part of the deployment has not run. If nothing was created but an operator has written the
+/// resource's status, the check is skipped instead.
 fn record_unserved_resources(ctx: &InspectionContext) {
     for resource in ctx.unfinished_resources() {
         let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
@@ -270,15 +271,15 @@ fn record_dependents(ctx: &InspectionContext) {
     }
 }
 
-/// A stub may answer probes on a port that no container declares. The real program may not, so the check that its pods
-/// become ready is skipped.
+/// Skips the startup check of each workload whose probes use a port that no container declares. A stub answers on such
+/// a port, but the real program may not.
 fn record_undeclared_probes(ctx: &InspectionContext) {
     let ports = ctx.undeclared_ports().iter().filter(|port| port.named_by == NamedBy::Probe);
     let ports: Vec<UndeclaredPort> = ports.cloned().collect();
     let workloads: BTreeSet<&str> = ports.iter().map(|port| port.workload.as_str()).collect();
     let check = ctx.check(WORKLOAD_STARTS, built_in_check::STARTS.id).when(Situation::NoFault);
     for workload in workloads {
-        // Reports show the same reason once, however many workloads have it.
+        // Give each workload the same finding, with all ports, so that reports show the reason only once.
         let why = Finding::from(UndeclaredPorts { ports: ports.clone() });
         ctx.record(check.clone().about(Subject::workload(workload)).skipped(why));
     }
@@ -312,7 +313,8 @@ async fn check_running_jobs(ctx: &InspectionContext) {
         let existing = Existing::read(ctx.access(), &namespaces).await;
         let mut found = problems(&jobs, &snapshot, &existing);
         match settled {
-            // The other jobs have not reached their timeout.
+            // One job has failed, which ended the wait early. Report only the failed jobs: the others have not reached
+            // their timeout.
             Ok(_) => found.retain(|problem| problem.workload.has_failed(&snapshot)),
             Err(_) => found.extend(unready(&jobs, &snapshot, &existing, &found, WITHIN)),
         }
@@ -359,8 +361,8 @@ fn settled(jobs: &[WorkloadRef], snapshot: &Snapshot, now: Timestamp) -> Result<
     }
 }
 
-/// The result for a job that is still running at `age`. The check is skipped if the job is younger than `within` or is
-/// not awaited, unless its command never exits.
+/// The result for a job that is still running at `age`. The check fails if the job's command never exits, or if the run
+/// waits for this job and `age` has reached `within`. Otherwise the check is skipped.
 fn still_runs(
     check: &Check,
     job: &WorkloadRef,
@@ -377,8 +379,8 @@ fn still_runs(
     found.into_iter().map(|problem| check.failed(not_started(problem, vec![], StartupDelays::default()))).collect()
 }
 
-/// The pods behind Services, each as its own endpoint: a few of a headless Service, and all of any other that has
-/// several.
+/// Makes endpoints for the individual pods behind Services. A headless Service contributes a few of its pods. Any other
+/// Service contributes all of its pods, up to a limit, unless it has only one.
 fn pods_of_services(objects: &[Value], endpoints: &[Endpoint], snapshot: &Snapshot) -> Vec<Endpoint> {
     /// A few pods suffice: they are all alike, and clients of a headless Service can choose another pod.
     const MAX_HEADLESS_PODS: usize = 3;
@@ -522,7 +524,8 @@ fn decided_after(probe: &Probe) -> Duration {
     restart.min(MAX_WATCH_TIME).max(attempt)
 }
 
-/// The failures since `from`, and earlier ones for a container that still runs and is about to be restarted.
+/// Finds the pods whose liveness probe has failed since `from`. A pod also counts if its running container is being
+/// killed for an earlier failure.
 async fn failed_liveness(ctx: &InspectionContext, from: Timestamp) -> Result<ProbeFailures, Error> {
     let since = running_since(&ctx.workloads, &ctx.view().snapshot());
     let namespaces: BTreeSet<&str> = ctx.workloads.iter().map(|workload| workload.namespace.as_str()).collect();

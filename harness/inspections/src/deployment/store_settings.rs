@@ -1,4 +1,5 @@
-//! Compares the settings of stores in the manifests with the contract. A running server reports its own.
+//! Compares the settings of stores in the manifests with the contract. The settings of a running server are not checked
+//! here.
 
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::store::Store;
@@ -11,7 +12,7 @@ use gauntlet_core::{Check, CheckResult, Situation, Subject};
 use gauntlet_stores::driver;
 use serde_json::Value;
 
-/// One result of that scenario for each promised setting whose value the manifests determine.
+/// Returns a result of `scenario` for each promised setting whose value the manifests determine.
 pub fn check(scenario: &str, deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<CheckResult> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);

@@ -34,8 +34,8 @@ pub struct Host {
     pub name: String,
     /// Whether a `tls` entry names the host, perhaps with a wildcard. Otherwise the host may be meant for plain HTTP.
     pub is_named: bool,
-    /// The Secret of its `tls` entry, or else those of all entries: ingress-nginx then looks for a certificate that
-    /// covers the host, whichever hosts its entry names.
+    /// The Secret of the host's `tls` entry. If no entry names the host, these are the Secrets of all entries, because
+    /// ingress-nginx then searches all of them for a certificate that covers the host.
     pub secrets: Vec<String>,
 }
 

@@ -1,8 +1,8 @@
 //! CORS: how ingress-nginx interprets the annotations, and whether preflight responses match their author's intent.
 //! Pure.
 //!
-//! The two differ: the controller treats a list of origins that it cannot parse as `*`, and ignores an origin without a
-//! scheme.
+//! The author's intent and the controller's behaviour can differ: the controller treats a list of origins that it
+//! cannot parse as `*`, and ignores an origin without a scheme.
 
 use super::proxy::Response;
 use super::table::{Annotations, boolean, means_no};
@@ -131,7 +131,7 @@ pub fn mistake(wanted: &Annotations, preflight: &Preflight, answer: &Response) -
     };
     let meant = wanted.get("cors-allow-methods").map_or(DEFAULT_METHODS, String::as_str);
     let found = answer.allow_methods.as_deref().unwrap_or_default();
-    // For `*` the controller answers with its default.
+    // For `*`, the controller answers with its default methods, so the methods are not compared.
     let has_other_methods = should_allow && !meant.contains('*') && methods(meant) != methods(found);
     has_other_methods.then(|| {
         Finding::from(OtherMethods { origin: origin.to_owned(), allowed: found.to_owned(), meant: meant.to_owned() })

@@ -67,7 +67,8 @@ pub fn affecting(objects: &[Value], (namespace, name): Owner<'_>, check: &str) -
         annotations(ingress_under_test).chain(host_wide).chain(global.filter(|name| *name != "ssl-protocols"));
     let setting = |name: &str| Setting { name: name.to_owned(), can_repair: matches_any(REPAIRING, name) };
     let settings = left_out.filter(|name| affects(name, check)).map(setting);
-    // Another controller serves the same routes, and ignores the annotations of ingress-nginx.
+    // If the Ingress is for another controller, its class counts as a left-out setting: that controller ignores the
+    // annotations of ingress-nginx. It serves the same routes, so the check that routes answer is unaffected.
     let class = other_class(ingress_under_test).filter(|_| check != ROUTES_ANSWER.name);
     settings.chain(class.map(|class| setting(&format!("ingressClassName: {class}")))).collect()
 }

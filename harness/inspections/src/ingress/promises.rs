@@ -52,7 +52,8 @@ impl Promises<'_> {
         results.into_iter().flatten().for_each(|result| record(self.ctx, self.ingress, result));
     }
 
-    /// A check under the promise of the contract entry that has one of these annotations.
+    /// Creates a check for this Ingress. If the contract's entry for the Ingress has one of these annotations, the
+    /// check belongs to that entry's promise.
     fn check(&self, name: CheckKind, annotations: &[&str]) -> Check {
         let is_promised = |ingress: &Ingress| annotations.iter().any(|annotation| has(annotation)(ingress));
         check(self.ctx, self.ingress, name, is_promised)
@@ -120,8 +121,8 @@ impl Promises<'_> {
         Ok(visits)
     }
 
-    /// Long timeouts are not waited out: nginx's configuration decides, and where possible a connection is left idle
-    /// for longer than the default minute.
+    /// Checks the timeouts by reading nginx's configuration, since waiting for long timeouts would take too long. Where
+    /// possible, it also leaves a connection idle for longer than the default timeout of one minute.
     async fn timeouts(&self, why_not_idle: Option<NoSilence>) -> Option<CheckResult> {
         let annotations = timeouts::annotations(self.wanted);
         if annotations.is_empty() {

@@ -137,8 +137,8 @@ impl Limit {
     pub fn judge(self, sent: &Burst) -> (Outcome, Finding) {
         let count = self.above();
         let allowed = u64::from(self.burst) + 1 + u64::from(self.rate) * sent.ms.div_ceil(1000);
-        // If requests exceed the rate, about as many as the rate allows must pass. A client that pauses gets fewer
-        // through.
+        // If the client sent faster than the rate, about as many requests as the rate allows must pass. The comparison
+        // below has a margin, because a client that pauses gets fewer requests through.
         let in_time = u64::from(self.rate) * sent.ms / 1000;
         let passed = u64::from(count.saturating_sub(sent.refused));
         match sent.refused {

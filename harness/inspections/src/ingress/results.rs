@@ -1,4 +1,4 @@
-//! The checks of an Ingress under the contract's promises, and the recording of their results.
+//! Creates the checks of an Ingress, each assigned to a promise of the contract, and records their results.
 
 use super::answers::SilentRoutes;
 use super::left_out;
@@ -47,7 +47,8 @@ pub fn as_set(check: &Check, mistakes: BTreeMap<String, Vec<Finding>>) -> CheckR
     }
 }
 
-/// Records a result observed through Gauntlet's nginx, unless a setting that it does not implement could change it.
+/// Records a result that was observed through Gauntlet's nginx. The check is recorded as skipped if a setting that this
+/// nginx does not implement could change the result.
 pub fn record(ctx: &ResultContext, ingress: Owner<'_>, result: CheckResult) {
     let settings = left_out::affecting(ctx.deployed_objects(), ingress, result.check.id.name());
     ctx.record(qualified(result, "the ingress controller", settings));

@@ -1,6 +1,7 @@
-//! `ingress.routes`: every route of every Ingress is requested through the deployment's own controller, or else through
-//! an nginx in place of the cluster's. A pod must answer, and WebSockets must stay open where the contract says so.
-//! Certificates and annotations must work as configured.
+//! `ingress.routes`: requests every route of every Ingress. The requests go through the deployment's own controller if
+//! it has one, and otherwise through an nginx that Gauntlet runs in place of the cluster's controller. A pod must
+//! answer, and WebSockets must stay open where the contract says so. Certificates and annotations must work as
+//! configured.
 
 use super::answers::{OtherStatus, SilentRoutes, silent, undeclared};
 use super::kinds::{ROUTES_ANSWER, SLOW_RESPONSE_ARRIVES, WEBSOCKET_STAYS};
@@ -150,8 +151,8 @@ impl IngressRoutes {
     }
 }
 
-/// Requests the routes that a controller of the deployment serves, and takes them out of `routes`.
-/// Returns whether there were any. Routes that lead nowhere stay, and are reported like others.
+/// Requests the routes that the deployment's own controller serves, and removes them from `routes`. Returns whether
+/// there were any. Routes without a valid backend remain in `routes`, so that they are reported as usual.
 async fn through_own_controller(ctx: &InspectionContext, routes: &mut Vec<Route>) -> Result<bool, Error> {
     let controller_endpoints: Vec<Endpoint> =
         ctx.endpoints.iter().filter(|endpoint| endpoint.entrance.is_some()).cloned().collect();
@@ -172,7 +173,8 @@ async fn through_own_controller(ctx: &InspectionContext, routes: &mut Vec<Route>
 
 /// Fails the promises about Ingresses that have no route.
 fn record_absent(ctx: &InspectionContext, routes: &[Route]) {
-    // A route that its own Ingress's entry describes cannot also satisfy the entry of a missing Ingress.
+    // A contract entry may match an Ingress of another name. But a route that is already described by the entry with
+    // its own Ingress's name must not also satisfy the entry of a missing Ingress.
     let is_described = |route: &Route| {
         let entries = ctx.overlay_contract().ingresses().filter(|entry| entry.name.value == route.ingress);
         let entries = entries.filter(|entry| entry.host.is_none() || entry.host == route.host);

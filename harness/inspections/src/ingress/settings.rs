@@ -99,7 +99,8 @@ fn load(ctx: &ResultContext, route: &Route) -> Option<u32> {
     rate::load(asked, route.host.as_deref()?)
 }
 
-/// The annotations of an Ingress, overridden by the contract's where they do not match.
+/// The intended annotations of an Ingress: the `deployed` ones, except that a `promised` value from the contract
+/// replaces a deployed value that is missing or does not match it.
 fn wanted<'a>(deployed: &Annotations, promised: impl Iterator<Item = (&'a String, &'a String)>) -> Annotations {
     let mut wanted = deployed.clone();
     for (name, value) in promised {
@@ -231,7 +232,8 @@ fn by_ingress(judged: Vec<(&Host, Option<Vec<Finding>>)>) -> BTreeMap<Owner<'_>,
     found
 }
 
-/// Certificates that the run generated are judged only if the contract promises TLS for the Ingress.
+/// Whether to judge the certificate of a host. A host that no `tls` entry names is judged only if the contract promises
+/// TLS for that host. A certificate that the run generated is judged only if the contract promises TLS for the Ingress.
 pub fn is_judged(ctx: &ResultContext, host: &Host) -> bool {
     let deployment = ctx.overlay_contract();
     let mut promised = entries(ctx, host.owner()).into_iter().filter(|entry| entry.tls.is_some());
@@ -239,7 +241,8 @@ pub fn is_judged(ctx: &ResultContext, host: &Host) -> bool {
         return promised.any(|entry| entry.host.as_deref() == Some(host.name.as_str()));
     }
     let is_generated = deployment.certificates().any(|made| host.secrets.contains(&made.secret.value));
-    // Gauntlet issues a certificate for the contract's hosts, and not for all that a rule with a wildcard serves.
+    // A generated certificate covers only the contract's hosts. So a wildcard host is judged only if the contract names
+    // that very wildcard.
     !is_generated || promised.any(|entry| !host.name.starts_with('*') || entry.host.as_ref() == Some(&host.name))
 }
 

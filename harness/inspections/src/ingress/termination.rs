@@ -128,7 +128,8 @@ async fn read(ctx: &ResultContext, host: &Host, name: &str) -> Served {
     let api: Api<Secret> = Api::namespaced(ctx.access().client.clone(), &host.namespace);
     let data = match api.get_opt(name).await {
         Ok(Some(secret)) => secret.data.unwrap_or_default(),
-        // cert-manager or an operator may create an absent Secret, but not where the contract names another one.
+        // cert-manager or an operator may create an absent Secret in production. But if the contract names a different
+        // Secret for this host, assume that nothing creates this one.
         Ok(None) if promised(ctx, host).is_some_and(|promised| promised != name) => return Served::Default,
         Ok(None) | Err(_) => return Served::Unknown,
     };

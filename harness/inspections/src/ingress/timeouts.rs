@@ -1,4 +1,4 @@
-//! Proxy timeouts: whether nginx has those that an Ingress sets, on each route. Pure.
+//! Proxy timeouts: checks that, on each route, nginx has the timeouts that the Ingress sets. Pure.
 //!
 //! ingress-nginx accepts a number of seconds without a unit, and ignores everything else.
 
@@ -47,7 +47,7 @@ pub fn mistakes<'a>(wanted: &Annotations, setting: impl Fn(&str) -> Option<&'a s
     differing.collect()
 }
 
-/// Whether a WebSocket may be silent for so many seconds. `setting` as for [`mistakes`].
+/// Whether nginx lets a WebSocket stay idle for `seconds`. `setting` returns nginx's value of a directive on the route.
 pub fn outlasts<'a>(seconds: u64, setting: impl Fn(&str) -> Option<&'a str>) -> bool {
     // The send timeout applies only while data is being sent.
     let time = setting("proxy_read_timeout").and_then(|time| time.strip_suffix('s')?.parse::<u64>().ok());

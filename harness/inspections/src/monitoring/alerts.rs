@@ -79,7 +79,8 @@ impl Judge<'_> {
         seen.map(Some).map_err(|late| Error::harness(late.to_string()))
     }
 
-    /// Replays the cause of each alert. The labels of `targets` lack what a left-out relabeling would have set.
+    /// Replays the cause of each alert. If a relabeling was left out, `targets` lack the labels that it would have set,
+    /// so a failed replay may be skipped instead.
     pub async fn replay_alerts(&self, rules: &Value, targets: Option<&Value>) -> Result<(), Error> {
         for alert in &self.monitoring.alerts {
             let check = self.check(ALERT_WAITS, &alert.name);
@@ -105,7 +106,7 @@ impl Judge<'_> {
                 has_answered.store(true, Ordering::Relaxed);
                 match severity(&delivered, alert) {
                     Some(severity) if severity == alert.severity => Ok(()),
-                    // Another rule of the same name may follow.
+                    // Keep polling: another rule with the same name may still fire with the promised severity.
                     Some(severity) => {
                         Err(format!("its severity is {}", other_severity.get_or_init(|| severity.to_owned())))
                     }

@@ -41,9 +41,9 @@ pub fn examples(alert: &Alert) -> Option<Vec<Example>> {
     Some(names.into_iter().map(example).collect())
 }
 
-/// A counter that grows slightly slower, and then slightly faster, than the limit on its `rate` or `increase`. The
-/// counter from [`examples`] grows so fast that the alert's wait begins at once, so it would also exceed a limit that
-/// is far too high.
+/// An example counter that first grows slightly slower, and then slightly faster, than the alert's threshold for its
+/// `rate` or `increase`. This tests the threshold itself. The counter from [`examples`] cannot do that: it grows so
+/// fast that it would also exceed a threshold that is far too high.
 pub fn near_limit(alert: &Alert) -> Option<Example> {
     let (left, operator, right) = comparison(&alert.expression).filter(|_| alert.fires_when.is_empty())?;
     let limit =

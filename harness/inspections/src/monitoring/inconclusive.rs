@@ -74,7 +74,7 @@ impl LeftOutRelabelings {
         }
     }
 
-    /// The words of an expression and of the recording rules that it reads, directly or through later ones.
+    /// The words of an expression, and of all recording rules that it reads, directly or through other recording rules.
     fn words_behind<'a>(&'a self, expression: &'a str) -> BTreeSet<&'a str> {
         let mut found: BTreeSet<&str> = words(expression).collect();
         for (name, recorded) in self.recorded.iter().rev() {

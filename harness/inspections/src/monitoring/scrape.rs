@@ -244,11 +244,12 @@ struct Found {
     has_answers: bool,
 }
 
-/// The result for the scrapes of one monitor. If rules were left out, the check is skipped after a success, and also
-/// after the failure of a target that those rules might have dropped or redirected.
+/// The result for the scrapes of one monitor. If relabeling rules were left out, a success proves nothing, so the check
+/// is skipped. A failure is skipped too if those rules might have dropped or redirected the failing target.
 fn scraped(check: &Check, failure: Option<Finding>, found: Found, left_out: &[LeftOut]) -> CheckResult {
     let may_be_caused = left_out.iter().any(|rule| match rule.changes {
-        // If no target answers, a filter could only leave failing targets or none, so it is not the cause.
+        // If no target answers, the check would fail with the left-out filter too: it would leave only failing targets,
+        // or none.
         Changes::Targets => found.has_answers,
         Changes::Url => found.has_targets,
         Changes::Samples | Changes::Label(_) | Changes::UnknownLabels => false,

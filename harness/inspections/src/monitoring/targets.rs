@@ -221,7 +221,8 @@ fn pod_targets(monitor: &Manifest, pod: &Pod) -> Vec<Target> {
     endpoints.filter_map(endpoint_target).collect()
 }
 
-/// The scrape targets on a pod of a promised target that has no monitor.
+/// The scrape targets on `pod`, for a contract entry that finds its pods by workload or by annotations rather than
+/// through a monitor.
 pub fn without_monitor(promised: &policy::Target, pod: &Pod) -> Vec<Target> {
     let Some(address) = pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) else { return vec![] };
     let annotation = |name: &str| pod.annotations().get(&format!("prometheus.io/{name}")).map(String::as_str);

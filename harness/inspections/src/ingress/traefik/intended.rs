@@ -6,8 +6,8 @@ use gauntlet_core::duration::HumanDuration;
 use gauntlet_core::manifests::list;
 use serde_json::Value;
 
-/// The intended rate limit. The contract's is taken as a whole, since a different `period` changes what the same
-/// numbers mean.
+/// The intended rate limit: the contract's if it has one, and otherwise the deployed one. Their fields are never mixed,
+/// since a different `period` changes what the same numbers mean.
 pub fn limit(promised: &Value, deployed: &Value) -> Option<Limit> {
     let limit = [promised, deployed].into_iter().map(|spec| &spec["rateLimit"]).find(|limit| limit.is_object())?;
     let average = limit["average"].as_u64().filter(|average| *average > 0)?;
@@ -34,9 +34,9 @@ pub fn cors(promised: &Value, deployed: &Value) -> Annotations {
         (!all.is_empty()).then(|| all.join(", "))
     };
     let meant = |name: &str| headers(promised, name).or_else(|| headers(deployed, name));
-    // No example origin can be derived from a regex.
+    // Only listed origins are tested, since no example origin can be derived from a regex.
     let Some(origins) = meant("accessControlAllowOriginList") else { return Annotations::new() };
-    // Without methods there is no header for them.
+    // If no methods are configured, Traefik sends no header for them. `*` turns the comparison of methods off.
     let methods = meant("accessControlAllowMethods").unwrap_or_else(|| "*".to_owned());
     [("enable-cors", "true".to_owned()), ("cors-allow-origin", origins), ("cors-allow-methods", methods)]
         .map(|(name, value)| (name.to_owned(), value))

@@ -153,7 +153,8 @@ impl IngressRoute<'_> {
         let rule_routes: Vec<&Route> = self.rules.iter().map(|rule| &rule.route).collect();
         let mut last_seen = silent(self.ctx, self.proxy, &rule_routes).await;
         for rule in &self.rules {
-            // Traefik's own response only says that the route does not exist.
+            // For a refused rule, Traefik's response only says that the route does not exist. Report the reason for the
+            // refusal instead.
             if let RuleStatus::Refused(why) = &rule.status
                 && let Some(seen) = last_seen.get_mut(&rule.route.url())
             {
@@ -225,8 +226,9 @@ impl IngressRoute<'_> {
         }
     }
 
-    /// Exceeds the limit twice without a pause: the burst allowance masks the per-second rate, and Traefik forgets a
-    /// client that is idle for a second or two.
+    /// Checks a rate limit by exceeding it twice. The first burst uses up the burst allowance, so that the second one
+    /// tests the per-second rate. There is no pause between them, because Traefik forgets a client that is idle for a
+    /// second or two.
     async fn rate(&self, check: &Check, limit: Limit, url: &str) {
         let first = limits(self.ctx, self.proxy, check, limit, url).await;
         if first.outcome != Outcome::Passed {

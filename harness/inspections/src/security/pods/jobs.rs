@@ -136,7 +136,7 @@ fn idle_container(container: &Value, pod_security: &Value, agent_image: &str) ->
     if container["image"] == agent_image || (is_set("runAsUser") && is_set("runAsGroup")) {
         idle["image"] = json!(agent_image);
         idle["imagePullPolicy"] = json!("IfNotPresent");
-        // No `--seconds` here: the inspecting agent would mistake such a process for its own.
+        // Do not pass `--seconds`: the inspecting agent would mistake a process with that option for its own process.
         idle["args"] = json!(["idle"]);
     } else {
         idle["command"] = json!(["sleep", LIVES_FOR.to_string()]);
