@@ -32,7 +32,8 @@ pub(super) fn admits_nobody(lint: &Lint<'_, '_>, policy: &Manifest) -> Vec<(Buil
     let dead_rules = list(spec, "ingress").filter(|rule| matches_no_pod(lint, policy.namespace(), rule));
     let problems = dead_rules.filter_map(|rule| {
         let closed: Vec<Problem> = selected.iter().filter_map(|pods| closed_by(lint, rule, pods)).collect();
-        // A namespace-wide rule, such as one for monitoring, is not at fault if a few pods lack a rule of their own.
+        // A warning about a namespace-wide rule, such as one for monitoring, needs all selected pods to be closed. If
+        // only a few are closed, the cause is that they lack a rule of their own.
         let is_cause = is_specific(&spec["podSelector"]) || closed.len() == selected.len();
         closed.into_iter().find(|problem| is_cause || !problem.is_warning)
     });
@@ -52,8 +53,8 @@ pub(super) fn isolated(lint: &Lint<'_, '_>, service: &Manifest) -> Vec<(BuiltInC
     Vec::from_iter(problem.map(|problem| (ANSWERS, problem)))
 }
 
-/// Reports a port of the pods that stays closed because `rule` admits nobody. If other rules work, a rule for an
-/// additional port is usually meant for an optional client.
+/// Reports a port of the pods that stays closed because `rule` admits nobody. If other rules do admit clients, only the
+/// pods' first port or a misspelt peer is reported: a rule for a further port is usually for an optional client.
 fn closed_by<'a>(lint: &Lint<'a, '_>, rule: &Value, pods: &Pods<'a>) -> Option<Problem> {
     let mut working_rules = lint.ingress_rules(pods)?;
     working_rules.retain(|other| !matches_no_pod(lint, pods.namespace, other));

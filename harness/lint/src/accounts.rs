@@ -1,4 +1,5 @@
-//! ServiceAccounts that have roles and are named after a workload, which runs without them.
+//! Finds a ServiceAccount that has roles but is unused, while a workload that is named after it runs as the default
+//! ServiceAccount.
 
 use super::{Lint, Problem, is_named_after};
 use gauntlet_core::built_in_check::{BuiltInCheck, REFERS};

@@ -67,8 +67,8 @@ impl<'a> Lint<'a, '_> {
         found
     }
 
-    /// Whether the autoscaler's missing target leaves a workload unscaled. The intended workload has a similar name, or
-    /// leaves its replica count to an autoscaler.
+    /// Whether some workload has no autoscaler because this autoscaler's `target` does not exist. A workload counts as
+    /// the intended target if it has a similar name, or if it sets no replica count.
     fn is_unscaled(&self, scaler: &Manifest, target: &str) -> bool {
         let is_intended_target = |workload: &Workload<'a>| {
             workload.name == scaler.name()

@@ -42,8 +42,9 @@ impl<'a> Lint<'a, '_> {
         problems.map(|problem| (ANSWERS, problem)).collect()
     }
 
-    /// Reports a target port that neither the pods nor their ConfigMaps mention, if no Service uses the port that was
-    /// probably meant. That is the pods' only port, or a port with the name or number of the Service's port.
+    /// Reports a Service whose target port is probably wrong. Two things must hold: neither the pods nor their
+    /// ConfigMaps mention the target port, and the pods declare a likelier port to which no Service sends. A port is
+    /// likelier if it is the pods' only port, or if it has the name or number of the Service's port.
     fn other_port(&self, spec: &Value, selected: &[&Workload<'a>], port: u16) -> Option<Problem> {
         let mentions_port = |workload: &&Workload<'a>| {
             let needs = workload.needs();
@@ -84,7 +85,8 @@ fn other_release(service: &Manifest, selected: &[&Workload<'_>]) -> Option<Probl
         let release_of = |workload: &Workload<'_>| {
             release_label(workload.manifest).or_else(|| workload.labels().get(label).map(|value| (*value).to_owned()))
         };
-        // On pods alone, `release` often tells a canary from the stable version.
+        // Do not take the Service's release from a workload's `release` label: if only pods have that label, it often
+        // distinguishes a canary from the stable version.
         let same_name = selected.iter().find(|workload| workload.name == service.name() && label == RELEASE_LABELS[0]);
         let service_release = release_label(service).or_else(|| release_of(same_name?))?;
         let releases = || selected.iter().filter_map(|workload| Some((kind_and_name(workload), release_of(workload)?)));

@@ -166,8 +166,8 @@ impl<'a> Lint<'a, '_> {
         let policies =
             || self.manifests.by_kind("NetworkPolicy").filter(|policy| namespaces.contains(&policy.namespace()));
         let creator = self.creator(Wanted::named("NetworkPolicy", caller.namespace, caller.name));
-        // Most deployment tools may create policies, so that permission alone does not suggest that one is created
-        // here.
+        // The denial is uncertain if something may create another policy. A role that merely permits this is ignored,
+        // since most deployment tools have that permission.
         if policies().any(tells_pods_apart) || !matches!(creator, None | Some(Creator::Role { .. })) {
             return false;
         }
@@ -190,7 +190,7 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// Whether a policy has labels that differ among the pods of a StatefulSet.
+/// Whether a policy selects by labels that differ among the pods of a StatefulSet.
 pub(super) fn tells_pods_apart(policy: &Manifest) -> bool {
     let text = policy.object["spec"].to_string();
     SET_BY_CONTROLLERS[..2].iter().any(|prefix| text.contains(prefix))

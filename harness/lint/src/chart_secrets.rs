@@ -49,8 +49,9 @@ fn may_request_secret(manifest: &Manifest, name: &str) -> bool {
     }
 }
 
-/// Whether the name, or a template with the same ending, appears under a key that refers to Secrets.
-/// `is_under_secret_key` is whether `value` itself is already under such a key.
+/// Whether `value` has the Secret's name under a key that refers to Secrets, such as `existingSecret`. A template with
+/// the same ending, such as `{{ .Release.Name }}-auth`, also counts as the name. `is_under_secret_key` is whether
+/// `value` itself is already under such a key.
 fn names_secret(value: &Value, name: &str, is_under_secret_key: bool) -> bool {
     let is_secret_key = |key: &str| ["secret", "exist"].iter().any(|word| key.to_lowercase().contains(word));
     match value {

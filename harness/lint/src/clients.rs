@@ -11,7 +11,8 @@ use serde_json::Value;
 const FORWARDERS: [&str; 6] = ["Ingress", "Route", "VirtualService", "HTTPProxy", "WebhookConfiguration", "APIService"];
 
 impl<'a> Lint<'a, '_> {
-    /// An object that forwards to the Service or has its address, such as `Ingress web`. `port` is one of its ports.
+    /// Finds an object that forwards to the Service or has its address, such as `Ingress web`. If `port` is given, only
+    /// clients of that port of the Service count.
     pub(super) fn client(&self, service: &Manifest, port: Option<&Value>) -> Option<String> {
         let calls = |workload: &&Workload<'a>| {
             let is_call_to_service = |mention: &Mention| {

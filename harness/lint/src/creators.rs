@@ -1,5 +1,5 @@
-//! Finds what may create an object that the manifests lack, such as an operator. A creator exempts only references to
-//! the kinds, namespaces and names that it could create.
+//! Finds what may create an object that the manifests lack, such as an operator. A reference to a missing object is
+//! left unchecked only if such a creator could create an object of that kind, namespace and name.
 
 use super::{Lint, has_any, rules_for, siblings};
 use gauntlet_core::manifests::autoscaler::KEDA;
@@ -9,7 +9,7 @@ use gauntlet_core::manifests::{Manifest, custom, is_of_kubernetes, list};
 use serde::Serialize;
 use serde_json::Value;
 
-/// Why a reference to something that the manifests lack may be right.
+/// Something that may supply an object that the manifests refer to but lack.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum Creator {
@@ -164,8 +164,8 @@ impl<'a> Lint<'a, '_> {
                 || subject["name"].as_str().is_some_and(|name| name.starts_with("system:serviceaccount"))
         };
         let role_bindings = self.manifests.by_kind("RoleBinding").filter(|binding| binding.namespace() == namespace);
-        // When a whole cluster is linted, some controller may always create anything, so a ClusterRoleBinding counts
-        // only if one of its subjects is in this namespace.
+        // When a whole cluster is linted, there is always some controller that may create anything. So a
+        // ClusterRoleBinding then counts only if one of its subjects is in this namespace.
         let is_relevant = |binding: &&Manifest| {
             self.unread.is_none() || list(&binding.object, "subjects").any(|subject| subject["namespace"] == namespace)
         };

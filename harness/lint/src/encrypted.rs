@@ -1,4 +1,4 @@
-//! Objects that SOPS has encrypted. Each is listed as not checked, and no finding follows from ciphertext.
+//! Handles objects that SOPS has encrypted. They are listed as unchecked, and ciphertext never causes a finding.
 
 use super::{Findings, LintFinding, Problem};
 use gauntlet_core::built_in_check::ACCEPTED;
@@ -10,7 +10,8 @@ findings! {
     EncryptedFields = "encrypted-fields" => "all of it, since SOPS has encrypted more than its values";
 }
 
-/// Lists each encrypted object as unchecked. Drops the findings of objects in which more than the values is encrypted.
+/// Lists each encrypted object as unchecked. If SOPS has also encrypted fields that lint needs to read, and not only
+/// the object's data values, the object's findings are dropped.
 pub(super) fn set_aside<'a>(manifests: &'a [Manifest], mut found: Findings<'a>) -> Findings<'a> {
     for manifest in manifests.iter().filter(|manifest| sops::has_ciphertext(&manifest.object)) {
         let problem = if sops::is_unreadable(&manifest.object) {

@@ -416,7 +416,8 @@ impl<'a, 'm> Lint<'a, 'm> {
         problem.unless(self.creator(Wanted::named(kind, from.namespace(), name)))
     }
 
-    /// A reference to a missing Service that states its namespace. `shown` is its name in the message.
+    /// The problem for a reference to a missing Service, if the reference states the Service's namespace. `shown` is
+    /// the Service's name in the message.
     fn missing_service(&self, reference: Reference, namespace: &str, name: &str, shown: &str) -> Problem {
         let problem = missing_object(reference, format!("Service {shown}"), None);
         problem.unless(self.creator(Wanted::named("Service", namespace, name)))

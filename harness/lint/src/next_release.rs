@@ -34,7 +34,8 @@ pub(super) fn frozen_versions(workload: &Workload<'_>) -> Vec<(BuiltInCheck, Pro
         let label =
             VERSION_LABELS.into_iter().find(|label| labels[*label].as_str().is_some_and(changes_with_release))?;
         let finding = VersionInImmutableField { field: field.to_owned(), label: label.to_owned() };
-        // Unless the label follows the chart's version, its value may have been pinned to avoid this problem.
+        // This is an error only if the label evidently follows the chart's version. Otherwise its value may have been
+        // pinned to avoid this problem.
         let workload_labels = &workload.manifest.object["metadata"]["labels"];
         let follows_chart = workload_labels[label] == labels[label]
             && (workload_labels["app.kubernetes.io/managed-by"] == "Helm" || workload_labels["heritage"] == "Helm");

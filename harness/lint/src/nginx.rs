@@ -62,7 +62,8 @@ pub fn credentials(ingress: &Manifest) -> Result<Option<&str>, Finding> {
     match secret.split_once('/') {
         None => Ok(Some(secret)),
         Some((namespace, name)) if namespace == ingress.namespace() => Ok(Some(name)),
-        // The controller's `allow-cross-namespace-resources` decides.
+        // The Secret is in another namespace. Whether that works depends on the controller's setting
+        // `allow-cross-namespace-resources`.
         Some(_) => Ok(None),
     }
 }

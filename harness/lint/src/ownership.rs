@@ -1,5 +1,6 @@
-//! PVCs to which a container without root cannot write. A new disk belongs to root, while the directories that
-//! local provisioners hand out, like those of an embedded cluster, are open to all. So no run shows this error.
+//! Finds PVCs that a non-root container cannot write to, because a newly provisioned disk belongs to root. A run does
+//! not show this error: local provisioners, such as the embedded cluster's, hand out directories that anyone can write
+//! to.
 
 use super::{Lint, Problem};
 use gauntlet_core::built_in_check::{BuiltInCheck, STARTS};

@@ -114,7 +114,8 @@ impl<'a> Lint<'a, '_> {
         }
     }
 
-    /// Port names in a policy that no container declares, in its own pods or in their egress targets.
+    /// Reports port names in a policy that no container declares. Names in ingress rules are looked up in the pods that
+    /// the policy selects, and names in egress rules in the rule's target pods.
     fn unknown_ports(&self, policy: &Manifest, pods: &[&Pods<'a>]) -> Vec<Problem> {
         let spec = &policy.object["spec"];
         let mut problems = Vec::new();
@@ -163,7 +164,8 @@ impl<'a> Lint<'a, '_> {
         (!peers.is_empty()).then_some((peers, creator))
     }
 
-    /// A Service that policies block. If one of the policies has an error, only that is reported.
+    /// Reports a Service that NetworkPolicies block. Reports nothing if one of those policies has an error of its own,
+    /// since that error is reported instead.
     pub(super) fn admission(&self, service: &'a Manifest) -> Vec<(BuiltInCheck, Problem)> {
         let selector = json!({"matchLabels": service.object["spec"]["selector"]});
         let pods = self.selected(service.namespace(), &selector);
@@ -258,7 +260,7 @@ impl<'a> Lint<'a, '_> {
 
     /// The ingress rules for the pods; `None` if no policy isolates them.
     pub(super) fn ingress_rules(&self, pods: &Pods<'a>) -> Option<Vec<&Value>> {
-        // Pods that replace a host outside the cluster are exempt.
+        // Policies do not isolate pods that stand in for an external host, since they would not apply to the real host.
         let mut replacements = replacement::services(self.manifests).into_iter();
         if replacements.any(|replacement| {
             replacement.namespace() == pods.namespace

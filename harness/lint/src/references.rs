@@ -127,7 +127,8 @@ impl<'a> Lint<'a, '_> {
         let name = role["name"].as_str().filter(|_| role["kind"] == "Role");
         let missing = name.filter(|name| !self.manifests.has("Role", binding.namespace(), name));
         let Some(name) = missing else { return vec![] };
-        // Permissions are lost if the role exists under another name or in another scope, and nothing binds it.
+        // This is an error only if permissions are evidently lost: the intended role exists under another name or in
+        // another scope, and nothing binds it.
         let roles = self
             .manifests
             .by_kind("Role")

@@ -18,7 +18,8 @@ findings! {
 }
 
 impl<'a> Lint<'a, '_> {
-    /// The problem of an object whose selector matches no pods of the manifests; `None` if it will, once they run.
+    /// Reports an object whose selector matches no pods of the manifests. `None` if the selector uses a role label that
+    /// Patroni sets at run time.
     pub(super) fn selects_none(&self, from: &Manifest, selector: &Value) -> Option<(BuiltInCheck, Problem)> {
         let namespace = from.namespace();
         if self.is_of_role(namespace, selector) {

@@ -1,4 +1,5 @@
-//! What the other applications of a cluster may supply, beyond the objects that are known of them.
+//! Guesses whether another application of the cluster supplies a missing object, if that application could not be read
+//! in full.
 
 use super::Lint;
 use gauntlet_core::manifests::{Manifest, Manifests, is_of_kubernetes, list};
@@ -11,7 +12,8 @@ pub struct Unread {
     application: String,
     /// The namespace of the application's objects. `None` if they may be in any namespace.
     namespace: Option<String>,
-    /// The names that its objects may be named after: the application, its release, its chart or a remote base.
+    /// The names after which the application's objects may be named: the name of the application itself, of its
+    /// release, of its chart or of a remote base.
     stems: BTreeSet<String>,
     /// The strings in its values and local files.
     mentioned: BTreeSet<String>,
@@ -20,7 +22,7 @@ pub struct Unread {
     has_any_name: bool,
 }
 
-/// The keys whose values begin the names of a chart's objects.
+/// The keys whose values are used as prefixes in the names of a chart's objects.
 const STEMS: [&str; 4] = ["chart", "releaseName", "nameOverride", "fullnameOverride"];
 
 /// The keys by which Flux, Argo CD and kustomize name a chart.

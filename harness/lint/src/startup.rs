@@ -63,8 +63,9 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// The commands that have to succeed for the `command` and `args` of `source` to get through, each as an argv.
-/// `must_succeed` is whether the exit code of `source` matters, as for an init container or a probe.
+/// The commands, each as an argv, whose failure makes `source` hang or fail. `source` is a container or a probe's
+/// action, with its `command` and `args`. `must_succeed` is whether the exit code of `source` matters, as for an init
+/// container or a probe.
 fn required_commands(source: &Value, variables: &BTreeMap<String, String>, must_succeed: bool) -> Vec<Vec<String>> {
     let argv: Vec<&str> = arguments(source).collect();
     let Some(script) = shell::script(&argv) else {

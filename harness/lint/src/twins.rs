@@ -32,7 +32,7 @@ pub fn identity(manifest: &Manifest) -> Option<[&str; 4]> {
     (is_exclusive && !manifest.name().is_empty()).then_some(id)
 }
 
-/// The last definition of each object, and the definitions that those replace.
+/// Splits the manifests into the last definition of each object, and the earlier definitions that are overwritten.
 pub fn split(manifests: Vec<Manifest>) -> (Vec<Manifest>, Vec<Manifest>) {
     let mut seen = BTreeSet::new();
     let mut is_last: Vec<bool> =
@@ -45,7 +45,8 @@ pub fn findings(manifests: &[Manifest]) -> Vec<LintFinding<'_>> {
     by_object(manifests).filter_map(|definitions| finding(&definitions)).collect()
 }
 
-/// The objects that [`findings()`] needs in order to return the same result.
+/// All definitions of the objects whose definitions differ. [`findings()`] returns the same result for these as for all
+/// manifests.
 pub fn definitions(manifests: &[Manifest]) -> Vec<Value> {
     by_object(manifests)
         .filter(|all| finding(all).is_some())

@@ -57,7 +57,7 @@ pub(super) fn unused(lint: &Lint<'_, '_>, pvc: &Manifest) -> Vec<(BuiltInCheck, 
     Vec::from_iter(workload.map(|workload| (KEEPS_DATA, Problem::warning(workload.clone(), NotUsed { workload }))))
 }
 
-/// Whether a field that is about PVCs has this name, at any depth: in a pod template, or in a custom resource.
+/// Whether a field such as `claimName` has the value `name`, at any depth of a pod template or a custom resource.
 fn names_pvc(value: &Value, name: &str) -> bool {
     let mut fields = nested(value).filter_map(Value::as_object).flatten();
     fields.any(|(key, field)| *field == *name && ["claim", "pvc"].iter().any(|word| key.to_lowercase().contains(word)))

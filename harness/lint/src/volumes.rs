@@ -102,7 +102,7 @@ impl<'a> Lint<'a, '_> {
     }
 }
 
-/// Whether the pods of a workload name their node, or must join other pods on theirs.
+/// Whether the pods of a workload are tied to one node, either by the node's name or by a required pod affinity.
 pub(super) fn stays_on_a_node(workload: &Workload<'_>) -> bool {
     let spec = workload.spec();
     let required = |kind: &str| &spec["affinity"][kind]["requiredDuringSchedulingIgnoredDuringExecution"];

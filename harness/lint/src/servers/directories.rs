@@ -1,5 +1,5 @@
-//! Two servers on one data directory. A lock file with a process id does not protect it, since each container counts
-//! its own processes; with a real lock the second server never starts.
+//! Finds two servers that use the same data directory. A lock file with a process id does not protect the directory,
+//! since each container has its own process ids. With a real lock, the second server never starts.
 
 use super::Server;
 use crate::volumes::{must_spread, stays_on_a_node};
@@ -47,8 +47,8 @@ pub fn shared<'a>(lint: &Lint<'a, '_>, workload: &Workload<'a>) -> Vec<(BuiltInC
     lint.servers.iter().filter(|server| server.runs_in(workload)).filter_map(problem).collect()
 }
 
-/// The finding if another server can use this server's directory: that of another workload, another replica, or the new
-/// pod of an update.
+/// The finding if a second server can use this server's directory. The second server may belong to another workload, be
+/// another replica, or be the new pod of an update.
 fn sharing(lint: &Lint<'_, '_>, server: &Server<'_>) -> Option<Finding> {
     let workload = server.container.workload;
     let own_location = location(server)?;

@@ -29,7 +29,7 @@ pub struct Needs {
     pub directory: Option<String>,
 }
 
-/// What the servers of one workload have to do with each other.
+/// How the servers of one workload relate to each other.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Siblings {
     #[default]
