@@ -1,5 +1,5 @@
-//! Test programs whose tests need something that a machine may lack: root, Docker, an installed program. Where it is
-//! missing, a test is reported as *ignored*, with the reason, and never as passed.
+//! A harness for tests that need something that a machine may lack: root, Docker, or an installed program. If a
+//! requirement is missing, the test is reported as *ignored*, with the reason, and never as passed.
 //!
 //! The test harness of Rust decides at compile time what is ignored. So these programs have `harness = false` in their
 //! `Cargo.toml`, and each module lists its tests. A test that is not listed is dead code, which the compiler reports.
