@@ -12,7 +12,8 @@ pub enum Manager {
     Apt,
 }
 
-/// Debian's names that differ elsewhere, with those for dnf, zypper, pacman and apk. Empty where none is known.
+/// The Debian packages that have other names on other distributions, each with its names for dnf, zypper, pacman and
+/// apk. A name is empty if no such package is known.
 const PACKAGE_NAMES: [(&str, [&str; 4]); 16] = [
     ("awscli", ["awscli2", "aws-cli", "aws-cli", "aws-cli"]),
     ("busybox-static", ["busybox", "busybox-static", "busybox", "busybox-static"]),

@@ -1,4 +1,4 @@
-//! The versions in what programs report.
+//! Asks programs for their versions, and parses the answers.
 
 use std::path::Path;
 use std::time::Duration;

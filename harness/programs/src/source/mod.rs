@@ -10,7 +10,7 @@ use gauntlet_core::error::WithContext;
 use std::path::Path;
 use tokio::process::Command;
 
-/// Runs a package client to its end. The error has its last line.
+/// Runs a package manager's command to completion. If it fails, the error has the last lines of its output.
 async fn run(command: &mut Command) -> Result<(), Error> {
     let program = command.as_std().get_program().display().to_string();
     let output = command.stdin(std::process::Stdio::null()).kill_on_drop(true).output().await;

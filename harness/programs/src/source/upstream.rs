@@ -134,7 +134,8 @@ pub(crate) mod tests {
         serving_after(None, file, content, signed).await
     }
 
-    /// As [`serving`]. With a `pause` in seconds, the first request and every second one after it are asked to wait.
+    /// Like [`serving`]. If `pause` is given, the mirror answers the first, third, fifth request and so on by asking
+    /// the client to retry after that many seconds.
     pub async fn serving_after(
         pause: Option<u32>,
         file: &str,
