@@ -114,7 +114,8 @@ fn words(name: &str) -> Vec<String> {
     spaced.split_whitespace().map(str::to_owned).collect()
 }
 
-/// The names of a namespace's Services and pods, and of the pod itself.
+/// The DNS names for a certificate that any pod of the namespace may present: the names of the namespace's Services and
+/// pods, and `localhost`.
 pub fn dns_names(manifests: &Manifests<'_>, namespace: &str) -> BTreeSet<String> {
     let services = manifests.by_kind("Service").filter(|service| service.namespace() == namespace);
     let mut hosts: Vec<String> =

@@ -1,4 +1,5 @@
-//! Tests that no value in a manifest makes the functions panic that read manifests before the API has validated them.
+//! Some functions read manifests before the API server has validated them. Tests that no value in a manifest makes
+//! these functions panic.
 
 use crate::{Model, Source, propose};
 use gauntlet_core::contract::model::LoadRestrictor;

@@ -14,8 +14,9 @@ use gauntlet_core::manifests::{Manifest, Manifests};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Adds a listener for each of the images with these `names`, on every port that its workloads serve. A misspelt
-/// official image gets none: it would run here and nowhere else. Returns a remark on what the listeners hide.
+/// Adds a stub for each image in `names`. The stub listens on every port that the image's workloads serve. A misspelt
+/// official image gets no stub, since the deployment would then start here but on no real cluster. Returns a remark on
+/// the behaviour that the stubs leave untested.
 pub fn add_stubs(contract: &mut Contract, objects: &[Value], names: &BTreeSet<&str>) -> Option<Finding> {
     let manifests = Manifest::rendered(objects);
     let manifests = Manifests::new(&manifests);

@@ -116,7 +116,8 @@ fn used_secrets<'a>(manifests: &Manifests<'a>) -> Uses<'a> {
     used
 }
 
-/// Secrets that a PostgreSQL server reads whole and that must hold its password, since nothing else does.
+/// The Secrets that a PostgreSQL container imports with `envFrom`, if nothing else sets its password. The password must
+/// then be in one of these Secrets.
 fn with_postgres_password<'a>(manifests: &Manifests<'a>, workload: &Workload<'a>) -> Vec<NamespacedName<'a>> {
     let lacks_password = |container: &&Value| {
         container["image"].as_str().is_some_and(|image| short_name(image) == "postgres")

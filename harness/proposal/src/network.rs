@@ -1,5 +1,5 @@
-//! NetworkPolicies as rows of a table. A contract must not be derived from the policies under test,
-//! so no row counts until a person has checked it against the documentation.
+//! Proposes the contract's network table from the NetworkPolicies. A table that is derived from the policies cannot
+//! test those same policies, so a row affects the verdict only after a person has checked it against the documentation.
 
 mod parties;
 mod peers;
@@ -19,7 +19,7 @@ use std::fmt::Write as _;
 pub struct Proposed {
     restricted_ingress: BTreeSet<String>,
     restricted_egress: BTreeSet<String>,
-    /// Parties that are not in the manifests.
+    /// The sources and destinations of traffic that policies name, but that are not in the manifests.
     peers: Peers,
     ingress: Vec<Row>,
     egress: Vec<Row>,

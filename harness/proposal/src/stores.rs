@@ -101,7 +101,8 @@ pub fn infer_stores(contract: &mut Contract, manifests: &Manifests<'_>, sections
     Ok(())
 }
 
-/// Gives a store the default failover or consensus objective, under the built-in check that it keeps serving.
+/// Gives a store the default failover or consensus objective. The objective's promise is the built-in check that the
+/// store keeps serving.
 ///
 /// # Errors
 /// The limits are not those of such an objective.

@@ -1,5 +1,6 @@
-//! Generates the values that are encrypted or in a vault. A Secret with the same keys takes the place of each
-//! [source](SecretSource), also beside its operator: that would lack the private key or the vault.
+//! Generates the values that are hidden, that is, encrypted or kept in a vault. Each [source](SecretSource) of a
+//! Secret, such as a SealedSecret, is replaced by a plain Secret with the same keys. This happens even if the source's
+//! operator is deployed, since the operator would lack the private key or the vault.
 
 use super::Model;
 use super::secrets::{certificate, files_read, read, tls_keys};
@@ -135,7 +136,8 @@ fn add_certificate(
     Ok(())
 }
 
-/// Chooses one form for each hidden value, even if several Secrets share the value. A password fits most uses.
+/// Chooses the form of the generated value for each hidden value. A value that several Secrets share gets only one
+/// form. If their forms differ, a password is preferred, since it fits most uses.
 fn values(manifests: &Manifests<'_>, sources: &[SecretSource<'_>]) -> BTreeMap<Hidden, SecretValue> {
     let mut values = BTreeMap::new();
     for source in sources {

@@ -79,8 +79,8 @@ fn without_replicas(user_contract: OverlayContract<'_>, manifests: &Manifests<'_
     (!names.is_empty()).then(|| NoReplicas { workloads: names.into_iter().collect() }.into())
 }
 
-/// Entries for CronJobs whose pods have no labels, so that their Jobs can be run.
-/// The label selects no pod of another workload.
+/// Entries for CronJobs whose pods have no labels, so that their Jobs can be run. A contract entry needs labels, so
+/// each gets `job-name`, with a value that selects no pod of another workload.
 fn unlabelled_cron_jobs(manifests: &Manifests<'_>) -> Vec<Value> {
     let mut names: BTreeSet<&str> = manifests.workloads.iter().map(|workload| workload.name).collect();
     let mut entries = Vec::new();

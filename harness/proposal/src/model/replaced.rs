@@ -1,4 +1,5 @@
-//! Adds what the replacements of hosts outside of the cluster need.
+//! Adds NetworkPolicies and remarks for replacements. A replacement is a Service in the cluster that answers in place
+//! of an external host.
 
 use super::Model;
 use gauntlet_core::findings;

@@ -62,8 +62,9 @@ pub(super) fn read(
     Ok(parse(user_contract, json!({"prerequisites": prerequisites}))?.prerequisites)
 }
 
-/// A certificate for every Service and pod of its namespace, and for the hosts that present it. Servers may read a user
-/// name from the certificate, so it also has the names that cert-manager would give it.
+/// The contract entry for a generated certificate. The certificate covers every Service and pod of its namespace, and
+/// the hosts of the Ingresses and Gateways that use the Secret. It also has the names that cert-manager would give it,
+/// since servers may read a user name from a certificate.
 pub(super) fn certificate(manifests: &Manifests<'_>, namespace: &str, secret: &str) -> Value {
     let requests = manifests.by_kind("Certificate").filter(|request| request.namespace() == namespace);
     let request = requests

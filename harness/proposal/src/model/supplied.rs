@@ -1,5 +1,5 @@
-//! Supplies what the manifests need and lack: namespaces, Secrets and classes. Leaves out what no cluster would accept
-//! without a definition.
+//! Supplies what the manifests need but lack: namespaces, Secrets, and classes such as StorageClasses. Leaves out
+//! custom resources whose CustomResourceDefinition is missing, since a cluster would reject them.
 
 use super::Model;
 use super::secrets::generate;
@@ -97,8 +97,8 @@ fn runtime_class(name: &str) -> Value {
     json!({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": name}, "handler": "runc"})
 }
 
-/// A generated StorageClass. Existing volumes are not provisioned again, so the class is safe when the manifests define
-/// volumes. PVCs may grow, since nothing is known about the class that it stands for.
+/// A generated StorageClass. It is safe even if the manifests define their own volumes, because existing volumes are
+/// not provisioned again. It allows volume expansion, since the real class may do so too.
 fn storage_class(name: &str) -> Value {
     json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": name},
         "provisioner": "gauntlet", "volumeBindingMode": "WaitForFirstConsumer", "allowVolumeExpansion": true})

@@ -12,7 +12,8 @@ pub const METADATA: &str = "metadata";
 /// The metadata service's addresses are not private, so a block that excludes only private ranges includes them.
 const METADATA_ADDRESSES: &str = "169.254.";
 
-/// A workload or named peer that a rule's peer resolves to.
+/// A source or destination of traffic in the network table: a workload of the manifests, or a peer with a name. One
+/// peer of a NetworkPolicy rule resolves to any number of parties.
 pub enum Party<'m, 'a> {
     Workload(&'m Workload<'a>),
     Named(String),

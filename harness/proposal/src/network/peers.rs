@@ -1,4 +1,5 @@
-//! Pods outside the deployment, under names that are valid in a contract and for Gauntlet's pods.
+//! Gives names to the pods outside the deployment that policies refer to. The names are valid both in a contract and as
+//! names of Gauntlet's pods.
 
 use super::super::row::Row;
 use gauntlet_core::contract::network::{self, BUILTIN_PEERS};

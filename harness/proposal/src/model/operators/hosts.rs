@@ -1,4 +1,5 @@
-//! The hosts that a workload may call. The graph of connections has only those that are certain, and reads no Secrets.
+//! Finds the hosts that a workload may call. The graph of connections is not enough for this: it has only the hosts
+//! that are certainly called, and it ignores Secrets.
 
 use gauntlet_core::address::{self, Address};
 use gauntlet_core::manifests::Manifests;

@@ -1,5 +1,6 @@
-//! What depends on custom resources whose operator is absent. No operator is known by name: a workload depends on a
-//! resource if it uses a missing object that is named after the resource or in it, or calls a workload that does.
+//! Finds the workloads that depend on a custom resource whose operator is absent. Gauntlet knows no operator by name.
+//! Instead, a workload depends on a resource if it uses a missing object whose name is derived from the resource's name
+//! or appears in the resource. A workload that calls such a workload depends on the resource too.
 //!
 //! - `hosts`: the hosts that a workload's settings name
 //! - `resource`: what an operator may create for a resource
@@ -32,7 +33,7 @@ findings! {
         /// Such as `Cluster orders`.
         resource: String,
         group: String,
-        /// The failure that this may explain.
+        /// The observed failure that the operator's absence may explain.
         seen: Option<Finding>,
     } = "operator-absent" => {
         let seen = seen.as_ref().map(|seen| format!("\n{seen}")).unwrap_or_default();
@@ -50,7 +51,7 @@ pub type Dependents = BTreeMap<Peer, OperatorAbsent>;
 #[derive(Debug, Clone, Default)]
 pub struct AbsentOperators {
     resources: Vec<Resource>,
-    /// Empty if there are no such resources.
+    /// The deployment's manifests. Empty if `resources` is empty.
     manifests: Vec<Manifest>,
     dependents: Dependents,
     /// Each workload, paired with each host that its settings name.
@@ -152,8 +153,9 @@ impl AbsentOperators {
         self.resources.iter().find(|resource| resource.may_yield(kind, namespace, name))
     }
 
-    /// The custom resource whose operator would create this Service or, if the manifests define the Service, its pods
-    /// or the target of its `externalName`.
+    /// The custom resource whose operator would provide this Service. If the manifests lack the Service, the operator
+    /// would create the Service itself. Otherwise it would create the Service's pods, or the target of its
+    /// `externalName`.
     fn server(&self, known: &Manifests<'_>, name: ServiceName<'_>) -> Option<&Resource> {
         let creator_of_service = |name: ServiceName<'_>| self.creator("Service", name.namespace, name.service);
         let Some(service) = known.by_kind("Service").find(|service| has_service_name(service, name)) else {

@@ -1,5 +1,5 @@
-//! What an operator may create for a custom resource. A match makes failures inconclusive, so names must match more
-//! closely here than for a reference that `lint` leaves unchecked.
+//! Guesses which objects an operator may create for a custom resource. A match turns failures into inconclusive
+//! results, so names must match more closely here than in `lint`, where a match only leaves a reference unchecked.
 
 use super::OperatorAbsent;
 use gauntlet_core::connections::Peer;
