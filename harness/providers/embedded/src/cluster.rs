@@ -261,7 +261,8 @@ impl Cluster for Running {
 
     async fn missed_hosts(&self, namespace: &str, pod: &str) -> Vec<String> {
         let doing = format!("cannot read which hosts {namespace}/{pod} has looked for");
-        // Missed hosts can only make a failure inconclusive. If they cannot be read, the failure is still reported.
+        // These hosts can only turn a failure into an inconclusive result. If they cannot be read, the failure is still
+        // reported.
         with_timeout(doing, self.admin().missed_hosts(namespace, pod)).await.unwrap_or_default()
     }
 
@@ -428,8 +429,8 @@ fn not_enforced(enforces_limits: bool) -> Option<String> {
     (!enforces_limits).then(|| unlimited.to_owned())
 }
 
-/// Waits until this program's file is replaced or removed. Containers that mount it cannot start then, which is not the
-/// deployment's fault.
+/// Waits until this program's file is replaced or removed. From then on, containers that mount the file cannot start,
+/// which is not the deployment's fault.
 async fn program_replaced() -> Error {
     let mut ticks = tokio::time::interval(std::time::Duration::from_millis(500));
     loop {

@@ -164,7 +164,8 @@ impl Provider for Embedded {
 
     async fn versions(&self, system: &Contract) -> Result<BTreeMap<String, String>, Error> {
         let mut versions = programs::versions(system).await;
-        // With real images, report only the cluster's own programs: the resolved images say which others run.
+        // If real images were pulled, report only the versions of the cluster's own programs. The list of resolved
+        // images already says which other programs run.
         if self.pulled.0.get().is_some_and(|pulled| !pulled.real().is_empty()) {
             versions.retain(|name, _| programs::CLUSTER.iter().any(|program| program.name == name));
         }

@@ -38,7 +38,8 @@ impl RequiredImages {
         self.replaceable.extend(names.filter(|name| is_available_locally(name)).map(str::to_owned));
     }
 
-    /// Adds the images of objects that are adapted to embedded clusters, apart from those that `entries` replace.
+    /// Adds the images of `objects`, which must already be adapted to embedded clusters. Skips the images that always
+    /// run as a stub according to `entries`.
     pub fn add(&mut self, objects: &[Value], entries: &[Entry]) {
         // An image whose entry has a `program` is still pulled: whether its stub runs depends on what is installed
         // later.
@@ -137,8 +138,8 @@ impl Pulled {
         self.images.iter().filter(|(_, pulled)| pulled.is_ok()).map(|(name, _)| name.clone()).collect()
     }
 
-    /// What a cluster runs for the images that `entries` give no stub: the image,
-    /// or with `None` its packaged program.
+    /// Maps each image name to what a cluster runs for it: the pulled image, or `None` for a packaged program. Images
+    /// that have a stub in `entries` are left out.
     pub fn for_cluster(&self, entries: &[Entry]) -> BTreeMap<String, Option<Image>> {
         let runs = |(name, pulled): (&String, &Result<Image, Failure>)| match pulled {
             Ok(image) => Some((name.clone(), Some(image.clone()))),

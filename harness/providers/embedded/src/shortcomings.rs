@@ -1,4 +1,4 @@
-//! What embedded nodes lack compared to real ones, and whether that is why a container does not start. Pure.
+//! Decides whether a container fails to start because embedded nodes lack something that real nodes have. Pure.
 
 use gauntlet_core::manifests::list;
 use gauntlet_core::{Error, Finding, findings};

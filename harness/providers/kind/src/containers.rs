@@ -111,7 +111,8 @@ pub async fn remove(docker: &Path, name: &str, still_for: Duration) -> Result<()
             empty_since = None;
             let names = found.iter().map(|container| &container.name);
             let removed = Call::new(docker, ["rm", "--force", "--volumes"], ANSWERS_WITHIN).with(names).run().await;
-            // Only the next listing counts: another process may be removing them too.
+            // An error of `docker rm` is not final, since another process may be removing the containers too. The next
+            // listing shows whether they are gone.
             if now >= deadline {
                 return Err(leftover_error(&found, removed.err()));
             }

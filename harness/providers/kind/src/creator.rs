@@ -84,7 +84,8 @@ async fn is_free_within(file: &File, lock: &Path, time_limit: Duration) -> Resul
     }
 }
 
-/// The other processes that have the file open. A recorded PID might have been reused by now.
+/// The other processes that have the file open. They are found through `/proc`, because a recorded PID might have been
+/// reused by now.
 fn holders(file: &Path) -> Result<Vec<Pid>, Error> {
     let doing = || format!("cannot find the processes that hold {}", file.display());
     let file = file.canonicalize().with_context(doing)?;

@@ -1,8 +1,9 @@
-//! Pod metrics for autoscalers, which kind lacks. The usage that kubelets measure is written as `PodMetrics`
-//! of a custom resource, which the autoscaler's controller reads as it would those of a metrics server.
-//! A simulated load replaces it.
+//! Provides the pod metrics that autoscalers need, since kind has no metrics server. The usage that kubelets measure is
+//! written to custom resources of the kind `PodMetrics`, which the autoscaler's controller reads as if they came from a
+//! metrics server. While a load is simulated, the simulated usage replaces the measured usage.
 //!
-//! Nothing is installed until the cluster has an autoscaler, or if the deployment brings its own metrics server.
+//! The custom resource is installed only once the cluster has an autoscaler, and never if the deployment brings its own
+//! metrics server.
 
 use async_trait::async_trait;
 use futures::future::join_all;
