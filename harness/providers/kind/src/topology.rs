@@ -1,4 +1,5 @@
-//! A cluster's kind configuration: its nodes and their images. Either bundled or from the user's file.
+//! Builds the kind configuration of a cluster, which lists its nodes and their images. The configuration is based on
+//! the user's file, or else on a bundled file.
 
 use crate::programs::Version;
 use gauntlet_cluster::render::version_in;
@@ -48,7 +49,7 @@ pub struct Topology {
     config: Value,
     /// Whether the run decides the number of worker nodes.
     pub scales: bool,
-    /// The oldest kind that will do.
+    /// The oldest version of kind that supports the node images.
     pub oldest_kind: Version,
 }
 
@@ -107,7 +108,7 @@ fn is_worker(node: &Value) -> bool {
     node["role"] == "worker"
 }
 
-/// Leaves out workers, or repeats the last one, until there are `wanted`.
+/// Removes worker nodes, or adds copies of the last worker, until there are `wanted` workers.
 fn scale(nodes: &mut Vec<Value>, wanted: usize) {
     let mut worker_count = 0;
     nodes.retain(|node| {

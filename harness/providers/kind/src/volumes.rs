@@ -1,5 +1,6 @@
-//! The volumes that kind lacks: those that several nodes use, and those of a cloud's storage classes. They are
-//! directories of one Docker volume that every node mounts. The embedded cluster's provisioner makes them, from a pod.
+//! Provides the volumes that kind lacks: volumes that several nodes share, and volumes of a cloud's storage classes.
+//! Each is a directory in one Docker volume that every node mounts. The embedded cluster's provisioner runs in a pod
+//! and creates these directories.
 
 use crate::outage::run_docker;
 use gauntlet_cluster::access::Access;
@@ -49,7 +50,7 @@ pub async fn remove(docker: &Path, cluster: &str) -> Result<(), Error> {
 /// Starts the provisioner, and waits until it runs.
 pub async fn serve(access: &Access, run: &str, image: &str, within: Duration) -> Result<(), Error> {
     let local_namespace = Api::<Namespace>::all(access.client.clone()).get_opt(LOCAL_PROVISIONER_NAMESPACE).await;
-    // If the node image has no local-path provisioner, Gauntlet's provisioner serves that class too.
+    // If the node image has no local-path provisioner, Gauntlet's provisioner also serves the local-path class.
     let serves_local = local_namespace.with_context(|| "cannot look for kind's provisioner of volumes")?.is_none();
     apply::apply(access, run, objects(image, serves_local)).await?;
     let provisioner_is_ready = |snapshot: &Snapshot| {

@@ -17,7 +17,8 @@ const READY_WITHIN: Duration = Duration::from_secs(30);
 /// The label selector for CoreDNS and kube-dns.
 const SELECTOR: &str = "k8s-app=kube-dns";
 
-/// DNS that runs elsewhere, or whose pods the user may not list, is assumed to be running.
+/// Waits until a pod of the cluster's DNS is ready. If `kube-system` has no DNS pods, or the user may not list them,
+/// DNS is assumed to be running.
 ///
 /// # Errors
 /// DNS pods exist but none is ready, or they cannot be listed.

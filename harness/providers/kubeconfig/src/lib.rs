@@ -1,5 +1,5 @@
-//! The provider for an existing, shared cluster, reached through a kubeconfig context. The context must be named
-//! explicitly; objects of others are never changed; nodes are disturbed only with permission.
+//! The provider for an existing, shared cluster, reached through a kubeconfig context. The user must name the context
+//! explicitly. The provider never changes other users' objects, and disrupts nodes only if the user allows that.
 //!
 //! - [`permissions`]: what a run must be allowed to do
 //! - [`storage`]: whether there are volumes for the PVCs
@@ -62,8 +62,8 @@ impl Kubeconfig {
         needs.iter().copied().filter(|capability| self.node_faults || !NODE_FAULTS.contains(capability)).collect()
     }
 
-    /// The cleanup command. Not `kubectl`, which would miss objects outside the run's namespaces, and whose current
-    /// context may have changed by then.
+    /// The `gauntlet` command that cleans up after a run. A `kubectl` command would miss objects outside the run's
+    /// namespaces, and its current context may have changed by the time the user runs it.
     fn ended_by(&self) -> String {
         let file = match &self.file {
             file if *file == default_file() => String::new(),
@@ -114,7 +114,7 @@ impl Provider for Kubeconfig {
         images::replaced(objects, images, &self.agent_image)
     }
 
-    /// Only one copy of a system's namespaces can exist.
+    /// Allows only one deployment at a time, since two deployments of a system would need the same namespaces.
     fn parallelism(&self, requested: Option<usize>) -> Result<usize, Error> {
         match requested {
             None | Some(1) => Ok(1),

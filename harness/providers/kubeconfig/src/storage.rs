@@ -54,7 +54,7 @@ fn parse_kind<K: k8s_openapi::Resource + DeserializeOwned>(objects: &[&Value]) -
         .collect()
 }
 
-/// The available volumes of the cluster, and those that the system brings.
+/// Counts the cluster's available volumes and the volumes in the system's manifests, by storage class.
 fn free(existing: &[PersistentVolume], from_manifests: &[PersistentVolume]) -> Counts {
     let is_available = |volume: &&PersistentVolume| {
         volume.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Available")

@@ -1,5 +1,6 @@
-//! Checks a run's permissions before it starts, and reports all missing ones together. A missing base permission fails
-//! the run; one that only a capability needs rules out the scenarios that use that capability.
+//! Checks a run's permissions before it starts, and reports all missing ones together. The run fails if it lacks a base
+//! permission, which is one that every run needs. If it lacks a permission that only one capability needs, the
+//! scenarios that use that capability are ruled out.
 //!
 //! - [`table`]: the required verbs
 
@@ -97,7 +98,8 @@ fn denied_capabilities(
     Ok(capabilities.iter().filter_map(denial_of).collect())
 }
 
-/// One line per resource: the denied verbs and, for optional ones, the capabilities that need them.
+/// Formats the denied verbs, with one line per resource. Verbs that only some capabilities need get a separate line,
+/// which names these capabilities.
 fn gaps(
     base_needs: &BTreeSet<Need>,
     capabilities: &BTreeMap<Capability, BTreeSet<Need>>,
@@ -138,7 +140,8 @@ fn for_objects(kinds: &Discovery, objects: &[&Value]) -> BTreeSet<Need> {
     owned.chain(definitions.iter().flat_map(|definition| crd_needs(is_served(definition)))).collect()
 }
 
-/// The permissions for a CRD: one that is already served is left unchanged; a new one is created and awaited.
+/// The permissions that a run needs for a CRD in the manifests. If the cluster already serves the CRD, the run only
+/// reads it. Otherwise the run creates the CRD and waits for it.
 fn crd_needs(is_served: bool) -> Vec<Need> {
     let verbs: &[&'static str] = if is_served { &["get"] } else { &table::OWNED };
     let verbs = verbs.iter().chain(&["watch"]);

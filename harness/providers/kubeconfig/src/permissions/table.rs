@@ -1,4 +1,4 @@
-//! The verbs that a run uses: those of every run, and the extra ones of each capability.
+//! Lists the API permissions that every run needs, and the additional permissions that each capability needs.
 
 use super::Need;
 use gauntlet_core::Capability;
@@ -58,7 +58,7 @@ const DRAINS: &[Row] = &[
 /// Running the node agent on every node.
 const AGENTS: &[Row] = &[(&OWNED, "apps", "daemonsets", "")];
 
-/// Ephemeral containers in running pods, and pods beside them, owned by a ConfigMap of Gauntlet's.
+/// Adding ephemeral containers to running pods, and creating probe pods that a ConfigMap of Gauntlet owns.
 const ENTERS: &[Row] = &[
     (&["patch"], "", "pods", "ephemeralcontainers"),
     (&OWNED, "", "configmaps", ""),
