@@ -13,7 +13,7 @@ pub mod registry;
 #[cfg(test)]
 mod mutants;
 
-/// The bundled systems, with all sections.
+/// Loads the bundled systems for tests, with all sections of their contracts.
 #[cfg(test)]
 mod systems {
     pub use gauntlet_systems::*;

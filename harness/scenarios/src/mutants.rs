@@ -28,8 +28,8 @@ fn scenarios(contract: &Contract) -> Vec<&'static dyn Scenario> {
     registry::of_system(&systems::load(&contract.name).unwrap().directory).unwrap()
 }
 
-/// Whether no mutant could fail on a promise: no scenario of this system judges it, or all of its failures are
-/// expected to fail.
+/// Whether a mutant for this promise would be pointless. That is the case if no scenario of this system judges the
+/// promise, or if the contract already expects all of its checks to fail.
 fn cannot_fail(contract: &Contract, promise: &Promise) -> bool {
     let id = promise.id.value.as_str();
     let mut expected_failures = contract.expected_failures.iter().filter(|entry| entry.overlays.is_empty());
@@ -151,7 +151,7 @@ fn recordings() -> Vec<PathBuf> {
     std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()).collect()
 }
 
-/// Experiments share many checks, and one recording serves for all of them.
+/// Experiments share many checks, so each check needs a recording from only one of the experiments.
 #[test]
 fn each_check_that_a_mutant_of_the_five_main_experiments_breaks_has_a_recording() {
     const MAIN: [&str; 5] = ["drain.quorum", "redis.failover", "nats.peer-loss", "network.matrix", "backup.redis"];

@@ -1,4 +1,5 @@
-//! The list of all scenarios, and the only source of them and of their sections for the command line and the tests.
+//! Lists all built-in scenarios. The command line and the tests get the scenarios, and their sections of the contract,
+//! from here.
 
 use crate::network;
 use gauntlet_backups::{BackupJobs, OF_STORES};
@@ -125,7 +126,7 @@ mod tests {
         }
     }
 
-    /// Reports rely on this to explain why a promise was not checked.
+    /// Reports name the scenario that judges a promise, to explain why the promise was not checked.
     #[test]
     fn every_promise_of_a_bundled_system_has_a_judge() {
         let mut need_the_real_program = BTreeSet::new();

@@ -1,5 +1,5 @@
-//! Calls of a failing workload that were seen to fail: dropped by a policy, to a name or a port that does not exist,
-//! or denied by the API.
+//! Explains the failure of a workload by its calls that were seen to fail. A call fails if a NetworkPolicy drops it, if
+//! its host name or port does not exist, or if the Kubernetes API denies it.
 
 use super::fields::with_value;
 use super::suspects::FailedCheck;

@@ -52,7 +52,8 @@ pub(super) fn not_kept(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
 /// Finds applications without a persistent volume whose pod was replaced right after the lost writes.
 pub(super) fn not_passed_on(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let Some(loss) = loss::lost_writes(failed_check).filter(|_| failed_check.is_of_records()) else { return vec![] };
-    // If there is a store, only surviving earlier writes show that the application forwards records with a delay.
+    // Lost writes may be the fault of a store, if the deployment has one. The application is then suspected only if
+    // earlier writes survived, which shows that it forwards records to the store with a delay.
     if loss.others_before == 0 && failed_check.failure.deployment.stores().any(|store| !store.is_cache()) {
         return vec![];
     }
@@ -103,7 +104,7 @@ fn store_cause(failed_check: &FailedCheck<'_>, store: &Store, is_check_subject: 
     })
 }
 
-/// The cause, if the data directory did not survive this start of the container.
+/// Returns a cause if the store's data directory is not on a volume that survived this start of the container.
 fn off_volume(
     store: &str,
     directory: &str,

@@ -5,7 +5,7 @@ use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, list};
 use serde_json::Value;
 
-/// The first field outside of `metadata` whose value, as text, is accepted.
+/// Finds the first field outside of `metadata` for whose value, as text, `accepts` returns true.
 pub(super) fn with_value(manifest: &Manifest, accepts: &dyn Fn(&str) -> bool) -> Option<Field> {
     let fields = manifest.object.as_object()?.iter().filter(|(key, _)| !["metadata", "kind"].contains(&key.as_str()));
     let (path, value) = fields.into_iter().find_map(|(key, value)| find(key.clone(), value, accepts))?;

@@ -1,4 +1,5 @@
-//! Lint findings: their fields, and those that explain a drain or a Service that has failed.
+//! Uses lint findings to explain failed checks. Locates the manifest field that a finding is about, and selects the
+//! findings that may explain a failed drain or a Service that does not answer.
 
 use super::calls;
 use super::fields::{spec_field, with_value};
@@ -19,7 +20,8 @@ findings! {
     LintFindingIn { object: String, finding: Finding } = "lint-finding-in" => format!("{object}: {finding}");
 }
 
-/// For findings whose values name no field: the findings' codes, and the keys of `spec` that they are about.
+/// Maps the codes of findings to the keys of `spec` that the findings are about. Lists only findings whose values do
+/// not name a field.
 const SPEC_KEYS_BY_CODE: [(&[&str], &[&str]); 4] = [
     (&["no-eviction", "no-eviction-at-minimum", "no-quorum"], &["minAvailable", "maxUnavailable"]),
     (
@@ -97,7 +99,8 @@ pub(super) fn matching(failed_check: &FailedCheck<'_>, accepts: impl Fn(&LintFin
     found.findings.into_iter().filter(accepts).map(cause).collect()
 }
 
-/// The field that the finding names, or that has one of its values. Without one, the whole object.
+/// Finds the field that the finding names, or else a field that contains one of the finding's values. Falls back to the
+/// whole object.
 fn field_of(manifest: &Manifest, finding: &Finding) -> Field {
     if let Some((_, keys)) = SPEC_KEYS_BY_CODE.iter().find(|(codes, _)| codes.contains(&finding.code.as_str())) {
         return spec_field(manifest, keys);
@@ -122,7 +125,7 @@ fn field_of(manifest: &Manifest, finding: &Finding) -> Field {
     exact.or_else(call).unwrap_or_else(|| Field::new(manifest, ""))
 }
 
-/// The first path of a field in a message of the API.
+/// Extracts the first field path, such as `spec.selector`, from an error message of the Kubernetes API.
 pub(super) fn named_path(message: &str) -> Option<&str> {
     let mut words = message.split([' ', '"', ',', ':', '(']).map(|word| word.trim_start_matches(['[', '.']));
     words.find(|word| ["spec.", "metadata.", "data."].iter().any(|start| word.starts_with(start)))

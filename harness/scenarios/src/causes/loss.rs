@@ -1,4 +1,4 @@
-//! Which writes were lost, in relation to the fault.
+//! Describes when the lost writes were made, relative to a fault or to the restart of a container.
 
 use super::suspects::{FailedCheck, pods_of};
 use gauntlet_cluster::ready::statuses;
@@ -46,7 +46,7 @@ impl Start {
     }
 }
 
-/// Whether the moment lies between the last lost write and the next one.
+/// Whether the time `at_ms` lies between the last lost write and the write that follows it.
 pub(super) fn ends_at(loss: &Loss, at_ms: u64) -> bool {
     loss.to_ms <= at_ms + TOLERANCE_MS && loss.next_ms.is_none_or(|next| next + TOLERANCE_MS >= at_ms)
 }

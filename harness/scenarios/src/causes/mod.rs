@@ -1,5 +1,6 @@
-//! What led to a failure. Each rule reads what was observed, and says nothing unless that points to a cause. Pure.
-//! A rule that infers the cause from the manifests returns a guess, which reports call a possible cause.
+//! Finds the causes of failed checks. Each rule is a pure function that reads what was observed, and returns a cause
+//! only if the observations point to one. A rule that infers the cause from the manifests returns a guess, which
+//! reports call a possible cause.
 //!
 //! - `suspects`: the workloads and pods that a failed check is about
 //! - `fields`: finds a field by its value
@@ -48,7 +49,7 @@ const RULES: &[fn(&FailedCheck<'_>) -> Vec<Cause>] = &[
     requests::to_terminating_pods,
 ];
 
-/// One explanation for each failed check about which there is anything to say.
+/// Explains each failed check. A check is left out if it has no cause, no lost writes and no relevant logs.
 pub fn explain(failure: Failure<'_>) -> Vec<Explanation> {
     let manifests = Manifests::new(failure.manifests);
     let results = failure.observations.checks.iter().filter(|result| result.is_failed());

@@ -26,7 +26,7 @@ pub(super) fn refused(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     failed_check.manifests.all.iter().filter_map(cause_for).collect()
 }
 
-/// Where a workload that was not restarted reads the settings that have changed.
+/// Finds the field through which a workload that was not restarted refers to a changed ConfigMap or Secret.
 pub(super) fn stale(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let finding = &failed_check.result.finding;
     let object = finding.values.get("object").and_then(Value::as_str).filter(|_| finding.is::<StaleSettings>());
@@ -54,7 +54,8 @@ pub(super) fn regenerated(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     changed.filter_map(cause_for).collect()
 }
 
-/// The strategy that starts a new pod while the old one holds its volume.
+/// Finds the field that makes a new pod start while another pod holds its volume: `strategy` during an update, and
+/// `replicas` otherwise.
 pub(super) fn held_volume(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let cause = failed_check.result.finding.read::<NotStarted>().map(|not_started| not_started.cause);
     let Some(StartupCause::VolumeInUse { is_update, .. }) = cause else { return vec![] };

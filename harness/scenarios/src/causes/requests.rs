@@ -1,4 +1,4 @@
-//! Why a Service has failed requests while its pods were replaced or lost.
+//! Explains why requests to a Service failed while its pods were replaced or lost.
 
 use super::fields::{container_field, spec_field};
 use super::suspects::{FailedCheck, pods_of};
@@ -58,7 +58,8 @@ pub(super) fn without_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     failed_check.workloads.iter().filter_map(cause_for).collect()
 }
 
-/// Requests that have failed while a Service kept lost or starting pods among its endpoints.
+/// Suggests `publishNotReadyAddresses` as the cause of failed requests, since it keeps lost and starting pods among the
+/// Service's endpoints.
 pub(super) fn to_unready_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let publishes = |service: &&Manifest| service.object["spec"]["publishNotReadyAddresses"] == true;
     let service = failed_check.service.filter(publishes).filter(|_| failed_check.result.check.is(FEW_REQUESTS_FAIL));
@@ -69,7 +70,7 @@ pub(super) fn to_unready_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     service.map(cause).into_iter().collect()
 }
 
-/// Requests that have failed just as pods began to terminate.
+/// Explains requests that failed just as pods began to terminate.
 pub(super) fn to_terminating_pods(failed_check: &FailedCheck<'_>) -> Vec<Cause> {
     let result = failed_check.result;
     let finding = &failed_check.result.finding;

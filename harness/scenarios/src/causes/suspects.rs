@@ -1,4 +1,4 @@
-//! A failed check with the workloads that it is about, and what was seen of their pods.
+//! Collects the workloads that a failed check is about, with the observed states and the logs of their pods.
 
 use gauntlet_cluster::ready::is_ready;
 use gauntlet_cluster::ready::statuses;
@@ -91,7 +91,8 @@ impl<'a> FailedCheck<'a> {
         last(".previous.log").into_iter().chain(last(".log")).collect()
     }
 
-    /// Whether the check is about records, and the workload answers their requests.
+    /// Whether the check is about records (data written through the application's API), and this workload serves the
+    /// requests that write them.
     fn serves_records(&self, workload: &Workload<'a>) -> bool {
         let records =
             self.failure.deployment.records().filter(|record| record.name.value == self.result.check.subject_name());

@@ -74,7 +74,8 @@ fn check(kind: impl Into<CheckKind>, subject: Subject) -> Check {
     Check::new("a", kind, "kept").about(subject)
 }
 
-/// What is lost, each cause with its field, and the logs.
+/// Explains a failed check, and returns the explanation as lines: the lost writes, each cause with its field, and the
+/// logs.
 fn explained(objects: &[Value], result: CheckResult, facts: &Facts) -> Vec<String> {
     let contract = registry::parse("system.yaml", CONTRACT).unwrap();
     let manifests = &Manifest::rendered(objects);

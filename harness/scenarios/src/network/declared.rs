@@ -1,4 +1,5 @@
-//! What a running deployment adds to its matrix: needs, stores, and the ports and sources that show them.
+//! Reads from a running deployment what the network matrix must test even without a contract: the connections that the
+//! deployment needs, and its stores. Adds the ports and the sources with which these are probed.
 
 use super::needs::{self, Callee, IfDenied, Need};
 use super::plan::Additions;
@@ -25,7 +26,8 @@ findings! {
 pub struct Declared {
     pub needs: Vec<Need>,
     pub stores: Vec<Servers>,
-    /// Empty if a network plugin has policies of its own, which may admit the target ports.
+    /// The Service ports that a policy allows in place of their target ports. Empty if the deployment also has
+    /// plugin-specific policies, since those may allow the target ports.
     pub service_ports: Vec<ServicePort>,
     pub additions: Additions,
     /// An empty network table, for a contract that has none. Its peers are the peers that policies name.
@@ -92,8 +94,8 @@ fn look_alike(servers: &Servers, store_workload: &Workload<'_>, manifests: &Mani
     manifests.workloads.iter().find(labels_open_ports).map(|workload| workload.name.to_owned())
 }
 
-/// The peers to create probe pods for. Other namespaces are used only on Gauntlet's own clusters, which are the only
-/// ones known to enforce policies.
+/// Lists the peers (pods outside the system that its policies name) for which probe pods are created. Peers outside the
+/// system's namespaces are included only on Gauntlet's own clusters, since only these are known to enforce policies.
 fn peers(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Peer> {
     let is_own_cluster = ctx.cluster().capabilities().contains(&Capability::EnforcePolicies);
     let mut peers = gauntlet_proposal::network_peers(manifests);

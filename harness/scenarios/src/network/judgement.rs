@@ -1,5 +1,5 @@
-//! Evaluates the same probes against both the deployment's predictions and the contract's rows, so that adding a row
-//! never hides a failure.
+//! Judges the results of the probes twice: against what the deployment's own policies and calls predict, and against
+//! the rows of the contract's network table. Both always apply, so adding a row never hides a failure.
 
 use super::plan::Planned;
 use super::predictions::Prediction;
@@ -42,7 +42,7 @@ impl Judgement<'_> {
         let mut cells_by_concern: BTreeMap<Concern, Vec<Cell>> = BTreeMap::new();
         let cells = self.probe_plan.plan.cells.iter().zip(self.predictions);
         for (((cell, prediction), by_contract), shown) in cells.zip(by_contract.cells).zip(&mut shown.cells) {
-            // A warning only guesses at the author's intent. A confirmed row states it.
+            // A warning only guesses at the author's intent, so it is dropped if a confirmed row states that intent.
             let has_confirmed_row = is_confirmed && by_contract.outcome.is_some();
             if by_contract.outcome.is_some() {
                 keep_worse(shown, by_contract);

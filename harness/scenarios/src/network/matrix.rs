@@ -1,6 +1,6 @@
-//! `network.matrix`: every source probes every destination and port from inside the pods, while a canary shows that
-//! policies are enforced. Allowed connections must be answered. Denied ones must time out, while control probes before
-//! and after show that the target answers another source.
+//! The scenario `network.matrix` tests NetworkPolicies. Every source pod probes every destination and port, while a
+//! pair of canary pods shows that the cluster enforces policies. An allowed connection must be answered. A denied
+//! connection must time out, and control probes before and after it must show that the target answers another source.
 
 use super::declared::Declared;
 use super::judgement::Judgement;
@@ -84,12 +84,14 @@ impl Scenario for NetworkMatrix {
 
 async fn run(ctx: &ScenarioContext, contract_table: Option<&Network>) -> Result<(), Error> {
     let declared = Declared::read(ctx).await?;
-    // An unconfirmed promise decides no verdict, so the outcome of each unconfirmed row can be reported too.
+    // If the table's promise is unconfirmed, its failures cannot decide the verdict. So it is safe to treat all rows as
+    // confirmed, which reports the outcome of each.
     let assumed = contract_table.filter(|network| ctx.is_unconfirmed(network.promise.as_str())).map(Network::assumed);
     let network = assumed.as_ref().or(contract_table).unwrap_or(&declared.network);
     // Connections between a store's members can fail even though policies allow them.
     check_replication(ctx).await?;
-    // Policies that admit other scenarios' clients would also admit other pods, or isolate pods that are open.
+    // Earlier scenarios created policies to admit their clients. These would distort the matrix, since they also admit
+    // other pods, and isolate pods that no other policy selects.
     admission::remove_policies(ctx).await?;
     let plan = Plan::new(ctx.overlay_contract(), network, &targets::external_hosts(ctx), &declared.additions);
     ctx.phase(Phase::Control);
@@ -175,8 +177,8 @@ impl Trial<'_> {
         let (Some(sweep), Some(enforcement)) = (observed, effect.enforcement()) else {
             let is_ignored = effect.is_ignored();
             if is_ignored && !ctx.cluster().capabilities().contains(&Capability::EnforcePolicies) {
-                // A provider that knows the reason has created the cluster itself, so the user can get one that
-                // enforces policies.
+                // Only a provider that created the cluster knows why policies are not enforced. The user can then get a
+                // cluster that enforces them, so this is an error and not a skip.
                 if let Some(why) = ctx.cluster().missing_reason(Capability::EnforcePolicies) {
                     return Err(Error::harness(format!("this cluster does not enforce NetworkPolicies: {why}")));
                 }

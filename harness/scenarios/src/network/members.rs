@@ -1,5 +1,6 @@
-//! Deploys and removes probers: an ephemeral container in every real pod, and harness pods for all other sources. If a
-//! pod rejects the container, a stub pod probes instead, and the pod serves only as a destination.
+//! Deploys and removes the members of the matrix, which are the pods that send or receive probes. Every pod of the
+//! system gets an ephemeral probe container, and Gauntlet creates pods for all other sources. If a pod rejects the
+//! container, a stub pod with its labels probes instead, and the real pod serves only as a destination.
 
 use super::enter::{Refused, enter_pods, one_of_each};
 use super::parties::{self, Names, StubPod};
@@ -161,12 +162,12 @@ impl Members {
         Ok(())
     }
 
-    /// The members that probe as `who`, with their indexes.
+    /// The members with the identity `who` that send probes, with their indexes.
     pub fn probers<'a>(&'a self, who: &'a ProbeIdentity) -> impl Iterator<Item = (usize, &'a Member)> {
         self.in_role(who, Role::Source)
     }
 
-    /// The members that are destinations as `who`, with their indexes.
+    /// The members with the identity `who` that receive probes, with their indexes.
     pub fn reached<'a>(&'a self, who: &'a ProbeIdentity) -> impl Iterator<Item = (usize, &'a Member)> {
         self.in_role(who, Role::Destination)
     }

@@ -1,4 +1,5 @@
-//! Probes the network matrix of a live deployment and compares it with its policies, its needs and its contract.
+//! The NetworkPolicy test. It probes a *matrix* with one *cell* for each source, destination and port. It then compares
+//! the results with the deployment's policies, with the connections that the deployment needs, and with the contract.
 //!
 //! - `plan`: every source, every destination, and what the contract expects of each cell
 //! - `parties`, `enter`, `members`: harness pods, ephemeral containers in the system's pods, and their deployment

@@ -1,4 +1,5 @@
-//! The connections that a deployment needs: the calls of its graph, the peer ports of its stores, and DNS. Pure.
+//! Finds the connections that a deployment needs: the calls between its workloads, the connections between the members
+//! of its stores, and DNS. Does no I/O.
 
 use super::stores::Servers;
 use gauntlet_core::connections::policies::{End, Policies};
@@ -126,8 +127,8 @@ fn dns_need(caller: &Workload<'_>, edges: &[&Edge], manifests: &Manifests<'_>, p
     Some(Need { from: caller.name.to_owned(), to: Callee::Dns, port: None, why, if_denied })
 }
 
-/// Why a call that was never made needs DNS. Two of these three signs must apply: the call's host name is in the
-/// settings, an egress rule allows the call, and the pods have tried lookups.
+/// Looks for a call that `caller` never made and that needs DNS, and describes it. Two of these three signs must apply:
+/// the call's host name is in the settings, an egress rule allows the call, and the pods have tried lookups.
 fn why_dns_is_needed(
     caller: &Workload<'_>,
     edges: &[&Edge],
@@ -140,7 +141,8 @@ fn why_dns_is_needed(
         effects.iter().any(|effect| effect.end == ConnectionEnd::Source && effect.effect == Effect::Allowed)
     };
     let (lookups, calls): (Vec<&Edge>, Vec<&Edge>) = edges.iter().partition(|edge| edge.to == Peer::dns());
-    // Lookups prove nothing for a store, which makes them anyway, or for a pod whose calls work without them.
+    // Lookups are no evidence if the caller is a store, since stores look up names anyway. They are also no evidence if
+    // the caller has made a call, since it then found an address.
     let has_looked_up = lookups.iter().any(|edge| edge.is_observed)
         && !calls.iter().any(|edge| edge.is_observed)
         && !caller.containers().any(is_store);

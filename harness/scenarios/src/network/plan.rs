@@ -1,5 +1,5 @@
-//! The matrix as a plan: every source, every destination with its ports, and what the contract expects of each cell.
-//! Those expectations depend on neither a cluster nor the policies under test.
+//! Plans the network matrix: every source, every destination with its ports, and what the contract expects of each cell
+//! (one source, destination and port). The expectations depend on neither a cluster nor the policies under test.
 
 use gauntlet_core::contract::OverlayContract;
 use gauntlet_core::contract::network::{Expected, Flow, Network, Peer, Protocol};
@@ -42,7 +42,7 @@ impl ProbeIdentity {
         if let Self::Pods(name) | Self::Jobs(name) = self { Some(name) } else { None }
     }
 
-    /// Whether the contract lists this identity, so that its rows were written with it in mind.
+    /// Whether the contract lists this identity. If it does, the author wrote the network table with it in mind.
     fn is_listed(&self, deployment: OverlayContract<'_>) -> bool {
         let mut listed = deployment.listed_workloads();
         match self {
@@ -58,7 +58,7 @@ impl ProbeIdentity {
 pub struct Additions {
     /// TCP ports, by workload.
     pub ports: BTreeMap<String, BTreeSet<u16>>,
-    /// Workloads that a foreign pod imitates as a source.
+    /// The workloads for which a look-alike (a pod with their labels in another namespace) is added as a source.
     pub look_alikes: BTreeSet<String>,
 }
 
@@ -202,7 +202,7 @@ fn namespaces<'a>(deployment: OverlayContract<'a>) -> BTreeSet<&'a str> {
     deployment.workloads().map(|workload| workload.namespace.value.as_str()).collect()
 }
 
-/// Workloads whose labels grant access to a restricted destination, and which a foreign pod therefore imitates.
+/// The workloads that get a look-alike as a source, because their labels grant access to a restricted destination.
 fn worth_imitating_as_source<'a>(
     deployment: OverlayContract<'a>,
     network: &Network,
@@ -214,7 +214,7 @@ fn worth_imitating_as_source<'a>(
     deployment.workloads().filter(|workload| names.contains(workload.name.value.as_str())).collect()
 }
 
-/// Workloads whose labels a restricted source may reach.
+/// The workloads that get a look-alike as a destination, because a source with restricted egress may reach them.
 fn worth_imitating_as_destination<'a>(deployment: OverlayContract<'a>, network: &Network) -> Vec<&'a WorkloadEntry> {
     let rules = network.egress.iter().filter(|rule| rule.from.iter().any(|from| network.restricts_egress(&from.value)));
     let names: BTreeSet<&str> = rules.flat_map(|rule| &rule.to).map(|name| name.value.as_str()).collect();
@@ -333,7 +333,7 @@ pub fn peer<'a>(network: &'a Network, name: &str) -> Option<&'a Peer> {
     network.peers.iter().find(|peer| peer.name.value == name)
 }
 
-/// The labels that imitate a workload.
+/// The labels that a look-alike of this workload has.
 pub fn labels_of(deployment: OverlayContract<'_>, workload: &str) -> Labels {
     deployment.workload(workload).map(|workload| workload.labels.clone()).unwrap_or_default()
 }

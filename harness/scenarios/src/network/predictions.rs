@@ -1,4 +1,5 @@
-//! What the deployment itself predicts for each cell, by its policies and its needs. Pure.
+//! Predicts the result of each cell of the matrix without a contract, from the deployment's NetworkPolicies and from
+//! the connections that it needs. Does no I/O.
 
 use super::needs::{Callee, IfDenied, Need};
 use super::plan::{DestinationKind, Planned, ProbeIdentity};
@@ -45,7 +46,8 @@ impl Predictions<'_> {
         Prediction { expected, meant: meant.collect(), rulings }
     }
 
-    /// Whether some probe tries this need, or there is nothing to try, as between a pod and itself.
+    /// Whether a probe tests this needed connection. Also true if there is nothing to test, as between a pod and
+    /// itself.
     pub fn is_probed(&self, need: &Need) -> bool {
         let plan = self.probe_plan;
         let mut cells = plan.plan.cells.iter().filter(|cell| self.need_matches_cell(need, cell));
@@ -57,7 +59,7 @@ impl Predictions<'_> {
         (&plan.sources[cell.source].who, &plan.destinations[cell.destination].what)
     }
 
-    /// What the policies say of each probe of the cell, if it went to this port.
+    /// Evaluates the policies for each probe of the cell, as if the probe went to `port`.
     fn rulings(&self, cell: &Planned, port: u16) -> Vec<Ruling> {
         // Kubernetes does not say how policies treat nodes and rewritten addresses.
         let (_, to) = self.parties(cell);
@@ -86,7 +88,8 @@ impl Predictions<'_> {
         is_callee && from.workload() == Some(need.from.as_str())
     }
 
-    /// The need of a source that policies admit to a Service's port, but not to its target port.
+    /// Treats the cell as a needed connection if policies deny its port, but admit its source to the Service port that
+    /// leads there. The author then probably wrote the Service's port in place of the target port.
     fn target_port_need(&self, cell: &Planned, rulings: &[Ruling]) -> Option<Need> {
         let (from, DestinationKind::Pods(ProbeIdentity::Pods(to))) = self.parties(cell) else { return None };
         let is_denied = cell.protocol == Protocol::Tcp && rulings.iter().all(|ruling| ruling.denial().is_some());
@@ -110,8 +113,8 @@ impl Predictions<'_> {
         has_udp.then(|| Need { why, if_denied: IfDenied::Warning, ..need.clone() })
     }
 
-    /// Expects a denial, for a warning, if a policy seems intended to separate a workload from foreign pods but does
-    /// not.
+    /// Returns an expected denial if a policy seems intended to separate a workload from pods of other namespaces, but
+    /// does not. A probe that gets through then causes a warning.
     fn restriction(&self, cell: &Planned, rulings: &[Ruling]) -> Option<(Concern, Expected)> {
         let (workload, end) = match self.parties(cell) {
             (ProbeIdentity::Foreign, DestinationKind::Pods(to)) => (to.workload()?, ConnectionEnd::Destination),
@@ -126,8 +129,8 @@ impl Predictions<'_> {
         Some((Concern::Restriction(workload.to_owned()), Expected::Denied(opening.void_restriction(self.objects)?)))
     }
 
-    /// Expects a denial, for a warning, if the cell leads from a pod that is not part of the deployment to a store's
-    /// port.
+    /// Returns an expected denial if the cell leads from a pod outside the deployment to a store's port. A probe that
+    /// gets through then causes a warning.
     fn store(&self, cell: &Planned, rulings: &[Ruling]) -> Option<(Concern, Expected)> {
         use ProbeIdentity::{Foreign, LookAlike, Pods, Stranger};
         let (Stranger(_) | Foreign | LookAlike(_), DestinationKind::Pods(Pods(to))) = self.parties(cell) else {

@@ -1,4 +1,4 @@
-//! A pod that takes part in the matrix, before and after it runs.
+//! Describes the pods that send or receive probes: a [`ProbeSource`] until its probe container runs, then a [`Member`].
 
 use super::parties::CONTAINER;
 use super::plan::ProbeIdentity;

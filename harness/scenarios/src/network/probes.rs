@@ -54,8 +54,9 @@ impl MatrixProbePlan<'_> {
         requests
     }
 
-    /// The control probes: from sources allowed to reach a target, from every pod to itself, and from a pod without
-    /// policies to targets other than restricted pods.
+    /// Lists the control probes, which show that a target answers at all. Each source probes the targets that it may
+    /// reach, and each pod probes itself. A pod without policies probes the targets that are not pods, except Services
+    /// whose pods have restricted ingress.
     pub fn controls(&self, judged: &[Planned]) -> ProbeRequests {
         let mut requests = ProbeRequests::new();
         for cell in judged.iter().filter(|cell| matches!(cell.expected, Expected::Allowed(_))) {
@@ -110,7 +111,7 @@ impl MatrixProbePlan<'_> {
         requests
     }
 
-    /// How every target answered a client that may reach it, before and after.
+    /// Collects for each target the results of its control probes, from `before` and `after` the probes of the matrix.
     pub fn control_probes(&self, before: &Sweep, after: &Sweep) -> BTreeMap<Target, ControlProbes> {
         let before = answered(before);
         let after = answered(after);

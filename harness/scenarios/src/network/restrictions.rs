@@ -1,5 +1,6 @@
-//! Restrictions that a policy spells out and that have no effect. Each is found by evaluating a variant of the policy
-//! alone. Pure.
+//! Finds NetworkPolicies that seem intended to deny a connection, but do not. For example, a policy may have ingress
+//! rules, but lack `Ingress` in its `policyTypes`. Each mistake is found by evaluating a changed copy of the policy on
+//! its own. Does no I/O.
 
 use gauntlet_core::connections::policies::{End, Policies};
 use gauntlet_core::contract::network::Protocol;
@@ -7,15 +8,15 @@ use gauntlet_core::manifests::list;
 use gauntlet_core::matrix::{ConnectionEnd, Effect};
 use serde_json::{Value, json};
 
-/// A connection that the policies allow, between a workload and a pod that no selector is meant for.
+/// A connection that the policies allow between a workload and an unlabelled pod of another namespace.
 #[derive(Clone, Copy)]
 pub struct Opening<'a> {
     pub from: &'a End,
     pub to: &'a End,
-    /// The end at which the workload is.
+    /// Whether the workload is the source or the destination of the connection.
     pub end: ConnectionEnd,
     pub port: u16,
-    /// A port that only rules for all ports allow.
+    /// A port that nothing listens on, so that a rule allows it only if the rule allows all ports.
     pub unused_port: u16,
 }
 
@@ -37,7 +38,8 @@ impl Opening<'_> {
         // Exempting a workload from the egress rules of its namespace is usual.
         let allowing_policy =
             policies().find(|policy| is_ingress && self.effect(policy, objects) == Some(Effect::Allowed))?;
-        // Gauntlet's own policies open the replacements of outside hosts on purpose.
+        // A workload in the cluster may stand in for an external host. Gauntlet's own policies open such a workload on
+        // purpose.
         let allowing_name = Some(name(allowing_policy)).filter(|name| !name.starts_with("gauntlet-"))?;
         if denies(&with_peers(allowing_policy, join_selectors)) {
             return Some(format!(
@@ -52,8 +54,9 @@ impl Opening<'_> {
         ))
     }
 
-    /// Whether `policy` is meant to deny this connection. Opening single ports is the normal use of a default-deny
-    /// policy, so an open port counts only against a rule that restricts the sources of that port or workload.
+    /// Whether `policy` is meant to deny this connection, although another policy allows it. That is assumed if the
+    /// connection goes to the unused port, or if `policy` has a rule that limits the sources for this port or workload.
+    /// Otherwise `policy` is an ordinary default-deny policy, and other policies are expected to open single ports.
     fn is_meant_to_be_denied_by(self, policy: &Value, objects: &[Value]) -> bool {
         let for_everybody = with_peers(policy, Vec::clear);
         let has_rule = |port| Self { port, ..self }.effect(&for_everybody, objects) == Some(Effect::Allowed);

@@ -1,5 +1,5 @@
-//! Ingress rules that have the port of a Service in place of its target port. Policies apply after a Service has
-//! translated the port, so such a rule admits its sources to nothing. Pure.
+//! Finds ingress rules that name the port of a Service in place of its target port. Policies apply after the Service
+//! has translated the port, so such a rule lets no traffic through. Does no I/O.
 
 use gauntlet_core::manifests::workload::Workload;
 use gauntlet_core::manifests::{Manifest, Manifests, is_tcp, list, selector, target_port};
@@ -14,7 +14,7 @@ pub struct ServicePort {
 }
 
 impl ServicePort {
-    /// Why a source that is admitted to the port must reach the target port.
+    /// Explains why the connection to the target port is expected to work.
     pub fn reason(&self) -> String {
         let Self { service, port, target_port, .. } = self;
         format!("a NetworkPolicy admits it to port {port}, which the Service {service} sends to port {target_port}")

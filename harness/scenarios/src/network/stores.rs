@@ -1,4 +1,4 @@
-//! The servers of the deployment's stores as the network sees them: their ports, and which of them call each other.
+//! Finds the ports of the servers of the deployment's stores, and which of these servers must reach each other.
 
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::container::Container;
@@ -48,7 +48,8 @@ pub fn find(ctx: &ScenarioContext, manifests: &Manifests<'_>) -> Vec<Servers> {
             all.push(Servers { store: name.clone(), workload: name, ports, ..Servers::default() });
         }
     }
-    // Skip replacements of external hosts: the cluster's policies do not protect the real hosts.
+    // Skip workloads that stand in for an external host (`gauntlet.test/replaces`), such as a managed database. The
+    // real host is outside the cluster, where NetworkPolicies do not protect it.
     for workload in manifests.workloads.iter().filter(|workload| replacement::service_of(manifests, workload).is_some())
     {
         all.retain(|servers| servers.workload != workload.name);

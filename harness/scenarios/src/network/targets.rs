@@ -23,7 +23,8 @@ pub struct Way {
     pub pod: Option<usize>,
     /// The node that is reached.
     pub node: Option<String>,
-    /// Maps each available pod port to the port that exposes it; `None` for all documented ports, unmapped.
+    /// Maps each pod port that is reachable this way to the port to connect to. `None` means that every port is
+    /// reachable under its own number.
     pub ports: Option<BTreeMap<u16, u16>>,
 }
 

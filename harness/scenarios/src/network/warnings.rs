@@ -48,7 +48,7 @@ impl Suspects {
         Self { check, cells }
     }
 
-    /// The result for this concern. `None` if no connection is suspect but some have no result.
+    /// Returns a warning if a connection is suspect, and a pass if all probes passed. Otherwise returns `None`.
     pub fn check(&self) -> Option<CheckResult> {
         let mut suspect = self.cells.iter().filter(|cell| cell.outcome == Some(Outcome::Warning));
         if let Some(first) = suspect.next().cloned() {
