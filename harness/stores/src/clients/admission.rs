@@ -15,7 +15,7 @@ use kube::api::{Api, DeleteParams, ListParams};
 use serde_json::Value;
 use std::time::Duration;
 
-/// Creates NetworkPolicies that let `clients` reach their targets and the endpoints in `asked`.
+/// Creates NetworkPolicies that let `clients` reach their targets and the given `endpoints`.
 ///
 /// # Errors
 /// Policies could not be read or created.

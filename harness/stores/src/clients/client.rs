@@ -72,8 +72,8 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// The name of the stream or table in which this client writes, given that of its fleet. A client of a proxy has
-    /// its own, so that it reads back only its own writes.
+    /// The name of the stream or table to which this client writes. Usually that is `fleet_identifier`. A client of a
+    /// proxy adds a suffix, so that it reads back only its own writes.
     pub fn identifier(&self, fleet_identifier: &str) -> String {
         let proxies = self.store().into_iter().flat_map(|store| &store.proxies);
         match proxies.map(|proxy| proxy.client.as_str()).position(|name| name == self.name()) {
@@ -154,7 +154,7 @@ pub struct Session {
 pub struct Load {
     /// Milliseconds between two operations of one worker of a client that writes.
     pub pause_ms: u64,
-    /// How long requests to Services and for records wait for a response, in place of their usual timeouts.
+    /// If set, replaces the usual timeout of the Services client and of the records clients.
     pub timeout: Option<Duration>,
 }
 

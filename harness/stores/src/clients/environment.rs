@@ -23,7 +23,7 @@ pub const RECORDS_WAIT: Duration = Duration::from_secs(10);
 /// How long the final reads of records are retried without an answer. The application has already had time to recover.
 const RECORDS_VERIFIED_WITHIN: Duration = Duration::from_secs(30);
 
-/// A user's own client writes more slowly if its processes cannot keep up.
+/// The target write rate of a user's own client. The real rate is lower if its processes cannot keep up.
 const OWN_WRITES_PER_SECOND: u32 = 10;
 
 /// When a user's client counts as hung. This is shorter than the wait for recovery, so that a hung client is not

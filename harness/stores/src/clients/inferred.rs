@@ -71,8 +71,8 @@ pub async fn live_manifests(ctx: &DeploymentContext, store: &Store) -> Result<Ve
     Ok([all, Manifest::rendered(&live)].concat())
 }
 
-/// The pods that store clients connect to, although no contract names them: every proxy, and the members of inferred
-/// stores with the other pods behind their Services.
+/// Lists the pods that store clients connect to, although no contract names them. These are all proxies, the members of
+/// inferred stores, and any other pods behind the Services of inferred stores.
 pub fn targets(deployment: OverlayContract<'_>, objects: &[Value]) -> Vec<Endpoint> {
     let all = Manifest::rendered(objects);
     let manifests = Manifests::new(&all);

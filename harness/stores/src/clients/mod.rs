@@ -1,4 +1,5 @@
-//! One client of the agent, and its pod. `gauntlet-clients` runs them as a fleet.
+//! Describes and starts a single client, which is the agent running in a pod. `gauntlet-clients` runs several clients
+//! together as a fleet.
 //!
 //! - [`client`]: the clients of a deployment
 //! - [`environment`]: a client's configuration

@@ -1,5 +1,5 @@
-//! The pod of a user's own client. An init container copies the agent into the user's container, where it is the parent
-//! of the user's program.
+//! Builds the pod for a client program that the user has written. An init container copies the agent into the user's
+//! container, where the agent starts the user's program.
 
 use gauntlet_cluster::{agent_pod, apply};
 use gauntlet_core::Error;

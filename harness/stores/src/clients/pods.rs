@@ -96,8 +96,8 @@ fn spec(deployment: OverlayContract<'_>, client: &Client<'_>, image: &str) -> Va
     json!({"securityContext": agent_pod::security(), "containers": [container], "volumes": volumes})
 }
 
-/// NetworkPolicies that let the clients reach their targets. Only for workloads whose ingress the contract restricts:
-/// elsewhere a policy would block all other traffic.
+/// Builds NetworkPolicies that let the clients reach their targets, but only for workloads whose ingress the contract
+/// restricts. For any other workload, a new policy would block all other traffic.
 pub fn policies(deployment: OverlayContract<'_>, clients: &[Client<'_>]) -> Vec<Value> {
     let restricted = deployment.contract.network.iter().flat_map(|network| &network.restricted_ingress);
     let restricted: Vec<&str> = restricted.map(|name| name.as_str()).collect();
@@ -115,7 +115,7 @@ pub fn policies_of_services(endpoints: &[Endpoint], existing: &[Value]) -> Vec<V
             && types.is_none_or(|types| types.iter().any(|kind| kind == "Ingress"))
             && selects(&policy["spec"]["podSelector"], &endpoint.labels)
     };
-    // The deployment itself must admit traffic from outside.
+    // Gauntlet adds no policy for traffic from outside the cluster, since the deployment must admit that itself.
     let inside = endpoints.iter().filter(|endpoint| !endpoint.is_outside());
     let restricted = inside.filter(|endpoint| existing.iter().any(|policy| restricts(policy, endpoint)));
     // A Service may have several endpoints.

@@ -1,5 +1,5 @@
-//! Reads from the cluster what records clients need: the Services behind their hosts, and their secrets. These clients
-//! never send a request to a host outside the deployment.
+//! Reads from the cluster what a records client needs: the Services behind its hosts, and its secrets. A records client
+//! writes and reads data through the application's API. It never sends a request to a host outside the deployment.
 
 use super::environment::variable_of;
 use gauntlet_core::contract::records::Records;
@@ -81,7 +81,7 @@ fn service_of<'a>(host: &str, services: &[(&'a str, &'a str)]) -> Result<(&'a st
     }
 }
 
-/// The client's variables with the values of `secrets`, as they are in this namespace now.
+/// Reads the Secrets that `records` refers to from `namespace`, and returns their values as environment variables.
 ///
 /// # Errors
 /// A Secret cannot be read, or lacks its key.

@@ -102,7 +102,8 @@ fn distinct<T, K: Ord>(all: impl IntoIterator<Item = T>, limit: usize, key: impl
     all.into_iter().filter(|item| seen.insert(key(item))).take(limit).collect()
 }
 
-/// Updates `credentials` with the values that are `now` in the places where they were first found.
+/// Replaces the password and the certificate in `credentials` if they have changed in the settings where they were
+/// first found. `now` has the current contents of these settings.
 pub fn renewed(credentials: &Credentials, now: &Candidates) -> Credentials {
     let mut credentials = credentials.clone();
     let same: Vec<&Credentials> = now

@@ -21,7 +21,8 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::credentials::ClientCredentials;
 use gauntlet_engine::ResultContext;
 
-/// The credentials of a client that starts now. An upgrade may have changed their values since they were tried.
+/// Returns the current credentials for a new client of the store. They are read again, since an upgrade may have
+/// changed them after the store was confirmed.
 ///
 /// # Errors
 /// The settings cannot be read.

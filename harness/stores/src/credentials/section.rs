@@ -55,7 +55,7 @@ impl Entry for StoreCredentials {
     }
 }
 
-/// The line of a contract that supplies credentials for a workload.
+/// An example line for a contract, which shows how to supply credentials for this workload.
 pub fn line(workload: &str) -> String {
     let parts = "user: <name>, password: {secret: <name>, key: <key>}, clientTls: <secret>";
     format!("credentials: [{{workload: {workload}, {parts}}}]")

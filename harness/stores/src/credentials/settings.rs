@@ -153,8 +153,8 @@ fn in_text(container: &Given, text: &str) -> Vec<Setting> {
     all
 }
 
-/// Pairs each password with the users before and after it whose setting names have the same stem. Each user is also
-/// returned without a password.
+/// Pairs each password with the nearest user before it and the nearest user after it. The names of their settings must
+/// have the same stem, as `DB_USER` and `DB_PASSWORD` do. Each user is also returned without a password.
 fn paired(origin: &str, settings: &[Setting]) -> Vec<Found> {
     let mut all = Vec::new();
     for (index, Setting { stem, role, value }) in settings.iter().enumerate() {

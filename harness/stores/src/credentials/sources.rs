@@ -59,7 +59,8 @@ struct Running {
 }
 
 impl<'a> Sources<'a> {
-    /// Reads the specifications of pods, and their Secrets and ConfigMaps, for the server in this container.
+    /// Reads the specs of the deployment's pods, with their Secrets and ConfigMaps. `workload` and `container` identify
+    /// the server for which credentials are sought.
     ///
     /// # Errors
     /// The objects cannot be read from the cluster.

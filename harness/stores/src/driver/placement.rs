@@ -17,7 +17,8 @@ use std::time::Duration;
 /// With fewer nodes, some node always hosts a majority of the primaries.
 const MIN_NODES: usize = 3;
 
-/// The placement, before a fault, of a store in which the remaining primaries elect a failed primary's successor.
+/// Where the members of a sharded store run before a fault. In such a store, the remaining primaries elect the
+/// successor of a failed primary.
 pub struct Placement<'a> {
     members: Members<'a>,
     /// The time that a failover may take.

@@ -55,8 +55,8 @@ impl ServerSignature {
         self.candidate(server).filter(|_| may_serve).map(|candidate| candidate.port).or(is_started.then_some(self.port))
     }
 
-    /// The server's port: the default port, or else a port with a typical name. Any first port counts only if the
-    /// probes suggest a server, or if the command or image does (`is_named`).
+    /// Finds the server's port: the default port, or else a port with a typical name. Falls back to the first port, but
+    /// only if the probes suggest a server, or if the command or image does (`is_named`).
     fn port_of(&self, server: &Container<'_>, is_named: bool) -> Option<u16> {
         let listed = server.workload.listed_ports();
         let unlisted = server.manifests.ports(server.workload).into_iter().filter(|port| !listed.contains(port));

@@ -18,7 +18,7 @@ findings! {
 
 /// The longest that a leader may go on without a majority. A NATS leader checks every 10 s whether it heard from a
 /// majority in the last 10 s, and steps down if not (nats-server, `raft.go`, `lostQuorumCheck` and
-/// `lostQuorumInterval`). Until then it keeps confirming, and its health check shows nothing.
+/// `lostQuorumInterval`). Until then it still acts as the leader, and its health check shows no problem.
 pub const LOST_QUORUM: Duration = Duration::from_secs(20);
 
 /// The default time for members to catch up. It covers DNS caching, a failover and a full sync of the test data.
@@ -67,7 +67,7 @@ pub enum Election {
 }
 
 impl Election {
-    /// Whether a replica is promoted, which may lack the last writes.
+    /// Whether a lost primary is replaced by a promoted replica, which may lack the last writes.
     pub fn is_failover(self) -> bool {
         !matches!(self, Self::None | Self::ByMembers)
     }

@@ -6,7 +6,7 @@ use gauntlet_core::manifests::list;
 use regex::Regex;
 use std::path::Path;
 
-/// Files, variables and command lines, in the order in which they override each other. Comments are left out.
+/// The text of a server's files, variables and command lines, without comments. Later text overrides earlier text.
 pub struct Stated(String);
 
 impl Stated {
@@ -33,7 +33,7 @@ impl Stated {
         self.last(&format!("({pattern})")).is_some()
     }
 
-    /// Whether the first pod of the server's own StatefulSet is named, which by convention is the primary.
+    /// Whether the settings mention the first pod of the server's StatefulSet. By convention, that pod is the primary.
     pub fn names_first_pod(&self, server: &Container<'_>) -> bool {
         self.has(&format!(r"(?:[^\w-]|:-){}-0\.", regex::escape(server.workload.name)))
     }

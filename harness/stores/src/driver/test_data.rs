@@ -53,7 +53,7 @@ pub trait TestData: Sync {
         self.takes_data(agent).await
     }
 
-    /// What `{stream}` stands for in the files of a backup.
+    /// The names of the streams that replace the placeholder `{stream}` in the file names of a backup.
     fn streams(&self) -> &[String] {
         &[]
     }

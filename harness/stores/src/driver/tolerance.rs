@@ -55,14 +55,14 @@ pub fn asynchronous(deployment: OverlayContract<'_>, store: &Store, detects_afte
     Replicas { failover, detects_after, acknowledges_alone_for: None }
 }
 
-/// The limit that the contract sets under `failover`.
+/// The limit on lost writes that the contract sets under `failover`.
 pub fn failover_share(deployment: OverlayContract<'_>, store: &Store) -> Option<Share> {
     let objective = deployment.failover(&store.name.value).filter(|objective| !objective.is_inferred)?;
     let allowance = Allowance { plain_percent: objective.plain_loss_percent, replicated: objective.replicated_loss };
     Some(Share { allowance, promise: objective.promise.value.clone() })
 }
 
-/// The limit that the contract sets under `drain`.
+/// The limit on lost writes that the contract sets under `drain`.
 pub fn drain_share(deployment: OverlayContract<'_>) -> Option<Share> {
     let drain = deployment.contract.objectives.drain.as_ref().filter(|drain| deployment.is_promised(&drain.promise))?;
     let allowance = Allowance { plain_percent: drain.plain_loss_percent, replicated: 0 };

@@ -13,7 +13,8 @@ use gauntlet_engine::bus::now_us;
 use parking_lot::Mutex;
 use std::time::Duration;
 
-/// Longer than the first sync of a small dataset, and than a manager needs to turn a second primary into a replica.
+/// How long replicas may take to be in sync. This covers the first sync of a small dataset, and the time that a
+/// failover manager needs to turn a second primary into a replica.
 pub const IN_SYNC_WITHIN: Duration = Duration::from_secs(60);
 
 /// How long the store's Sentinels may take to notice a change and act on it.

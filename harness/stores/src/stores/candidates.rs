@@ -132,7 +132,7 @@ pub(super) fn remark_on_transient(ctx: &ResultContext) {
     }
 }
 
-/// The candidate with the settings that it has on the cluster, if its server runs there.
+/// Checks that the candidate's server runs on the cluster, and returns the candidate with its live settings.
 pub(super) async fn running(ctx: &ResultContext, planned: &Store) -> Result<Result<Store, Unusable>, Error> {
     let Some(inference) = &planned.inferred else { return Ok(Ok(planned.clone())) };
     if is_replaced_by_stub(ctx, planned).await? {

@@ -182,7 +182,8 @@ async fn servers_of(
     Ok(Ok(servers))
 }
 
-/// The candidate with its credentials. Replicas need none if they have the users of their primary.
+/// Returns the candidate with credentials that its server accepts. A candidate without such credentials is still usable
+/// if all its servers are replicas that have the same users as their primary.
 async fn logged_in(ctx: &InspectionContext, candidate: Store) -> Result<Result<Store, Unusable>, Error> {
     let why = match log_in(ctx, &candidate).await? {
         Ok(store) => return Ok(Ok(store)),

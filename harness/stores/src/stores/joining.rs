@@ -20,7 +20,8 @@ findings! {
     StoreWithoutService = "store-without-service" => "no Service routes to it";
 }
 
-/// Groups the servers by store, ordered by each group's first server. Managers that name no server are left out.
+/// Groups the servers by store, in the order of each group's first server. Drops groups that consist only of failover
+/// managers, such as Sentinels.
 pub(super) fn groups(mut servers: Vec<Server>, services: &[Service]) -> Vec<Vec<Server>> {
     let belong_together = |one: &Server, other: &Server| {
         let are_peers = one.names(&other.pod, services) || other.names(&one.pod, services);

@@ -1,4 +1,4 @@
-//! Tests of what `lint` finds with the needs of each kind of store.
+//! Tests the lint findings that depend on what each kind of store needs from its manifests.
 
 use gauntlet_core::manifests::Manifest;
 use gauntlet_core::yaml;
@@ -22,7 +22,7 @@ fn configured(container: &str, file: &str) -> String {
     format!("{db}---\n{{apiVersion: v1, kind: ConfigMap, metadata: {{name: files}}, data: {data}}}\n")
 }
 
-/// One value of each finding with this code.
+/// Lints the manifests in `text`, and returns the field `value` of each finding that has this `code`.
 fn found(text: &str, code: &str, value: &str) -> String {
     let manifests = Manifest::rendered(&yaml::parse_all("m", text).unwrap());
     let all =

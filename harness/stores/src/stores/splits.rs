@@ -27,7 +27,7 @@ findings! {
     };
 }
 
-/// Servers that should be one system, and are several.
+/// Servers that should form one store, but form several unconnected groups.
 pub(super) struct Split {
     /// The uid of each of their pods.
     pods: Vec<Option<String>>,

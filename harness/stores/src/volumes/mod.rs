@@ -1,4 +1,5 @@
-//! Volumes: the promises in [`section`], the run's [`own`] PVCs, and whether a volume keeps its pod on one node.
+//! Supports tests of volumes. [`section`] has the contract's promises about volumes, and [`own`] creates test PVCs.
+//! This module tells whether a volume's node affinity keeps a pod from being scheduled.
 
 pub mod own;
 pub mod section;

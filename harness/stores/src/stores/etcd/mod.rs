@@ -92,7 +92,7 @@ impl Driver for Etcd {
 
 #[async_trait]
 impl TestData for Etcd {
-    /// All members follow one leader, which serves all reads.
+    /// etcd has settled once all members follow one leader, since the leader serves all reads.
     async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
         let members = tolerance::members(agent.members().ctx.overlay_contract(), agent.members().store);
         EtcdStatus::parse(&agent.peers().await?)?.leader(members).map(drop)

@@ -19,7 +19,7 @@ impl Restores for Snapshots {
         &["/member/snap/db"]
     }
 
-    /// Keeps the container running as an unused proxy, since the image has no program that only waits.
+    /// Keeps the container alive by running an unused `etcd gateway`, since the image has no program such as `sleep`.
     fn container(&self) -> Value {
         json!({"command": ["etcd", "gateway", "start"]})
     }

@@ -1,4 +1,4 @@
-//! The status of an etcd, as its client gets it from each member.
+//! Builds the status of an etcd cluster from the answers that its client gets from each member.
 
 use super::Etcd;
 use super::answers::EtcdStatus;

@@ -13,7 +13,8 @@ use k8s_openapi::api::core::v1::Pod;
 impl Survey for Mysql {
     async fn ask(&self, members: Members<'_>, pod: &Pod) -> Result<Answer, String> {
         let mut answer = described::by_agent(members, pod).await?;
-        // The members of a Galera cluster or of a replication group all accept writes, and name no peers.
+        // The members of a Galera cluster or of a replication group all accept writes, and list no peers. Their links
+        // are therefore unknown, which is not the same as having none.
         answer.links = answer.links.filter(|_| answer.facts["tells_links"] == true);
         Ok(answer)
     }

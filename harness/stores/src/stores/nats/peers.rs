@@ -122,7 +122,8 @@ impl Peers {
         Group { members, problem: raft.error.clone(), ..Group::default() }
     }
 
-    /// A server that does not answer is known only by the name that the others have for it.
+    /// Builds the member for the server called `name`. The pod of a server that did not answer is unknown, so `name` is
+    /// used in its place.
     fn member(&self, name: &str, role: Role, health: Health) -> Member {
         let server = self.servers.iter().find(|server| server.name.as_deref() == Some(name));
         Member { health, ..Member::new(server.map_or(name, Server::pod), role) }

@@ -85,8 +85,8 @@ impl JetStream {
         }
     }
 
-    /// The quorum of the cluster, or of the smallest stream that can spare a replica. A PDB must protect the latter,
-    /// since it does not know which pods hold that stream's replicas.
+    /// Computes how many pods must stay up. Usually that is a majority of the servers. A stream with fewer replicas
+    /// (but at least three) may need more, since a PDB cannot tell which pods hold that stream's replicas.
     fn quorum(&self, pods: Vec<String>, groups: &[Group]) -> Quorum {
         let servers = self.servers as usize;
         let cluster_quorum = Quorum::from_majority(pods, servers, "a majority has to elect a leader");

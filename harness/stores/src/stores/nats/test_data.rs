@@ -19,7 +19,8 @@ impl TestData for JetStream {
         (dump.streams.len() < self.streams.len()).then(|| "not every stream could be read".to_owned())
     }
 
-    /// Missing streams are ignored: they will not appear later.
+    /// Checks that no replica of the system's streams is missing or lagging. Streams that do not exist are ignored,
+    /// since waiting would not make them appear.
     async fn is_at_rest(&self, agent: &dyn Agent) -> Result<(), String> {
         let peers = Peers::parse(&agent.peers().await?)?;
         let streams = peers.streams.iter().filter(|stream| self.streams.contains(&stream.own.name));

@@ -25,7 +25,7 @@ impl CredentialRules for Postgres {
         recognition::password(server)?.text
     }
 
-    /// The settings of a replica seldom name the database.
+    /// Also tries the default user and database, since the settings of a replica seldom name the database.
     fn completed(&self, credentials: Credentials) -> Vec<Credentials> {
         let user = credentials.user.as_deref().unwrap_or(&self.user);
         let database = credentials.database.as_deref().unwrap_or(&self.database);

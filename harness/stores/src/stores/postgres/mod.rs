@@ -62,7 +62,8 @@ impl Driver for Postgres {
         Model::Transactions
     }
 
-    /// The servers' logs are sufficient, and are collected with those of all pods.
+    /// The only diagnostic query is for the data directory. Everything else is in the servers' logs, which are
+    /// collected anyway.
     fn kind(&self) -> StoreKind {
         const DATA_DIRECTORY: &str =
             r#"psql -w -U "${POSTGRES_USER:-postgres}" -XAtqc 'SHOW data_directory' || printenv PGDATA"#;

@@ -10,8 +10,9 @@ use gauntlet_core::contract::store::Store;
 use gauntlet_core::status::{Confirmation, Group, Health, Member, Position, Quorum, Role, Settings, Status};
 use std::time::Duration;
 
-/// The query whose row [`parse`] reads. An ordinary user sees that a receiver is connected, but not its status. A
-/// replica may be told to apply later what it has received.
+/// The query whose row [`parse`] reads. An unprivileged user sees that a WAL receiver exists but not its status, so the
+/// status defaults to `streaming`. A replica's position includes WAL that it has received but not yet applied, since it
+/// may be configured to delay that.
 const QUERY: &str = "SELECT pg_is_in_recovery(), pg_postmaster_start_time(), \
      coalesce((SELECT coalesce(status, 'streaming') FROM pg_stat_wal_receiver LIMIT 1), ''), \
      (SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming' AND sync_state IN ('sync', 'quorum')), \
@@ -37,7 +38,8 @@ impl Replicated for Postgres {
         let confirmation = confirmations.into_iter().flatten().next();
         let acknowledges_alone_for = confirmation.is_some_and(Confirmation::is_synchronous).then_some(Duration::ZERO);
         let group = Group::of_everything(members);
-        // A manager also chooses the synchronous replicas, and by default goes on without them.
+        // One server is enough for a quorum, even with synchronous replication. A failover manager chooses the
+        // synchronous replicas, and by default continues without them.
         let has_replica = group.replicas().any(|replica| replica.health == Health::InSync);
         Status {
             groups: vec![group],
@@ -48,7 +50,7 @@ impl Replicated for Postgres {
     }
 }
 
-/// Reads a row of `psql --tuples-only --no-align`. Only a primary has a confirmation.
+/// Parses a row of `psql --tuples-only --no-align`. For a primary, also returns how replicas confirm its writes.
 fn parse(pod: &str, row: &str) -> Result<(Member, Option<Confirmation>), String> {
     let fields: Vec<&str> = row.trim().split('|').collect();
     let [recovers @ ("t" | "f"), started, receiver, confirming, commit, log, offset] = fields[..] else {

@@ -1,5 +1,5 @@
-//! The status of a Redis Cluster. The shards are those of the view that most nodes share. Whether a node accepts writes
-//! follows from its own view.
+//! Builds the status of a Redis Cluster. Each node has its own view of the cluster. The shards are taken from the view
+//! that most nodes share, but whether a node accepts writes is taken from that node's view.
 
 use super::Cluster;
 use super::live::{self, NOTICED_WITHIN, Nodes};
@@ -64,15 +64,16 @@ impl Cluster {
         values
     }
 
-    /// For an inferred cluster, the survey has already read the node timeout, unless `CONFIG` is disabled.
+    /// Reads the node timeout from a primary. This is skipped for an inferred cluster, since the timeout was already
+    /// read when the store was confirmed (unless `CONFIG` is disabled).
     async fn live_settings(&self, members: Members<'_>, primary: Option<&String>) -> Settings {
         let live = match primary.filter(|_| !members.store.is_inferred()) {
             Some(pod) => Nodes(members).setting(pod, NODE_TIMEOUT).await,
             None => None,
         };
         let timeout = Duration::from_millis(live.and_then(|ms| ms.parse().ok()).unwrap_or(self.node_timeout_ms));
-        // Redis Cluster specification, "Write safety". A node suspects a peer a node timeout after its ping, which it
-        // sends at the latest half a timeout after the last answer.
+        // See "Write safety" in the Redis Cluster specification. A node pings a peer at most half a node timeout after
+        // its last answer, and suspects the peer one node timeout after that ping.
         let acknowledges_alone_for = Some(timeout * 3 / 2 + NOTICED_WITHIN);
         Settings { detects_after: Some(timeout), acknowledges_alone_for, ..Settings::default() }
     }

@@ -169,7 +169,7 @@ impl Driver for Single {
         settings::append_only_settings(self.append_only, store)
     }
 
-    /// For a store that the contract lists, replicas are known only from its additional members.
+    /// A store that the contract lists has replicas only if its entry names additional members.
     fn replicated(&self, _: OverlayContract<'_>, store: &Store) -> Option<&dyn Replicated> {
         (self.replicas > 0 || (!store.is_inferred() && !store.others.is_empty())).then_some(self)
     }

@@ -105,7 +105,7 @@ fn as_cluster(server: &Container<'_>, candidate: &mut Candidate, append_only: bo
 
 /// The default failover objective of a cluster with this node timeout.
 pub(super) fn cluster_failover(timeout_ms: u64) -> Redundancy {
-    // `atMost` must not cap the sum of the factor and `plus`, however long the node timeout is.
+    // Keep `atMost` at or above 2 × timeout + 2 s, so that it does not cut the budget of a long node timeout.
     let at_most = timeout_ms.saturating_mul(2).saturating_add(2_000).div_ceil(1_000).clamp(15, 86_400);
     let budget = json!({"nodeTimeoutFactor": 2, "plus": "2s", "atMost": format!("{at_most}s")});
     failover(budget, 1, "60s")
@@ -137,7 +137,8 @@ pub(super) fn is_sentinel(container: &Container<'_>) -> bool {
         || (ports.contains(&SENTINEL.port) && !ports.contains(&SERVER.port))
 }
 
-/// The Sentinel in the server's pod, or else one in a workload without a server whose settings name the server.
+/// Finds the Sentinel that watches this server. Looks in the server's pod first. Then looks in workloads that run no
+/// Redis server, and whose settings name one of this server's Services.
 pub(super) fn sentinel_of<'a>(server: &Container<'a>) -> Option<Container<'a>> {
     let Container { manifests, workload, .. } = *server;
     let hosts: Vec<&str> = manifests.services(workload).map(|service| service.name()).collect();

@@ -69,7 +69,7 @@ fn count(servers: usize) -> u32 {
     u32::try_from(servers).unwrap_or(u32::MAX)
 }
 
-/// Every node without slots is meant to be a replica.
+/// Describes a Redis Cluster. Every node without slots is counted as a replica.
 fn cluster(group: &Group<'_>, view: &Topology, facts: &Facts) -> Result<Shape, Unusable> {
     if !view.serves_all() && group.servers.len() > 1 {
         return Err(Unusable::Untestable(ClusterNotFormed.into()));
@@ -103,7 +103,8 @@ mod tests {
     use gauntlet_core::contract::store::Store;
     use serde_json::{Value, json};
 
-    /// The driver of servers whose manifests suggest a cluster, or why they have none.
+    /// Surveys servers whose manifests suggest a cluster, and returns the kind of store that they form, or why they
+    /// form none.
     fn kind(roles: &[Role], facts: &Value) -> String {
         let kind = bind(Cluster { primaries: 3, replicas_per_primary: 1, node_timeout_ms: 1, append_only: true });
         let entry = "{name: s, kind: etcd, workload: w, port: 1, endpoints: []}";
