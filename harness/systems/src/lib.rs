@@ -63,8 +63,8 @@ fn names_in(directory: &Path) -> Vec<String> {
     names
 }
 
-/// Loads a system that the caller has named: a bundled one, or the one whose contract lies in a directory.
-/// From then on its repository may be read.
+/// Loads a bundled system by its name, or any system by the directory of its contract. Also allows the crate
+/// `confinement` to read the system's repository from then on.
 ///
 /// # Errors
 /// There is no such system, or its contract is invalid; the error lists every problem with its position.

@@ -45,8 +45,8 @@ pub struct Common {
     pub metrics: Arc<Metrics>,
     pub last_client: LastClient,
     startup: Duration,
-    /// Cancelled a second before `stop` at the latest: clients are asked to close their connections,
-    /// so that none is closed under a request.
+    /// Cancelled at least a second before `stop`. Clients are then asked to close their connections, so that the server
+    /// does not close a connection during a request.
     leaving: CancellationToken,
 }
 

@@ -1,4 +1,4 @@
-//! Serving gRPC: health for every service, and the way to name a service without generated code.
+//! Runs the gRPC server of a stub, which always includes the standard health service.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

@@ -255,7 +255,7 @@ fn runs(log: &[String]) -> Vec<JobRun> {
         let Some(state) = words.next() else { continue };
         let Some(instance) = words.nth(1) else { continue };
         let Some(at) = words.nth(1) else { continue };
-        // A duplicate entry was resent over another connection.
+        // Skip duplicates, which arise when an entry is sent again over another connection.
         let Some(at_us) = at.parse::<u64>().ok().map(|ms| ms * 1000).filter(|_| !log[..place].contains(entry)) else {
             continue;
         };
