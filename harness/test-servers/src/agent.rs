@@ -70,7 +70,7 @@ impl Client {
         serde_json::from_str(&self.send_command("status").unwrap()).unwrap()
     }
 
-    /// Waits until every group has had `more` further successes.
+    /// Waits until each group in the client's status, such as a shard, has `more` further successful operations.
     pub fn await_ok(&self, more: u64, deadline: Duration) -> Duration {
         let counts = |status: &Value| -> Vec<(String, u64)> {
             let groups = status["groups"].as_object().cloned().unwrap_or_default();

@@ -33,7 +33,8 @@ pub enum Data {
     InMemory,
 }
 
-/// A server on loopback: its container shares the machine's network, so that its address outlives it.
+/// A server on loopback. Its container uses the host network, so the address stays the same if the container is
+/// replaced.
 pub struct Server {
     image: GenericImage,
     arguments: Vec<String>,

@@ -1,5 +1,5 @@
-//! A run that is interrupted cleans up and still reports; one that is killed leaves nothing that `gauntlet clean` does
-//! not remove. Tried at several moments.
+//! Tests cleanup after a run is interrupted or killed at various moments. An interrupted run must clean up and still
+//! write its reports. After a run is killed, `gauntlet clean` must remove everything that it left.
 
 use crate::support::{Place, host, run_until, signal};
 use gauntlet_engine::bus::now_ms;
@@ -9,7 +9,7 @@ use std::process::Command;
 const SET_UP: [&str; 4] =
     ["bring up the cluster", "create the prerequisites", "apply the overlay", "wait for the steady state"];
 
-/// The line after which a fault is open.
+/// The output line that shows that a fault is active.
 const FAULT: &str = "[drain.nodes] took effect";
 
 /// A run of a small system, which starts quickly.
@@ -68,7 +68,7 @@ fn a_run_whose_program_is_removed_breaks_no_promise() {
     let place = Place::new();
     let usual = place.command(&SMALL_RUN);
     let copy = place.path("gauntlet");
-    // Written by another process: a file that any thread has open for writing cannot be started.
+    // Copy with `cp`, since a file cannot be executed while any thread of this process has it open for writing.
     assert!(Command::new("cp").arg(usual.get_program()).arg(&copy).status().expect("cp runs").success());
     let mut command = Command::new(&copy);
     command.args(usual.get_args()).envs(usual.get_envs().filter_map(|(name, value)| Some((name, value?))));
@@ -166,6 +166,6 @@ pub fn tests() -> Vec<live_test::Test> {
         #[slow]
         a_run_whose_program_is_removed_breaks_no_promise,
     ];
-    // They have limits on the time in which a run reacts.
+    // These tests limit the time that a run may take to react, so they need a processor of their own.
     tests.into_iter().map(live_test::Test::busy).collect()
 }

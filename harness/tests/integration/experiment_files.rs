@@ -1,4 +1,4 @@
-//! Experiments as files, without a cluster: `explain` prints those that are built in, and a wrong one is refused.
+//! Tests experiment files without a cluster: `explain` prints the built-in ones, and an invalid file is refused.
 
 use crate::manifests::{WEB, ends};
 use crate::support::Place;

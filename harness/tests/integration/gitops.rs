@@ -1,4 +1,5 @@
-//! Flux's and Argo CD's settings reach the real renderers. Each ends up in the name of a ConfigMap that is missing.
+//! Tests that the settings of Flux and Argo CD objects reach kustomize and Helm. Each setting ends up in the name of a
+//! missing ConfigMap, which `lint` prints.
 
 use crate::manifests::{WEB, ends};
 use crate::support::Place;

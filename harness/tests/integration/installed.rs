@@ -56,7 +56,8 @@ fn an_installed_program_that_cannot_write_its_systems_says_where_and_what_to_do(
     assert!(output.contains(".cache/gauntlet") && output.contains("hint: set XDG_CACHE_HOME"), "{output}");
 }
 
-/// Needs no toolchain for those systems, since nothing may be compiled for them.
+/// Builds for macOS and Windows. The test needs no toolchain for them, since the build must stop before it compiles
+/// anything for the target.
 fn a_build_for_another_system_only_points_to_the_container_image() {
     let directory = tempfile::tempdir().unwrap();
     for target in ["aarch64-apple-darwin", "x86_64-pc-windows-msvc"] {

@@ -1,4 +1,4 @@
-//! `lint` with several applications, expected findings, and objects that are defined twice.
+//! Tests `lint` with several applications, expected findings, and objects that are defined twice.
 
 use crate::manifests::{ONLY, WEB, ends};
 use crate::support::Place;

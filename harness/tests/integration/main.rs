@@ -1,5 +1,5 @@
-//! The integration tests of the harness and the scenarios, and the conventions of the repository. They are one program,
-//! so that tests that compute run while others wait. The longest come first.
+//! The integration tests of the harness and the scenarios, and the tests of the repository's conventions. They form one
+//! program, so that CPU-bound tests can run while other tests wait. The longest tests come first.
 
 mod agent;
 mod agent_image;
@@ -30,7 +30,8 @@ mod tidy;
 mod workflows;
 
 fn main() -> std::process::ExitCode {
-    // For the experiments and the faults, this program is the cluster's server, and the agent and the stubs in pods.
+    // The tests of experiments and faults start this same program as the server of an embedded cluster, and as the
+    // agent and the stubs in pods.
     gauntlet_provider_embedded::dispatch();
     if let Some(exit) = bundled_stubs::dispatch() {
         return exit;

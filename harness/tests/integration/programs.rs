@@ -1,5 +1,5 @@
-//! Defects of a program. Each patch in `tests/programs/defects` plants one in the example service,
-//! and names the check that must find it.
+//! Tests that Gauntlet finds defects in an application's code. Each patch in `tests/programs/defects` plants a defect
+//! in the example service, and names the check that must find it.
 
 use crate::support::{Ended, Place, ended, in_harness};
 use live_test::Test;
@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use test_servers::stdout_of;
 
-/// Those that find the defects, and one that stops a node.
+/// The scenarios that find the defects, and one scenario that stops a node.
 const SCENARIOS: &str = "dependency,dns.outage,disk.full,pod.kill,release.restart,node.loss";
 
 /// An image of the example, which is removed when this is dropped.

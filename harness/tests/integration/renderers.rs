@@ -64,8 +64,8 @@ fn a_chart_sees_the_kinds_of_its_own_crds() {
     ends(&place, "lint shop --rules-only", 2, "it is served");
 }
 
-/// The run renders the chart without a cluster, and Helm then installs it on one.
-/// The recorded list has neither the API of metrics nor the kinds of subresources.
+/// The run renders the chart without a cluster, and Helm then installs it on a cluster. Both times, the chart must see
+/// Gauntlet's recorded list of built-in kinds. That list omits the metrics API and the kinds of subresources.
 fn a_chart_sees_the_same_built_in_kinds_with_and_without_a_cluster() {
     live_test::require_root();
     let guards = r#"{{ $recorded := splitList " " "RECORDED" }}{{ $seen := list }}

@@ -21,7 +21,8 @@ fn parsed(file: &str) -> Value {
 /// A directory in which the action finds a `gauntlet` that prints its arguments, and a `sudo` that refuses.
 fn runner() -> Place {
     let place = Place::new();
-    // A child writes them: a file that this process has had open for writing may be busy when it is executed.
+    // A child process writes these files. A file that this process has had open for writing may still be busy when it
+    // is executed.
     let script = r#"mkdir -p gauntlet/bin && cd gauntlet/bin && ln -s /bin/false sudo
         printf '%s\n' '#!/bin/sh' 'printf "%s|" "$@"' > gauntlet && chmod +x gauntlet"#;
     shell(&place, script);

@@ -68,7 +68,7 @@ fn known_keys_have_their_revisions_again_once_restored() {
     dataset(&cluster, &["wipe"]);
     assert_eq!(dump(&cluster), RevisionsDump::default());
     dataset(&cluster, &["probe"]);
-    // The same values have other revisions.
+    // Writing the same values again gives them new revisions, which the comparison must notice.
     dataset(&cluster, &["fill", "--cycle", "1"]);
     assert!(!before.against(&dump(&cluster)).is_empty());
 

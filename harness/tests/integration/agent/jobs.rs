@@ -51,8 +51,8 @@ fn jobs_that_were_confirmed_before_the_work_are_found_lost() {
     assert!(matches!(report.conclude(), Conclusion::Found(_)), "{report:?}");
 }
 
-/// At this job duration the other workers are always busy, with fewer jobs than a starting worker claims at once. The
-/// killed worker's jobs alone could fill a batch of the default size.
+/// At this job duration the other workers are always busy. The large batch makes the restarted worker claim their jobs
+/// too. A batch of the default size could be filled by the killed worker's jobs alone.
 fn jobs_that_a_starting_worker_takes_from_others_are_found_done_twice() {
     let report = after_a_loss(&[("JOB_RESET_AT_START", "true"), ("JOB_DURATION_MS", "500"), ("JOB_BATCH", "256")]);
     assert!(matches!(report.conclude(), Conclusion::Found(_)), "{report:?}");
@@ -64,7 +64,7 @@ fn jobs_that_are_run_twice_and_end_once_are_found() {
     assert!(!report.findings.is_empty() && report.findings.iter().all(is_run_again), "{report:?}");
 }
 
-/// A restore that creates the tables fails where a worker has created them first.
+/// An idle worker must not recreate the tables, since a restore fails if its tables already exist.
 fn deleted_tables_come_back_with_a_new_job_and_not_by_an_idle_worker() {
     require(&["pg_ctlcluster"]);
     let database = Server::start();

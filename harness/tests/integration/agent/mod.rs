@@ -20,7 +20,7 @@ use test_servers::agent::Agent;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_gauntlet");
 const AGENT: Agent = Agent(PROGRAM);
 
-/// The client of a store has deleted keys, and all its reads of changed keys were current.
+/// Asserts that the client has deleted some keys, and that it never read a stale value of a changed key.
 fn assert_changes_kept(history: &History) {
     let report = shared::check(history, Consistency::Current);
     assert!(report.deleted > 0 && report.anomalies().is_empty() && report.insufficient.is_empty(), "{report:?}");

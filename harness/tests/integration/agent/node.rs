@@ -20,7 +20,7 @@ struct Node {
     directory: TempDir,
     agent: Option<Process>,
     lease_seconds: u32,
-    /// Every agent sees all processes of the machine, so that runs and pods of tests that run side by side must differ.
+    /// The run id. Every agent sees all processes of the machine, so concurrent tests need different run ids and pods.
     run: String,
 }
 
@@ -218,7 +218,8 @@ fn restarted_container_is_stopped_until_released() {
     assert!(matches!(response, Response::Failed(why) if why.contains("container main")));
 }
 
-/// Returns a pod that is partitioned, and the stopped replacement of a crashed one.
+/// Partitions one pod and crashes another. Returns the partitioned pod, and the replacement of the crashed pod, which
+/// the agent keeps stopped.
 fn disturbed(node: &Node) -> (Pod, Pod) {
     let a = node.pod("a");
     let mut first = node.pod("b");

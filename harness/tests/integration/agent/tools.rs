@@ -124,7 +124,7 @@ fn server_under_another_name_is_not_trusted() {
     require(&["redis-server", "redis-cli"]);
     let redis = Cluster::start(3, 0, false);
     let mut env = redis.env();
-    // The servers listen there too, but their certificates name localhost and 127.0.0.1 only.
+    // The servers also listen on 127.0.0.2, but their certificates name only localhost and 127.0.0.1.
     for (name, value) in &mut env {
         if name == "REDIS_CLUSTER_ADDRESSES" {
             *value = value.replace("localhost", "127.0.0.2");

@@ -1,4 +1,4 @@
-//! What a repository can have Gauntlet and its renderers read, write and execute.
+//! Tests which files a repository can make Gauntlet and its renderers read, write and execute.
 
 use super::{CANARY, Checkout, output_of, pod};
 use std::process::Command;
@@ -10,7 +10,8 @@ const OUTSIDE: &str = "outside of the repository";
 const FLUX: &str = "{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, metadata: {name: app},
     spec: {path: ./app, sourceRef: {kind: GitRepository, name: flux-system}}}";
 
-/// A kustomization that makes the content of a file the name that its pod needs. Only kustomize lets the merge key win.
+/// A kustomization that copies the content of `file` into the name of a ConfigMap that its pod needs, so that `lint`
+/// prints it. The generator is hidden behind a YAML merge key, which overrides the empty list only in kustomize.
 fn printing(file: &str) -> String {
     format!(
         "resources: [pod.yaml]
@@ -22,7 +23,8 @@ configMapGenerator: []
     )
 }
 
-/// A template whose pod needs the content of a file of the chart.
+/// A Helm template that uses the content of `file` as the name of a ConfigMap that its pod needs, so that `lint` prints
+/// it.
 fn template_printing(file: &str) -> String {
     pod(&format!("'{{{{ .Files.Get \"{file}\" | default \"nothing\" }}}}'"))
 }
@@ -31,7 +33,7 @@ fn contract(overlay: &str) -> String {
     format!("{{name: shop, overlays: {{main: {{{overlay}}}}}, promises: []}}")
 }
 
-/// Asserts that it is the kernel which keeps the canary from `lint`.
+/// Asserts that `lint` does not print the canary, but does print it once Landlock is disabled.
 #[track_caller]
 fn assert_stopped_by_kernel(checkout: &Checkout) {
     let output = checkout.output(LINT);

@@ -1,4 +1,4 @@
-//! Hostile repositories get nothing from outside, and ordinary ones keep working.
+//! Tests that a hostile repository cannot read anything outside itself, and that ordinary repositories keep working.
 //!
 //! - `files`: what is read, written and executed; `network`: what is fetched
 
@@ -23,7 +23,8 @@ fn pod(name: &str) -> String {
 struct Checkout(Place);
 
 impl Checkout {
-    /// `OUTSIDE` in a text stands for that directory. A text that begins with `-> ` makes a link.
+    /// Creates the checkout with these files. In their contents, `OUTSIDE` is replaced by the path of the directory
+    /// `outside`. Content of the form `-> TARGET` creates a symbolic link.
     fn new(files: &[(&str, &str)]) -> Self {
         let place = Place::with_files(&[
             ("shop/.git/config", CANARY),
@@ -47,7 +48,7 @@ impl Checkout {
         Self(place)
     }
 
-    /// A command at its top, with a canary in the environment.
+    /// A `gauntlet` command that runs in the root of the checkout, with a canary in its environment.
     fn command(&self, line: &str) -> Command {
         let mut command = self.0.command(&line.split(' ').collect::<Vec<&str>>());
         command.current_dir(self.0.path("shop")).env("SECRET", CANARY);

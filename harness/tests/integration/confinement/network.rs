@@ -1,4 +1,4 @@
-//! What a repository can have its renderers fetch, from a server on loopback.
+//! Tests what a repository can make kustomize and Helm fetch, using a server on loopback.
 
 use super::{Checkout, output_of, pod};
 use crate::support::releases;

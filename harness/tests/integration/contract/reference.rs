@@ -29,10 +29,10 @@ type Use<'a> = (&'a Value, &'a Value);
 
 /// A type that has a section of the page.
 struct Section<'a> {
-    /// The keys that lead to it first, such as `workloads.ports`.
+    /// The first path of keys at which the type occurs, such as `workloads.ports`.
     path: String,
     schema: &'a Value,
-    /// The schema of the last of those keys.
+    /// The schema of the last key in `path`.
     key: &'a Value,
 }
 
@@ -93,7 +93,8 @@ impl<'a> Reference<'a> {
         self.sections.iter().find(|section| std::ptr::eq(section.schema, schema))
     }
 
-    /// The first value of a key that is neither empty nor the default, and fits on a line; or else the shortest.
+    /// Chooses an example among the values that contracts give to `key`. Prefers a value that is neither empty nor the
+    /// default. Among those, takes the first that fits on a line, or else the shortest.
     fn example(&self, key: &'a Value) -> Option<Value> {
         let values = self.uses.iter().filter(|(used, _)| std::ptr::eq(*used, key));
         let rank = |value: &Value| {
@@ -103,7 +104,7 @@ impl<'a> Reference<'a> {
         values.map(|(_, value)| self.shortened(key, value)).min_by_key(rank)
     }
 
-    /// A value without all but the first entry of each list of entries that is too long for a line.
+    /// Shortens an example: each list of objects that is too long for a line is cut to its first entry.
     fn shortened(&self, schema: &'a Value, value: &Value) -> Value {
         let schema = self.resolved(schema);
         match value {
@@ -142,7 +143,7 @@ impl<'a> Reference<'a> {
         }
     }
 
-    /// Writes the keys or the alternatives of a type as a list, and collects what they lack.
+    /// Writes the keys or the alternatives of a type as a list. Adds to `gaps` any documentation that they lack.
     fn write_keys(&self, page: &mut String, path: &str, indent: &str, schema: &'a Value, gaps: &mut Vec<String>) {
         for part in alternatives(schema) {
             if let Some(word) = part["const"].as_str() {
@@ -182,7 +183,7 @@ impl<'a> Reference<'a> {
         }
     }
 
-    /// The page after its introduction, and what its keys lack.
+    /// Returns the page without its introduction, and a list of the documentation that its keys lack.
     fn page(&self) -> (String, Vec<String>) {
         let mut page = "\n## Top level\n".to_owned();
         let mut gaps = Vec::new();

@@ -46,7 +46,7 @@ impl Case {
         self.found.contract.for_overlay(self.overlay.as_deref()).expect("the contract has the overlay")
     }
 
-    /// The system with its model, once the machine has the program that renders it.
+    /// Installs the program that renders the system if it is missing, and returns the system with its model.
     pub async fn modelled_system(&self, is_simulated: bool) -> Result<System, Error> {
         machine::require_kustomize().await;
         let overlay = self.overlay_contract().overlay_name.to_owned();
@@ -55,7 +55,8 @@ impl Case {
         system.expecting_failures(vec![]).modelled(is_simulated, &registry::sections()).await
     }
 
-    /// The system as the engine takes it, once the machine has what the scenario needs on an embedded cluster.
+    /// Installs what the scenario needs on an embedded cluster, and returns the system in the form that the engine
+    /// takes.
     pub async fn prepare(&self, scenario: &dyn Scenario) -> Result<System, Error> {
         let system = self.modelled_system(true).await?;
         machine::require_cluster(&system, scenario).await?;

@@ -1,4 +1,5 @@
-//! The NetworkPolicies that two documents print block the connections that their findings name, and no others.
+//! The deployment guides of Gorax and KOSMOS contain NetworkPolicies. Tests that these policies block the connections
+//! that the findings of each system name, and no others.
 
 use super::case::Case;
 use super::run::run;
@@ -8,8 +9,8 @@ use gauntlet_provider_embedded::Embedded;
 use live_test::{Failed, Test};
 use std::collections::BTreeSet;
 
-/// The connections, by source and port, that a system's policies block where they are as its document prints them:
-/// findings 3 to 5 of Gorax, and 2 to 4 of KOSMOS.
+/// The connections, by source and port, that each system's policies block if they are copied unchanged from its
+/// deployment guide. These are findings 3 to 5 of Gorax, and 2 to 4 of KOSMOS.
 const BLOCKED_AS_PRINTED: [(&str, &[(&str, u16)]); 2] = [
     ("gorax", &[("ingress-nginx", 8080), ("prometheus", 8080), ("prod-gorax-api", 53), ("prod-gorax-api", 5432)]),
     (

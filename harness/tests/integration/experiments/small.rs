@@ -23,7 +23,7 @@ struct Experiment {
     mutant: &'static str,
 }
 
-/// The longest first.
+/// The experiments, with the longest first.
 const EXPERIMENTS: &[Experiment] = &[
     Experiment {
         scenario: "backup.redis",

@@ -68,7 +68,7 @@ async fn an_outage_is_proven_and_healed(fault_context: &FaultContext, outage: Ou
     reaches_again(fault_context, "client", "a").await
 }
 
-/// The node is frozen already.
+/// Freezes a node that is already frozen. The second fault must get no proof of its effect.
 async fn an_outage_of_an_unreachable_node_proves_nothing(fault_context: &FaultContext) -> Outcome {
     let first = inject(fault_context, NodeOutage::freeze("node-1")).await.map_err(text)?;
     shown(first.effect())?;

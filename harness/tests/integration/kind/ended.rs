@@ -18,7 +18,7 @@ fn nodes_that_are_not_ready_hold_the_run_up_and_a_killed_run_is_cleaned_up() {
     let is_logged =
         |joined: usize| std::fs::read_to_string(&log).unwrap().contains(&format!("{joined} of 10 nodes have"));
     let there = cluster.names("nodes").len();
-    // A run that logs each joining node is still waiting.
+    // Add the missing nodes one by one. The run logs each new count, which shows that it is still waiting.
     for joined in there..10 {
         machine.wait_until(&format!("{joined} nodes are seen"), || is_logged(joined));
         assert!(!machine.was_called("kind load"), "nodes are missing, yet it went on: {:?}", machine.calls());
@@ -64,7 +64,7 @@ fn an_interrupt_cancels_kind_create_at_once() {
 }
 
 fn late_nodes_are_removed_after_an_interrupt() {
-    // The caller either waits until the node is created, or hangs and is terminated first.
+    // The fake `kind create` either waits until the node is created, or hangs and is terminated first.
     for late in ["waits", "hangs"] {
         let machine = Machine::new(NOWHERE);
         let mut run = machine.start(&[], &[("FAKE_LATE", late)]);

@@ -35,7 +35,7 @@ fn an_invalid_kubeconfig_is_reported_and_nothing_is_left() {
 
 fn a_failed_deletion_is_reported_and_retried_by_clean() {
     for step in ["docker ps", "docker image ls", "docker image rm"] {
-        // Nothing can be created here either, so the cluster is deleted at once.
+        // Without a kubeconfig the launch fails, so the cluster is deleted at once.
         let machine = Machine::new(NOWHERE);
         let ended = machine.run(&[], &[("FAKE_FAIL", step)]);
         let says = ["cannot delete the cluster gauntlet-", &format!("no luck with {step}"), "gauntlet clean"];
@@ -74,7 +74,7 @@ fn deletion_falls_back_to_labels_and_reports_stuck_containers() {
     assert!(machine.was_called("docker rm --force --volumes gauntlet-"), "{:?}", machine.calls());
     machine.assert_nothing_is_left();
 
-    // Now neither can, and a later clean-up succeeds.
+    // Now neither kind nor Docker can delete the nodes, but a later `gauntlet clean` succeeds.
     let ended = machine.run(&[], &[("FAKE_FAIL", "kind delete"), ("FAKE_STUCK", "1")]);
     let says = [
         "cannot delete the cluster gauntlet-",

@@ -1,4 +1,4 @@
-//! Runs that complete.
+//! Tests runs on the kind provider that reach their end.
 
 use super::machine::Machine;
 use crate::support::assert_says;
@@ -52,7 +52,7 @@ fn a_retained_cluster_is_listed_and_deleted_by_name() {
     assert_says(&ended, 3, &[&reach, &format!("end it with `gauntlet cluster down {id}`")]);
     assert!(!record.join("image.tar").exists(), "an archive is left");
     assert!(!machine.was_called("kind delete"), "{:?}", machine.calls());
-    // Cleaning up leaves it alone.
+    // `gauntlet clean` does not remove a retained cluster.
     assert_eq!(machine.clean().code, 0);
     assert!(machine.gauntlet(&["cluster", "list"]).stdout.contains(&id));
     let down = machine.gauntlet(&["cluster", "down", &id]);

@@ -85,7 +85,8 @@ fn deployed(place: &Place, run: &[&str]) -> Fields {
     fields(objects)
 }
 
-/// Each step of the application `web` has waited for the one before. Of its last hook only events are left.
+/// Asserts that each step of syncing the application `web` waited for the step before it. The last hook no longer
+/// exists, so its time is taken from its events.
 fn assert_order(objects: &[Value]) {
     let steps = [
         ("Job shop/live-prepare", "/status/completionTime"),

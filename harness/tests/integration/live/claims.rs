@@ -1,4 +1,5 @@
-//! Nothing is called passed that was not tested, and a defect does not switch off its own test.
+//! Tests that a run never reports an untested check as passed, and that a defect in the manifests does not disable the
+//! check that should find it.
 
 use crate::support::Place;
 use gauntlet_core::event::{Event, Record};

@@ -1,4 +1,4 @@
-//! What a run could not test is part of its verdict.
+//! Tests that the verdict of a run reflects what the run could not test.
 
 use crate::support::Place;
 use serde_json::json;

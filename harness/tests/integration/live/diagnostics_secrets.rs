@@ -71,7 +71,8 @@ fn no_planted_secret_is_in_the_run_directory_or_output() {
     outputs.push(("standard output".to_owned(), ended.stdout));
     outputs.push(("standard error".to_owned(), ended.stderr));
     for (path, text) in outputs {
-        // The system's own script holds what it echoes; it is a part of the objects, so it has to be clean too.
+        // The script that prints the secrets contains them too. It is saved with the manifests, so they must be
+        // redacted there as well.
         for planted in PLANTED {
             let at = text.find(planted).map(|at| text[..at].chars().rev().take(60).collect::<String>());
             let around: Option<String> = at.map(|before| before.chars().rev().collect());

@@ -30,7 +30,7 @@ fn a_run_needs_confirmation_spares_foreign_namespaces_and_cleans_up(cluster: &El
     cluster.kubectl(&["delete", "namespace", "cordum"]);
     assert_eq!(cluster.names("namespaces"), namespaces, "a refused run left something");
 
-    // The API has no verb for this scenario's fault, so it is skipped, but everything is deployed before.
+    // The Kubernetes API cannot crash a container, so the scenario is skipped. The system is still deployed first.
     let skipped = cluster.run("run", &["gorax", "--yes", "--only", "worker.loss"]);
     assert_eq!(skipped.code, 3, "a run that judged nothing: {}{}", skipped.stdout, skipped.stderr);
     assert!(skipped.words().contains("do not support crash-container"), "{}", skipped.stdout);
@@ -106,7 +106,7 @@ fn kubectl_applies_lists_and_talks_to_containers_over_pipes_and_terminals(cluste
     let output = cluster.kubectl_reading("from a pipe\n", &run);
     assert!(output.contains("from a pipe\n"), "{output}");
 
-    // It gives kubectl a terminal, which this test may not have.
+    // `script` gives kubectl a terminal, which this test may not have.
     live_test::require_program("script");
     let kubectl = cluster.kubectl.display();
     let exec = format!("{kubectl} --kubeconfig {} exec --stdin --tty tool -- tty", cluster.kubeconfig);

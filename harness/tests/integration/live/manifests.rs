@@ -44,7 +44,7 @@ fn a_healthy_deployment_passes_and_generated_secrets_are_reported() {
     assert_says(&ended, 0, &says);
 }
 
-/// Nothing listens in its pods.
+/// A Deployment whose pods listen on no port.
 const MUTE: &str = "---
 apiVersion: apps/v1
 kind: Deployment
@@ -65,7 +65,7 @@ fn a_service_that_does_not_answer_keeps_no_other_from_being_judged() {
     assert_says(&ended, 1, &["mute", "passed: no more requests to web fail than allowed during the rolling restart"]);
 }
 
-/// The worker exits until the name of the database resolves, and first asks before the database runs.
+/// A worker that starts before its database, and exits with an error until the database's name resolves.
 const TOO_EARLY: &str = "apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: db, namespace: shop}
@@ -236,7 +236,7 @@ fn a_misspelt_official_image_gets_no_stub() {
     assert_says(&ended(&Place::new(), &manifests, "deployment.ready"), 3, &["image ngnix:1.27", "did you mean nginx?"]);
 }
 
-/// A job that succeeds if its script does, in that image, with the host path `/host` on the directory.
+/// A Job that runs `script` in `image`, with the host's `directory` mounted at `/host`.
 fn job(image: &str, script: &str, directory: &std::path::Path) -> String {
     let container = serde_json::json!({
         "name": "look", "image": image, "command": ["sh", "-ec", script],

@@ -12,7 +12,8 @@ fn ready(overlay: &str) -> Ended {
 }
 
 fn clients_are_answered_over_every_protocol() {
-    // Beside the other tests of this program, its many TLS clients cannot keep their rate, and the run is inconclusive.
+    // This test runs alone. Beside other tests, its many TLS clients cannot keep their rate, and the run is
+    // inconclusive.
     let ended = ready("only");
     assert_eq!(ended.code, 0, "{}{}", ended.stdout, ended.stderr);
     // Without an address no request would have been sent.

@@ -30,7 +30,7 @@ fn steps_pass_and_are_reverted_and_a_failed_one_shows_its_line_and_a_diff() {
     live_test::require_root();
     let place = Place::with_files(&[("steps.yaml", include_str!("own_tests.yaml"))]);
     let ended = place.gauntlet(&["run", &deployment(), "--schedule", "steps.yaml", "--allow-run"]);
-    // An experiment ends at its first failed step, so the last step of each stands for all.
+    // An experiment ends at its first failed step, so a result for its last step shows that all earlier steps passed.
     let texts = [
         "passed: the step `run kubectl get configmap",
         "passed: the step `error ConfigMap extra` passes",

@@ -168,7 +168,7 @@ fn a_run_of_all_scenarios_that_pass_takes_fewer_than_140_lines() {
 }
 
 fn only_failed_checks_and_single_words_are_wider_than_160_letters() {
-    // Cut between words, inside of one, and where a word ends with the line.
+    // These messages reach the width limit between words, inside a word, and exactly at the end of a word.
     let failures =
         ["a ".repeat(300), format!(" {}", "a ".repeat(300)), "x".repeat(600), "many words of any length ".repeat(30)];
     let lines = log(&failures);

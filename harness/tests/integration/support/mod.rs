@@ -59,7 +59,7 @@ pub fn assert_says(ended: &Ended, code: i32, texts: &[&str]) {
     ended.assert_in(&ended.words(), code, texts);
 }
 
-/// Directories that belong to one test.
+/// A temporary directory for one test, which holds its input files, its cluster state and its reports.
 pub struct Place {
     pub directory: tempfile::TempDir,
 }
@@ -190,7 +190,7 @@ pub fn markdown_files(directory: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
     let mut directories = vec![directory.to_owned()];
     while let Some(directory) = directories.pop() {
-        // Only the owner of a run's directory may read it.
+        // Skip unreadable directories: only the owner of a run's directory may read it.
         for entry in std::fs::read_dir(&directory).into_iter().flatten().flatten() {
             let path = entry.path();
             let is_left_out = [".git", "target", "scenarios/systems"].iter().any(|end| path.ends_with(end));

@@ -80,7 +80,8 @@ fn every_accepted_job_ends_once_though_redis_nats_and_a_scheduler_die() {
     nats.kill(leader);
     client.await_ok(50, Duration::from_secs(40));
     nats.restart(leader);
-    // An end counts once a replica has it, so the shard that failed over needs one again.
+    // A job's final state counts only once a replica has confirmed it. The shard that failed over has no replica left,
+    // so restart its old primary.
     redis.restart(primary);
 
     let history = client.verified_history();

@@ -6,7 +6,8 @@ use std::process::Command;
 
 const MANIFESTS: &str = include_str!("../../../../scenarios/systems/cordum/deploy/k8s/production/redis.yaml");
 
-/// The nodes of six pods, a digit each, for all placements on four nodes that allow a failover from every node.
+/// Lists every placement of six pods on four nodes in which the loss of any one node can be survived. A placement has
+/// one digit for each pod, which is the number of its node.
 fn placements() -> Vec<String> {
     let all = (0..4_u32.pow(6)).map(|n| (0..6).map(|pod| (n / 4_u32.pow(pod) % 4).to_string()).collect::<String>());
     let has_room = |nodes: &String| nodes.chars().all(|node| nodes.matches(node).count() <= 3);

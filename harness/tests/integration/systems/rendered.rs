@@ -1,4 +1,4 @@
-//! The rendered copies of overlays are what the overlays render to. `GAUNTLET_BLESS=1` writes them anew.
+//! Tests that the checked-in rendered copy of each overlay is current. `GAUNTLET_BLESS=1` regenerates the copies.
 
 use crate::support::machine;
 use gauntlet_cluster::chart::Settings;
@@ -14,7 +14,7 @@ async fn rendered_copies_are_current() {
     machine::require_helm().await;
     let mut compared = 0;
     for system in systems::names().unwrap() {
-        // By its name, a system would be unpacked into the cache.
+        // Load the system by its directory. Loading it by name could use the copy in the cache, not the checkout.
         let directory = format!("{}/../scenarios/systems/{system}", env!("CARGO_MANIFEST_DIR"));
         let found = systems::load(&directory, &gauntlet_scenarios::registry::sections()).unwrap();
         for (name, overlay) in &found.contract.overlays {

@@ -35,7 +35,7 @@ impl Crate {
         }))
     }
 
-    /// Where the items are from that modules pass on from their children, and the macros that the root exports.
+    /// Maps each item that a module re-exports from a child, and each exported macro, to the place that defines it.
     fn re_exports(&self) -> BTreeMap<ItemPath, ItemPath> {
         let mut origins = BTreeMap::new();
         for (module, tokens) in &self.0 {
@@ -82,7 +82,7 @@ impl Crate {
         graph
     }
 
-    /// Cycles as text, so many that every module which is part of one is named.
+    /// Describes import cycles as text. Lists enough cycles that every module on a cycle appears at least once.
     fn cycles(&self) -> Vec<String> {
         let graph = self.graph();
         let mut named = Vec::new();

@@ -17,8 +17,8 @@ fn listed(configuration: &str, list: &str) -> Vec<String> {
     quoted.filter_map(|line| line.split('"').nth(1)).map(str::to_owned).collect()
 }
 
-/// Whether a licence expression can be met with accepted licences: alternatives by `OR` (or an old `/`),
-/// of which each part joined by `AND` is needed.
+/// Whether the `accepted` licences satisfy a licence expression. `OR` (or the older `/`) needs one of its sides, and
+/// `AND` needs both.
 fn is_accepted(expression: &str, accepted: &[String]) -> bool {
     let text = expression.replace('/', " OR ").replace('(', " ( ").replace(')', " ) ").replace(" WITH ", "+");
     alternatives(&mut text.split_whitespace().peekable(), accepted)

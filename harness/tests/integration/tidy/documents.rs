@@ -2,7 +2,7 @@
 
 use crate::support::{markdown_files, root};
 
-/// What needs more words belongs in a paragraph or a list.
+/// The most words in a table cell. Longer text belongs in a paragraph or a list.
 const WORDS_PER_CELL: usize = 30;
 
 fn no_table_cell_has_more_than_thirty_words() {

@@ -77,7 +77,8 @@ fn is_unbreakable(code: &str, span: Range<usize>) -> bool {
         || in_line.any(|token| token.is_string && overflows(&code[token.span]))
 }
 
-/// The numbers of the lines on which a `let` takes a tuple literal apart. Values may share an `else`.
+/// The numbers of the lines on which a `let` destructures a tuple literal. A `let … else` is allowed, since its values
+/// share the `else`.
 fn tuple_lets(code: &str) -> Vec<usize> {
     let starts = code.match_indices("let (").map(|(start, _)| start);
     starts

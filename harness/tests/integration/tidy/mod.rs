@@ -248,7 +248,8 @@ fn only_the_modules_that_escape_control_characters_print() {
     }
 }
 
-/// The engine and the interpreter of schedules need these functions, so visibility cannot keep them from scenarios.
+/// The functions that inject and heal faults must be public for the engine and the interpreter of experiments. So only
+/// this test keeps scenarios from calling them.
 fn scenarios_leave_injecting_and_healing_to_the_engine() {
     let files = scenario_files();
     assert!(!files.is_empty());
@@ -287,7 +288,7 @@ fn every_module_has_a_doc_comment() {
     assert!(silent.is_empty(), "no `//!` with a sentence at the top of:\n{}", silent.join("\n"));
 }
 
-/// Without Rust's own harness, the compiler drops such a function without a warning.
+/// The integration tests do not use Rust's test harness, so the compiler silently drops a `#[test]` function there.
 fn programs_that_list_their_tests_have_no_test_attribute() {
     let mut files = rust_files(&root().join("harness"));
     files.retain(|file| file.ancestors().any(|directory| directory.ends_with("tests/integration")));

@@ -1,6 +1,5 @@
-//! Clusters on which faults have no effect: containers are not held, nodes and the API server not stopped,
-//! the network is not partitioned, policies are not kept, there is no node to drain, and neither data nor volumes are
-//! lost.
+//! A provider whose clusters accept faults but ignore them. Containers, nodes and the API server keep running, and the
+//! network is not partitioned. NetworkPolicies are not stored, no node can be drained, and no data or volume is lost.
 
 use super::unenforced;
 use async_trait::async_trait;
@@ -24,7 +23,7 @@ pub struct Ineffective {
     real: Embedded,
     /// Capabilities that its clusters do not report.
     without: BTreeSet<Capability>,
-    /// Pods are not deleted either, nor workloads restarted.
+    /// Whether pod deletions and workload restarts are ignored too.
     pods_stay: bool,
     /// No node may be disturbed, so none is drained.
     has_no_workers: bool,

@@ -1,5 +1,5 @@
-//! A scenario whose fault has no effect is inconclusive for that reason, and not because something else went wrong.
-//! Each kind of fault is tested once, on a small system.
+//! Tests that a scenario whose fault has no effect is inconclusive for that reason, and not because something else went
+//! wrong. Each kind of fault is tested once, on a small system.
 
 mod cluster;
 mod unenforced;

@@ -53,7 +53,8 @@ fn dry(mut request: Request<Body>, pods_stay: bool) -> Request<Body> {
     request
 }
 
-/// Whether the object is Gauntlet's, as the pod and the PVC of the self-test are. Its removal is no fault.
+/// Whether the object belongs to Gauntlet, such as the pod and the PVC of the self-test. Deleting such an object is not
+/// a fault, so the request must take effect.
 fn is_own(path: &str) -> bool {
     path.rsplit('/').next().is_some_and(|name| name.starts_with("gauntlet-"))
 }
@@ -66,8 +67,8 @@ fn is_without_effect(method: &Method, path: &str) -> bool {
         || (method == Method::DELETE && path.contains("/persistentvolumeclaims/"))
 }
 
-/// Whether pods would be replaced: by deleting one, or by the patch of a restart or a release.
-/// Deployments are applied by patches of another type.
+/// Whether the request would replace pods, by deleting a pod or by patching a workload for a restart or a release. Only
+/// merge patches count, since the initial deployment uses another type of patch.
 fn replaces_pods(request: &Request<Body>, path: &str) -> bool {
     let is_merged =
         request.headers().get(CONTENT_TYPE).is_some_and(|kind| kind.as_bytes().ends_with(b"merge-patch+json"));

@@ -95,7 +95,7 @@ impl Image {
         Self { manifest: manifest.to_string().into_bytes(), blobs }
     }
 
-    /// One that cannot run, with a layer of this many KiB that no image of another `name` has.
+    /// An image that cannot run, with one layer of this many KiB. Images with different names get different layers.
     pub fn with_data(name: &str, kibibytes: usize) -> Self {
         Self::from_layers(&[Layer::default().file(name, &vec![7; kibibytes << 10])], json!({}))
     }

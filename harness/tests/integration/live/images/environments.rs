@@ -9,15 +9,15 @@ use std::io::Write;
 use std::os::unix::fs::symlink;
 use std::sync::mpsc;
 
-/// Credentials for a proxy: in a variable, and in a request.
+/// The credentials for a proxy, as written in an environment variable and as encoded in a request.
 const CREDENTIALS: (&str, &str) = ("ann:a#b", "YW5uOmEjYg==");
 
 fn sleeper() -> Image {
     Image::from_layers(&[Layer::busybox()], json!({"Cmd": ["sleep", "600"]}))
 }
 
-/// The value of a variable for a proxy that leads to the registry and refuses tunnels, and the requests with its
-/// credentials.
+/// Starts an HTTP proxy that forwards to the registry and refuses tunnels. Returns the value for a proxy variable, and
+/// a channel that receives each request that has the proxy's credentials.
 fn proxy(registry: &Registry) -> (String, mpsc::Receiver<String>) {
     let (seen, requests) = mpsc::channel();
     let host = registry.front(move |head, response, client| {

@@ -1,4 +1,5 @@
-//! An unusual machine or caller changes nothing in a pod, and a fault of the machine is not the deployment's failure.
+//! Tests that unusual settings of the host, or of the process that starts Gauntlet, do not leak into pods. Also tests
+//! that a problem of the host is not reported as a failure of the deployment.
 
 use super::verdicts::with_script;
 use super::{assert_says, run, start};
@@ -11,7 +12,7 @@ use std::process::Command;
 
 const ARCHIVE: [&str; 2] = ["--image-archive", "layout"];
 
-/// Runs a command as `"$@"` of a script, which has mounts of its own.
+/// Runs `script` in a new mount namespace, and passes `command` to it as `"$@"`.
 fn called_by(script: &str, command: &Command) -> Ended {
     let mut caller = Command::new("unshare");
     caller.args(["--mount", "bash", "-ec", script, "caller"]).arg(command.get_program()).args(command.get_args());
@@ -32,7 +33,8 @@ fn start_job(place: &Place) -> Command {
     start(place, &[job(json!({}), json!([]))], &ARCHIVE)
 }
 
-/// Returns the script of a caller whose `runc` refuses the containers whose arguments match a pattern of the shell.
+/// Writes a fake `runc` that fails if its arguments match the shell `pattern`. Returns a script for [`called_by`] that
+/// puts this `runc` on the `PATH`.
 fn with_runtime_that_refuses(place: &Place, pattern: &str) -> &'static str {
     live_test::require_program("runc");
     let real = programs::find("runc").unwrap();

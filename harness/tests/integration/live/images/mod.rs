@@ -35,7 +35,7 @@ fn manifests(objects: &[Value]) -> String {
     objects.iter().map(|object| format!("---\n{object}\n")).collect()
 }
 
-/// The command that starts these objects on one node. The test's own directory has the settings of Docker.
+/// The command that deploys these objects on one node. `DOCKER_CONFIG` points into the test's own directory.
 fn start(place: &Place, objects: &[Value], options: &[&str]) -> Command {
     let file = tempfile::Builder::new().suffix(".yaml").tempfile_in(place.directory.path()).unwrap().keep().unwrap().1;
     std::fs::write(&file, manifests(objects)).unwrap();
@@ -49,7 +49,7 @@ fn run(place: &Place, objects: &[Value], options: &[&str]) -> Ended {
     ended(start(place, objects, options).output().unwrap())
 }
 
-/// Objects whose run gets an image and starts no cluster, since a second image is absent.
+/// Objects that make a run fetch `image` and then stop before it starts a cluster, because a second image is missing.
 fn only_getting(image: &str) -> Vec<Value> {
     vec![deployment("web", json!({"image": image})), deployment("absent", json!({"image": "127.0.0.1:1/absent:1"}))]
 }

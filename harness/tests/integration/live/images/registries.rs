@@ -1,4 +1,4 @@
-//! Pulls from registries: by every kind of name and credentials, and from ones that misbehave.
+//! Tests pulls with every kind of image name and credentials, and pulls from registries that misbehave.
 
 use super::build::{ARCHITECTURE, INDEX, Image, MANIFEST, descriptor, digest};
 use super::servers::Registry;
@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 const PASSWORD: &str = "correct-horse-41";
 
-/// The user `ann` with that password: in a file of the registry, and in a request.
+/// The credentials of the user `ann`, as a line of the registry's htpasswd file and as encoded in a request.
 const HTPASSWD: &str = "ann:$2y$04$abcdefghijklmnopqrstuuRehCozjqA11xHg4GZgFSKzqZyjZdMRS\n";
 const BASIC: &str = "YW5uOmNvcnJlY3QtaG9yc2UtNDE=";
 
@@ -162,7 +162,7 @@ fn a_download_that_breaks_off_or_lies_leaves_nothing_and_a_slow_one_shows_progre
     }
     let slow = front(|response, middle, client| {
         let _ = client.write_all(response.drain(..middle).as_slice());
-        // The fault: longer than the interval of progress.
+        // Stall the download for longer than the interval between progress messages.
         std::thread::sleep(Duration::from_secs(7));
     });
     assert_says(&pull(&place, &slow, ":1"), 3, &["getting images: 0.1 of 0.3 MB", "from the registry"]);
@@ -176,7 +176,7 @@ fn every_request_of_a_pull_may_fail_once() {
     let host = registry.front(move |head, response, client| {
         let path = head.split(' ').nth(1).unwrap();
         let mut seen = seen.lock().unwrap();
-        // The token expires when the layer has broken off.
+        // The first token expires once the download of the layer has been interrupted.
         let token = if seen.iter().any(|path: &String| path.contains(&layer)) { "second" } else { "first" };
         let is_first = seen.insert(path.to_owned());
         let realm = format!("Bearer realm=\"http://{}/token\"", client.local_addr().unwrap());

@@ -1,4 +1,4 @@
-//! A program that did not run is not green.
+//! Tests the verdict of a run whose image crashes or cannot be run. Such a run must never pass.
 
 use super::build::{Image, Layer};
 use super::{assert_says, deployment, run};

@@ -1,4 +1,4 @@
-//! What controllers create, and replacements of hosts outside of the cluster.
+//! Tests objects that controllers create, and Services that stand in for hosts outside of the cluster.
 
 use super::operators::with_files;
 use crate::support::{Ended, assert_says};

@@ -1,4 +1,4 @@
-//! Replicated stores without a contract, each with twins that are broken in one place.
+//! Tests replicated stores without a contract. Each healthy store has variants that are broken in one place.
 
 use super::coverage::assert_ends;
 use crate::support::Place;

@@ -12,7 +12,7 @@ fn in_flux_repository(arguments: &[&str]) -> Ended {
     place.gauntlet(arguments)
 }
 
-/// Runs [`WAVES`] with one change. `old.yaml` has them as they are.
+/// Runs [`WAVES`] with `from` replaced by `to`. The unchanged manifests are in `old.yaml`.
 fn run_waves(from: &str, to: &str, options: &[&str]) -> Ended {
     live_test::require_root();
     assert!(WAVES.contains(from));

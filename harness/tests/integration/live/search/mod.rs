@@ -1,4 +1,4 @@
-//! Searches on a server whose defect takes two faults, and steps that only searches have drawn so far.
+//! Tests searches on a server whose defect shows only after two faults. Also tests the steps that only searches use.
 
 use super::operators::with_files;
 use crate::support::{Place, assert_says};
@@ -18,7 +18,7 @@ fn system() -> Place {
     live_test::require_root();
     let fixed = INDEX.replace("until mkdir /data/lock; do sleep 1; done", "mkdir -p /data/lock");
     assert_ne!(fixed, INDEX);
-    // Reports within this directory would change its digest.
+    // The system is in a subdirectory, since reports that are written into its directory would change its digest.
     Place::with_files(&[("index/system.yaml", CONTRACT), ("index/broken.yaml", INDEX), ("index/fixed.yaml", &fixed)])
 }
 

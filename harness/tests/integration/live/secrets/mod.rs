@@ -1,4 +1,5 @@
-//! Secrets that only their sources describe, and workloads that depend on an absent operator.
+//! Tests Secrets that the manifests describe only through the objects that generate them, and workloads that depend on
+//! an operator that is not installed.
 
 use super::operators::with_files;
 use crate::support::{Ended, assert_says};
