@@ -61,7 +61,7 @@ impl Grade {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Audited {
     pub scenario: String,
-    /// The mutant's name among those of the scenario; `None` for the healthy deployment.
+    /// The mutant's name, without the `SCENARIO/` prefix; `None` for the healthy deployment.
     pub mutant: Option<String>,
     pub grade: Grade,
     /// The checks that detected the mutant, or why the run was inconclusive. May be empty.
@@ -78,7 +78,8 @@ impl Audited {
         self.mutant.as_ref().map_or_else(|| self.scenario.clone(), |mutant| format!("{}/{mutant}", self.scenario))
     }
 
-    /// One line for logs. Unless the result is the expected one, a second line names the run's directory in `reports`.
+    /// Formats the result as one line for logs. An unexpected result gets a second line with the path of the run's
+    /// directory in `reports`.
     pub fn log_entry(&self, reports: &Path) -> String {
         let took = HumanDuration(Duration::from_secs(self.took.as_secs()));
         let line = fitting(format!("{:11} {}  {took}  {}", self.grade.word(), self.name(), self.why).trim_end());
@@ -190,7 +191,7 @@ struct Page<'a> {
     system: &'a str,
     word: &'static str,
     summary: String,
-    /// Each result with the word that selects its colour.
+    /// Each result with the verdict (`passed`, `failed` or `inconclusive`) that selects its colour.
     results: Vec<(&'static str, &'a Audited)>,
     style: &'static str,
 }

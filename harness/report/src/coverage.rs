@@ -22,7 +22,8 @@ pub fn rows(run: &RunModel) -> Vec<[String; 5]> {
     workloads(run).into_iter().map(row).collect()
 }
 
-/// Explains the rows whose data is verified although no client wrote any, as in a test of backups.
+/// A note on the workloads whose data is shown as `verified` although no client wrote to them, as in a test of backups.
+/// `None` if there is no such workload.
 pub fn verified_without_writes(run: &RunModel) -> Option<String> {
     let is_unwritten = |coverage: &Coverage| coverage.requests.iter().all(|sent| *sent > Requests::Writes);
     let names: Vec<String> = workloads(run)
@@ -34,7 +35,8 @@ pub fn verified_without_writes(run: &RunModel) -> Option<String> {
     (!names.is_empty()).then(|| format!("No client wrote to {}. There, {meaning}.", list(&names)))
 }
 
-/// What was not tested and does not affect the exit code: a sentence for each reason.
+/// Lists the *gaps*: the things that the run did not test. There is one sentence for each reason. Gaps do not affect
+/// the exit code.
 pub fn gaps(run: &RunModel) -> Vec<String> {
     let mut names: BTreeMap<Gap, Vec<String>> = BTreeMap::new();
     for (name, workload) in workloads(run) {
@@ -53,7 +55,7 @@ fn untested_checks(checks: &[CheckResult]) -> impl Iterator<Item = &CheckResult>
     checks.iter().filter(move |check| is_skipped(check) || (has_failed && coverage::is_untested(&check.check)))
 }
 
-/// The coverage of each workload, by name. A name includes the namespace if two workloads share it.
+/// The coverage of each workload, by name. If two workloads have the same name, their keys are `namespace/name`.
 fn workloads(run: &RunModel) -> BTreeMap<String, Coverage> {
     let all = coverage::merged(run.outcomes.iter().flat_map(|outcome| &outcome.observations.coverage));
     let name = |entry: &Coverage| match all.iter().filter(|coverage| coverage.workload == entry.workload).count() {
@@ -87,7 +89,8 @@ fn requests(sent: &BTreeSet<Requests>) -> &'static str {
     }
 }
 
-/// The cell of the column `data`. It shows the highest of the workload's results in the order of `Data`.
+/// The text in the column `data`. If a workload has several results, the last one in the order of `Data` is shown: for
+/// example, `lost` takes precedence over `verified`.
 fn data(results: &BTreeSet<Data>) -> &'static str {
     match results.last() {
         None => "-",
@@ -99,8 +102,8 @@ fn data(results: &BTreeSet<Data>) -> &'static str {
     }
 }
 
-/// The key that experiment files use for a kind of fault. If several keys have this kind, a word that covers all of
-/// them.
+/// Translates a kind of fault to its key in experiment files, such as `kill-pods` to `kill`. If several keys inject the
+/// same kind of fault, returns a word that covers all of these keys.
 fn fault(kind: &str) -> &str {
     match kind {
         "kill-pods" => "kill",

@@ -32,11 +32,12 @@ fn summed(run: &RunModel) -> BTreeMap<&str, Exposure> {
     all
 }
 
-/// The faults, rounds and failures of all shards in one sentence; `None` unless the run is a search.
+/// One sentence with the numbers of faults, rounds and failures, summed over all shards. `None` unless the run is a
+/// search.
 pub fn total(run: &RunModel) -> Option<String> {
     let sum = |count: fn(&Searched) -> usize| run.searches().map(count).sum();
-    // `findings` names the failures that a search found. Merging shards drops the outcomes of duplicates, so count only
-    // those that still have an outcome.
+    // `findings` has the names of the failures that a search found. If several shards found the same failure, merging
+    // keeps the outcome of only one. So count only the names that still have an outcome.
     let findings = run.searches().flat_map(|search| &search.findings).filter(|name| run.outcome(name).is_some());
     let total = Searched {
         rounds: sum(|exposure| exposure.rounds),
@@ -54,7 +55,8 @@ pub fn of_shards(run: &RunModel) -> Option<String> {
     total(run).filter(|_| run.searches().count() > 1).map(|total| format!("all shards: {total}"))
 }
 
-/// One line for each workload, such as `db met hold (2), kill (1) and 3 of 40 pairs; not pause`.
+/// One line for each workload. For example, `db met hold (2), kill (1) and 3 of 40 pairs; not pause` means that the
+/// search injected `hold` into `db` twice, `kill` once and `pause` never, and tried 3 of 40 pairs of faults.
 pub fn lines(run: &RunModel) -> Vec<String> {
     summed(run).into_iter().map(|(workload, exposure)| format!("{workload} {}", summary(&exposure))).collect()
 }

@@ -23,8 +23,8 @@ pub struct FailedPromise<'a> {
     pub explanations: Vec<&'a Explanation>,
 }
 
-/// One entry per failed promise of a scenario. Its lead result is one with a summary sentence, preferably one whose
-/// time of failure is known.
+/// One entry for each failed promise of a scenario. Results that have a summary sentence are preferred as the entry's
+/// `lead`, and among them, results whose time of failure is known.
 pub fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<FailedPromise<'a>> {
     let observations = &outcome.observations;
     let mut results: Vec<&CheckResult> =
@@ -59,7 +59,7 @@ pub fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> V
 }
 
 impl<'a> FailedPromise<'a> {
-    /// Which writes were lost, in relation to the fault.
+    /// The finding that says which writes were lost, and how they relate to the fault.
     pub fn lost(&self) -> Option<&'a Finding> {
         self.explanations.iter().find_map(|explanation| explanation.lost.as_ref())
     }
@@ -74,7 +74,8 @@ impl<'a> FailedPromise<'a> {
         distinct(self.explanations.iter().flat_map(|explanation| &explanation.logs))
     }
 
-    /// A line each for what was lost, the causes, and where to look. The path of a log begins with `directory`.
+    /// Explains the failure in labelled lines, such as `lost:`, `cause:` and `where:`. The path in the `log:` line is
+    /// prefixed with `directory`.
     fn explained(&self, directory: &Path) -> Vec<String> {
         let causes = self.causes();
         let findings = |is_guess: bool| {
@@ -150,11 +151,12 @@ pub fn seen(result: &CheckResult) -> String {
     format!("expected: {}; seen: {}", result.check.title(), result.finding)
 }
 
-/// A failed check as an item of a list: its summary, and the lines of its finding that add something.
+/// Formats a failed check as a list item: its summary, then the lines of its finding that do not repeat the summary.
 fn item(result: &CheckResult) -> String {
     let Some(sentence) = summary(result) else { return format!("- {}", seen(result).replace('\n', "\n    ")) };
     let finding = result.finding.to_string();
-    // The summary of a startup failure states the cause, which is the first line, and quotes the end of the log.
+    // The summary of a startup failure already has the finding's first line (the cause) and the end of the log, so
+    // these lines are left out below.
     let not_started = result.finding.read::<NotStarted>().filter(|failure| failure.summary(&result.check) == sentence);
     let is_quoted = |line: &str| not_started.is_some() && sentence.contains(line.trim());
     let lines = finding.lines().skip(usize::from(lists_examples(result) || not_started.is_some()));
@@ -226,7 +228,8 @@ impl ScenarioOutcome {
         [self.of_search(), verdict_reasons].concat()
     }
 
-    /// What a search has found, or what all of its rounds have done; empty for other scenarios.
+    /// The summary lines of a search's outcome. They describe either one failure that the search found, or the totals
+    /// of all its rounds. Empty for other scenarios.
     pub fn of_search(&self) -> Vec<String> {
         let found = self.observations.found.iter().flat_map(|found| [found.sentence.clone(), found.replayed()]);
         found.chain(self.observations.searched.iter().map(|searched| searched.sentence())).collect()

@@ -1,9 +1,9 @@
 //! A run's verdicts as a JUnit file for GitHub Actions, GitLab and Jenkins.
 //!
-//! A failed promise is a `<failure>`, an inconclusive scenario an `<error>`, and a skipped scenario has its reason. The
-//! text is in both the message and the body, since some readers show only one. A setup failure is an error in its own
-//! test case, so the file is never empty. Promises form a separate suite with one test case each, so the other test
-//! cases keep their names.
+//! A failed promise is a `<failure>`, an inconclusive scenario is an `<error>`, and a skipped scenario is `<skipped>`
+//! with its reason. The text is in both the message and the body, since some CI systems show only one of them. A setup
+//! failure is an error in its own test case, so the file is never empty. A second suite has one test case for each
+//! promise of the contract.
 
 use crate::model::{RunModel, ScenarioOutcome};
 use crate::promise_result::{JudgedPromise, NotJudged, PromiseResult};
@@ -138,8 +138,8 @@ fn promises(run: &RunModel) -> Option<TestSuite> {
     (!promises.is_empty()).then_some(suite)
 }
 
-/// A promise's test status. Inconclusive is an error; anything else that has neither passed in full nor failed is
-/// skipped with a reason.
+/// A promise's test status. An inconclusive promise is an error. Any other promise that has neither fully passed nor
+/// failed is reported as skipped, with the reason.
 fn status_of_promise(promise: &JudgedPromise<'_>) -> TestCaseStatus {
     let mut status = match &promise.result {
         PromiseResult::Passed => return TestCaseStatus::success(),
@@ -238,8 +238,8 @@ fn case(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> TestCase
     case
 }
 
-/// The files that a test case links, relative to the run's directory: the HTML report, the schedule that a search has
-/// found, the cluster's state and events, and the logs that the explanations of the failures name.
+/// The files that a test case links, relative to the run's directory. These are the HTML report, the schedule that a
+/// search found, the cluster's state and events, and any log that the explanation of a failure refers to.
 fn attachments<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<&'a str> {
     let observations = &outcome.observations;
     let schedule = observations.found.iter().map(|found| found.file.as_str());

@@ -3,7 +3,7 @@
 //! - [`model`]: the run model, built once from events for all reports; [`timeline`]: the events of one scenario
 //! - [`reporter`]: feeds the events of a running run to reports
 //! - [`text`]: the sentences of all reports
-//! - [`table`]: the summary at the end of a run; [`terminal`]: live progress; `wrap`: the width of both
+//! - [`table`]: the summary at the end of a run; [`terminal`]: live progress; `wrap`: fits both into a terminal
 //! - [`matrix`]: the network matrix as text
 //! - [`repeats`]: pass rates of repeated scenarios
 //! - [`failed_promise`]: failed promises
@@ -13,7 +13,7 @@
 //! - [`merge`]: the shards of a run as one; [`history`]: many runs side by side
 //! - [`scope`]: what a run has tested, and what limits its verdict most
 //! - [`coverage`]: what was tested of each workload; [`conclusion`]: the verdict of a run in one line
-//! - `exposure`: the faults and pairs that each workload has met in a search
+//! - `exposure`: the faults, and pairs of faults, that a search injected into each workload
 //! - [`junit`]: JUnit XML for CI systems; [`markdown`]: CI job summaries
 //! - [`json`]: the documents of `--output json`
 //! - [`lint`]: lint findings

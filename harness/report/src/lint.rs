@@ -10,13 +10,14 @@ use gauntlet_core::built_in_check::BuiltInCheck;
 use gauntlet_core::{Error, ExitCode};
 use gauntlet_lint::Problem;
 
-/// What one command has found.
+/// The result of one `gauntlet lint` command.
 #[derive(Debug, Default)]
 pub struct Report {
     pub applications: Vec<Summary>,
     /// The errors and warnings, including expected ones.
     pub found: Vec<Located>,
-    /// Findings that could not be confirmed: something outside of the manifests may supply what they lack.
+    /// Findings that could not be confirmed, for example because a missing object may come from outside of the
+    /// manifests.
     pub unchecked: Vec<Located>,
     pub gaps: Vec<Gap>,
     /// Further lines for the terminal.
@@ -70,9 +71,9 @@ pub struct Gap {
 pub enum GapKind {
     /// The application could not be read.
     NotRead,
-    /// A setting is not understood.
+    /// Gauntlet does not understand a setting of the application.
     Setting { affects_all: bool },
-    /// No API server could be asked.
+    /// No API server was available to validate the objects.
     Validation,
 }
 

@@ -5,7 +5,7 @@ use gauntlet_core::matrix::sentences::{connection, finding, policies, seen, tall
 use gauntlet_core::matrix::{Cell, Matrix};
 use std::fmt::Write as _;
 
-/// Cells beyond this many are in the events only.
+/// The maximum number of unexpected cells to list. The remaining cells are only counted.
 const MAX_LISTED_CELLS: usize = 40;
 
 /// The counts, then a table of what differs.

@@ -19,7 +19,7 @@ findings! {
         );
 }
 
-/// The events of one shard, with its directory for messages.
+/// The events of one shard, and its directory, by which error messages name the shard.
 pub struct Part {
     pub directory: String,
     pub records: Vec<Record>,
@@ -53,7 +53,8 @@ pub fn merge(mut parts: Vec<Part>, run: RunId) -> Result<Vec<Record>, String> {
     records.retain(|record| match &record.event {
         Event::RunStarted(_) | Event::RunFinished { .. } => false,
         Event::DiagnosticsCollected { file, .. } => kept_paths.insert(file.path.clone()),
-        // A shard without a cluster has fetched no images. Drop its digest if another shard's digest covers the images.
+        // A shard that started no cluster has fetched no images, so its digest does not cover them. Drop that digest if
+        // another shard has one that does.
         Event::DeploymentDigest { digest, .. } => digest.images.is_some() == any_shard_has_images,
         // `Contents` counts the containers that ran their real image. Keep the event with the highest count.
         Event::Contents(contents) => models
@@ -98,7 +99,7 @@ fn inputs(run: &RunModel, header: &RunHeader, whole_run: &Whole) -> Inputs {
         ("the version of Gauntlet", header.versions.get("gauntlet").cloned()),
         (
             "the version of Kubernetes",
-            // A name with `@` selects its own version of Kubernetes, so the shards' versions may differ.
+            // A scenario name with `@` selects its own version of Kubernetes, so the shards' versions may then differ.
             run.kubernetes.clone().filter(|_| whole_run.scenarios.iter().all(|name| !name.contains('@'))),
         ),
         ("the system's directory", digest.map(|digest| abbreviated(&digest.system).to_owned())),
@@ -147,9 +148,9 @@ fn header(shards: &[RunModel], run: RunId) -> Option<MergedHeader> {
     Some(MergedHeader { header, allow_empty: whole_run.allow_empty })
 }
 
-/// A shard on which the deployment does not start reports that under a scenario that the shard did not plan. This drops
-/// such a failure if that scenario has already failed in another shard. Otherwise it keeps the result, and renames it
-/// to `NAME#2` or the like if another shard has used the name.
+/// Removes duplicate reports that the deployment did not start. Each shard reports such a failure as an extra scenario,
+/// outside of its plan. If a scenario of that name has already failed in another shard, the duplicate is dropped. Any
+/// other unplanned result is kept, and gets a name such as `NAME#2` if its name is taken.
 fn deduplicate_start_failures(parts: &mut [Part], models: &[RunModel]) {
     let is_planned = |run: &RunModel, name: &String| run.header.iter().any(|header| header.scenarios.contains(name));
     let outcomes = || models.iter().flat_map(|run| run.outcomes.iter().map(move |outcome| (run, outcome)));

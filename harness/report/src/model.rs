@@ -25,7 +25,8 @@ pub struct RunModel {
     pub deployed: Option<(Digest, Vec<String>)>,
     /// The digests of the deployed objects, and how many containers ran their real image.
     pub contents: Option<Contents>,
-    /// What was supplied for the images without a stub.
+    /// Says for each image what Gauntlet found to run: the real image, a packaged program, or nothing. Images that a
+    /// stub replaces are not listed.
     pub resolved_images: ResolvedImages,
     pub kubernetes: Option<String>,
     pub nodes: Vec<String>,
@@ -210,7 +211,8 @@ impl RunModel {
         planned.map(String::as_str).filter(|name| self.outcome(name).is_none()).collect()
     }
 
-    /// The finding of a result, followed by what limits the meaning of its outcome, and by why a failure is expected.
+    /// The result's finding as text, with any caveat, such as that the promise is unconfirmed. For an expected failure,
+    /// the text ends with the reason why it is expected.
     pub fn observed(&self, result: &CheckResult) -> String {
         let why_expected = self.why_expected(result).map_or(String::new(), |why| format!("; {why}"));
         text::check::observed(self.header.as_ref(), result) + &why_expected
@@ -249,7 +251,8 @@ impl RunModel {
         caveats
     }
 
-    /// Each image without a stub, with its digest and source, or with what ran in its place.
+    /// Describes each image that no stub replaces: its digest and source, the packaged program that ran in its place,
+    /// or why it could not run.
     pub fn images(&self) -> impl Iterator<Item = (&str, String)> {
         // Packaged programs that a contract has asked for need no explanation.
         let listed = self
@@ -259,7 +262,7 @@ impl RunModel {
         listed.map(|(name, resolved)| (name.as_str(), text::resolved_image::describe(resolved)))
     }
 
-    /// Whether a cluster was started. Otherwise nothing ran, and no stub either.
+    /// Whether a cluster was started. Without a cluster, neither real programs nor stubs have run.
     pub fn has_cluster(&self) -> bool {
         self.kubernetes.is_some()
     }
@@ -291,8 +294,8 @@ impl RunModel {
         caveats
     }
 
-    /// The distinct warnings of all scenarios, each with its promise. A call that is already reported as a failure is
-    /// not repeated as a warning.
+    /// The distinct warnings of all scenarios, each with its promise. If a call between workloads is already reported
+    /// as a failure, it is not repeated as a warning.
     pub fn warnings(&self) -> BTreeSet<String> {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let line = |result: &CheckResult| match result.failure().filter(|_| !result.is_unconfirmed()) {
@@ -313,14 +316,15 @@ impl RunModel {
         Some(format!("expected to fail: {}", self.reason_for_expecting(result)?))
     }
 
-    /// The reason, link and end date with which a failure is expected.
+    /// The user's reason for expecting this failure, with its link. `None` unless the result is an expected failure.
     fn reason_for_expecting(&self, result: &CheckResult) -> Option<String> {
         let mut entries = self.header.iter().flat_map(|header| &header.expected_failures);
         let entry = entries.find(|entry| entry.matches(result));
         entry.filter(|_| result.outcome == Outcome::ExpectedFailure).map(text::promise::why_expected)
     }
 
-    /// Whether an expected failure was checked and all of its checks passed.
+    /// Whether the checks that this entry expects to fail have run, and have all passed. Always false for a failure
+    /// that is marked as intermittent.
     fn passed_unexpectedly(&self, entry: &ExpectedFailure) -> bool {
         let checks = self.outcomes.iter().flat_map(|outcome| &outcome.observations.checks);
         let mut checks = checks.filter(|result| entry.covers(&result.check)).peekable();
@@ -342,8 +346,9 @@ impl RunModel {
             .find(|file| file.path == path)
     }
 
-    /// The number of outcomes with this verdict. Each failure that a search found has its own outcome, so the search
-    /// itself is counted only if no other outcome has this verdict.
+    /// The number of outcomes with this verdict. A search has one outcome for itself and one more for each failure that
+    /// it found, so counting both would report one failure too many. A search that found failures is therefore left
+    /// out, unless the count would then be zero.
     pub fn count(&self, word: &str) -> usize {
         let all = || self.outcomes.iter().filter(|outcome| outcome.verdict.word() == word);
         let has_findings =
@@ -354,7 +359,7 @@ impl RunModel {
         }
     }
 
-    /// What each shard of a search has done; nothing for other runs.
+    /// The statistics of a search, with one entry for each shard. Empty for other runs.
     pub fn searches(&self) -> impl Iterator<Item = &Searched> {
         self.outcomes.iter().filter_map(|outcome| outcome.observations.searched.as_deref())
     }
@@ -364,7 +369,7 @@ impl RunModel {
     }
 }
 
-/// The promise of an expected failure, with the check and the subject to which it is limited.
+/// Names an expected failure: its promise, followed by the check and the subject if the entry is limited to them.
 fn scope(entry: &ExpectedFailure) -> String {
     let limits: Vec<&str> = [&entry.check, &entry.subject].into_iter().flatten().map(String::as_str).collect();
     if limits.is_empty() { entry.promise.clone() } else { format!("{} ({})", entry.promise, limits.join(" of ")) }
@@ -379,7 +384,8 @@ impl ScenarioOutcome {
             .collect()
     }
 
-    /// Each promise with expected failures and the reason, followed by one sentence on the first of these failures.
+    /// Summarizes the expected failures, grouped by promise and reason. Each group has two lines: the first gives the
+    /// promise and the reason, and the second says what was seen in the group's first failure.
     pub fn expected_failure_reasons(&self, run: &RunModel) -> Vec<String> {
         let mut first_failures: BTreeMap<(&str, String), &CheckResult> = BTreeMap::new();
         for result in &self.observations.checks {
@@ -394,8 +400,8 @@ impl ScenarioOutcome {
         first_failures.into_iter().map(lines).collect()
     }
 
-    /// Lines for the skipped checks of unconfirmed promises: details of those that would not have passed, and a count
-    /// of the rest. The failed checks of these promises are among the run's warnings.
+    /// Lines for the skipped checks of unconfirmed promises. Checks that would have passed are only counted, and each
+    /// of the others gets a line. Checks that would have failed are not here: they are among the run's warnings.
     pub fn unconfirmed(&self) -> Vec<String> {
         let is_skipped = |result: &&CheckResult| result.is_unconfirmed() && result.outcome == Outcome::Skipped;
         let checks = self.observations.checks.iter().filter(is_skipped);

@@ -104,7 +104,7 @@ pub(crate) fn every_verdict() -> RunModel {
     RunModel::from_records(&events.map(|event| Record::new(1_000, event)))
 }
 
-/// Two merged shards that have found the same.
+/// A search with two merged shards that found the same failure. Only the first shard's failure has an outcome.
 pub(crate) fn searches_with_one_finding() -> RunModel {
     let shard = |name: &str, finding: &str| {
         let searched = Searched { rounds: 2, faults: 7, findings: vec![finding.to_owned()], ..Searched::default() };

@@ -33,11 +33,11 @@ impl JudgedPromise<'_> {
 #[derive(Debug, Clone, PartialEq)]
 pub enum PromiseResult<'a> {
     Passed,
-    /// All checks that ran passed, but the check `open` was skipped.
+    /// All checks that ran passed, but at least one check was skipped. `open` is the first skipped check.
     PassedInPart {
         open: &'a CheckResult,
     },
-    /// All checks that ran passed, but these scenarios also check the promise and have no result for it.
+    /// All checks that ran passed, but `scenarios` should have checked the promise too, and gave no result for it.
     PassedWithout {
         scenarios: BTreeSet<&'a str>,
     },
@@ -97,7 +97,7 @@ pub enum NotJudged<'a> {
     Unconfirmed {
         has_failed: bool,
     },
-    /// The run ended before these scenarios.
+    /// The run ended before these scenarios had a result.
     Ended {
         scenarios: BTreeSet<&'a str>,
     },

@@ -55,8 +55,9 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
         return PromiseResult::Warned { warning };
     }
     let passed = results.iter().filter(|(outcome, result)| result.outcome == Outcome::Passed && is_proven(outcome));
-    // For each check that passed: the program that enforces the promise, if that program did not run. `None` sorts
-    // first, so the minimum names a program only if every passed check lacked one.
+    // For each passed check, this is `Some(program)` if the program that enforces the promise did not run, so that only
+    // settings were checked. `None` sorts first, so the minimum is a program only if that is true of every passed
+    // check.
     let absent_programs: Vec<Option<&str>> =
         passed.map(|(_, result)| run.header.as_ref()?.absent_program(result)).collect();
     match (absent_programs.into_iter().min(), first_with(Outcome::Skipped)) {
@@ -78,7 +79,7 @@ pub fn result<'a>(run: &'a RunModel, id: &str) -> PromiseResult<'a> {
     }
 }
 
-/// The scenarios that check a promise and apply to the deployment, but left no result that counts.
+/// The scenarios that should have checked the promise on this deployment, but gave no usable result for it.
 fn scenarios_without_result<'a>(run: &'a RunModel, id: &str) -> BTreeSet<&'a str> {
     let has_result = |outcome: &&ScenarioOutcome| match &outcome.verdict {
         Verdict::Skipped { reason } => matches!(reason, SkipReason::NotApplicable { .. }),
@@ -103,7 +104,8 @@ fn is_proven(outcome: &ScenarioOutcome) -> bool {
     !reasons.iter().any(|reason| matches!(reason, Reason::Unproven { .. } | Reason::NoFault | Reason::Error { .. }))
 }
 
-/// Why no scenario checked the promise. Reasons that another command or cluster can fix take precedence.
+/// Why no scenario checked the promise. If there are several reasons, prefers one that the user can fix with another
+/// command or another cluster.
 fn why_not_checked<'a>(run: &'a RunModel, id: &str) -> NotJudged<'a> {
     let Some(header) = &run.header else { return NotJudged::NoEntry };
     let Some(promised) = run.promise(id) else { return NotJudged::NoEntry };

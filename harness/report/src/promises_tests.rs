@@ -147,7 +147,8 @@ fn a_promise_of_an_absent_program_is_configured_or_failed() {
     assert_eq!(word_and_reason(&run(&["a"], absent, with(Outcome::Failed))).0, "failed");
 }
 
-/// Whether a cluster has a program outside the deployment is unknown; only observed behaviour proves it.
+/// Gauntlet cannot know whether the cluster runs a program that is not part of the deployment. Only observed behaviour
+/// proves that it does.
 #[test]
 fn observed_behaviour_proves_a_promise_of_an_external_program() {
     let setting = || Finding::from(Compared { properties: vec!["rule".into()], differences: vec![] });

@@ -9,7 +9,8 @@ use gauntlet_core::words::plural;
 use gauntlet_core::{Outcome, Verdict};
 use std::collections::BTreeSet;
 
-/// Named values, beginning with the system and its overlay. What is not known is left out.
+/// Labelled facts about the run, such as its commit and date. The system and the overlay come first. Unknown values are
+/// left out.
 pub fn tested(run: &RunModel) -> Vec<(&'static str, String)> {
     let Some(header) = &run.header else { return vec![] };
     let on_cluster = |text: String| run.has_cluster().then_some(text);

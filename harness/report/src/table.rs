@@ -33,7 +33,7 @@ const MAX_NOTE_CHARS: usize = 1600;
 /// The narrowest column in which a workload's faults are wrapped.
 const FAULTS_WIDTH: usize = 18;
 
-/// Options that the printed rerun command omits: comparisons with the first run, and defaults.
+/// Options that the printed rerun command omits. They only compare the rerun with this run, or state a default.
 const OMITTED_OPTIONS: [&str; 3] = ["--expect-digest ", "--expect-placement ", "--cluster embedded "];
 
 /// Renders the scenarios, the workloads and the report's path, and last the verdict. `colour` highlights the verdicts.
@@ -76,7 +76,7 @@ fn note(text: &str, indentation: usize) -> String {
     shortened(text, MAX_NOTE_CHARS).lines().map(|line| prose(&without_repeats(line), indentation)).collect()
 }
 
-/// How the deployment was run, where that differs from its manifests.
+/// Notes on how the run differed from the manifests, such as images that were replaced, and other caveats.
 fn notes(run: &RunModel) -> String {
     let images = run.images().map(|(image, resolved)| format!("{image}: {resolved}"));
     let unexpected = run.unexpected().map(|differs| format!("note: {differs}"));
@@ -119,7 +119,7 @@ fn reasons(run: &RunModel, outcome: &ScenarioOutcome, directory: &Path) -> Strin
     reasons.iter().flat_map(lines).map(|line| prose(&line, 4)).collect()
 }
 
-/// Where the diagnostics of a scenario that did not pass are, and the command that repeats it.
+/// For a scenario that did not pass, the path of its diagnostics and the command that runs it again.
 fn next_steps(outcome: &ScenarioOutcome, directory: &Path) -> String {
     // A search needs no rerun command if it has findings, since each finding has its own.
     let has_findings = outcome.observations.searched.as_ref().is_some_and(|search| !search.findings.is_empty());
@@ -202,7 +202,7 @@ fn truncate_reason(mut lines: Vec<String>) -> Vec<String> {
     lines
 }
 
-/// Lists the skipped scenarios, with one line for all that do not apply and one for each other reason.
+/// Lists the skipped scenarios by reason. Scenarios that do not apply to the deployment share one line.
 fn skipped_scenarios(run: &RunModel, skipped: &[&ScenarioOutcome]) -> String {
     let does_not_apply = |outcome: &ScenarioOutcome| {
         matches!(outcome.verdict, Verdict::Skipped { reason: SkipReason::NotApplicable { .. } })

@@ -9,7 +9,7 @@ use textwrap::{Options, WordSplitter};
 /// The width of the summary in characters.
 pub const WIDTH: usize = 80;
 
-/// The width of a line of progress, which is never wrapped, so that `grep` finds the whole line.
+/// The maximum width of a progress line. Such a line is truncated instead of wrapped, so that `grep` finds all of it.
 pub const LOG_WIDTH: usize = 160;
 
 /// Wraps each line of a text at spaces, with a hanging indent. A word that is too long, such as a path, stays whole.
@@ -31,7 +31,7 @@ pub fn hanging(line: &str, first: usize, rest: usize) -> String {
     textwrap::fill(line, options.initial_indent(&first).subsequent_indent(&rest)) + "\n"
 }
 
-/// Wraps a command after `start` with the shell's line continuations.
+/// Formats a command after the prefix `start`, and wraps it with the shell's line continuations (`\`).
 pub fn command(start: &str, arguments: &[String], indentation: usize) -> String {
     let spaced: Vec<String> = arguments.iter().map(|argument| format!("{argument} ")).collect();
     let words: Vec<Word<'_>> = spaced.iter().map(String::as_str).map(Word::from).collect();

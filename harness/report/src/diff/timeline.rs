@@ -45,7 +45,7 @@ pub struct Side<'a> {
     pub results: &'a [CheckResult],
 }
 
-/// When promises failed, in either run.
+/// Writes the time at which each check failed, for the checks that failed in at least one of the runs.
 fn failures(text: &mut String, before: Side<'_>, after: Side<'_>) {
     for (old, new) in pair_results(before.results, after.results) {
         let at = |side: Side<'_>, result: Option<&CheckResult>| {
@@ -85,7 +85,7 @@ fn faults(text: &mut String, before: &ScenarioTimeline, after: &ScenarioTimeline
     }
 }
 
-/// An event that can be matched across runs. Pod names are the stable ones.
+/// An event that can be matched across runs. Pod names have no generated suffixes: see [`stable_name`].
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum ComparableEvent {
     Action(Action),
@@ -179,8 +179,8 @@ fn changes(timeline: &ScenarioTimeline) -> Moments {
     moments_of(timeline, changes.into_iter())
 }
 
-/// A client's longest unavailability since the first fault: its duration, its start, and the operation group if only
-/// one was affected.
+/// A client's longest unavailability since the first fault: how long it lasted and when it began. If it affected only
+/// one group of operations, that group is recorded too.
 #[derive(Debug, Clone, PartialEq)]
 struct Unavailability {
     ms: u64,
@@ -298,7 +298,8 @@ mod tests {
         RunModel::from_records(&records)
     }
 
-    /// The diff of two runs, each with a promise optionally failed that many milliseconds after the fault.
+    /// Renders the diff of two runs. If a run comes with a time, a promise fails in that run this many milliseconds
+    /// after the fault.
     fn compared((before, old_ms): (&RunModel, Option<u64>), (after, new_ms): (&RunModel, Option<u64>)) -> String {
         let failures = |run: &RunModel, at_ms: Option<u64>| -> Vec<CheckResult> {
             let zero_ms = run.timeline(A).unwrap().zero_ms();

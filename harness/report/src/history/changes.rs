@@ -17,7 +17,7 @@ pub(super) struct Inputs<'a> {
     overlay: Option<&'a str>,
     /// The command-line options with their values, without the leading dashes.
     options: BTreeSet<&'a str>,
-    /// Whether Gauntlet supplied the containers' images, and so knows exactly what ran.
+    /// Whether Gauntlet itself fetched the containers' images, and therefore knows exactly which images ran.
     knows_images: bool,
     /// The contract, images and versions, by name.
     others: BTreeMap<String, String>,
@@ -61,11 +61,12 @@ impl<'a> Inputs<'a> {
         changes
     }
 
-    /// Whether both runs deployed the same thing. Different commits count as a difference unless all image digests are
-    /// known, since a commit may change something unrecorded, such as the image behind a tag.
+    /// Whether both runs deployed the same thing. Their commits may differ only if both runs know their images.
+    /// Otherwise a commit could have changed something that was not recorded, such as the image behind a tag.
     pub fn is_same(&self, other: &Self) -> bool {
         let may_ignore_commit = self.knows_images && other.knows_images;
-        // `deployed_changes` compares the digests of single objects. Without them, compare those of the whole overlays.
+        // `deployed_changes` compares the digest of each object. If those digests were not recorded, compare the
+        // digests of the whole overlays instead.
         let are_manifests_comparable = self.objects.is_some() || self.overlay == other.overlay;
         are_manifests_comparable
             && (may_ignore_commit || self.commit == other.commit)

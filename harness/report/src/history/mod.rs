@@ -1,7 +1,8 @@
-//! Many runs side by side: a row for each scenario, a column for each run. The model is also the JSON form. Pure.
+//! The history of many runs, as a table with a row for each scenario and a column for each run. These types are also
+//! serialized as the JSON output. This module does no I/O.
 //!
-//! - `changes`: what differs between two runs
-//! - [`markdown`], [`html`]: the forms for people
+//! - `changes`: finds the inputs that differ between two runs
+//! - [`markdown`], [`html`]: render a history for people
 
 mod changes;
 pub mod html;
@@ -124,7 +125,7 @@ fn id(run: &RunModel) -> String {
     run.header.as_ref().map(|header| header.run.to_string()).unwrap_or_default()
 }
 
-/// The name of a scenario without its repetition.
+/// The name of a scenario without its repetition number, such as `#2`.
 fn name(outcome: &ScenarioOutcome) -> &str {
     outcome.scenario.split('#').next().unwrap_or_default()
 }
@@ -217,7 +218,7 @@ impl History {
         format!("{scenario} first failed in {bad}{end}")
     }
 
-    /// What has changed for a regression, in one line.
+    /// Says in one line which inputs changed between the last good run and the first bad run of a regression.
     pub fn changed(&self, regression: &Regression) -> String {
         match (&regression.last_good, regression.changes.is_empty()) {
             (None, _) => "it has passed in no earlier run".to_owned(),
@@ -233,8 +234,8 @@ impl History {
 }
 
 impl Trend {
-    /// The median of the earlier values, the last value, and the change in percent. `None` without two values,
-    /// if the last run has none, or if all are zero.
+    /// The median of the earlier values, the last value, and the change in percent. `None` if there are fewer than two
+    /// values, if the last run has no value, or if all values are zero.
     pub fn summary(&self) -> Option<[String; 3]> {
         let mut earlier: Vec<f64> = self.values.iter().flatten().copied().collect();
         self.values.last()?.as_ref()?;

@@ -10,7 +10,7 @@ fn nights(nights: &[(Outcome, &str)]) -> History {
     from_runs(recorded(nights), 30).remove(0)
 }
 
-/// The same runs, the latest first.
+/// Builds the runs for [`nights`], with the latest run first.
 fn recorded(nights: &[(Outcome, &str)]) -> Vec<Recorded> {
     let night = |(number, (outcome, digest)): (u16, &(Outcome, &str))| {
         let Event::RunStarted(mut header) = header(&["a"]) else { unreachable!("a header") };

@@ -1,5 +1,6 @@
-//! The HTML report's passages from the system's document: one block per promise, which citations link to. They are
-//! embedded because the HTML report must work offline and without the document.
+//! The part of the HTML report that shows each promise, with its source in the system's documentation. Such a block is
+//! a *passage*, and other parts of the report link to it. The report includes the passages because it must work
+//! offline.
 
 use crate::model::RunModel;
 use gauntlet_core::event::Promised;
@@ -38,7 +39,8 @@ impl Citation {
     }
 }
 
-/// Every promise of the contract, and those that only a check names, so that each citation leads somewhere.
+/// A passage for every promise of the contract. An id that occurs only in a check gets a passage too, so that every
+/// citation has a link target.
 pub fn passages(run: &RunModel) -> Vec<Passage> {
     let header = run.header.as_ref();
     let document = header.and_then(|header| header.document.as_deref()).filter(|url| is_web_url(url));

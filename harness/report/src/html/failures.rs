@@ -26,7 +26,7 @@ pub struct Failure {
     /// The promise's text from the contract.
     pub says: Option<String>,
     pub cited: Option<Citation>,
-    /// What the scenario did. For an error of Gauntlet, its hints.
+    /// What the scenario did. If the entry is an error in Gauntlet, this holds the error's hints instead.
     pub tried: Option<String>,
     pub anchor: Option<String>,
     /// The time of the failure, relative to the first fault.
@@ -121,7 +121,7 @@ fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
         sentence: failed.sentence(),
         detail: detail(failed.lead),
         also: failed.others.iter().map(|result| also(result)).collect(),
-        // Without a summary, the headline already shows the promise.
+        // If the result has no summary, the headline is the promise's text, so do not repeat that text.
         says: failed.says.filter(|_| summary(failed.lead).is_some()).map(str::to_owned),
         cited: Some(Citation::new(run, &failed.lead.check.promise)),
         tried: timeline.map(|timeline| sentence(&timeline.summary)).filter(|says| !says.is_empty()),
@@ -147,7 +147,8 @@ fn failed_promises<'a>(run: &'a RunModel, outcome: &'a ScenarioOutcome) -> Vec<F
 
 /// What a check expected and what it saw, truncated. An example in the finding does not count towards the length limit.
 fn detail(result: &CheckResult) -> String {
-    // The headline has the numbers, and the keys of lost writes are in the scenario's table of checks.
+    // For lost writes, leave out the finding: the headline has the numbers, and the scenario's table of checks has the
+    // keys.
     if result.finding.is::<Losses>() {
         return format!("Expected: {}", result.check.title());
     }

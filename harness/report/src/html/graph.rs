@@ -1,5 +1,5 @@
-//! The graph of connections as a drawing and a table. Callers are on the left and their peers on the right,
-//! so no line passes through a box, whatever cycles there are.
+//! The graph of connections as a drawing and a table. Callers are on the left, and the peers that they call are on the
+//! right. With this layout no line passes through a box, even if the graph has cycles.
 
 use gauntlet_core::connections::{Edge, Graph, Peer};
 use gauntlet_core::words::shortened;

@@ -3,7 +3,7 @@
 use askama::filters::{Escaper as _, Html, HtmlSafe};
 use std::fmt::{self, Display};
 
-/// A message as escaped HTML. If its backticks are not in pairs, all of them stay.
+/// A message as escaped HTML. If the message has an odd number of backticks, they are all shown as plain characters.
 pub struct InlineCode(String);
 
 pub fn inline_code(message: impl Display) -> InlineCode {

@@ -1,5 +1,5 @@
-//! The view of a network matrix: unexpected cells with explanations, then the full grid of sources by destinations and
-//! ports.
+//! The view of a network matrix. It first lists and explains the *differences*: the cells whose result was not the
+//! expected one. The full grid follows, with a row for each source and a column for each port of each destination.
 
 use gauntlet_core::Outcome;
 use gauntlet_core::contract::network::Expected;
@@ -22,7 +22,7 @@ pub struct MatrixView {
     pub unlisted: usize,
     /// Destinations with the number of columns that each has.
     pub destinations: Vec<(String, usize)>,
-    /// `6379/tcp`, destination by destination.
+    /// The port of each column, such as `6379/tcp`. The ports of one destination are adjacent.
     pub ports: Vec<String>,
     pub rows: Vec<Row>,
     /// Details of each cell, as JSON for the script.
@@ -63,7 +63,8 @@ struct Grid<'a> {
     columns: Vec<String>,
     sources: Vec<&'a str>,
     texts: Vec<String>,
-    /// By row and column: the verdict, expected and seen as indexes into `texts`, and the explanation of a difference.
+    /// The cells by row and column. Each has its verdict, the expected and the observed result (both as indexes into
+    /// `texts`), and an explanation if the two results differ.
     cells: Vec<Vec<Option<CellData>>>,
 }
 
@@ -95,7 +96,8 @@ impl MatrixView {
     }
 }
 
-/// Sources and columns in the order in which the cells name them, ports of one destination together.
+/// The grid's rows (sources) and columns, in order of first appearance in the cells. The ports of one destination are
+/// kept together.
 fn axes(matrix: &Matrix) -> (Vec<&str>, Vec<Column<'_>>) {
     let mut sources: Vec<&str> = Vec::new();
     let mut destinations: Vec<(&str, Vec<String>)> = Vec::new();

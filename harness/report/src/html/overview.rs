@@ -104,7 +104,8 @@ impl Axis {
     }
 }
 
-/// The shortest round distance between labels with which an axis of this length has at most [`MAX_LABELS`].
+/// The distance between two labels: the shortest round duration that puts at most [`MAX_LABELS`] labels on an axis of
+/// this length.
 fn step_ms(length_ms: u64) -> u64 {
     let min_step = length_ms.div_ceil(MAX_LABELS * 1000);
     let largest_step = STEPS[STEPS.len() - 1];

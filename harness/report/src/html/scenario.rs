@@ -20,7 +20,7 @@ use gauntlet_core::{CheckResult, Metric, Observations, Outcome, Verdict};
 use gauntlet_histories::history::OperationGroup;
 use std::time::Duration;
 
-/// With more scenarios than this, only those that need attention show their details at first.
+/// If a run has more scenarios than this, only the failed and inconclusive ones are expanded when the page opens.
 const MAX_EXPANDED_SCENARIOS: usize = 3;
 
 pub struct Scenario {
@@ -39,8 +39,8 @@ pub struct Scenario {
     pub faults: Vec<FaultView>,
     /// Data of the charts; empty where there is nothing to draw.
     pub timeline: String,
-    /// For each client and part of the scenario: their names, and the numbers of successful, failed and unknown
-    /// operations.
+    /// One row for each client in each part of the scenario, such as `control` or `fault`. A row has the client, the
+    /// part, and the numbers of successful, failed and unknown operations.
     pub totals: Vec<(String, String, u64, u64, u64)>,
     pub moments: Vec<MomentView>,
     pub matrices: Vec<MatrixView>,
@@ -102,7 +102,7 @@ pub struct FaultView {
     pub pieces: Vec<ProofRow>,
 }
 
-/// The moment of a failed promise with the operations around it, if any.
+/// The moment at which a promise failed, with the client's operations around that moment, if there are any.
 pub struct MomentView {
     pub check: String,
     pub at: String,
@@ -116,7 +116,7 @@ pub struct MomentView {
     pub left_out: u64,
     /// Whether the failure is a loss of writes, which has no exact time.
     pub is_loss: bool,
-    /// Whether data was lost or wrong, which the outcomes of the operations do not show.
+    /// Whether the failure is about lost or wrong data. The operations in `rows` may then all have succeeded.
     pub is_of_data: bool,
 }
 

@@ -96,7 +96,8 @@ fn the_headline_states_the_runs_result() {
     }
 }
 
-/// The number of promises that are only configured appears in the section on what was tested.
+/// A promise is *only configured* if just its settings were checked. The report's section on what was tested gives the
+/// number of such promises.
 #[test]
 fn the_headline_says_that_promises_passed_unless_all_are_only_configured() {
     for (others, expected) in

@@ -1,4 +1,5 @@
-//! Chart data of one scenario: times in milliseconds from its zero point, and series with one value per second.
+//! The chart data of one scenario. Times are in milliseconds since the *zero point*, which is the first fault or,
+//! without faults, the start of the scenario. Each series has one value per second.
 
 use crate::text;
 use crate::timeline::{At, FaultWindow, ScenarioTimeline, moments};
@@ -135,7 +136,8 @@ impl Axis {
         i64::try_from(ms).unwrap_or(i64::MAX) - i64::try_from(self.zero_ms).unwrap_or(0)
     }
 
-    /// The first second of the axis (since 1970) and how many there are, so that every series fits.
+    /// The start of the axis in Unix milliseconds, rounded down to a second, and its length in seconds. The axis covers
+    /// every series.
     fn seconds(&self, timeline: &ScenarioTimeline) -> (u64, usize) {
         let from =
             timeline.series.iter().map(|s| s.from_ms).chain([timeline.from_ms]).min().unwrap_or(0) / SECOND * SECOND;
@@ -264,7 +266,8 @@ impl Client {
             } else if result.finding.is::<HistoryChecked>() {
                 // A check that found wrong data is not about the client's failed requests, so do not highlight them.
             } else if let Some(name) = client.or_else(|| result.check.subject.as_ref()?.name()) {
-                // A single client, `services`, requests all Services, so a check of one Service does not name it.
+                // One client, called `services`, sends requests to all Services. A check of a single Service has the
+                // Service's name as its subject, but is about that client.
                 let is_about_service =
                     matches!(result.check.subject, Some(Subject::Client(_))) && !is_client_name(name);
                 self.is_blamed |= name == self.name || (is_about_service && self.name == "services");
@@ -286,8 +289,8 @@ impl Group {
         }
     }
 
-    /// Merges the series of one part of the scenario. Counts in an overlapping second add up; the later part's latency
-    /// wins.
+    /// Adds the series from one part of the scenario, such as `control` or `fault`. If two parts overlap in a second,
+    /// their counts are summed and the later part's latency is used.
     fn merge_series(&mut self, series: &Series, first_ms: u64) {
         for n in 0..series.ok.len() {
             let ms = series.from_ms + n as u64 * series.step_ms;
@@ -314,7 +317,8 @@ impl Group {
     }
 }
 
-/// For each client and part of the scenario: their names, and the numbers of successful, failed and unknown operations.
+/// One row for each client in each part of the scenario, such as `control` or `fault`. A row has the client, the part,
+/// and the numbers of successful, failed and unknown operations.
 pub fn totals(series: &[Series]) -> Vec<(String, String, u64, u64, u64)> {
     let sum = |list: &[u32]| list.iter().map(|n| u64::from(*n)).sum::<u64>();
     let ungrouped = series.iter().filter(|series| series.group.is_none());

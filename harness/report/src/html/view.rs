@@ -1,4 +1,4 @@
-//! The view model of a whole run: verdicts first, by promise.
+//! The view model of a whole run, from which the template renders the HTML report.
 
 use super::anchors::anchor;
 use super::assets;
@@ -73,7 +73,7 @@ pub struct HtmlReport {
     /// The failed and inconclusive scenarios, which directly follow the list of failures.
     needing_attention: Vec<Scenario>,
     other_scenarios: Vec<Scenario>,
-    /// How many scenarios were skipped, and which for which reason.
+    /// The heading with the number of skipped scenarios, and these scenarios grouped by reason.
     skipped: Option<(String, Vec<SkippedGroup>)>,
     graph: Option<Drawing>,
     facts: Vec<(String, String)>,
@@ -270,8 +270,8 @@ fn scenarios_were(count: usize, state: &str) -> String {
     format!("{} {} {state}.", plural(count, "scenario"), was(count as u64))
 }
 
-/// Whether every passed check verified only settings, because the program that enforces them did not run. If that
-/// applies only to some promises, the section on what was tested counts them.
+/// Whether every passed check verified only settings, because the program that enforces these settings did not run. If
+/// this is true of only some promises, the report's section on what was tested gives their number instead.
 fn is_only_configured(run: &RunModel, passing: &[&CheckResult]) -> bool {
     let Some(header) = &run.header else { return false };
     !passing.is_empty() && passing.iter().all(|result| header.absent_program(result).is_some())

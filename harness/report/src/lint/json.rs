@@ -24,7 +24,7 @@ impl Report {
     }
 }
 
-/// The values of a finding are left out, because only its message is redacted.
+/// Converts a finding to JSON. Its values are left out, because secrets are removed only from its message.
 fn describe(located: &Located) -> Value {
     json!({
         "check": located.breaks.id,

@@ -32,7 +32,8 @@ impl Report {
         serialize([suite])
     }
 
-    /// Findings that do not fail the command are the output of a test case that passes.
+    /// The test case for one object. If none of the object's findings fails the command, the test case passes and has
+    /// the findings as its output.
     fn object_case(&self, [file, object]: [&str; 2], findings: &[&Located]) -> TestCase {
         let describe = |located: &&Located| format!("{}\n  {}", self.line(located), located.breaks.url());
         let description = findings.iter().map(describe).collect::<Vec<String>>().join("\n");
@@ -51,7 +52,8 @@ impl Report {
     }
 }
 
-/// CI systems group test cases by their class, which for other test cases is the file.
+/// A test case that belongs to no file. CI systems group test cases by class name, which is normally the file, so this
+/// one uses the suite's name.
 fn case_without_file(name: &str, status: TestCaseStatus) -> TestCase {
     let mut case = TestCase::new(name, status);
     case.set_classname(SUITE);

@@ -105,7 +105,7 @@ pub fn progress(event: &Event) -> Option<String> {
     }
 }
 
-/// The name of what is tested. An overlay is left out if its name adds nothing.
+/// Names the deployment under test. The overlay is left out if it is called `default` or has the system's name.
 fn deployment(system: &str, overlay: &str) -> String {
     if [system, "default"].contains(&overlay) {
         system.to_owned()

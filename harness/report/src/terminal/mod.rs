@@ -33,8 +33,8 @@ pub struct Style {
     pub verbose: bool,
 }
 
-/// Milliseconds without output after which a log prints what the run is waiting for. The interval doubles each time, to
-/// keep long runs' logs short.
+/// In a log, Gauntlet prints what the run is waiting for after this many milliseconds without output. The interval
+/// doubles each time, to keep the logs of long runs short.
 const FIRST_SILENCE_MS: u64 = 60_000;
 /// The upper limit of that interval. Some CI systems kill a job that has printed nothing for ten minutes.
 const LONGEST_SILENCE_MS: u64 = 8 * 60_000;
@@ -172,7 +172,8 @@ impl Reporter for Terminal {
     }
 }
 
-/// A live line for the run's progress, one for each running scenario, and one for a stage while it lasts.
+/// The lines that are redrawn on a terminal: one for the run's progress, one for each running scenario, and one for the
+/// current stage.
 struct Live {
     lines: MultiProgress,
     is_shown: bool,

@@ -1,4 +1,4 @@
-//! How many scenarios are done, and how long the others may take. Pure.
+//! Counts the finished scenarios, and estimates how long the others will take. This module does no I/O.
 
 use gauntlet_core::Verdict;
 use gauntlet_core::event::{Event, Record};
@@ -62,9 +62,9 @@ impl Progress {
         (all > 0).then(|| format!("{} of {all} done{left}", self.done))
     }
 
-    /// Estimates the remaining time from the pace of the run so far. The estimate is at least the time of the longest
-    /// remaining scenario. The pace gains weight as the run goes on, since the startup of the first cluster says little
-    /// about it.
+    /// Estimates the remaining time from the run's *pace*: the elapsed time compared with the expected time of the work
+    /// done so far. The pace has little weight at first, since the startup of the first cluster distorts it. The
+    /// estimate is at least the time of the longest remaining scenario.
     fn left_ms(&self, now_ms: u64) -> u64 {
         // Added to both the elapsed and the completed time, so that the pace starts near 1.
         const PRIOR_MS: f64 = 120_000.0;

@@ -6,7 +6,7 @@ use gauntlet_core::finding::TimedOut;
 use gauntlet_core::startup::NotStarted;
 use gauntlet_core::{CheckResult, Outcome};
 
-/// Why a check is a warning or skipped, whatever it observed.
+/// Explains why a check of an unconfirmed promise can only be a warning or be skipped.
 pub const NOT_CONFIRMED: &str = "the promise is not confirmed";
 
 /// The label of a result's outcome.
@@ -21,7 +21,8 @@ pub fn word(result: &CheckResult) -> &'static str {
     }
 }
 
-/// The finding of a result in the run with this header, followed by what limits the meaning of its outcome.
+/// The result's finding as text. A caveat is appended if the promise is unconfirmed, or if the check passed but
+/// verified only settings. The latter can be detected only with the run's `header`.
 pub fn observed(header: Option<&RunHeader>, result: &CheckResult) -> String {
     let finding = &result.finding;
     match header.and_then(|header| header.absent_program(result)) {
@@ -48,8 +49,8 @@ pub fn summary(result: &CheckResult) -> Option<String> {
     }
 }
 
-/// Whether the first line of the finding only adds examples of Gauntlet's own keys and records to the [`summary`].
-/// The terminal leaves that line to the HTML report and the JUnit file.
+/// Whether the finding's first line repeats the [`summary`], and adds only examples of the keys or records that
+/// Gauntlet's clients wrote. The terminal omits such a line; the HTML report and the JUnit file show it.
 pub fn lists_examples(result: &CheckResult) -> bool {
     result.finding.is::<Losses>() || result.finding.is::<HistoryChecked>()
 }

@@ -1,4 +1,4 @@
-//! The sentences that reports put around findings, which bring their own messages.
+//! Text that all reports share. The messages of findings are not here: each finding defines its own.
 //!
 //! - [`check`]: outcomes, summaries and moments of checks
 //! - [`verdict`]: reasons for a scenario's verdict; controls

@@ -64,7 +64,7 @@ pub fn why(result: &PromiseResult<'_>) -> Option<String> {
     }
 }
 
-/// The reason and the link with which a failure is expected.
+/// The user's reason for expecting a failure, followed by the link if there is one.
 pub fn why_expected(entry: &ExpectedFailure) -> String {
     [Some(entry.reason.clone()), entry.link.clone()].into_iter().flatten().collect::<Vec<String>>().join(", ")
 }
@@ -127,8 +127,8 @@ pub fn headline(promises: &[JudgedPromise<'_>]) -> Option<String> {
     (!promises.is_empty()).then_some(headline)
 }
 
-/// The ids of all promises, with one line for each result, smallest group first.
-/// The last group is only counted if it is long.
+/// Groups the promises by result, and lists the ids of each group on one line, smallest group first. If the largest
+/// group has many ids, only their number is shown.
 pub fn by_result(promises: &[JudgedPromise<'_>]) -> Vec<String> {
     /// About as many ids as fit on a line.
     const MAX_LISTED_IDS: usize = 10;

@@ -1,10 +1,10 @@
-//! Messages that are quoted from a server or a library.
+//! Removes repetitions from messages that are quoted from a server or a library.
 
-/// What ends a message that another one follows on the same line.
+/// The characters that separate two messages on one line.
 const SEPARATORS: [char; 4] = [':', ';', '|', ' '];
 
-/// The line with one copy of each message that follows itself. A server gives the same answer to each of several
-/// commands, and some libraries repeat an error as its own cause.
+/// Collapses a message that is repeated back to back within the line. Such repeats occur when a server gives the same
+/// answer to several commands, or when a library reports an error as its own cause.
 pub fn without_repeats(line: &str) -> String {
     let mut words: Vec<String> = Vec::new();
     for word in line.split_inclusive(' ') {

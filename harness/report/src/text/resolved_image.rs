@@ -1,4 +1,4 @@
-//! What runs for an image.
+//! Describes what ran for an image: the real image, a packaged program, or nothing.
 
 use gauntlet_core::resolved_image::ResolvedImage;
 

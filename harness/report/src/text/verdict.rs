@@ -19,7 +19,8 @@ pub fn reasons(verdict: &Verdict, observations: &Observations) -> Vec<String> {
     }
 }
 
-/// What remains unclear in a failed scenario: errors or missing proofs, and the failed checks that these may explain.
+/// Lists what remains unclear in a failed scenario: its errors and missing proofs, then the failed checks that are in
+/// doubt because of them.
 pub fn left_open(observations: &Observations) -> Vec<String> {
     let unproven =
         observations.unproven().into_iter().map(|why| format!("not completed: {}", reason(&why, observations)));
