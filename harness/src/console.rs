@@ -1,6 +1,6 @@
 //! Console output and logging.
 //!
-//! A command prints its result twice: as text with [`print_line`], and as a document with [`print_json`]. The option
+//! A command passes its result to both [`print_line`], as text, and [`print_json`], as a document. The option
 //! `--output` decides which of the two reaches standard output.
 
 use crate::cli::Format;

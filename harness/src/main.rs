@@ -5,7 +5,7 @@
 //! - `console`: error output and logging
 //! - `interrupt`: Ctrl-C
 //!
-//! The same program is the server of the embedded cluster, and in its pods the agent and the stubs.
+//! The same executable also runs as the server of an embedded cluster, and inside pods as the agent or a stub.
 
 mod cli;
 mod commands;

@@ -60,8 +60,8 @@ impl ChartArgs {
         }
     }
 
-    /// The first option that is set and that applies only to a chart named on the command line. `--api-versions` does
-    /// not count, because it also applies to charts that other inputs refer to.
+    /// The first given option that applies only to a chart on the command line. `--api-versions` is not such an option,
+    /// because it also applies to the charts that other inputs refer to.
     fn first_chart_option(&self) -> Option<&'static str> {
         let all = [
             ("--values", self.values.is_empty()),

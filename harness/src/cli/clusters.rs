@@ -117,7 +117,7 @@ pub enum ClusterCommand {
         /// Name of the cluster
         #[arg(default_value = "gauntlet")]
         name: String,
-        /// For a deployment that was kept on an existing cluster and is gone: remove it from `gauntlet cluster list`
+        /// Remove a kept deployment from `gauntlet cluster list`, if it ran on an existing cluster and no longer exists
         #[arg(long)]
         forget: bool,
     },

@@ -1,4 +1,4 @@
-//! Grants read access to the paths that the command line names.
+//! Grants read access to the paths on the command line, since Gauntlet reads only the user's files that were granted.
 //! The directory of a contract is granted later, when the contract is loaded.
 
 use super::{ChartArgs, Command, InitArgs, LintArgs, RenderArgs, RunArgs};
@@ -11,8 +11,8 @@ impl Command {
     /// Grants read access to the input paths, and checks that the output paths are safe to write to.
     ///
     /// # Errors
-    /// A symlink in the repository redirects an output path, a path of `--allow-read` is missing, or the kernel cannot
-    /// confine although that is required.
+    /// A symlink in the repository redirects an output path, or a path of `--allow-read` is missing, or
+    /// `--require-confinement` is set and the kernel cannot restrict file access.
     pub fn grant(&self) -> Result<(), Error> {
         match self {
             Self::Run(arguments) => arguments.grant(),
@@ -28,8 +28,8 @@ impl Command {
 
 impl RunArgs {
     fn grant(&self) -> Result<(), Error> {
-        // Skip systems with a contract, which are granted when they are loaded. A local path may happen to have the
-        // name of a bundled system.
+        // Skip systems with a contract, which are granted when they are loaded. Granting them here could open an
+        // unrelated local path that happens to have the name of a bundled system.
         let inputs = self.deployments.iter().filter(|named| !gauntlet_systems::is_known(named));
         inputs.chain(&self.from).map(Path::new).for_each(allow_input);
         self.schedule.iter().for_each(|file| allow_path(file));
@@ -57,7 +57,7 @@ fn allow_input(path: &Path) {
     match path.canonicalize() {
         _ if path == Path::new("-") => allow_working_directory(),
         Ok(_) => allow_repository(path),
-        // A pipe has no path.
+        // The input may be a pipe, which has no canonical path.
         Err(_) => allow_path(path),
     }
 }

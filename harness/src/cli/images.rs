@@ -51,8 +51,8 @@ pub struct ImageArgs {
 }
 
 impl ImageArgs {
-    /// Where images come from. `is_packaged` says that the contract asks for packaged programs: images then come only
-    /// from archives, unless `--pull` is given.
+    /// The settings that say where images come from. `is_packaged` means that the contract asks for programs from this
+    /// machine's packages in place of images. Images then come only from archives, unless `--pull` is given.
     ///
     /// # Errors
     /// A variable is invalid, or a file does not exist.

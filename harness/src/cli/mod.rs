@@ -3,7 +3,7 @@
 //! - [`run`]: arguments of `gauntlet run`; [`search`]: those of `gauntlet search`
 //! - [`charts`]: the options of Helm
 //! - [`clusters`]: provider selection and `gauntlet cluster`
-//! - `grants`: which paths of a command line its input may read
+//! - `grants`: grants read access to the paths on the command line
 //! - [`images`]: sources of images
 //! - [`output`]: `--output json` and `--junit`
 //! - [`runs`]: arguments of commands that read finished runs
@@ -57,8 +57,8 @@ pub fn parse() -> Result<Cli, Error> {
     Cli::try_parse().map_err(|error| explained(&error).unwrap_or_else(|| error.exit()))
 }
 
-/// Converts an unknown argument or subcommand to Gauntlet's error format. `None` for the rest: help, and errors of
-/// value parsers.
+/// Converts clap's error for an unknown argument or subcommand to Gauntlet's error format. Returns `None` for anything
+/// else, such as a help request or an invalid value.
 fn explained(error: &clap::Error) -> Option<Error> {
     let (argument, suggestion) = match error.kind() {
         ErrorKind::UnknownArgument => (ContextKind::InvalidArg, ContextKind::SuggestedArg),
@@ -197,11 +197,11 @@ impl Command {
     }
 }
 
-/// The options of every command that renders.
+/// The options of every command that renders manifests.
 #[derive(Debug, Args)]
 pub struct RenderArgs {
-    /// Let a kustomization read files outside its own directory, as `kubectl kustomize` does with this option. The only
-    /// value is LoadRestrictionsNone
+    /// Let a kustomization read files outside its own directory, as with `kubectl kustomize --load-restrictor`. The
+    /// only value is LoadRestrictionsNone
     #[arg(
         long,
         value_name = "VALUE",
@@ -225,7 +225,7 @@ impl RenderArgs {
         if self.load_restrictor.is_some() { LoadRestrictor::Off } else { LoadRestrictor::RootOnly }
     }
 
-    /// Checks that the option, if given, has an effect on one of the paths that the command renders.
+    /// Checks that `--load-restrictor`, if given, has an effect on one of the paths that the command renders.
     ///
     /// # Errors
     /// None of them is a kustomization.
@@ -293,8 +293,8 @@ pub struct LintArgs {
     #[arg(long)]
     pub strict: bool,
 
-    /// Report a known lint finding without failing. ID is the id of one finding, or of a built-in check to cover all of
-    /// its findings (can be repeated)
+    /// Report a known lint finding without failing. ID is the id of one finding, or the id of a built-in check, which
+    /// covers all findings of that check (can be repeated)
     #[arg(long, value_name = "ID=REASON")]
     pub expect_failure: Vec<String>,
 

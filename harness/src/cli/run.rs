@@ -178,7 +178,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "DIGESTS", hide_short_help = true, help_heading = SYSTEM)]
     pub expect_digest: Option<Expected>,
 
-    /// Report if pods run on other nodes than in an earlier run; this does not affect the result
+    /// Report if pods are placed on different nodes than in an earlier run; this does not affect the result
     ///
     /// The "run again" command in a report sets this option.
     #[arg(long, value_name = "NODES", hide_short_help = true, help_heading = CLUSTER)]
@@ -236,7 +236,7 @@ pub struct RunArgs {
     )]
     pub keep: Option<KeepClusters>,
 
-    /// Keep the cluster for the next run with --reuse, which then rolls out only what has changed
+    /// Keep the cluster, so that the next run with --reuse only has to roll out what has changed
     ///
     /// There is one such cluster for each deployment and working directory, and it keeps the data of earlier runs. If
     /// the cluster cannot be reused, Gauntlet says why and starts a new one.

@@ -1,4 +1,4 @@
-//! `gauntlet agent-image`: builds the image of Gauntlet's own pods from this program.
+//! `gauntlet agent-image`: builds the image for Gauntlet's own pods, which contains the running executable.
 
 use crate::cli::AgentImageArgs;
 use crate::console::print_line;

@@ -1,5 +1,6 @@
-//! `gauntlet audit`: tests whether the checks of a system detect its mutants. A mutant is an overlay broken in one way.
-//! The expected check of its scenario must fail on the mutant, and the scenario must pass on the overlay itself.
+//! `gauntlet audit`: tests whether the checks of a system detect its mutants. A mutant is an overlay with one
+//! deliberate defect, and names the scenario and check that should detect it. That check must fail on the mutant, and
+//! the scenario must pass on the unchanged (*healthy*) overlay.
 //!
 //! Each attempt is a separate `gauntlet run`, whose result is read from its events.
 //!
@@ -63,7 +64,8 @@ pub async fn audit(arguments: &AuditArgs) -> Result<ExitCode, Error> {
     };
     let interrupted = interrupt::token()?;
     let mut audited_results = Vec::new();
-    // Quick runs get one cluster per processor. Runs with faults get fewer, since promises set time limits.
+    // Runs without faults get one cluster per processor. Runs with faults get fewer, since an overloaded machine could
+    // miss the time limits of promises.
     for tries in tries.chunk_by(|attempt, next| attempt.effort == next.effort) {
         let has_faults = tries.first().is_some_and(|attempt| attempt.effort == Effort::Faults);
         let parallel = arguments.parallel.map_or_else(|| clusters_at_once(has_faults), usize::from);
@@ -117,7 +119,7 @@ fn shard_inputs(arguments: &AuditArgs, found: &Found, tries: &[Try]) -> Result<I
     Ok(shard_inputs.into_iter().chain(commit).map(|(name, value)| (name.to_owned(), value)).collect())
 }
 
-/// Results with the grade `Unclear` for a run that did not happen because the audit was interrupted.
+/// Grades as `Unclear` the scenarios of an attempt that have no result because the audit was interrupted.
 fn results_of_interrupted(attempt: &Try, finished: &[Audited]) -> Vec<Audited> {
     let mut results = grade::graded(attempt, &RunModel::default(), false, Duration::ZERO);
     results.retain(|result| finished.iter().all(|existing| existing.name() != result.name()));
@@ -146,7 +148,8 @@ fn applicable(known: &[&dyn Scenario], deployment: OverlayContract<'_>) -> Vec<&
     applicable.map(|scenario| scenario.info().name).collect()
 }
 
-/// The effort needed to run a scenario. `None` if the scenario would upgrade the healthy deployment to itself.
+/// The effort needed to run a scenario. `None` for an upgrade scenario: without a mutant, it would only upgrade the
+/// deployment to itself.
 fn effort(scenario: &dyn Scenario, deployment: Option<OverlayContract<'_>>) -> Option<Effort> {
     let info = scenario.info();
     if deployment.is_some() && info.cluster == ClusterNeed::PreviousRelease {

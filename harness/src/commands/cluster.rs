@@ -62,7 +62,8 @@ pub async fn cluster(command: ClusterCommand) -> Result<ExitCode, Error> {
     }
 }
 
-/// Handles a deployment retained on a remote cluster. It can only be removed there; `forget` drops its local record.
+/// Handles `cluster down` for a deployment that was kept on an existing cluster. This command cannot remove such a
+/// deployment, so it fails, unless `forget` asks only to delete the local record.
 fn forget_remote(state_dir: &Path, name: &str, forget: bool, why: &str) -> Result<ExitCode, Error> {
     if !forget {
         return Err(Error::input(format!("{name} is not on this machine: {why}"))

@@ -1,4 +1,5 @@
-//! `gauntlet doctor`: tries an embedded cluster on this machine, and says what that proved or what to do.
+//! `gauntlet doctor`: starts an embedded cluster as a test of this machine, and reports what works and how to fix the
+//! rest.
 
 use super::providers::{self, Details};
 use super::run_id;

@@ -85,8 +85,8 @@ pub async fn init(arguments: &InitArgs) -> Result<ExitCode, Error> {
     Ok(ExitCode::Passed)
 }
 
-/// Refuses manifests with a Flux or Argo CD declaration, since a contract does not follow those to the applications
-/// that they deploy.
+/// Refuses manifests that contain a Flux or Argo CD object which declares applications. A run with a contract would not
+/// read or deploy those applications.
 fn check_deployed_directly(read: &manifests::Read, path: &Path) -> Result<(), Error> {
     let Some(found) = read.manifests.iter().find(|manifest| is_declaration(manifest)) else { return Ok(()) };
     let path = path.display();
@@ -94,9 +94,9 @@ fn check_deployed_directly(read: &manifests::Read, path: &Path) -> Result<(), Er
         .hint(format!("name the overlay or the chart that it deploys; `gauntlet run {path}` needs no contract")))
 }
 
-/// The overlay's Helm values files, relative to the contract. A contract has no `--set`, and can only name files below
-/// the directory that contains both the contract and the chart. Values that cannot be named so are merged into an
-/// additional file.
+/// The Helm values files to list in the contract, relative to the contract. A contract has no equivalent of `--set`,
+/// and can only refer to files below the common parent directory of the contract and the chart. If the user gave
+/// `--set` or a file elsewhere, all given values are merged into one new file.
 async fn values(chart_arguments: &ChartArgs, read: &mut manifests::Read, into: &Path) -> Result<Vec<String>, Error> {
     const MERGED: &str = "deploy/values.yaml";
     let Some(chart) = read.by.chart() else { return Ok(vec![]) };
@@ -118,7 +118,8 @@ async fn values(chart_arguments: &ChartArgs, read: &mut manifests::Read, into: &
     Ok(vec![MERGED.to_owned()])
 }
 
-/// Finds the proposal to confirm. A missing one is not created here, since the user cannot have read it.
+/// Finds the proposed contract that `--accept` confirms. If it is missing, it is not created here, since the user must
+/// read a contract before confirming it.
 fn proposed(arguments: &InitArgs) -> Result<PathBuf, Error> {
     let directory = arguments.manifests.as_ref().unwrap_or(&arguments.into);
     let contract = directory.join(CONTRACT);

@@ -76,8 +76,8 @@ async fn check(arguments: &LintArgs, entries: &[Entry], lines: &mut Lines) -> Re
         report.is_rules_only = true;
     }
     for cluster in &clusters {
-        // Finding the patch that caused a refusal needs an API server for each kustomize layer. That is too slow for
-        // many overlays, so it is done only for a single application.
+        // To find the patch that made the API server refuse an object, each kustomize layer must be validated
+        // separately. That is too slow for many overlays, so it is done only if there is a single application.
         let server = Some(server).filter(|_| entries.len() == 1 && !cluster.refused.is_empty());
         rules::record(cluster, server, lines, &mut report).await;
     }

@@ -1,5 +1,6 @@
-//! `gauntlet list`: lists scenarios with the systems that they apply to (or how they apply to one system), and the
-//! bundled systems. With `--built-in-checks`, lists what is expected of every deployment.
+//! `gauntlet list`: lists the scenarios, each with the systems that it applies to, and then the bundled systems. With
+//! `--system`, says which scenarios apply to that system. With `--built-in-checks`, lists the checks that apply to
+//! every deployment.
 
 use crate::cli::ListArgs;
 use crate::console::{print_json, print_line};
@@ -81,7 +82,7 @@ async fn list_system(system: &str) -> Result<Vec<Value>, Error> {
     Ok(listed)
 }
 
-/// Prints each scenario with the bundled systems that have an overlay it applies to, and returns the same as JSON.
+/// Prints each scenario with the bundled systems to which it applies in at least one overlay. Returns the same as JSON.
 fn list_all() -> Result<Vec<Value>, Error> {
     let systems: Vec<_> = systems::names()?
         .into_iter()

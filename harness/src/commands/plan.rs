@@ -1,5 +1,5 @@
-//! What a command line runs: the system with its model, and the scenarios. `--list` prints this plan, and a run
-//! executes it.
+//! Turns a command line into a plan: the system with its model, and the scenarios to run. `--list` prints this plan,
+//! and a run executes it.
 
 use super::schedule;
 use crate::cli::RunArgs;
@@ -31,7 +31,7 @@ findings! {
 
 pub struct RunPlan {
     pub system: System,
-    /// The scenarios of this shard, with those that will be skipped.
+    /// The scenarios of this shard, including those that will be skipped.
     pub scenarios: Vec<Planned>,
     /// The names of the scenarios of the whole run.
     pub of_all_shards: Vec<String>,
@@ -71,7 +71,8 @@ impl RunPlan {
     }
 
     /// # Errors
-    /// A test would run a command on this machine, and is neither bundled nor allowed by the command line.
+    /// One of the user's tests would run a command on this machine, and `--allow-run` is not set. The tests of bundled
+    /// systems need no such permission.
     pub fn check_host_commands(&self, arguments: &RunArgs) -> Result<(), Error> {
         let Some(deployment) = self.system.overlay_contract().filter(|_| !arguments.allow_run) else { return Ok(()) };
         let not_bundled = self.planned_tests().filter(|test| !gauntlet_systems::is_bundled(Path::new(test.file())));
@@ -145,8 +146,9 @@ fn check_selection(arguments: &RunArgs, planned: &[Planned]) -> Result<(), Error
     Ok(())
 }
 
-/// Without `--only`, drops the opt-in scenarios and notes that in the reports. Opt-in are long scenarios that the
-/// contract does not request and, on an existing cluster, scenarios that may affect objects outside of the run.
+/// Drops the opt-in scenarios unless `--only` is given, and adds a remark that names them. A long scenario is opt-in
+/// unless the contract requests it. On an existing cluster, a scenario that may affect objects outside of the run is
+/// opt-in too.
 fn without_unasked(mut system: System, mut planned: Vec<Planned>, arguments: &RunArgs) -> (System, Vec<Planned>) {
     let plans =
         |planned: &Planned| system.overlay_contract().and_then(|deployment| planned.scenario.plan(deployment).ok());

@@ -61,17 +61,18 @@ async fn plan(command: &str) -> RunPlan {
     try_plan(command).await.unwrap_or_else(|error| panic!("{command}: {error}"))
 }
 
-/// The names of the scenarios that run, the subjects of all selectable scenarios, and the subjects of their checks.
+/// Describes what a plan checks, as strings that can be compared: the scenarios that run, the subjects of all
+/// selectable scenarios, and the stores, workloads, Ingresses and Services of the model.
 fn planned_checks(plan: &RunPlan) -> BTreeSet<String> {
     let deployment = plan.system.overlay_contract().unwrap();
-    // Leave out scenarios that apply only if the running servers say so: a contract that lists the stores may rule them
-    // out in advance.
+    // Leave out scenarios that are planned only in case the running servers turn out to suit them. A contract that
+    // lists the stores may rule out these scenarios in advance.
     let certain = plan.applying().filter(|planned| planned.scenario.plan(deployment).is_ok());
     let mut all: BTreeSet<String> = certain.map(Planned::name).collect();
     for scenario in registry::all() {
         for plan in scenario.plan(deployment).into_iter().flatten().filter(|plan| plan.obstacle().is_none()) {
             let subject = plan.subject.as_ref().and_then(Subject::name).unwrap_or("everything");
-            // A contract chooses the names of its stores.
+            // A contract may give a store any name, so identify the store by its workload.
             let subject = deployment.store(subject).map_or(subject, |store| &store.workload);
             all.insert(format!("{} of {subject}", scenario.info().name));
         }
@@ -170,8 +171,8 @@ impl Sample {
         }
     }
 
-    /// Asserts that `--list` prints the scenarios that the shards of a run on another kind of cluster would spend time
-    /// on.
+    /// Asserts that `--list` prints exactly the scenarios that a run would execute, even if the run is sharded and uses
+    /// another provider.
     async fn assert_list_is_the_plan(&self) {
         for command in [self.without_contract(), self.with_contract(json!({})) + " --from other"] {
             let mut runs = BTreeSet::new();
@@ -241,8 +242,8 @@ async fn the_contracts_in_this_repository_only_add() {
             if text.contains("\nbackups:") {
                 lost.retain(|check| !check.starts_with("backup.jobs"));
             }
-            // This contract says that there is no replica to fail over to. Without it, only the running servers show
-            // that.
+            // This contract says that there is no replica to fail over to. Without the contract, these scenarios are
+            // planned, because only the running servers can show that there is no replica.
             if text.contains("replicasPerPrimary: 0") {
                 lost.retain(|check| !check.starts_with("redis.failover") && !check.starts_with("store.partition"));
             }

@@ -32,7 +32,7 @@ pub fn search_options(settings: Settings) -> String {
     format!("--for {}{shrinking}", whole(settings.length))
 }
 
-/// Formats a duration in whole seconds, such as `90s`, since other formats may round it.
+/// Formats a duration exactly, as `90s` or `10m`. Other formats may round it.
 fn whole(time: Duration) -> String {
     match time.as_secs() {
         seconds if seconds > 0 && seconds.is_multiple_of(60) => format!("{}m", seconds / 60),

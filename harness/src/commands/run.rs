@@ -133,7 +133,7 @@ async fn checked_run(mut arguments: RunArgs, search: Option<Settings>, verbose: 
         workers: arguments.nodes,
         keep: keep(&arguments),
         is_smoke_test: arguments.smoke,
-        // A single shard may be empty. `gauntlet merge` checks whether the whole run is.
+        // A single shard may be empty. `gauntlet merge` checks whether the whole run is empty.
         allow_empty: arguments.allow_empty || arguments.shard.is_some(),
         required: if arguments.allow_empty { vec![] } else { arguments.only.clone() },
         directory,

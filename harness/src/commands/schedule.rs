@@ -1,4 +1,4 @@
-//! Which of the planned scenarios a shard runs, how many at once, and which first.
+//! Decides which of the planned scenarios a shard runs, how many run at once, and in which order.
 
 use crate::cli::{KeepClusters, RunArgs};
 use gauntlet_cluster::Provider;

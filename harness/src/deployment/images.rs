@@ -1,4 +1,4 @@
-//! Replaces a deployment's images with the other images or stubs that the command line asks for.
+//! Replaces a deployment's images with other images (`--image`) or with stubs (`--stubs`).
 
 use gauntlet_cluster::images::names;
 use gauntlet_core::contract::workload::{Image, ImageSource};

@@ -1,4 +1,4 @@
-//! Reads the manifests and repositories that the command line names, which have no contract.
+//! Reads a deployment that has no contract, from the manifests and repositories on the command line.
 
 use super::manifests::{self, Read, STANDARD_INPUT};
 use super::namespace::{self, namespace_advice};
@@ -72,8 +72,9 @@ impl Found {
         Ok(Selection { units: vec![unit], ..Selection::default() })
     }
 
-    /// Whether this input has a Service that replaces a host outside of the cluster, and so is deployed first. False if
-    /// the input has custom resources, which may need an operator from another input.
+    /// Whether this input must be deployed before the others, because it has a Service that stands in for an external
+    /// host (with the annotation `gauntlet.test/replaces`). False if the input has custom resources, since these may
+    /// need an operator from another input.
     fn replaces_outside_host(&self) -> bool {
         self.read.as_ref().is_some_and(|Read { manifests, .. }| {
             manifests.iter().any(|manifest| !replacement::hosts(&manifest.object).is_empty())
@@ -92,7 +93,7 @@ impl Found {
         })
     }
 
-    /// The applications that no other one declares.
+    /// The indices of the top-level applications, which no other application declares.
     fn roots(&self) -> Vec<usize> {
         (0..self.applications.len()).filter(|at| self.applications[*at].parent.is_none()).collect()
     }
@@ -148,7 +149,8 @@ pub async fn load(paths: &[String], settings: &Settings, arguments: &RunArgs) ->
     Ok(system)
 }
 
-/// Selects the applications with these names. If no name is given, manifests select all applications that they declare.
+/// Selects the applications that `--app` names. An input in which none is named gets a default: for manifests, all
+/// applications that they declare; for a repository, its only application that may run pods.
 fn choose(inputs: &mut [Found], names: &[String]) -> Result<(), Error> {
     for name in names {
         let mut is_known = false;

@@ -122,7 +122,8 @@ pub async fn read(
         files.iter().map(|file| format!("  - {}\n", Value::from(relative(file, &into.join(&wrapper_directory)))));
     let text = format!("resources:\n{}", resources.collect::<String>());
     let path = wrapper_directory.display().to_string();
-    // The files stay where they are, outside of the directory of this kustomization.
+    // `gauntlet init` writes a kustomization that lists these files. They are outside of its directory, so the load
+    // restrictor must be off.
     read(
         manifests,
         Renderer::File(from.to_owned()),
@@ -156,8 +157,8 @@ fn from_chart(Chart { package, documents, by }: Chart, found: &Path, into: &Path
     }
 }
 
-/// The manifest files of a directory, as `kubectl apply -f` reads it, or those of its subdirectories if it has none.
-/// Sorted by path.
+/// The manifest files in a directory, sorted by path. Like `kubectl apply -f`, this ignores subdirectories, unless the
+/// directory itself has no manifests.
 fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut found = files_in(directory)?;
     found.retain(|file| !is_contract(file));
@@ -190,7 +191,7 @@ fn manifests_in(directory: &Path) -> Result<Vec<PathBuf>, Error> {
     }
 }
 
-/// Whether a file is a contract. A manifest may have the same name.
+/// Whether a file is a contract. The file name alone does not tell, since a manifest may be called `system.yaml` too.
 pub fn is_contract(file: &Path) -> bool {
     let has_overlays =
         |text: String| yaml::parse::<Value>("", &text).is_ok_and(|document| document.get("overlays").is_some());
@@ -244,7 +245,8 @@ async fn kustomization(
         return Err(why);
     }
     let Ok((origin_base, Rendered { objects, by })) = result else {
-        // Render it directly, so that an error refers to the user's kustomization.
+        // Rendering through Gauntlet's temporary kustomization failed. Render the user's kustomization directly, so
+        // that an error refers to the user's files.
         let Rendered { objects, by } = render::render(directory, None, restrictor, api_versions).await?;
         return Ok((objects.into_iter().map(|object| Manifest { object, file: shown.clone() }).collect(), by));
     };

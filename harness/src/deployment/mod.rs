@@ -1,8 +1,8 @@
 //! Resolves what a run deploys: a bundled system, a directory with a contract, or manifests without one. The three
 //! differ only in how they are read. The model of the system is then built in the same way for each.
 //!
-//! - [`images`]: images and stubs that the command line chooses
-//! - `inputs`: manifests that the command line names; [`overlays`]: those that a contract names
+//! - [`images`]: replaces images as `--image` and `--stubs` ask
+//! - `inputs`: reads the manifests on the command line; [`overlays`]: reads the manifests that a contract names
 //! - [`manifests`]: manifests as objects, each with its file
 //! - [`namespace`]: advice on `--namespace` for objects that set none
 //! - [`own_tests`]: the user's tests
@@ -11,7 +11,7 @@
 //! - `requests`: the URLs of `--get`
 //! - [`revision`]: the files of a git revision
 //! - [`selection`]: the applications that a run deploys; `unread`: needed applications that could not be read
-//! - `sources`: the files that manifests are rendered from; [`kustomization`]: those of a kustomization
+//! - `sources`: the files that manifests are rendered from; [`kustomization`]: the files that a kustomization names
 
 pub mod images;
 mod inputs;
@@ -77,7 +77,8 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     let overlays = [Some(&system), system.previous.as_deref()].into_iter().flatten();
     let overlays =
         overlays.filter_map(|overlay| Some(overlay.directory.join(&overlay.overlay_contract()?.overlay.path.value)));
-    // Also check the overlays of a repository, which are the sources that have patches.
+    // `--load-restrictor` also affects the overlays of a repository. Find these through the source files that have
+    // patches.
     let overlays = overlays.chain(
         system
             .sources
@@ -88,8 +89,8 @@ pub async fn chosen(arguments: &RunArgs, pulls_images: bool) -> Result<System, E
     Ok(system)
 }
 
-/// Prepares a release as the previous one of an upgrade. Its model comes from its own manifests, and its clients send
-/// the same requests as for the new release.
+/// Prepares the release from which an upgrade starts. Its model comes from its own manifests, and its clients send the
+/// same requests as those of the new release.
 async fn as_previous(release: System, arguments: &RunArgs, pulls_images: bool) -> Result<Arc<System>, Error> {
     let release = release.modelled(!pulls_images, &registry::sections()).await?;
     release.check_replacements(!pulls_images)?;
@@ -176,7 +177,8 @@ pub fn expected_failures(contract: &Contract, option_values: &[String]) -> Resul
         }
         let promise = contract.promise_of(id);
         if promise != id {
-            // Accepting the id would also mark every other failure of that promise as expected.
+            // `id` is a built-in check that is reported under one of the contract's promises. Accepting the id would
+            // also mark every other failure of that promise as expected.
             return Err(Error::input(format!(
                 "--expect-failure: `{id}` is checked as part of the promise `{promise}`"
             ))

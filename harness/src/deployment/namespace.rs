@@ -1,4 +1,4 @@
-//! Suggests `--namespace` when objects without a namespace refer to objects in one.
+//! Suggests `--namespace` when objects that set no namespace refer to objects that do set one.
 
 use gauntlet_lint::Problem;
 use std::collections::BTreeMap;

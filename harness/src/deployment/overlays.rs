@@ -16,7 +16,7 @@ use gauntlet_systems as systems;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// The system with the contract of that name, at the overlay or the mutant that the arguments select.
+/// Loads the system `name`, which has a contract, with the overlay or the mutant that the arguments select.
 pub async fn load(name: &str, arguments: &RunArgs) -> Result<System, Error> {
     let found = systems::load(name, &gauntlet_scenarios::registry::sections())?;
     let mutant = arguments.mutant.as_deref().map(|id| systems::mutant(&found.directory, id)).transpose()?;
@@ -46,7 +46,7 @@ pub async fn renderable(mut system: System, no_install: bool) -> Result<System, 
         Arc::make_mut(&mut system.contract).origin.twins = gauntlet_lint::twins::definitions(&definitions);
         return Ok(system.with_objects(read.manifests.into_iter().map(|manifest| manifest.object).collect(), read.by));
     }
-    // Mutants have no rendered copies.
+    // An overlay with pre-rendered manifests needs no renderer. A mutant is never pre-rendered.
     if overlay.rendered.is_none() || system.mutant.is_some() {
         ensure_renderer(&path, no_install).await?;
     } else if overlay.has_chart
@@ -69,7 +69,7 @@ pub(super) async fn read(system: &System, path: &Path, settings: &Settings) -> R
     Ok(read)
 }
 
-/// The values of the system's overlay and of the command line.
+/// The Helm settings of the system's overlay, combined with those of the command line.
 pub(super) fn settings(system: &System) -> Result<Settings, Error> {
     let overlay = overlay(&system.contract, Some(&system.overlay))?.overlay;
     Ok(chart_settings(&system.directory, overlay, &system.chart_settings))

@@ -54,8 +54,8 @@ async fn at_revision(from: &str, system: &System, arguments: &RunArgs) -> Result
     Ok(previous)
 }
 
-/// The system with the manifests at `path` in place of its overlay. A chart gets that overlay's values, in the version
-/// of the `checkout`.
+/// Returns the system with the manifests at `path` in place of its overlay. If `path` is a chart, it is rendered with
+/// the overlay's values files. With a `checkout`, these files are taken from that revision.
 async fn load_with_contract(
     path: &Path,
     checkout: Option<&Checkout>,

@@ -1,5 +1,5 @@
-//! The files of a git revision in a temporary directory. The repository is only read: its index,
-//! work tree and references stay as they are, and none of its hooks runs.
+//! Checks out a git revision into a temporary directory. The repository is only read: its index, work tree and
+//! references stay as they are, and none of its hooks runs.
 
 use gauntlet_confinement::grants::Scratch;
 use gauntlet_core::Error;
@@ -70,7 +70,8 @@ impl Checkout {
         })
     }
 
-    /// The revision's version of a path, or else the current file: values files with passwords are rarely committed.
+    /// The revision's version of a path. Falls back to the current file if the revision lacks it, since values files
+    /// with passwords are rarely committed.
     pub fn version_or_current(&self, path: &Path) -> PathBuf {
         self.find(path).unwrap_or_else(|| path.to_owned())
     }
@@ -91,7 +92,8 @@ fn resolve(revision: &str, inside: &Path) -> Result<(PathBuf, String), String> {
     // that its `config` names.
     let root = gauntlet_confinement::checkout_of(inside);
     let root = root.ok_or_else(|| format!("no git repository was found for {}", inside.display()))?;
-    // This reports a repository that git refuses, such as that of another user.
+    // This command fails with git's own message if git refuses the repository, for example because another user owns
+    // it.
     output(git(&root).args(["rev-parse", "--git-dir"]))?;
     let commit =
         output(git(&root).args(["rev-parse", "--verify", "--end-of-options", &format!("{revision}^{{commit}}")]));

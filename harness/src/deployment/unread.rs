@@ -1,4 +1,5 @@
-//! Refuses to start a run if something that it must deploy could not be read, unless the user expects that gap.
+//! Refuses to start a run if an application that it must deploy could not be read, unless the user accepts that with
+//! `--expect-failure`.
 
 use super::selection::controllers::is_declaration;
 use gauntlet_cluster::apply::name_of;
@@ -12,11 +13,12 @@ findings! {
         => format!("not tested (expected: {reason}): {what}");
 }
 
-/// Turns the errors of applications that could not be read into remarks, if the user expects that gap.
+/// Turns the errors of applications that could not be read into remarks, if the user accepts an incomplete deployment.
 /// `expected_failures` are the values of `--expect-failure`.
 ///
 /// # Errors
-/// The input is invalid, or the gap is not expected. The error lists everything that could not be read.
+/// The input is invalid, or the user has not accepted an incomplete deployment. The error lists everything that could
+/// not be read.
 pub fn remarks(unread: Vec<Error>, expected_failures: &[String]) -> Result<Vec<Finding>, Error> {
     let lines: Vec<String> = unread.iter().map(|error| error.message.clone()).collect();
     let reason =
@@ -35,7 +37,8 @@ pub fn remarks(unread: Vec<Error>, expected_failures: &[String]) -> Result<Vec<F
     }
 }
 
-/// The objects of Flux and Argo CD among those that are left out of a contract's overlay.
+/// Returns an error for each Flux or Argo CD declaration that was left out of a contract's overlay. A run with a
+/// contract does not read the applications that these objects declare.
 pub fn of_overlay(left_out: &[Value]) -> Vec<Error> {
     let error = |manifest: Manifest| {
         Error::harness(format!("{} was not read: the overlay of a contract is not followed", name_of(&manifest.object)))

@@ -11,8 +11,8 @@ use gauntlet_report::model::ScenarioOutcome;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// Whether the last event decides the attempt, so that its run can be terminated: the expected check fails, and
-/// either it involves no fault or every injected fault is proven to have taken effect.
+/// Whether the attempt is decided after the last event, so that its run can be terminated. For that, the expected check
+/// must have failed. If the check involves a fault, every injected fault must also be proven to have taken effect.
 pub fn is_decided(attempt: &Try, records: &[Record]) -> bool {
     let last = records.last().map(|record| &record.event);
     // A run without a cluster ends quickly by itself, so it is never terminated early.
@@ -96,9 +96,11 @@ fn grade_mutant(target: &Target, run: &RunModel, outcome: &ScenarioOutcome, is_e
     }
 }
 
-/// Whether a result can be trusted: it involves no fault, or the fault is proven to have caused it. A verdict also
-/// requires proof of healing, which a terminated run cannot have. [`is_decided`] has already seen the proof of every
-/// fault up to the decision. A later fault may lack its proof because of the termination.
+/// Whether a failed check of a terminated run can be trusted. It can if the check involves no fault. Otherwise at least
+/// one fault must be proven to have taken effect, and all controls must be clean.
+///
+/// This asks for less than a verdict does, because the termination may prevent the proofs of healing and the proof of a
+/// later fault. [`is_decided`] has already seen the effect of every fault that came before the decision.
 fn is_proven(observations: &Observations, result: &CheckResult) -> bool {
     let faults = &observations.faults;
     is_without_fault(result)

@@ -31,8 +31,8 @@ pub enum Target {
     Healthy,
     Mutant {
         mutant: Mutant,
-        /// The ids under which results may report the failed promise: the id of a built-in check, or of the equivalent
-        /// promise. Empty if any promise counts.
+        /// The ids that the expected failure may have as its promise: the id of a built-in check, or of the contract's
+        /// equivalent promise. If the list is empty, any promise is accepted.
         promises: Vec<String>,
     },
 }
@@ -83,7 +83,7 @@ pub fn tries(
     }
     let mut tries = Vec::new();
     for ((effort, overlay, _), scenarios) in groups {
-        // Manifest checks are deterministic.
+        // Checks of manifests are deterministic, so one run is enough.
         let runs = if effort == Effort::Manifests { healthy_runs.min(1) } else { healthy_runs };
         let attempt = Try { effort, overlay, scenarios, target: Target::Healthy };
         tries.extend((0..runs).map(|_| attempt.clone()));

@@ -1,6 +1,6 @@
-//! Groups applications by the cluster to which they are deployed. A repository declares this itself. Paths on the
-//! command line are deployed together (they are *siblings*) unless they share a file or an object. Paths that do are
-//! *alternatives*, like a base and its overlay, and are checked separately.
+//! Groups applications by the cluster to which they are deployed. A repository declares this grouping itself. Paths on
+//! the command line are assumed to be deployed together, as *siblings*. But paths that share a file or an object, like
+//! a base and its overlay, are *alternatives*, and are checked separately.
 
 use super::inputs::Entry;
 use gauntlet_core::manifests::Manifest;
@@ -21,7 +21,7 @@ pub struct Cluster<'a> {
     pub refused: Vec<(usize, String)>,
 }
 
-/// The applications of one path in one cluster.
+/// The applications that come from one command-line path and go to one cluster.
 struct Part<'a> {
     input: &'a Path,
     entries: Vec<&'a Entry>,
@@ -81,8 +81,8 @@ fn parts(entries: &[Entry]) -> Vec<Part<'_>> {
     parts
 }
 
-/// The indices of the part `part_index` and of the parts of other paths that can be deployed with it. Among
-/// alternatives, the first one is chosen.
+/// The indices of the parts that are deployed together with the part at `part_index`, including that part. Each comes
+/// from a different path. If several parts are alternatives of each other, the first one is chosen.
 fn siblings(parts: &[Part<'_>], part_index: usize) -> BTreeSet<usize> {
     let mut together = BTreeSet::from([part_index]);
     for (at, part) in parts.iter().enumerate() {

@@ -24,8 +24,8 @@ pub struct Entry {
     pub input: Rc<Input>,
     /// Whether the application's findings are reported. Unselected applications only supply objects to the others.
     pub is_selected: bool,
-    /// Set if a kustomization was not read because it uses a file outside of its directory. Holds the directory first,
-    /// and then the file.
+    /// Set if a kustomization was not read because it uses a file outside of its directory. The two paths are that
+    /// directory and that file.
     pub outside: Option<[PathBuf; 2]>,
 }
 
@@ -85,7 +85,7 @@ fn entry_for_unrendered(input: &Rc<Input>, why: NotRendered, is_only_input: bool
             outside_file = Some([root, file]);
             NotRead::Invalid(why.into())
         }
-        // Fail the command if there is no other input to check, the path is missing, or it has a contract.
+        // Fail the command if this is the only input, if its path does not exist, or if it has a contract.
         _ if is_only_input || !input.path.exists() || input.system.is_some() => return Err(why.into()),
         NotRendered::OtherTool(error) => NotRead::OtherTool(error),
         _ => NotRead::Invalid(why.into()),
@@ -156,8 +156,8 @@ impl Input {
         Ok(input)
     }
 
-    /// The applications at this path: those of a repository, or the manifests together with the applications that their
-    /// Flux and Argo CD objects declare, or else the manifests as a single application.
+    /// Reads the applications at this path. A repository may have many. Any other input is one application, plus the
+    /// applications that its Flux and Argo CD objects declare.
     async fn applications(&self, no_install: bool, lines: &mut Lines) -> Result<Vec<Application>, NotRendered> {
         let here = &lines.here.clone();
         let namespace = self.namespace.as_deref();

@@ -1,4 +1,5 @@
-//! Attributes findings that a kustomization introduces to its patches instead of the files of the patched objects.
+//! Finds the kustomize patch that introduced a finding, so that the finding points to the patch instead of the file of
+//! the patched object.
 
 use super::lines::Lines;
 use super::validation::ask;
@@ -22,8 +23,9 @@ struct Layer {
     renames: bool,
 }
 
-/// Relocates each finding that patches introduce (of the overlay, a base or a component) to those patches. File paths
-/// are relative to `here`. A finding keeps its location if the kustomization cannot be rendered without its patches.
+/// Changes the file and line of each finding that a patch introduced, so that they point to the patch. The patch may
+/// belong to the overlay, a base or a component. File paths are relative to `here`. A finding keeps its location if the
+/// kustomization cannot be rendered without its patches.
 pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: &mut [Located]) {
     let mut layers =
         vec![Layer { directory: overlay.to_owned(), unlocated: (0..found.len()).collect(), renames: false }];
@@ -57,7 +59,7 @@ pub async fn locate(overlay: &Path, here: &Path, settings: Settings<'_>, found: 
     }
 }
 
-/// The namespace for objects that set none, and the API server that is asked, if any.
+/// The namespace for objects that set none, and the API server that validates the objects, if any.
 type Settings<'a> = (Option<&'a str>, Option<ControlPlane>);
 
 async fn findings(manifests: &[Manifest], server: Option<ControlPlane>) -> Result<Vec<Located>, Error> {
@@ -132,8 +134,8 @@ fn is_name(word: &str, name: &str, renames: bool) -> bool {
     word == name || (renames && word.len() >= SHORTEST && name.contains(word))
 }
 
-/// The 1-based line on which an object's inline patch begins: a patch that names it, or one for all objects of its
-/// kind.
+/// The 1-based line on which the inline patch for an object begins. The patch either names the object, or targets all
+/// objects of its kind.
 fn inline_patch(text: &str, kind: &str, is_name: impl Fn(&str) -> bool) -> Option<usize> {
     let lines: Vec<(usize, &str)> =
         text.lines().enumerate().skip_while(|(_, line)| !line.starts_with("patches")).collect();

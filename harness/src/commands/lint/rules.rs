@@ -79,8 +79,9 @@ fn contains_object(entry: &Entry, finding: &LintFinding<'_>) -> bool {
     entry.manifests().iter().any(is_same_object)
 }
 
-/// The object definitions of a cluster whose applied form is known. An object that is used to bootstrap Flux or Argo
-/// CD, and that the controller then manages, counts once.
+/// The definitions of the objects in a cluster, without objects that depend on a setting which Gauntlet does not
+/// understand. An object that is first applied to bootstrap Flux or Argo CD, and is then managed by that controller, is
+/// listed only once.
 fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
     fn origin(manifest: &Manifest) -> [&str; 3] {
         [&manifest.file, manifest.kind(), manifest.name()]
@@ -99,7 +100,7 @@ fn definitions(cluster: &Cluster<'_>) -> Vec<Manifest> {
     all
 }
 
-/// The findings of an overlay, with those that patches introduce located at the patches.
+/// Returns an overlay's findings. Those that a patch introduced are changed to point to that patch.
 async fn located_at_patches(
     entry: &Entry,
     server: Option<ControlPlane>,

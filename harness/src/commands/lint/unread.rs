@@ -20,8 +20,8 @@ findings! {
     NotDeployable { message: String } = "not-deployable" => message.clone();
 }
 
-/// Adds to the report what could not be read of an application. An error that hides the application's objects cannot be
-/// marked as expected.
+/// Reports the parts of an application that could not be read. If an error kept the application's objects from being
+/// read, the user cannot mark that error as expected.
 pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
     let application = &entry.application;
     let (file, line, object) = location(entry, lines);
@@ -55,7 +55,7 @@ pub fn record(entry: &Entry, lines: &mut Lines, report: &mut Report) {
     }
 }
 
-/// The `FILE:LINE:` with which the error of a parser begins.
+/// Parses the `FILE:LINE:` at the start of a parser's error message.
 fn location_in_message(message: &str) -> Option<(String, usize)> {
     let (file, rest) = message.split_once(':').filter(|(file, _)| Path::new(file).is_file())?;
     Some((file.to_owned(), rest.split_once(':')?.0.parse().ok()?))

@@ -1,4 +1,5 @@
-//! Validates objects with an API server. Several clusters share one server, unless that could change its answers.
+//! Validates objects with an API server. The objects of several clusters are sent to the same server, unless the
+//! objects of one cluster could change the answers for another.
 
 use super::clusters::Cluster;
 use gauntlet_cluster::validation::Validator;
@@ -22,7 +23,7 @@ pub async fn ask(server: Option<ControlPlane>, manifests: &[Manifest]) -> Refusa
 /// same name, because the server validates an object before it checks whether the name is taken.
 ///
 /// # Errors
-/// No API server could be asked.
+/// No API server was available.
 pub async fn ask_for_all(server: ControlPlane, clusters: &mut [Cluster<'_>]) -> Result<(), Error> {
     let is_wanted = |cluster: &&mut Cluster<'_>| !cluster.judged.is_empty();
     let mut clusters: Vec<&mut Cluster<'_>> = clusters.iter_mut().filter(is_wanted).collect();
@@ -49,10 +50,11 @@ pub fn gap(input: &str, error: Error) -> Gap {
     Gap { kind: GapKind::Validation, application: input.to_owned(), file: input.to_owned(), line: 1, error }
 }
 
-/// The server state that a cluster's objects create, and the state on which their validation depends.
+/// The state that a cluster's objects create on an API server, and the state on which their validation depends. Each
+/// piece of state is named by a *key*, such as `Namespace shop` or `node port 30080`.
 #[derive(Default)]
 struct State<'a> {
-    /// The objects by the keys that they define, such as `Namespace shop` or `node port 30080`.
+    /// For each key, the objects that define it.
     defined: BTreeMap<String, Vec<&'a Value>>,
     /// The keys on which the validation of the objects depends.
     used: BTreeSet<String>,

@@ -89,7 +89,8 @@ fn never_packaged(resolved_images: &ResolvedImages) -> Vec<String> {
     kept.map(|(name, _)| name.clone()).collect()
 }
 
-/// Why packaged programs are needed in place of images.
+/// One hint for each image that could not be fetched and so needs a packaged program. The hint says how to supply the
+/// image instead.
 fn image_hints(resolved_images: &ResolvedImages) -> impl Iterator<Item = String> {
     resolved_images.iter().filter_map(|(name, resolved)| match resolved {
         ResolvedImage::Packaged { because: Some(why), .. } => {

@@ -56,7 +56,8 @@ pub fn from_arguments(details: &Details<'_>) -> Result<Kind, Error> {
     let arguments = details.kind.unwrap_or(&defaults);
     let agent = match details.agent_image {
         Some(image) => Agent::Given(image.to_owned()),
-        // A unique tag, so that concurrent runs do not remove each other's image; not `latest`, which nodes would pull.
+        // The tag is unique, so that concurrent runs do not remove each other's image. With the tag `latest`, nodes
+        // would try to pull the image.
         None => Agent::Built(format!("{}:{}", without_tag(AGENT_IMAGE), uuid::Uuid::new_v4().simple())),
     };
     let image = match (&arguments.node_image, arguments.kubernetes.first()) {

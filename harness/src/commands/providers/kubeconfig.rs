@@ -69,7 +69,8 @@ impl CommandLineProvider for Kubeconfig {
         Ok(Some(self.access().await?.version().await?))
     }
 
-    /// Skips runs that are alive on this machine. Only the user can know whether runs on other machines are alive.
+    /// Cleans up after all runs on the cluster, except those that are still alive on this machine. The user must
+    /// confirm, since Gauntlet cannot know whether a run on another machine is alive.
     async fn clean(&self, yes: bool) -> Result<Cleaned, Error> {
         self.check().await?;
         let access = self.access().await?;

@@ -35,7 +35,7 @@ pub trait CommandLineProvider: Provider {
         Ok(None)
     }
 
-    /// Heals and removes what dead runs left. What could not be removed is in the result.
+    /// Heals the faults and removes the objects that dead runs left behind. The result lists what could not be removed.
     ///
     /// # Errors
     /// The cluster cannot be reached, or the user did not agree.

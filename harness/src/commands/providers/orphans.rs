@@ -1,5 +1,6 @@
-//! Finds kind clusters that exist in Docker but have no record on this machine. A cluster of a dead local run is
-//! adopted for cleanup. Any other may belong to another user, and is deleted only with `--yes`.
+//! Finds kind clusters that exist in Docker but have no record on this machine. If such a cluster belongs to a dead run
+//! of this machine, it is *adopted*: it gets a record, so that the cleanup deletes it. Any other cluster may belong to
+//! another user, and is adopted only with `--yes`.
 
 use gauntlet_core::Error;
 use gauntlet_engine::directory::RunRecord;

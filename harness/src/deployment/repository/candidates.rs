@@ -1,5 +1,5 @@
-//! Finds what looks deployable below a directory, without rendering: kustomizations, charts and directories of
-//! manifests.
+//! Finds the *candidates* below a directory: the kustomizations, charts and directories of manifests that look
+//! deployable. Nothing is rendered here.
 
 use super::checkout::files_below;
 use crate::deployment::manifests::is_contract;
@@ -153,8 +153,8 @@ pub fn is_for_kustomize(directory: &Path) -> bool {
     render::kustomization_of(directory).is_some_and(|file| !has_flux_object(&file))
 }
 
-/// The path as which a manifest file is deployed: normally its directory, but the file itself if it is one of several
-/// that are named after environments.
+/// The path of the candidate to which a manifest file belongs. This is normally the file's directory. But if a
+/// directory has several files that are named after environments, each of these files is a candidate of its own.
 fn deployed_path<'a>(file: &'a Path, all: &[PathBuf]) -> &'a Path {
     let is_variant =
         |path: &Path| is_yaml(path) && USUAL_NAMES.iter().any(|name| path.file_stem() == Some(name.as_ref()));
@@ -182,12 +182,13 @@ pub fn looks_like_manifests(text: &str) -> bool {
         || yaml::parse_all("", text).is_ok_and(|documents| documents.iter().any(is_object))
 }
 
-/// Whether a document is meant for a cluster. For a fully encrypted document, this cannot be known.
+/// Whether a document is meant for a cluster. False for a fully encrypted document, whose kind cannot be read.
 fn is_object(document: &Value) -> bool {
     let [version, kind] = ["apiVersion", "kind"].map(|key| document[key].as_str().unwrap_or_default());
     let is_not_for_cluster =
         sops::is_encrypted(kind) || NOT_FOR_CLUSTERS.iter().any(|start| version.starts_with(start));
-    // The configuration files of Kubernetes components also have a `kind`, but none of these keys.
+    // An object without `metadata` is recognized by `spec`, `data` or a misspelling of `metadata`. The configuration
+    // files of Kubernetes components have a `kind` too, but none of these keys.
     let is_object_key =
         |key: &String| ["spec", "data"].contains(&key.as_str()) || suggest::misspelt(key, &["metadata"]).is_some();
     let lacks_metadata = ![version, kind].contains(&"")
@@ -238,9 +239,10 @@ fn rendered(directory: &Path, files: &[PathBuf]) -> Option<Candidate> {
     Some(Candidate { path: directory.to_owned(), form, reads: reads.into_iter().collect() })
 }
 
-/// The form of a single file. `None` if the file has no manifests, or belongs to one of the `others`. A file that a
-/// kustomization omits from its own directory is normally not deployed, but the Application that deploys the
-/// kustomization is often kept there.
+/// The form of a single file. `None` if the file has no manifests, or if one of the `others` reads it.
+///
+/// A file that is in a kustomization's directory, but that the kustomization does not list, also gives `None`. The
+/// exception is a file with an Argo CD Application, which is often kept beside the kustomization that it deploys.
 fn form_of_file(file: &Path, top: &Path, others: &[Candidate]) -> Option<Form> {
     if others.iter().any(|other| other.reads.contains(file)) {
         return None;

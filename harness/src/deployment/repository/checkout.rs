@@ -18,8 +18,9 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Finds the repository's root: the directory at or above `input` that contains most of the paths which these
-    /// manifests declare. A tie goes to the directory with `.git`, or else to the nearest.
+    /// Finds the repository's root. Flux and Argo CD objects give paths relative to the root, so this picks the
+    /// directory at or above `input` in which the most of these paths exist. A tie goes to the directory with `.git`,
+    /// or else to the nearest.
     pub fn around(input: &Path, manifests: &[Manifest], here: &Path) -> Self {
         let mut objects = Objects::default();
         objects.add(manifests);

@@ -1,4 +1,5 @@
-//! Follows Flux and Argo CD declarations recursively to the applications that they deploy.
+//! Follows declarations recursively to the applications that they deploy. A *declaration* is a Flux or Argo CD object
+//! that deploys manifests, such as a HelmRelease or an Application.
 
 use super::checkout::Directory;
 use super::rendering::Rendering;
@@ -35,7 +36,7 @@ struct Pending {
     manages_itself: bool,
 }
 
-/// What the controller of one cluster has seen so far.
+/// The objects and declarations that Flux or Argo CD would have seen so far on one cluster.
 struct Controller {
     objects: Objects,
     pending: Vec<Pending>,
@@ -69,7 +70,8 @@ impl<'a> Follower<'a> {
         Self { rendering: Rendering { checkout, options }, identity, sources, rendered: vec![] }
     }
 
-    /// Returns the roots, followed by all applications that they deploy. A base is followed only through its overlays.
+    /// Returns the given root nodes, followed by all applications that they deploy. The declarations in a kustomize
+    /// base are followed only as part of its overlays.
     pub async fn follow(&mut self, mut nodes: Vec<Node>) -> Vec<Node> {
         let roots = nodes.len();
         let places: BTreeSet<Place> = nodes.iter().map(|root| root.place.clone()).collect();
@@ -168,7 +170,8 @@ impl<'a> Follower<'a> {
         node
     }
 
-    /// Renders the sources. Unavailable sources are added to `unread`, but it is an error if all are unavailable.
+    /// Renders the sources of an application. An unavailable source is added to `unread` and skipped. If all sources
+    /// are unavailable, that is an error.
     async fn parts(&mut self, sources: &[Source], unread: &mut Vec<NotRead>) -> Result<Vec<Content>, NotRead> {
         let mut parts = Vec::new();
         for source in sources {

@@ -1,5 +1,6 @@
-//! The applications of a repository: what Flux and Argo CD deploy, and the overlays that nothing declares.
-//! The crate `gauntlet_gitops` says what their objects mean.
+//! Finds the applications of a repository. An application is either declared by a Flux or Argo CD object (its
+//! *declaration*), or is an overlay that no such object deploys. The crate `gauntlet_gitops` interprets the
+//! declarations.
 //!
 //! - `checkout`: the top of the repository, and its files; `candidates`: what in it looks deployable
 //! - `roots`: the candidates that no application deploys; `following`: follows their declarations
@@ -59,14 +60,15 @@ pub struct Application {
     pub declaration: Option<Manifest>,
     /// The absolute path that the application is rendered from, if its source is local.
     pub path: Option<PathBuf>,
-    /// A label that all applications of one cluster (siblings) share. It is only a name, and may be empty.
+    /// A label for the cluster to which the application is deployed; it may be empty. Applications with the same label
+    /// are *siblings*.
     pub cluster: String,
     /// Applications with a different `cluster` that may also be deployed to this application's cluster.
     pub suppliers: Vec<String>,
     /// The application that contains this application's declaration.
     pub parent: Option<String>,
-    /// The applications in `dependsOn` and in earlier sync waves, with the applications that those declare. There are
-    /// no cycles.
+    /// The applications that must be deployed first: those in `dependsOn` or in earlier sync waves, and the
+    /// applications that they declare. There are no cycles.
     pub depends_on: Vec<String>,
     /// The application's target namespace, which is known even if its manifests were not read.
     pub namespace: Option<String>,
@@ -178,7 +180,8 @@ fn lineage(nodes: &[Node], index: usize) -> impl Iterator<Item = usize> {
     std::iter::successors(Some(index), |index| nodes[*index].parent)
 }
 
-/// The applications and overlays below a directory. `None` if the input is a single overlay, or has none.
+/// Finds the applications and overlays below a directory. `None` if the input is not a repository: it is a single
+/// overlay, or it contains nothing deployable.
 ///
 /// # Errors
 /// The directory cannot be listed.
@@ -198,7 +201,8 @@ pub async fn discover(input: &Path, options: &Options<'_>) -> Result<Option<Repo
     Ok(Some(relations::repository(nodes, is_whole)).filter(|repository| !repository.applications.is_empty()))
 }
 
-/// An input together with what its objects of Flux and Argo CD deploy. `None` if it has no such objects.
+/// Returns the input as an application, together with the applications that its Flux and Argo CD objects deploy. `None`
+/// if the input has no such objects.
 ///
 /// # Errors
 /// The repository cannot be listed.

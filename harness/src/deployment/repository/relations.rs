@@ -55,7 +55,8 @@ fn keep_own_objects(nodes: &mut [Node], index: usize) -> bool {
     !content.manifests.is_empty()
 }
 
-/// Adds the Namespace that a controller creates, unless a manifest of the cluster has it.
+/// Adds the Namespace that Flux or Argo CD would create for the application, unless a manifest for the same cluster
+/// already defines that Namespace.
 fn add_namespace(nodes: &mut [Node], index: usize) {
     let Some(created) = nodes[index].created.take() else { return };
     let mut all = nodes.iter().filter(|node| node.place == nodes[index].place).flat_map(Node::manifests);
@@ -92,8 +93,8 @@ fn add_dependencies(nodes: &mut [Node], is_whole: bool) -> Order {
     order
 }
 
-/// The applications that a node names in `dependsOn`. Flux waits forever if one of them does not exist, or depends on
-/// this node in turn.
+/// The applications that a node names in `dependsOn`. A dependency that is cyclic, or that certainly does not exist, is
+/// recorded as the node's error, since Flux would wait for it forever.
 fn awaited(nodes: &mut [Node], index: usize, order: &mut Order, is_whole: bool) -> Vec<usize> {
     let mut found = Vec::new();
     let references = nodes[index].application.declaration.as_ref().map(declaration::dependencies);

@@ -97,8 +97,8 @@ impl Rendering<'_> {
         }
     }
 
-    /// Reads the manifests among these files. Argo CD may also pass a directory to a plugin that the Application does
-    /// not name.
+    /// Reads the manifests among these files. Refuses a directory that belongs to another tool, such as Helmfile: Argo
+    /// CD may render it with a plugin, even if the Application names none.
     fn directory(self, directory: &Path, files: &[PathBuf]) -> Result<Content, NotRead> {
         let is_not_manifest = |file: &PathBuf| self.checkout.text(file).is_ok_and(|text| !looks_like_manifests(&text));
         let files: Vec<&PathBuf> = files.iter().filter(|file| !is_not_manifest(file)).collect();

@@ -1,5 +1,6 @@
-//! Chooses the candidates from which to start following a repository's declarations. A directory that an application
-//! deploys is read only through that application, with its patches, values and variables.
+//! Chooses the *roots*: the deployable directories (candidates) from which to start following a repository's Flux and
+//! Argo CD declarations. A directory that an application deploys is not a root. It is read only through that
+//! application, so that the application's patches, values and variables apply.
 
 use super::candidates::{self, Candidate, Candidates, Form};
 use super::checkout::Directory;
@@ -64,7 +65,7 @@ pub async fn followed(input: &Path, found: Candidates, options: &Options<'_>) ->
 
 struct Search<'a> {
     input: &'a Path,
-    /// Only the directory names below this one are used to recognize environments.
+    /// Environments are recognized by directory names, but only in the part of a path below this directory.
     top: &'a Path,
     rendering: Rendering<'a>,
     follower: Follower<'a>,
@@ -89,7 +90,8 @@ impl Search<'_> {
     async fn remaining(&self, candidates: &[&Candidate], deployed: &[Node]) -> Vec<Node> {
         let declared: Vec<&Node> = deployed.iter().filter(|node| node.parent.is_some()).collect();
         let directories: Vec<&PathBuf> = declared.iter().filter_map(|node| node.application.path.as_ref()).collect();
-        // An application has left these files out on purpose.
+        // Skip plain manifests inside a declared application's directory. If the application does not read them, it has
+        // left them out on purpose.
         let is_excluded = |subject: &Candidate| {
             matches!(subject.form, Form::Files | Form::Template)
                 && directories.iter().any(|directory| *directory != self.top && subject.path.starts_with(directory))
@@ -125,7 +127,7 @@ impl Search<'_> {
         node
     }
 
-    /// Puts the roots into their environments, and follows them.
+    /// Assigns each root to an environment, and then follows the roots' declarations.
     async fn follow(&mut self, mut roots: Vec<Node>) -> Vec<Node> {
         for role in [Role::Deployed, Role::Undeclared, Role::Base] {
             let roots_in_role: Vec<&mut Node> = roots.iter_mut().filter(|root| root.place.role == role).collect();

@@ -6,7 +6,8 @@ use gauntlet_core::manifests::pod_template::spec_path;
 use gauntlet_core::words::plural;
 use gauntlet_core::{Error, suggest};
 
-/// The application of that name, or else the only one whose name ends with it, as `overlays/live` does with `live`.
+/// Finds the application called `name`. Without an exact match, finds the only application whose name ends with
+/// `/name`: for example, `live` finds `overlays/live`.
 ///
 /// # Errors
 /// Several applications have names that end with `name`.
@@ -32,7 +33,8 @@ pub fn unknown<'a>(all: impl IntoIterator<Item = &'a Application>, name: &str) -
     })
 }
 
-/// The only application of the repository at `path` that may run pods, apart from bases.
+/// Chooses the application to test if `--app` is not given: the only one in the repository at `path` that may run pods.
+/// Kustomize bases are ignored.
 ///
 /// # Errors
 /// There are several such applications, or none. The error lists all applications.

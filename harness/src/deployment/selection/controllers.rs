@@ -18,12 +18,12 @@ pub fn is_declaration(manifest: &Manifest) -> bool {
     gauntlet_gitops::Tool::of(manifest).is_some()
 }
 
-/// Whether `flux bootstrap` has written an object.
+/// Whether an object is part of Flux's own installation, which `flux bootstrap` writes.
 pub fn is_part_of_flux(manifest: &Manifest) -> bool {
     manifest.object["metadata"]["labels"]["app.kubernetes.io/part-of"] == "flux"
 }
 
-/// Whether a controller would deploy to its own cluster.
+/// Whether the declaration deploys to the cluster on which its controller runs, and not to a remote cluster.
 fn stays_here(declaration: &Manifest) -> bool {
     let spec = &declaration.object["spec"];
     let destination = &spec.pointer("/template/spec").unwrap_or(spec)["destination"];

@@ -37,7 +37,7 @@ findings! {
         => format!("taken from other applications, since they affect these: {}", objects.join(", "));
 }
 
-/// Manifests that are deployed as a whole: an application, or an input that has none.
+/// Manifests that are deployed as a whole: one application, or a command-line input that declares no applications.
 pub struct Unit {
     pub manifests: Vec<Manifest>,
     /// How the manifests were rendered; `None` if the unit has nothing of its own to deploy.
@@ -146,7 +146,7 @@ fn notes(all: &[Application], reasons: &Reasons) -> Vec<Finding> {
     notes.into_iter().map(|(text, applications)| ApplicationNote { applications, text }.into()).collect()
 }
 
-/// The selected applications by index. One that is deployed only as a dependency has the reason as its value.
+/// The selected applications by index. If an application is deployed only as a dependency, its value says why.
 type Reasons = BTreeMap<usize, Option<String>>;
 
 /// The `named` applications, those that they declare, and all of their direct and indirect dependencies.
@@ -215,8 +215,8 @@ pub fn shared_service<'a>(one: &'a [Manifest], other: &'a [Manifest]) -> Option<
         .find(|manifest| manifest.kind() == "Service" && selects(manifest, one) && selects(manifest, other))
 }
 
-/// An object that two applications would overwrite for each other. Helm refuses an object of another release even if
-/// the definitions are equal.
+/// Finds an object that both applications define, with different content. If both are Helm releases, equal content is a
+/// conflict too, since Helm refuses an object that belongs to another release.
 fn shared_object<'a>(one: &'a Application, other: &Application) -> Option<&'a Manifest> {
     let are_releases = is_release(one) && is_release(other);
     let may_be_shared = |manifest: &Manifest| {

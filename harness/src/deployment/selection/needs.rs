@@ -1,4 +1,5 @@
-//! Finds the sibling applications that supply the objects which an application refers to but does not contain.
+//! Finds an application's *suppliers*. If an application refers to an object that it does not contain, the supplier is
+//! the sibling (an application of the same cluster) that provides the object.
 
 use super::{manifests_of, position};
 use crate::deployment::repository::Application;
@@ -29,9 +30,11 @@ pub struct Supplier {
     pub at: usize,
     /// The object that the application supplies, such as `ConfigMap settings`.
     pub of: String,
-    /// Whether the supplier must be deployed. An optional supplier only affects the order, if it is deployed anyway.
+    /// Whether the supplier must be deployed. An optional supplier is not added to the run, but if it is deployed for
+    /// another reason, it affects the order.
     pub is_required: bool,
-    /// Whether the supplier defines a kind, so that the API server refuses objects of that kind until it is deployed.
+    /// Whether the supplied object is a CRD. The API server refuses objects of that kind until the supplier is
+    /// deployed.
     pub defines_kind: bool,
 }
 
@@ -53,8 +56,8 @@ impl Reference {
         Self::new(manifest.kind(), manifest.namespace(), manifest.name())
     }
 
-    /// Whether the referenced name derives from `other`, as charts and operators name objects after their release or
-    /// custom resource.
+    /// Whether the referenced name contains the name of `other`, as `db-password` contains `db`. Charts and operators
+    /// name their objects in this way, after the release or the custom resource.
     fn is_named_after(&self, other: &Manifest) -> bool {
         format!("-{}-", self.name).contains(&format!("-{}-", other.name()))
     }
@@ -90,8 +93,8 @@ pub fn suppliers(all: &[Application]) -> Vec<Vec<Supplier>> {
     suppliers
 }
 
-/// The sibling that probably supplies an object which is in no manifest, through an operator or through manifests that
-/// were not read.
+/// Guesses which sibling supplies an object that is in no manifest. An operator may create the object for one of the
+/// sibling's custom resources, or the object may be in manifests that could not be read.
 fn likely(all: &[Application], siblings: &[usize], wanted: &Reference) -> Option<usize> {
     let first = |is_wanted: &dyn Fn(&Application) -> bool| siblings.iter().copied().find(|at| is_wanted(&all[*at]));
     let is_unread = |application: &Application| {
@@ -117,8 +120,8 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-/// The references that these manifests satisfy: their objects, the Secrets that they generate, the kinds that they
-/// define, and the API groups that their workloads may update, as an operator does.
+/// The references that these manifests satisfy: their objects, the Secrets that they generate and the kinds that they
+/// define. If they have workloads and a role that may update an API group, they also count as that group's operator.
 fn offers(manifests: &Manifests<'_>) -> BTreeSet<Reference> {
     let mut offers: BTreeSet<Reference> = manifests.all.iter().copied().map(Reference::from_manifest).collect();
     offers.extend(

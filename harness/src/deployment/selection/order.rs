@@ -7,7 +7,7 @@ use crate::deployment::repository::{Application, Tool};
 use gauntlet_core::manifests::sync;
 use std::collections::BTreeSet;
 
-/// Pairs of an application and one for which it waits.
+/// Pairs of application indices, in which the first application waits for the second.
 type Edges = BTreeSet<(usize, usize)>;
 
 /// Sorts the `chosen` applications. Each comes with the positions, in the sorted list, of the applications that it
@@ -36,8 +36,8 @@ pub fn ordered(all: &[Application], chosen: &[usize], suppliers: &[Vec<Supplier>
     order.iter().map(|at| (*at, after(*at))).collect()
 }
 
-/// The edge between an Argo CD Application and its parent, if the parent's other objects are all in earlier sync waves
-/// or all in later ones.
+/// Orders an Argo CD Application and its parent by sync wave. The child waits for the parent if the parent's other
+/// objects are all in earlier waves, and the parent waits for the child if they are all in later waves.
 fn by_waves(all: &[Application], child: usize) -> Option<(usize, usize)> {
     let parent = lineage(all, child).nth(1).filter(|_| all[child].tool == Tool::ArgoCd)?;
     let child_step = sync::steps(&all[child].declaration.as_ref()?.object).pop_first()?;

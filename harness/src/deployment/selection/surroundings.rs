@@ -1,5 +1,6 @@
-//! Finds the objects of undeployed siblings that affect the deployed pods. Without these objects, a test could pass
-//! although the real Namespace would refuse a pod, or a policy would block it.
+//! Finds objects that affect the deployed pods, but belong to applications of the same cluster that the run does not
+//! deploy. Without these objects, a test could pass although the real Namespace would refuse a pod, or a policy would
+//! block it.
 
 use super::manifests_of;
 use crate::deployment::repository::Application;
