@@ -120,19 +120,16 @@ fn a_client_writes_through_a_connection_pooler() {
     assert_ends(include_str!("pooled.yaml"), "--only pod.kill", 0, &["pooler host package writes"]);
 }
 
-/// A TCP proxy named `front` that listens on `port` and forwards each connection to `target`, a host and a port.
+/// A TCP proxy named `front` that listens on `port` and forwards each connection to the address `target`.
 fn proxy(port: u16, target: &str) -> String {
-    let (_, front) = BALANCED.split_once("apiVersion: v1\nkind: Service\nmetadata: {name: front}").unwrap();
-    let front = front.replace("6379,", &format!("{port},"));
-    let front = front.replace("cache-$((RANDOM % 2)).cache 6379", &format!("{target} 2>/dev/null"));
-    format!("---\napiVersion: v1\nkind: Service\nmetadata: {{name: front}}{front}")
+    include_str!("proxy.yaml").replace("PORT", &port.to_string()).replace("TARGET", target)
 }
 
 /// Checks that a client writes through a working proxy of this server, and that a proxy that dials another port fails.
 fn assert_proxy_is_tested(server: &str, host: &str, port: u16) {
-    let working = format!("{server}{}", proxy(port, &format!("{host} {port}")));
+    let working = format!("{server}{}", proxy(port, &format!("{host}:{port}")));
     assert_ends(&working, "--only pod.kill --verbose", 0, &["via-front"]);
-    let dead = format!("{server}{}", proxy(port, &format!("{host}-0.{host} 1")));
+    let dead = format!("{server}{}", proxy(port, &format!("{host}:1")));
     assert_ends(&dead, "--smoke", 1, &["front is a proxy of", "closes every connection"]);
 }
 
@@ -149,13 +146,13 @@ fn a_client_publishes_through_a_proxy_of_jetstream() {
 
 fn a_client_publishes_through_a_proxy_of_nats_without_jetstream() {
     live_test::require_root();
-    let manifests = format!("{}{}", include_str!("broker.yaml"), proxy(4222, "bus 4222"));
+    let manifests = format!("{}{}", include_str!("broker.yaml"), proxy(4222, "bus:4222"));
     assert_ends(&manifests, "--only nats.peer-loss --verbose", 0, &["via-front"]);
 }
 
 fn a_client_writes_through_the_proxy_of_a_store_that_the_contract_lists() {
     live_test::require_root();
-    let manifests = format!("{VALKEY}{}", proxy(6379, "cart 6379"));
+    let manifests = format!("{VALKEY}{}", proxy(6379, "cart:6379"));
     let place = Place::with_files(&[("system.yaml", include_str!("listed.yaml")), ("shop.yaml", &manifests)]);
     let ended = place.gauntlet(&["run", ".", "--nodes", "1", "--ideal", "--only", "redis.failover", "--verbose"]);
     ended.assert_in(&ended.stdout, 0, &["via-front"]);
