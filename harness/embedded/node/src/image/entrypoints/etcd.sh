@@ -1,5 +1,7 @@
 #!/bin/sh
 # The host's etcd may be older than the image's: drop the options that it does not support, and log them.
+# A subcommand such as `gateway` has options of its own, which are passed on unchanged.
+case "${1:--}" in -*) ;; *) exec /usr/bin/etcd "$@" ;; esac
 known=$(/usr/bin/etcd --help 2>&1)
 count=$#
 while [ "$count" -gt 0 ]; do
