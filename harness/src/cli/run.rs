@@ -64,7 +64,7 @@ pub struct RunArgs {
 
     /// Run only the test in FILE, such as a found-1.yaml that `gauntlet search` wrote
     ///
-    /// The tests in gauntlet-tests/ and in the contract do not run.
+    /// The tests in gauntlet-tests/ do not run.
     #[arg(long, value_name = "FILE", conflicts_with = "smoke", hide_short_help = true)]
     pub schedule: Option<PathBuf>,
 
