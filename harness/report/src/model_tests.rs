@@ -178,7 +178,7 @@ fn unconfirmed_promises_and_stubs_are_caveats() {
             "the real programs of these images were not run: shop/web: a stub that answers on 80 and does nothing",
         ]
     );
-    let lines = run.warnings();
+    let lines = Vec::from_iter(run.warnings());
     assert!(lines[0].starts_with("warning: a replica takes over"), "{lines:?}");
     assert!(lines[0].ends_with("; the promise is not confirmed"), "{lines:?}");
 }
