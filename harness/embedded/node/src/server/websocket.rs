@@ -15,7 +15,8 @@ use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role};
 
 use super::stream::{self, BACKLOG, Connection, Outgoing, Stream};
 
-/// Version 5 adds the message `255, n`, with which the client closes stream n.
+/// The supported subprotocols. Version 5 adds a message of the two bytes `255, n`, with which the client closes stream
+/// n.
 const PROTOCOLS: [&str; 2] = ["v5.channel.k8s.io", "v4.channel.k8s.io"];
 const CLOSE: u8 = 255;
 
