@@ -8,7 +8,7 @@ pub struct Process {
     pub pid: i32,
     parent: i32,
     pub is_stopped: bool,
-    /// Clock ticks since the boot.
+    /// The time at which the process started, in clock ticks since the boot.
     started: u64,
     /// The kernel's name for the process, of at most 15 bytes.
     pub name: String,
@@ -69,8 +69,8 @@ pub fn candidates(mut processes: Vec<Process>, name: Option<&str>) -> Vec<Proces
     processes
 }
 
-/// The oldest process and its descendants, parents first. Probes and other commands that enter the container are not
-/// among them.
+/// Returns the container's oldest process and its descendants, parents first. This leaves out processes that were
+/// started from outside, such as exec probes and `kubectl exec`.
 pub fn application(mut processes: Vec<Process>) -> Vec<Process> {
     processes.sort_by_key(|process| (process.started, process.pid));
     let mut process_tree: Vec<Process> = Vec::new();

@@ -1,7 +1,7 @@
 //! Pauses the processes of a container and skews their clocks, for embedded nodes and for the node agents of other
 //! clusters.
 //!
-//! The signals come from the node: within its PID namespace, a container's first process cannot be stopped.
+//! The node sends the signals, because a container's first process cannot be stopped from inside its own PID namespace.
 
 mod choice;
 mod clock;
@@ -39,7 +39,8 @@ pub enum ProcessAction {
 pub enum ProcessState {
     Running,
     Paused,
-    /// A process with a skewed clock has read this time since the last request. Both are in milliseconds since 1970.
+    /// A process has read its skewed clock since the last request. `read_ms` is the time that it got, and `true_ms` is
+    /// the real time of this report. Both are in milliseconds since 1970.
     ReadClock {
         process: String,
         read_ms: i64,
@@ -49,11 +50,12 @@ pub enum ProcessState {
     Missing,
 }
 
-/// An action on one process of a container, which is identified by a `C`.
+/// An action on one process of a container. `C` is the type that identifies the container.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProcessRequest<C> {
     pub container: C,
-    /// The name of the process's program or script; `None` for the first process that is no shell or init program.
+    /// The name of the process's program or script; `None` selects the oldest process that is not a shell or an init
+    /// program.
     pub process: Option<String>,
     pub action: ProcessAction,
 }
@@ -68,10 +70,11 @@ impl ProcessAction {
         }
     }
 
-    /// Acts on the process of that name among the `pids` of a container, and returns the state that it had before.
+    /// Applies the action to the process called `name` among the `pids` of a container, and returns the state that the
+    /// process had before. Actions on clocks ignore `name`.
     ///
     /// # Errors
-    /// The signal cannot be sent, or the clock of a process is out of reach.
+    /// The signal cannot be sent, or the clock of a process cannot be patched.
     pub fn apply(
         self,
         proc: &Path,
@@ -92,7 +95,7 @@ impl ProcessAction {
         let Some(chosen) = found.first() else { return Ok(ProcessState::Missing) };
         match self {
             Self::Pause => signal(chosen, Signal::SIGSTOP)?,
-            // A better match may have started since the pause.
+            // Resume all matches: the paused process is no longer the best match if a better one has started since.
             Self::Resume => found.iter().try_for_each(|process| signal(process, Signal::SIGCONT))?,
             _ => {}
         }

@@ -1,4 +1,4 @@
-//! Requests for stress in the cgroup of a container, and what a node observes of it.
+//! Requests to put CPU or memory stress on a container's cgroup, and the node's answers about the effect.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +10,8 @@ pub enum Stress {
     Memory { bytes: u64 },
 }
 
-/// Starts, renews or ends stress in a container, which is identified by a `C`. Stress that is not renewed ends.
+/// Starts, renews or ends stress in a container. The stress ends by itself unless the request is repeated. `C` is the
+/// type that identifies the container.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StressRequest<C> {
     pub container: C,
@@ -23,7 +24,7 @@ pub struct StressRequest<C> {
 pub enum StressState {
     /// There is no stressor, or no such container runs.
     Absent,
-    /// The usage that the kernel shows both for the stressor and for the container's cgroup.
+    /// The stressor runs, and the kernel has charged this much of its CPU time and memory to the container's cgroup.
     Charged { cpu_ms: u64, bytes: u64 },
     /// The container has exceeded its memory limit.
     OomKilled,

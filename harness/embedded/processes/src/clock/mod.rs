@@ -2,7 +2,8 @@
 //!
 //! - `vdso`: patches one process; `stub`: the code that it then runs
 //!
-//! The processes themselves hold all state. A forked child inherits the skew, and `exec` drops it.
+//! This module keeps no state: the patch and the offset are in the memory of each patched process. A forked child
+//! therefore inherits the skew, and `exec` drops it.
 
 mod stub;
 mod vdso;
@@ -16,12 +17,14 @@ use std::path::Path;
 use std::time::{Duration, Instant, SystemTime};
 use vdso::{Patch, Vdso};
 
-/// A process needs CPU time to stop, which a throttled container gets every 100 ms.
+/// How long to wait for a process to stop. Stopping takes CPU time, and a throttled container gets CPU time only every
+/// 100 ms.
 const STOPS_WITHIN: Duration = Duration::from_secs(1);
 const POLL: Duration = Duration::from_millis(1);
 
-/// Shifts the clocks of the processes by this offset, and returns a time that one of them has read, if any. An offset
-/// of zero resets the clocks of processes that are already patched, and leaves the other processes untouched.
+/// Shifts the clocks of the processes by `offset_ms`. If one of the processes has read its shifted clock since the
+/// previous call, the returned state has the time that it read. An offset of zero resets the clocks of processes that
+/// are already patched, and leaves the other processes untouched.
 pub fn skew(proc: &Path, processes: &[Process], offset_ms: i64) -> Result<ProcessState> {
     let patch = Patch::new()?;
     let mut state = ProcessState::Missing;
@@ -80,7 +83,8 @@ fn each(proc: &Path, processes: &[Process], mut act: impl FnMut(&Process, &Path)
     outcome
 }
 
-/// Calls `work` with the address of each thread's next instruction. A paused process stays paused.
+/// Stops the process, calls `work` with the address of each thread's next instruction, and resumes the process. A
+/// process that was already paused stays paused.
 fn while_stopped(proc: &Path, process: &Process, work: impl FnOnce(&[u64]) -> Result<()>) -> Result<()> {
     signal(process, Signal::SIGSTOP).map_err(Error::other)?;
     let begun = Instant::now();
@@ -97,8 +101,8 @@ fn while_stopped(proc: &Path, process: &Process, work: impl FnOnce(&[u64]) -> Re
     outcome
 }
 
-/// The address of each thread's next instruction. `None` while a thread still runs. A thread that waits in the kernel
-/// counts as stopped, since it stops before it returns.
+/// Returns the address of each thread's next instruction, or `None` while a thread still runs. A thread that waits in a
+/// system call counts as stopped, since it will stop before it returns to user space.
 fn instructions(proc: &Path, pid: i32) -> Option<Vec<u64>> {
     read(proc, pid).filter(|process| process.is_stopped)?;
     let instruction = |thread: fs::DirEntry| {

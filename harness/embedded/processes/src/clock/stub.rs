@@ -1,7 +1,7 @@
 //! The machine code that takes the place of the vDSO's functions for the wall clock.
 //!
-//! The code asks the kernel for the time, adds an offset, and notes the result in the memory of the process. Other
-//! clocks are passed through.
+//! The code asks the kernel for the time, adds an offset, and saves a copy of the result in the memory of the process.
+//! Other clocks, such as the monotonic one, get no offset.
 
 pub const SIZE: usize = 256;
 
@@ -118,7 +118,7 @@ mod x86_64 {
         safe static gauntlet_clock_stub: [u8; SIZE];
     }
 
-    /// `None` on other architectures.
+    /// Returns the stub's machine code. The version of this function for other architectures returns `None`.
     pub fn code() -> Option<[u8; SIZE]> {
         Some(gauntlet_clock_stub)
     }

@@ -47,7 +47,7 @@ fn a_busy_process_reads_the_shifted_time_until_it_is_restored() {
         let earliest = now_ms() + offset_ms;
         writeln!(child.stdin.as_ref().unwrap()).unwrap();
         let answer = answers.next().expect("the child runs").unwrap();
-        // `time` has whole seconds, of a clock that lags by a tick.
+        // `time()` may be up to 1.1 s behind: it returns whole seconds, and reads a clock that lags by one tick.
         for (time, lag) in answer.split(' ').zip([0, 0, 1100]) {
             assert!((earliest - lag..=now_ms() + offset_ms).contains(&time.parse().unwrap()), "{offset_ms}: {answer}");
         }

@@ -1,7 +1,7 @@
 //! Patches the vDSO of a process, which is the code through which the process reads the time (see vdso(7)).
 //!
-//! The stub goes to the unused end of the vDSO, and each function begins with a jump to it. The kernel gives the
-//! process a private copy of the pages that are written.
+//! The patch writes the code from `stub` into the unused end of the vDSO, and overwrites the start of each time
+//! function with a jump to that code. The kernel gives the process a private copy of the pages that are written.
 
 use super::stub;
 use elf::ElfBytes;
@@ -26,7 +26,7 @@ pub struct Patch {
     entries: Vec<Entry>,
 }
 
-/// The first bytes of a function.
+/// The start of one vDSO function: its position, its original bytes, and the jump that replaces them.
 struct Entry {
     at: u64,
     original: Vec<u8>,
@@ -85,8 +85,8 @@ impl<'a> Vdso<'a> {
         let value = |key| words.chunks_exact(2).find(|pair| pair[0] == key).map(|pair| pair[1]);
         let found = value(AT_SYSINFO_EHDR).zip(value(AT_EXECFN));
         let (base, program_name) = found.ok_or_else(|| Error::other("it has no 64-bit vDSO"))?;
-        // The vDSO is read-only, so the stub notes the last time on the stack instead. Linux leaves one word unused at
-        // the top of the stack, after the program's name.
+        // The vDSO is read-only, so the stub saves the time that it last returned on the stack instead. Linux leaves
+        // one word unused at the top of the stack, after the program's name.
         let note = program_name.next_multiple_of(PAGE) - 8;
         Ok(Self { patch, memory, base, note })
     }
@@ -102,7 +102,8 @@ impl<'a> Vdso<'a> {
         Ok(false)
     }
 
-    /// Installs the stub with an offset of zero. The threads must be stopped at these `instructions`.
+    /// Installs the stub with an offset of zero. All threads must be stopped, and `instructions` holds the address at
+    /// which each of them will continue.
     pub fn install(&self, instructions: &[u64]) -> Result<()> {
         let splits = |entry: &Entry, at: u64| (1..JUMP as u64).contains(&at.wrapping_sub(self.base + entry.at));
         if self.patch.entries.iter().any(|entry| instructions.iter().any(|at| splits(entry, *at))) {
@@ -113,7 +114,7 @@ impl<'a> Vdso<'a> {
         self.patch.entries.iter().try_for_each(|entry| self.write(entry.at, &entry.jump))
     }
 
-    /// Removes the jumps. The threads must be stopped. The stub stays, since one of them may be in it.
+    /// Removes the jumps. The threads must be stopped. The stub stays, since a thread may have been stopped inside it.
     pub fn uninstall(&self) -> Result<()> {
         self.patch.entries.iter().try_for_each(|entry| self.write(entry.at, &entry.original))
     }
@@ -122,7 +123,8 @@ impl<'a> Vdso<'a> {
         self.write(self.patch.stub_at + stub::OFFSET as u64, &offset_ms.saturating_mul(1_000_000).to_ne_bytes())
     }
 
-    /// The last time that the process has read since the previous call, in milliseconds since 1970.
+    /// Returns the value that the process last got from its clock, in milliseconds since 1970. Returns `None` if the
+    /// process has not read the clock since the previous call.
     pub fn take_reading(&self) -> Result<Option<i64>> {
         let mut note = [0; 8];
         self.memory.read_exact_at(&mut note, self.note)?;
