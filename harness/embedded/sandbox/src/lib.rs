@@ -16,7 +16,7 @@ use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::Command;
 
-/// What a dynamically linked program loads. A machine has only some of these.
+/// The paths from which dynamically linked programs load their libraries. A machine has only some of these paths.
 pub const LIBRARIES: [&str; 6] = ["/lib", "/lib64", "/usr/lib", "/usr/lib64", "/etc/ld.so.cache", "/nix/store"];
 
 /// The Landlock ABI version whose file access rights the sandbox restricts. It is the first that covers `truncate`.
@@ -28,7 +28,7 @@ const FILE_RIGHTS: ABI = ABI::V3;
 #[derive(Debug, Clone, Default)]
 pub struct Sandbox {
     pub readable: Vec<PathBuf>,
-    /// Directories whose names the program may list, without reading their files.
+    /// Directories whose entries the program may list, without reading the files.
     pub listable: Vec<PathBuf>,
     /// Paths that the program may read and execute.
     pub executable: Vec<PathBuf>,
@@ -69,7 +69,7 @@ impl Sandbox {
     pub fn confine(&self, command: &mut Command) -> io::Result<()> {
         let mut ruleset = Some(self.ruleset().map_err(io::Error::other)?);
         let filter = socket_filter(self.network).map_err(io::Error::other)?;
-        // An emulator without Landlock may have no seccomp either.
+        // If Landlock is missing, this may be an emulator that lacks seccomp too, so the filter is allowed to fail.
         let is_filter_optional = lacking(Network::None).is_some();
         let enter = move || {
             if let Some(filter) = &filter
@@ -108,9 +108,10 @@ impl Sandbox {
     }
 }
 
-/// The filter that lets `socket` fail for the sockets that a program must not have; `None` if it may have all.
+/// Builds a seccomp filter that makes `socket()` fail for the kinds of sockets that `network` forbids. Returns `None`
+/// if all sockets are allowed.
 fn socket_filter(network: Network) -> Result<Option<BpfProgram>, seccompiler::BackendError> {
-    /// The second argument of `socket` has flags above these bits.
+    /// The bits of the second argument of `socket()` that hold the socket type. The higher bits are flags.
     const TYPE: u64 = 0xf;
     let is_datagram =
         SeccompCondition::new(1, SeccompCmpArgLen::Dword, SeccompCmpOp::MaskedEq(TYPE), libc::SOCK_DGRAM as u64)?;
