@@ -7,7 +7,7 @@ use std::net::{IpAddr, SocketAddr};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Activity {
     pub attempts: Vec<Attempt>,
-    /// Names within the cluster that did not resolve, and still do not.
+    /// Cluster DNS names that did not resolve and still do not, each with the address of the pod that looked it up.
     pub unresolved: BTreeSet<(IpAddr, String)>,
     /// Requests that the API server has forbidden, such as `list pods in namespace shop`.
     pub denied: BTreeSet<(IpAddr, String)>,
@@ -17,7 +17,7 @@ pub struct Activity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Attempt {
     pub from: IpAddr,
-    /// A Service's address, or the one to which the Service has forwarded the connections.
+    /// The destination: either a Service's address, or the address to which the Service has forwarded the connections.
     pub to: SocketAddr,
     pub is_udp: bool,
     /// Whether the network let any of the connections through.

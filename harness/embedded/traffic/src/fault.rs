@@ -102,7 +102,8 @@ pub struct PodIdentity {
     pub workload: Option<String>,
 }
 
-/// A pod's workload as `KIND/NAME`, from the kind and name of its owner, and from its labels.
+/// Returns a pod's workload as `KIND/NAME`. `kind` and `name` are those of the pod's owner, and `labels` are the pod's.
+/// For example, the ReplicaSet `web-5f` gives `Deployment/web` if the pod's `pod-template-hash` is `5f`.
 pub fn workload_of(kind: &str, name: &str, labels: &BTreeMap<String, String>) -> String {
     let hash = labels.get("pod-template-hash").filter(|_| kind == "ReplicaSet");
     match hash.and_then(|hash| name.strip_suffix(hash.as_str())?.strip_suffix('-')) {

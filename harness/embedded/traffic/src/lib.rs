@@ -5,8 +5,8 @@
 //! - [`fault`]: the specification of a fault, with Kubernetes names
 //! - [`rules`]: the same fault as the kernel applies it: rules of nftables
 //!
-//! The embedded cluster's network and the node agents of other clusters both use `fault` and `rules`. Runs record the
-//! specification.
+//! The embedded cluster's network and the node agents of other clusters both use `fault` and `rules`. A Gauntlet run
+//! records each fault's specification in its events.
 
 pub mod activity;
 pub mod diversion;
