@@ -1,4 +1,4 @@
-//! How often a request is repeated, and after which pauses. Pure.
+//! Decides whether a failed request is retried, and how long to wait first.
 
 use std::time::Duration;
 
@@ -10,7 +10,8 @@ const PAUSES_MILLISECONDS: [u64; 5] = [250, 1000, 2000, 4000, 8000];
 /// If a server asks for a longer pause than this, the request is not retried.
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
 
-/// The pause before the next attempt, after these failures of a request. `None` if there is no next one.
+/// Returns the pause before the next attempt, given all `failures` of the request so far. Returns `None` if the request
+/// should not be retried.
 pub fn pause(failures: &[Kind]) -> Option<Duration> {
     let (last, earlier) = failures.split_last()?;
     let usual = Duration::from_millis(*PAUSES_MILLISECONDS.get(earlier.len())?);

@@ -14,7 +14,8 @@ use crate::attempts;
 use crate::failure::{Failure, Kind};
 use crate::proxies::Proxies;
 
-/// The timeout for name resolution, connecting and TLS. Each lost DNS packet costs five seconds.
+/// The timeout for name resolution, connecting and TLS. It allows for lost DNS packets, each of which costs five
+/// seconds.
 const CONNECTED_WITHIN: Duration = Duration::from_secs(15);
 
 /// How long a server may be silent. A mirror may fetch a whole file before it answers.
@@ -99,7 +100,8 @@ impl Client {
         failure
     }
 
-    /// Calls `attempt` until it succeeds or no retry is left. `what` begins the notices about retries.
+    /// Calls `attempt` until it succeeds or no retry is left. The user is told about retries in messages that begin
+    /// with `what`.
     ///
     /// # Errors
     /// The error of the last attempt.
@@ -116,8 +118,9 @@ impl Client {
         }
     }
 
-    /// Downloads a file, and resumes where it stopped after an interruption. `request` makes one attempt with further
-    /// headers. The caller must check a digest, since the parts may come from several responses.
+    /// Downloads a file, and resumes where it stopped after an interruption. `request` must send one request with the
+    /// headers that it is given, such as `Range`. The caller must check a digest, since the parts may come from several
+    /// responses.
     pub fn download<R, F>(self, what: String, request: R) -> impl Stream<Item = Result<Bytes, Failure>>
     where
         R: Fn(HeaderMap) -> F,
@@ -138,7 +141,7 @@ impl Client {
         })
     }
 
-    /// Waits for the next attempt, or returns the failure if there is none.
+    /// Sleeps until the next attempt is due. Returns `failure` as an error if no attempt is left.
     async fn pause(&self, what: &str, failures: &mut Vec<Kind>, mut failure: Failure) -> Result<(), Failure> {
         failures.push(failure.kind);
         let Some(pause) = attempts::pause(failures) else {
@@ -163,7 +166,8 @@ struct Download<R> {
     response: Option<Response>,
     /// How many bytes have been delivered so far.
     delivered: usize,
-    /// How many bytes the response will send again, because its server ignores ranges.
+    /// How many of the response's next bytes were already delivered, and must be skipped. If the server ignores
+    /// `Range`, its response repeats all of them.
     repeated: usize,
 }
 

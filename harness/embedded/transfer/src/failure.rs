@@ -25,7 +25,8 @@ pub enum Kind {
     Unreachable,
     /// The request timed out.
     Silent,
-    /// The server is overloaded, or the connection broke. With the pause that the server asks for.
+    /// The server is overloaded, or the connection broke. The value is the pause that the server asks for in
+    /// `Retry-After`, if any.
     Disturbed(Option<Duration>),
     /// Another attempt would fail in the same way, as with a missing file or a certificate that is not trusted.
     Permanent,
@@ -41,7 +42,7 @@ impl Failure {
         matches!(self.kind, Kind::Silent | Kind::Disturbed(_))
     }
 
-    /// For a response whose status is not the wanted one.
+    /// Creates the failure for a response with an unwanted HTTP status.
     pub fn from_status(response: &Response) -> Self {
         let status = response.status().as_u16();
         let pause =
@@ -87,7 +88,7 @@ fn is_unreachable(error: &io::Error) -> bool {
     [AddrNotAvailable, ConnectionRefused, HostUnreachable, NetworkUnreachable, PermissionDenied].contains(&error.kind())
 }
 
-/// Rule: RFC 9110, "Retry-After".
+/// Parses a `Retry-After` header, which is a number of seconds or a date (RFC 9110).
 fn pause(header: &str, now: SystemTime) -> Option<Duration> {
     let until_date = || httpdate::parse_http_date(header).ok()?.duration_since(now).ok();
     header.parse().ok().map(Duration::from_secs).or_else(until_date)

@@ -1,7 +1,7 @@
 //! HTTP for what comes from other machines: images from registries, and programs from download sites.
 //!
-//! - [`Client`]: requests with time-outs, which are repeated visibly; downloads go on where they broke off
-//! - [`Failure`]: tells a machine without a network from a server that is slow or busy
+//! - [`Client`]: sends requests with time-outs, tells the user about retries, and resumes interrupted downloads
+//! - [`Failure`]: distinguishes a machine without a network from a server that is slow or busy
 //! - `attempts`: how often and when a request is repeated
 //! - [`Proxies`]: which proxy the environment names for an address
 //! - [`trust`]: custom verification of server certificates

@@ -43,7 +43,7 @@ impl Proxies {
         self.choose(server, &[])
     }
 
-    /// The variables whose value is no URL, and which are ignored.
+    /// Returns the names of the variables that are ignored because their value is not a URL.
     pub fn invalid(&self) -> impl Iterator<Item = &'static str> {
         self.urls().filter(|(_, url)| url.is_none()).map(|(name, _)| name)
     }
@@ -66,7 +66,8 @@ impl Proxies {
     fn choose(&self, url: &Uri, fallback: &[&str]) -> Option<Uri> {
         let (names, usual_port) = if url.scheme_str() == Some("http") { (HTTP, 80) } else { (HTTPS, 443) };
         let proxy = names.iter().chain(fallback).find_map(|name| proxy_url(self.0.get(name)?))?;
-        // The matcher knows neither ports nor `*.`, and does not apply `*` to addresses.
+        // Rewrite the `NO_PROXY` entries for `Matcher`, which supports neither ports nor a leading `*.`, and does not
+        // apply `*` to IP addresses.
         let port = format!(":{}", url.port_u16().unwrap_or(usual_port));
         let hosts = self.exceptions().into_iter().map(|entry| match entry {
             "*" => "*,0.0.0.0/0,::/0",
@@ -100,7 +101,8 @@ fn is_exception(entry: &str) -> bool {
     }
 }
 
-/// The value of a variable with a scheme, and with the special characters of its credentials escaped.
+/// Parses the value of a proxy variable as a URL. Adds `http://` if the value has no scheme, and escapes special
+/// characters in its credentials.
 fn proxy_url(value: &str) -> Option<Uri> {
     let (scheme, rest) = value.trim().split_once("://").unwrap_or(("http", value.trim()));
     let escaped = |part| percent_encode(&Vec::from_iter(percent_decode_str(part)), NON_ALPHANUMERIC).to_string();

@@ -27,7 +27,7 @@ pub trait Trust: Debug + Send + Sync + 'static {
     fn judge(&self, presented: &Presented<'_>) -> Result<(), Error>;
 }
 
-/// The verifier that rustls needs for such a rule.
+/// Wraps `trust` in a certificate verifier for rustls.
 pub fn verifier(trust: Arc<impl Trust>) -> Arc<dyn ServerCertVerifier> {
     Arc::new(Verifier { trust, algorithms: ring::default_provider().signature_verification_algorithms })
 }
