@@ -1,8 +1,8 @@
 //! The admin socket: a Unix socket for faults and queries that the Kubernetes API does not offer.
 //!
-//! A [`Request`] is one line of JSON, as in `{"op":"stop-node","node":"node-1"}`, and its [`Reply`] another: `{"ok":…}`
-//! with what was asked for, or `{"error":"…"}`. A connection may send several requests, one after the other. [`Client`]
-//! implements this protocol.
+//! A [`Request`] is one line of JSON, as in `{"op":"stop-node","node":"node-1"}`. Its [`Reply`] is one line too: either
+//! `{"ok":…}` with the result, or `{"error":"…"}`. A connection may send several requests, one after the other.
+//! [`Client`] implements this protocol.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -55,7 +55,7 @@ pub struct Kill {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "kebab-case")]
 pub enum Request {
-    /// How the cluster is reached; the reply is a [`ClusterInfo`].
+    /// Asks how to reach the cluster; the reply is a [`ClusterInfo`].
     Info,
     /// Kills the container's process and keeps it down.
     CrashContainer(ContainerId),
@@ -63,9 +63,10 @@ pub enum Request {
     ReleaseContainer(ContainerId),
     /// Kills all containers of a pod; the reply is how many have died.
     KillPod(Kill),
-    /// Acts on a process, or on the clocks of a container; the reply is the [`ProcessState`] that it had.
+    /// Pauses, resumes or inspects a process, or skews the clocks of a container; the reply is the [`ProcessState`]
+    /// before the action.
     Process(ProcessRequest<ContainerId>),
-    /// Starts, renews or ends stress in a container; the reply is the [`StressState`] that it had.
+    /// Starts, renews or ends stress in a container; the reply is the [`StressState`] before the request.
     Stress(StressRequest<ContainerId>),
     /// Lists the files in a container's writable layer and volumes; the reply is a list of [`WrittenFile`]s.
     WrittenFiles(ContainerId),
@@ -83,11 +84,11 @@ pub enum Request {
     VolumeRoom { volume: String },
     /// Writes all data of PersistentVolumes to disk, so that a power loss does not lose it.
     SyncDisks,
-    /// Stops the scheduler: new pods wait for a node until the API server is started.
+    /// Stops the scheduler, so that new pods stay pending. [`Request::StartApi`] starts it again.
     StopScheduler,
     /// Stops the API server and the components that depend on it. This socket keeps responding.
     StopApi,
-    /// Starts the API server again.
+    /// Starts the API server and all other stopped components of the control plane again.
     StartApi,
     /// Lets pods look busy to autoscalers; a load with the same id is replaced.
     LoadPods { id: String, load: Load },
@@ -109,11 +110,12 @@ pub enum Request {
     Activity,
     /// Clears the recorded activity.
     ForgetActivity,
-    /// The images that were first asked for after the start; the reply is [`LateImages`].
+    /// Lists the images that pods first requested after the cluster had started; the reply is [`LateImages`].
     LateImages,
     /// Replaces [`Config::pulled`](crate::Config::pulled). Running containers keep their images.
     SetImages { images: BTreeMap<String, Option<Image>> },
-    /// When the rules of Services were overdue; the reply is a list of time ranges.
+    /// Lists the periods in which an update of the Services' forwarding rules was overdue; the reply is a list of time
+    /// ranges.
     LateServiceRules,
     /// Makes DNS forget its cached answers.
     FlushDnsCache,
@@ -134,7 +136,7 @@ pub enum Reply<T> {
     Error(String),
 }
 
-/// A client of a cluster's admin socket. The caller sets the deadline.
+/// A client of a cluster's admin socket. Requests have no timeout, so the caller must apply one.
 ///
 /// Every request fails with [`Error::Failed`] when the server cannot be reached or refuses.
 #[derive(Clone, Debug)]
@@ -316,7 +318,7 @@ async fn exchange(socket: &Path, line: &str) -> std::io::Result<String> {
 /// Faults of nodes and their containers.
 #[async_trait]
 pub trait NodeFaults: Send + Sync {
-    /// Kills a container's process (SIGKILL) and keeps it from being restarted. Done when the process is dead.
+    /// Kills a container's process (SIGKILL) and keeps it from being restarted. Returns once the process is dead.
     async fn crash(&self, container: &ContainerId) -> Result<(), String>;
 
     /// Lets a crashed container be restarted.
@@ -331,7 +333,8 @@ pub trait NodeFaults: Send + Sync {
     /// Starts, renews or ends stress, and returns the state that it had before.
     async fn stress(&self, request: &StressRequest<ContainerId>) -> Result<StressState, String>;
 
-    /// Powers off a node: on return its containers are dead, and it and its pods are unreachable. Idempotent.
+    /// Powers off a node. When this call returns, the node's containers are dead, and the node and its pods are
+    /// unreachable. Idempotent.
     async fn stop_node(&self, node: &str) -> Result<(), String>;
 
     /// Freezes everything on a node, which is unresponsive meanwhile. Idempotent.
@@ -365,17 +368,17 @@ pub trait NodeFaults: Send + Sync {
 /// Faults of the control plane.
 #[async_trait]
 pub trait ControlPlaneFaults: Send + Sync {
-    /// Stops the scheduler until the API server is started; returns once it binds no more pods. Idempotent.
+    /// Stops the scheduler, and returns once it can bind no more pods. [`Self::start_api`] starts it again. Idempotent.
     async fn stop_scheduler(&self) -> Result<(), String>;
 
     /// Stops the API server and the components that depend on it. Idempotent.
     async fn stop_api(&self) -> Result<(), String>;
 
-    /// Starts the API server again. Idempotent.
+    /// Starts the API server and all other stopped components of the control plane again. Idempotent.
     async fn start_api(&self) -> Result<(), String>;
 }
 
-/// Answers requests until `shutdown`, which a request may also cause.
+/// Answers requests until `shutdown` is cancelled. [`Request::Shutdown`] cancels it too.
 pub(crate) async fn serve(
     listener: UnixListener,
     info: ClusterInfo,

@@ -12,7 +12,7 @@ use serde_json::Value;
 pub(crate) const FILE: &str = "audit.jsonl";
 pub(crate) const POLICY_FILE: &str = "audit-policy.yaml";
 
-/// Requests of service accounts, without their bodies.
+/// The audit policy, which logs the requests of service accounts without their bodies.
 pub(crate) const POLICY: &str = "apiVersion: audit.k8s.io/v1
 kind: Policy
 omitStages: [RequestReceived]
@@ -46,7 +46,8 @@ impl AuditLog {
     }
 }
 
-/// The requests that were denied at their last attempt: a pod may start before its role is bound.
+/// Returns the requests whose latest attempt was denied. A denial that is followed by a success does not count, because
+/// a pod may start before its RoleBinding exists.
 fn denied(log: &str) -> BTreeSet<(IpAddr, String)> {
     let mut denied = BTreeSet::new();
     let control_plane_source = format!("[\"{CONTROL_PLANE}\"]");

@@ -14,7 +14,7 @@ pub const METRICS_API: &str = "v1beta1.metrics.k8s.io";
 /// The name that the API server expects in the certificate of the metrics API.
 pub(crate) const METRICS_HOST: &str = "node-metrics.kube-system.svc";
 
-/// Creates the objects. `authority` is the `caBundle` of the nodes' certificate.
+/// Creates the objects. `authority` is the CA that signed the nodes' certificate, encoded for a `caBundle` field.
 pub(crate) async fn run(api: &dyn Api, authority: &str) -> Result<()> {
     for (resource, object) in [
         (SERVICES, dns_service()),
@@ -61,8 +61,8 @@ fn dns_endpoints() -> Value {
     })
 }
 
-/// The Service of the metrics API. The nodes' server is not a pod, and is reached by its own address, which works
-/// before any Service rules exist.
+/// The Service of the metrics API. The metrics server is not a pod, so this is an ExternalName Service with the
+/// server's address. That address works even before the forwarding rules of Services are loaded.
 fn metrics_service() -> Value {
     json!({
         "apiVersion": "v1", "kind": "Service", "metadata": {"namespace": "kube-system", "name": "node-metrics"},

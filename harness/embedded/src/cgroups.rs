@@ -1,6 +1,7 @@
 //! The control groups of clusters: their controllers, their owner and their CPU weights.
 //!
-//! The container runtime creates the groups of pods below them, and [`crate::sweep`] removes those of one cluster.
+//! The container runtime creates the cgroups of pods below the cgroup of their cluster. [`crate::sweep`] removes all
+//! cgroups of a cluster.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -30,8 +31,9 @@ const MOVE_ATTEMPTS: usize = 100;
 /// Enables the cgroup v2 controllers that resource limits need.
 ///
 /// Only the machine's root group may have both processes and controllers for its children
-/// (docs.kernel.org/admin-guide/cgroup-v2, "No Internal Process Constraint"). A container sees another group at the
-/// top, so its processes are moved one level down. They keep their limits, and stay there.
+/// (docs.kernel.org/admin-guide/cgroup-v2, "No Internal Process Constraint"). If Gauntlet runs in a container, the top
+/// group that it sees is not the machine's root group, so this function moves the processes of that group into a child
+/// group. They keep their limits, and are not moved back.
 pub(crate) fn enable_controllers() {
     for top in cgroup_mounts(&own_mounts()) {
         let Ok(available) = fs::read_to_string(top.join("cgroup.controllers")) else { continue };
@@ -45,24 +47,24 @@ pub(crate) fn enable_controllers() {
                 _ => break,
             }
         }
-        // The kernel refuses `cpu` beside real-time processes. Enable the other two then. If that fails too, containers
-        // have no limits.
+        // The kernel refuses to enable `cpu` while there are real-time processes, so also try without it. If that fails
+        // too, containers have no limits.
         let _ = fs::write(top.join("cgroup.subtree_control"), "+memory +pids");
     }
 }
 
 fn move_processes_down(top: &Path) {
     let below = top.join(CONTAINER_PROCESSES);
-    // The group may exist already, and a process may have exited. The next attempt to enable the controllers shows the
-    // result.
+    // The group may exist already, and a process may have exited. Ignore such errors: if a process is left, the
+    // caller's next attempt to enable the controllers fails.
     let _ = fs::create_dir(&below);
     for process in fs::read_to_string(top.join("cgroup.procs")).unwrap_or_default().lines() {
         let _ = fs::write(below.join("cgroup.procs"), process);
     }
 }
 
-/// Delegates the control groups of all clusters and of this one to the user and group `owner`,
-/// and moves this process into [`SUPERVISORS`].
+/// Makes `owner` the user and group of this cluster's cgroup and of the parent cgroup that all clusters share. Also
+/// moves this process into [`SUPERVISORS`].
 pub(crate) fn delegate(paths: &Paths, owner: u32) -> Result<()> {
     with_retries(|| delegate_in_each_hierarchy(paths, owner))
 }
@@ -89,10 +91,10 @@ fn delegate_in_each_hierarchy(paths: &Paths, owner: u32) -> Result<()> {
         let supervisors = parent_group.join(SUPERVISORS);
         if mount.join("cgroup.controllers").exists() {
             join(&supervisors)?;
-            // The groups below have `cpu.weight` only from now on.
+            // The child groups get a `cpu.weight` file only once their parent enables the `cpu` controller.
             let _ = fs::write(parent_group.join("cgroup.subtree_control"), "+cpu");
         } else if mount.join("cpu.shares").exists() {
-            // Version 1 needs the group only for its weight, so the cluster also runs if joining fails.
+            // With cgroup v1, this group only provides a CPU weight, so the cluster can run even if joining fails.
             let _ = with_retries(|| join(&supervisors));
         }
         set_cpu_weight(&supervisors, SUPERVISORS_WEIGHT);
@@ -115,7 +117,8 @@ fn join(group: &Path) -> Result<()> {
 /// Gives a control group `times` the default weight.
 fn set_cpu_weight(group: &Path, times: usize) {
     for (file, default, maximum) in [("cpu.shares", 1024, 262_144), ("cpu.weight", 100, 10_000)] {
-        // A hierarchy has at most one of the two files, and pods also run without a weight.
+        // Ignore errors: `cpu.shares` exists only in cgroup v1 and `cpu.weight` only in v2, and pods can run without a
+        // weight.
         let _ = fs::write(group.join(file), (default * times).min(maximum).to_string());
     }
 }

@@ -1,4 +1,4 @@
-//! Stops clusters of other processes, and removes the leftovers of dead ones.
+//! Stops clusters that other processes have launched, and removes the leftovers of dead clusters.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -25,7 +25,8 @@ pub async fn stop(state_dir: &Path, id: &str, deadline: Duration) -> Result<()> 
     }
     let until = Instant::now() + deadline;
     let timed_out = || Error::NotStopped { seconds: deadline.as_secs() };
-    // A dead or terminating cluster does not respond, so errors are ignored: the loop below decides.
+    // A dead or terminating cluster does not respond, so errors are ignored. The loop below finds out whether the
+    // cluster has stopped.
     let _ = timeout_at(until, Client::new(paths.admin_socket()).shutdown()).await;
     loop {
         match clean(state_dir, id) {

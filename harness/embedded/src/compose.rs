@@ -122,7 +122,8 @@ async fn start_control_plane(
     Ok(Arc::new(control_plane))
 }
 
-/// Serves logs and commands on the address of each node, and metrics on that of the control plane.
+/// Starts the kubelet's HTTPS server. It serves logs and exec on the address of each node, and the metrics API on the
+/// address of the control plane.
 async fn serve_nodes(
     config: &Config,
     nodes: &Nodes,
@@ -229,7 +230,8 @@ fn catalogue(config: &Config) -> Result<(Arc<Catalogue>, impl Future<Output = st
     Ok((catalogue, pulls))
 }
 
-/// Binds a socket. Any user who may read the cluster's files may also write to it.
+/// Binds a Unix socket to which the launching user can connect. Connecting needs write permission, so the socket is
+/// writable for every user who may read the cluster's files.
 fn listen_to_user(config: &Config, path: &Path) -> Result<UnixListener> {
     let mode = config.file_mode();
     let listener = UnixListener::bind(path);

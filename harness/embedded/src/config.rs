@@ -20,16 +20,17 @@ pub(crate) const CGROUP_PARENT: &str = "gauntlet";
 
 const DEFAULT_STATE_DIR: &str = "/var/lib/gauntlet";
 
-/// Prefix of an ordinary user's state directory, followed by the uid. Clusters cannot access the user's home.
+/// The state directory of a non-root user is this prefix followed by the uid. It is not in the user's home, because
+/// clusters cannot access the home directory.
 const STATE_DIR_OF_USER: &str = "/var/tmp/gauntlet-";
 
-/// In seconds. With less, a busy machine would mark healthy nodes as lost.
+/// The minimum of [`Config::node_grace_seconds`]. With less, a busy machine would mark healthy nodes as lost.
 const SHORTEST_NODE_GRACE: u32 = 4;
 
 /// How often a kubelet renews its lease.
 const HEARTBEAT: Duration = Duration::from_secs(10);
 
-/// Ids become names of directories and cgroups, and parts of socket paths, which are short.
+/// The maximum length of a cluster id. Ids become part of socket paths, which the kernel limits in length.
 const ID_LIMIT: usize = 40;
 
 /// An embedded cluster to be started.
@@ -43,12 +44,13 @@ pub struct Config {
     pub nodes: Vec<NodeConfig>,
     /// Whether the cluster outlives the process that launched it.
     pub detached: bool,
-    /// The control plane.
+    /// The executables of the control plane.
     pub kubernetes: Programs,
-    /// Programs for recipes that are not below `/usr`, by name.
+    /// The paths of programs that recipes need and that are not installed below `/usr`, by name. A *recipe* runs a
+    /// program of this machine in place of a container image.
     pub programs: BTreeMap<String, PathBuf>,
-    /// After how many seconds of silence a node counts as lost, in place of Kubernetes' default. Nodes then send five
-    /// heartbeats within that time.
+    /// The number of seconds without a heartbeat after which a node counts as lost. If set, nodes send five heartbeats
+    /// within that time. `None` keeps Kubernetes' default.
     pub node_grace_seconds: Option<u32>,
     /// The rules of Services change at most once in this many seconds, as with kube-proxy's `minSyncPeriod`. Meanwhile
     /// connections are sent to pods that have just gone. With 0 there is no minimum.
@@ -56,45 +58,46 @@ pub struct Config {
     /// The longest time from a change of endpoints until the rules of Services follow, once the minimum sync period has
     /// passed.
     pub sync_latency_milliseconds: u32,
-    /// The longest time from a pod's start until NetworkPolicies admit it as a peer. As on real clusters, where its
-    /// address has to reach the rules of every node, its connections to restricted pods are refused until then. With 0
-    /// it is admitted before it starts.
+    /// The longest delay from a pod's start until NetworkPolicies that allow traffic from the pod take effect for it.
+    /// Until then, its connections to pods that a policy protects are refused. Real clusters have this delay because
+    /// every node has to learn the pod's address. With 0, the traffic is allowed before the pod starts.
     pub peer_delay_milliseconds: u32,
-    /// The longest simulated image pull, for which the first container that needs the image on a node waits. With 0 all
-    /// images are on all nodes.
+    /// The longest duration of a simulated image pull. On each node, the first container that needs an image waits for
+    /// such a pull. With 0, all images are already on all nodes.
     pub image_pull_milliseconds: u32,
     /// The longest time that a node takes to begin starting a new pod. Each node has its own delay. With 0 all begin at
     /// once.
     pub pod_start_milliseconds: u32,
-    /// How long DNS caches answers, including NXDOMAIN. 0 queries the API each time.
+    /// How long DNS caches answers, including NXDOMAIN. With 0, nothing is cached.
     pub dns_cache_seconds: u32,
     /// The seed of randomized delays.
     pub seed: u64,
     /// Whether `hostPath` volumes and privileged containers reach the machine's own files, devices and processes.
     /// Otherwise nodes have disks of their own, and privileges end at the container.
     pub host_access: bool,
-    /// Whether each persistent volume is a file system of its own, which can be filled. Its content is in memory,
-    /// so that pods with PVCs have no memory limits.
+    /// Whether each persistent volume is a file system of its own, so that a fault can fill it up. Such a volume is
+    /// kept in memory, and therefore memory limits are not applied to pods with PVCs.
     pub separate_volumes: bool,
-    /// Whether the start fails if image layers cannot be mounted. Packaged programs need no layers.
+    /// Whether the cluster refuses to start on a machine where image layers cannot be mounted. Containers that run from
+    /// recipes need no layers.
     pub needs_layers: bool,
-    /// Whether each node is labelled as a zone of its own, as clouds label nodes that are far apart:
-    /// pods that must be spread over zones go to labelled nodes only.
+    /// Whether each node gets a zone label with a value of its own. Pods that must be spread over zones can be
+    /// scheduled only on nodes with such a label.
     pub zones: bool,
     /// Whether the cluster runs in a user namespace, for an ordinary user. Set by the launcher.
     pub rootless: bool,
-    /// User and group ids that pods need. Rootless clusters have ids above 65535 only if they are listed here; at most
-    /// 150.
+    /// User and group ids that pods need. Rootless clusters have ids above 65535 only if they are listed here, and can
+    /// have at most 150 such ids.
     pub ids: Vec<u32>,
     /// Additional image recipes, which take precedence over the built-in ones.
     pub images: Vec<ImageSpec>,
-    /// Real images that are in the cache, by their names in pods; `None` where the packaged program runs. They take
-    /// precedence over recipes.
+    /// The images that are already in the cache, by the name that pods use for them. They take precedence over recipes.
+    /// A value of `None` means that the image's recipe runs instead.
     pub pulled: BTreeMap<String, Option<Image>>,
     /// The settings for pulling images on demand. If `None`, an image that is not in `pulled` can only run from a
     /// recipe.
     pub pulls: Option<Settings>,
-    /// The directory of the cache. Set by the launcher.
+    /// The directory of the image cache. Set by the launcher.
     pub image_cache: PathBuf,
     /// Hosts outside of the cluster that pods may reach.
     pub allowed_hosts: Vec<AllowedHost>,
@@ -105,7 +108,7 @@ pub struct Config {
 #[serde(deny_unknown_fields)]
 pub struct NodeConfig {
     pub name: String,
-    /// Tainted `node-role.kubernetes.io/control-plane:NoSchedule`: only pods that tolerate it come here.
+    /// Whether the node has the taint `node-role.kubernetes.io/control-plane:NoSchedule`.
     pub control_plane: bool,
     pub capacity: Capacity,
 }
@@ -129,8 +132,8 @@ impl Default for Capacity {
 }
 
 impl Config {
-    /// A cluster of plain nodes, `node-1` and so on, which ends with its launcher.
-    /// It can be launched once `kubernetes` is set.
+    /// Configures a cluster of `workers` untainted nodes, named `node-1` and so on, which ends when its launcher exits.
+    /// Set `kubernetes` before launching it.
     pub fn new(id: impl Into<String>, workers: u8) -> Self {
         let worker =
             |n: u8| NodeConfig { name: format!("node-{n}"), control_plane: false, capacity: Capacity::default() };
@@ -299,7 +302,7 @@ impl Paths {
         self.directory.join("lock")
     }
 
-    /// An administrator's access to the API.
+    /// The administrator's kubeconfig.
     pub fn kubeconfig(&self) -> PathBuf {
         self.directory.join("kubeconfig")
     }

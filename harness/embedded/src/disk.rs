@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use crate::error::{Doing, Error, Result};
 
-/// What a cluster needs to start, in MiB.
+/// The free space that a cluster needs to start, in MiB.
 pub(crate) const NEEDED_MIB: u64 = 256;
 
-/// With less than this many MiB, a running cluster ends.
+/// A running cluster is stopped when fewer than this many MiB are free.
 const RESERVE_MIB: u64 = 8;
 
 /// Free space is polled at this interval, since the kernel has no notification for it.
@@ -24,7 +24,8 @@ pub(crate) fn check(path: &Path, min_free_mib: u64) -> Result<()> {
     Ok(())
 }
 
-/// Awaits `work`, and fails if the disk fills up. A full disk is also the reported error if `work` fails first.
+/// Awaits `work`, and fails if the disk fills up. If `work` fails while the disk is full, the full disk is reported
+/// instead of the error of `work`.
 pub(crate) async fn unless_full(path: &Path, work: impl Future<Output = Result<()>>) -> Result<()> {
     let mut work = std::pin::pin!(work);
     loop {

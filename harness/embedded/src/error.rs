@@ -11,7 +11,7 @@ pub(crate) const STATE_DIR_VARIABLE: &str = "GAUNTLET_STATE_DIR";
 
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// See the module's description. [`Error::remedy`] says what to do next.
+/// An error in launching, running or cleaning up a cluster. [`Error::remedy`] says what to do next.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Error {
@@ -97,7 +97,7 @@ impl Error {
     }
 }
 
-/// Names the step that an error came from.
+/// Adds the failed step to an error, which then reads "cannot STEP: REASON".
 pub(crate) trait Doing<T> {
     fn doing<D: Into<String>>(self, what: impl FnOnce() -> D) -> Result<T>;
 }

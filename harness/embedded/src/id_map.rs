@@ -1,7 +1,7 @@
-//! Id maps for a user namespace with a limited id range: ids that pods need replace unused ones.
+//! Builds uid and gid maps that let pods use high ids in a user namespace that has only a limited number of ids.
 //!
-//! An ordinary user has 65536 subordinate ids, which a namespace maps to 0 to 65535 by default. The kernel allows any
-//! mapping, including 1000650000, as OpenShift numbers users.
+//! An ordinary user has 65536 subordinate ids, which a namespace maps to 0 to 65535 by default. If a pod needs a higher
+//! id, such as OpenShift's 1000650000, the map gives up an id that no pod uses and maps the high id in its place.
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
@@ -24,7 +24,8 @@ pub(crate) enum Ids {
     Missing,
 }
 
-/// `highest` holds the highest user id and group id that are available here. All lower ids are available too.
+/// Decides how to provide the `wanted` ids. `highest` holds the highest user id and the highest group id that are
+/// available without a new map. All lower ids are available too.
 pub(crate) fn plan(highest: [u64; 2], wanted: &BTreeSet<u32>) -> Ids {
     if wanted.last().is_none_or(|last| highest.iter().all(|highest| u64::from(*last) <= *highest)) {
         return Ids::Available;

@@ -23,10 +23,10 @@ use crate::{rootless, user_namespace};
 /// the machine's ids. The owners of the files differ between the two.
 const DIRECTORIES: [&str; 2] = ["images", "host-images"];
 
-/// Tells a worker that it has to enter the user namespace of root's clusters.
+/// The argument that tells a worker to enter a user namespace with the same ids as the clusters that root starts.
 const MAPPED: &str = "mapped";
 
-/// The cache directory that this user's clusters share if they have this `host_access` setting.
+/// Returns the cache directory for this user's clusters. For root, the directory depends on `host_access`.
 pub(crate) fn directory(state_dir: &Path, host_access: bool) -> Result<PathBuf> {
     let has_own_ids = rootless::is_needed() || user_namespace::is_wanted(host_access);
     fs::create_dir_all(state_dir)
@@ -65,7 +65,8 @@ pub fn cache(state_dir: &Path, host_access: bool) -> Result<Cache> {
     Cache::open(directory, Box::new(worker)).doing(doing)
 }
 
-/// Removes the layers that no cluster or run uses. Returns the bytes that were removed and that remain.
+/// Removes the layers that no cluster or run uses. Returns the number of bytes removed, and the number of bytes that
+/// remain.
 pub fn clean(state_dir: &Path) -> Result<(u64, u64)> {
     let mut sums = (0, 0);
     for (name, host_access) in DIRECTORIES.into_iter().zip([false, true]) {
@@ -123,8 +124,8 @@ pub(crate) fn serve(argument: &str) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().doing(doing)?;
     let cache = cache(&service.state_dir, service.host_access)?;
     let _leases = runtime.block_on(cache.lease(&service.layers)).doing(doing)?;
-    // Wait for the first request before creating the puller: most clusters send none, and an archive may take long to
-    // open.
+    // Wait for the first request before creating the puller: most clusters send none, and creating the puller may have
+    // to open a large image archive.
     if recv(cluster.as_raw_fd(), &mut [0], MsgFlags::MSG_PEEK).doing(doing)? == 0 {
         return Ok(());
     }
@@ -133,7 +134,7 @@ pub(crate) fn serve(argument: &str) -> Result<()> {
         let cluster = cluster.set_nonblocking(true).and_then(|()| tokio::net::UnixStream::from_std(cluster));
         embedded_images::service::serve(&puller, cluster.doing(doing)?).await.doing(doing)
     });
-    // A thread may be waiting for a lock.
+    // Do not wait for the runtime's threads: one of them may be blocked on a lock.
     runtime.shutdown_background();
     served
 }

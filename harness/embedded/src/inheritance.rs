@@ -1,7 +1,8 @@
 //! Resets the limits, signals and variables that a process inherits, so that a cluster behaves the same when started
-//! from a desktop's terminal, from cron and in a CI job. Containers inherit it in turn.
+//! from a desktop's terminal, from cron and in a CI job. The cluster's containers inherit the reset values.
 //!
-//! The priority, the CPU affinity and hard limits other than that of open files stay as the caller has set them.
+//! The priority and the CPU affinity stay as the caller has set them. So do the hard limits, except for the limit on
+//! open files.
 
 use std::fs;
 use std::process::Command;
@@ -15,7 +16,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 /// higher limit, programs that close every possible descriptor hang.
 const OPEN_FILES: u64 = 1 << 20;
 
-/// The kernel's default size of a stack, in bytes. It is also that of each thread of a C program.
+/// The kernel's default stack limit, in bytes. C programs also use this limit as the stack size of each new thread.
 const STACK: u64 = 8 << 20;
 
 /// Resources that containers of real nodes have without a limit.
@@ -25,7 +26,8 @@ const UNLIMITED: [Resource; 5] = [Resource::As, Resource::Cpu, Resource::Data, R
 /// `NOTIFY_SOCKET`, `runc` waits for every container, and `TMPDIR` may name a directory that the cluster cannot enter.
 const VARIABLES: [&str; 3] = ["PATH", "LD_LIBRARY_PATH", "RUST_BACKTRACE"];
 
-/// Lets this process open many files, get signals and wait for its children. It must have one thread.
+/// Raises the limit on open files, unblocks all signals, and restores the default for SIGCHLD so that this process can
+/// wait for its children. The process must have only one thread.
 pub(crate) fn reset_for_launcher() {
     // Only a process with `CAP_SYS_RESOURCE` may raise its hard limit.
     if setrlimit(Resource::Nofile, Rlimit { current: Some(OPEN_FILES), maximum: Some(OPEN_FILES) }).is_err() {
@@ -50,7 +52,8 @@ pub(crate) fn reset_for_cluster() {
     close_inherited_files();
 }
 
-/// Starts a process of a cluster in the root directory, without the caller's variables and so in the C locale.
+/// Makes `command` run in `/`, with only `GAUNTLET_*` and [`VARIABLES`] in its environment. It therefore uses the C
+/// locale.
 pub(crate) fn clear_environment(command: &mut Command) -> &mut Command {
     let is_kept = |name: &str| name.starts_with("GAUNTLET_") || VARIABLES.contains(&name);
     let kept = std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_kept));
@@ -78,7 +81,8 @@ fn restore_default(which: Signal) {
 }
 
 /// Resets a negative OOM score, because containers inherit it and would hang at their memory limit instead of being
-/// killed. A positive score stays: systemd gives one to a user's terminal, and a user namespace cannot lower it.
+/// killed. A positive score, such as systemd gives to a user's terminal, is left alone, because a process in a user
+/// namespace cannot lower it.
 fn give_up_oom_protection() {
     const SCORE: &str = "/proc/self/oom_score_adj";
     if fs::read_to_string(SCORE).is_ok_and(|score| score.starts_with('-')) {

@@ -17,8 +17,8 @@ use crate::{cgroups, images, inheritance, reach, rootless};
 
 /// Starts a cluster and waits until its API answers and its nodes accept pods.
 ///
-/// The program must call [`crate::dispatch`] first thing in `main`: the server is the same program again. `deadline`
-/// counts from now; a cluster that is not ready by then is ended.
+/// The program must call [`crate::dispatch`] first thing in `main`, because the cluster's server is a second instance
+/// of the same executable. A cluster that is not ready within `deadline` is stopped.
 pub async fn launch(config: Config, deadline: Duration) -> Result<Handle> {
     start(config, deadline).await.inspect_err(|_| cgroups::remove_shared())
 }
@@ -100,7 +100,7 @@ impl Handle {
         &self.info
     }
 
-    /// An administrator's access to the API.
+    /// The path of the administrator's kubeconfig.
     pub fn kubeconfig(&self) -> &Path {
         &self.info.kubeconfig
     }
@@ -110,7 +110,7 @@ impl Handle {
         &self.info.admin_socket
     }
 
-    /// The supervisor's process, the server's parent.
+    /// The PID of the supervisor, which is the server's parent process.
     pub fn supervisor(&self) -> Option<u32> {
         self.supervisor.id()
     }
@@ -125,7 +125,7 @@ impl Handle {
         finish(reports, supervisor, deadline).await
     }
 
-    /// Why the cluster has failed, once it has. `None` if no reason was reported.
+    /// Waits until the cluster ends, and returns the reason if it failed. Returns `None` if no reason was reported.
     pub async fn failure(&mut self) -> Option<Error> {
         match next_report(&mut self.reports).await? {
             Report::Failed(error) => Some(error),
@@ -151,7 +151,8 @@ async fn finish(mut reports: Lines<BufReader<ChildStdout>>, mut supervisor: Chil
     timeout(deadline, ended).await.unwrap_or(Err(Error::NotStopped { seconds: deadline.as_secs() }))
 }
 
-/// Sends SIGTERM to a supervisor: a detached one ignores the lifeline.
+/// Sends SIGTERM to a supervisor. The supervisor of a detached cluster needs this, because it keeps running when its
+/// standard input closes.
 fn signal_end(supervisor: &Child) {
     if let Some(pid) = supervisor.id() {
         let pid = nix::unistd::Pid::from_raw(pid.cast_signed());
@@ -176,7 +177,7 @@ async fn last_error(reports: &mut Lines<BufReader<ChildStdout>>) -> Result<()> {
     Err(failure.unwrap_or_else(|| Error::server_died("was killed together with its supervisor".into(), Vec::new())))
 }
 
-/// The last lines of the server and of the last program of the control plane that was started.
+/// Returns the end of the server's log, and the end of the log of the control plane program that was started last.
 fn startup_log_tail(config: &Config) -> Vec<String> {
     let logs = ["kube-controller-manager", "kube-apiserver", "etcd"]
         .map(|name| (name, config.paths().control_plane().join(format!("{name}.log"))));
@@ -186,7 +187,7 @@ fn startup_log_tail(config: &Config) -> Vec<String> {
     last_words(&config.paths().log()).into_iter().chain(program_lines).collect()
 }
 
-/// The next report; `None` at the end. Other lines are skipped.
+/// Reads the next report, and skips lines that are not reports. Returns `None` at the end of the output.
 async fn next_report(reports: &mut Lines<BufReader<ChildStdout>>) -> Option<Report> {
     loop {
         let line = reports.next_line().await.ok()??;

@@ -1,5 +1,5 @@
-//! Gives each Service of type LoadBalancer an address, as a cloud's controller does. It is the Service's cluster IP,
-//! which pods and nodes reach already.
+//! Gives each Service of type LoadBalancer an address, as a cloud's controller does. The address is the Service's
+//! cluster IP, which pods and nodes can already reach.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -66,7 +66,7 @@ pub trait NetworkFaults: Send + Sync {
 
     async fn forget_activity(&self) -> Result<(), String>;
 
-    /// When the rules of Services were overdue.
+    /// Returns the periods in which an update of the Services' forwarding rules was overdue.
     fn late_service_rules(&self) -> Vec<Range<SystemTime>>;
 
     /// Makes DNS forget its cached answers.
@@ -76,7 +76,7 @@ pub trait NetworkFaults: Send + Sync {
     async fn divert(&self, diversion: Option<Diversion>) -> Result<(), String>;
 }
 
-/// The network of one cluster, with the pods that its API has.
+/// Implements [`NetworkFaults`] for one cluster. Pods are looked up by name in `store`, the cache of the API's objects.
 pub(crate) struct PodNetwork {
     pub store: Arc<Store>,
     pub network: ClusterNetwork,

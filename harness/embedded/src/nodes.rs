@@ -29,7 +29,7 @@ use crate::config::{Config, NodeConfig};
 use crate::error::{Doing, Result};
 use crate::power::Faults;
 
-/// The nodes of a cluster, registered and running pods while [`Nodes::run`] runs.
+/// The nodes of a cluster. While [`Nodes::run`] is running, they are registered with the API server and run pods.
 pub(crate) struct Nodes {
     agent: NodeAgent,
     api: Arc<dyn Api>,
@@ -90,7 +90,7 @@ impl Nodes {
         Ok(Self { agent, api, network, indices, specs, enforces_limits, volumes })
     }
 
-    /// Whether containers get no more than their limits.
+    /// Whether the resource limits of containers are enforced.
     pub fn enforces_limits(&self) -> bool {
         self.enforces_limits
     }
@@ -188,7 +188,7 @@ impl PodNetwork for Network {
     }
 }
 
-/// The underlying OS error, since probes report its message.
+/// Unwraps the underlying OS error, because a failed probe reports the message of that error.
 fn into_io(error: embedded_network::Error) -> std::io::Error {
     use std::error::Error;
     let source = error.source().and_then(|source| source.downcast_ref::<std::io::Error>());

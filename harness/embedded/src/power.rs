@@ -1,8 +1,9 @@
-//! Nodes that are stopped, frozen, disconnected and brought back, with what that does to their traffic.
+//! Stops, freezes, disconnects and brings back nodes, and drops their traffic meanwhile.
 //!
-//! A powered-off or frozen machine sends nothing: no reset, no refusal. Here the kernel would respond for dead
-//! processes (closing connections) and for frozen ones (accepting connections), so a node's traffic is dropped first
-//! and restored last. Traffic between the pods of a disconnected node still flows.
+//! A powered-off or frozen machine sends nothing: no reset, no refusal. Embedded nodes share the host's kernel, which
+//! would still close the connections of dead processes and accept connections for frozen ones. A node's traffic is
+//! therefore dropped before the node is stopped or frozen, and is restored only after the node is back. Traffic between
+//! the pods of a disconnected node still flows.
 
 use std::collections::HashMap;
 use std::net::Ipv4Addr;
@@ -26,7 +27,7 @@ pub(crate) struct Faults {
     pub agent: NodeAgent,
     pub network: ClusterNetwork,
     pub indices: HashMap<String, NodeIndex>,
-    /// The directory of the persistent volumes, if they are separate.
+    /// The directory of the persistent volumes, if each is a separate file system.
     pub volumes: Option<PathBuf>,
 }
 
@@ -128,7 +129,7 @@ impl Faults {
 
     /// Drops all that a node and its pods send and receive.
     async fn silence(&self, node: &str) -> Result<NodeIndex, String> {
-        // CIDR blocks in faults never include node addresses, so list the nodes too.
+        // In a fault, even `0.0.0.0/0` does not match the addresses of nodes, so list the nodes too.
         let nodes = self.indices.keys().map(Party::node);
         self.partition(node, nodes.chain([Party::address("0.0.0.0/0")]).collect()).await
     }
@@ -148,8 +149,8 @@ impl Faults {
     }
 }
 
-/// CIDR blocks that cover every address except those of a node's pods. For each prefix length, the block is the pods'
-/// prefix with its last bit flipped.
+/// Returns CIDR blocks that together cover every address outside the node's pod CIDR. There is one block for each
+/// prefix length from 1 to 24: the pod CIDR cut to that length, with its last bit flipped.
 fn everywhere_but(node: NodeIndex) -> impl Iterator<Item = String> {
     let pods = u32::from(node.pod_address(0));
     (1..=24).map(move |length| {

@@ -17,7 +17,7 @@ use crate::{rootless, user_namespace};
 /// first alternative.
 const PROGRAMS: [(&[&str], &str); 2] = [(&["runc", "crun"], "runc"), (&["nft"], "nftables")];
 
-/// The size of `sun_path` less the final zero, see unix(7).
+/// The maximum length of a Unix socket's path: the size of `sun_path` minus the final zero byte, see unix(7).
 const SOCKET_LIMIT: usize = 107;
 
 /// Checks the required programs and the disk, and creates the state directory. For an ordinary user's cluster, the
@@ -61,8 +61,8 @@ pub fn highest_ids() -> [u64; 2] {
     })
 }
 
-/// The highest id in a namespace, by its map as user_namespaces(7) describes it: first id within,
-/// first id outside, length.
+/// Returns the highest id that a user namespace has. Each line of `map` has the format of user_namespaces(7): first id
+/// inside, first id outside, length.
 fn highest_id(map: &str) -> Option<u64> {
     let last = |line: &str| {
         let mut numbers = line.split_whitespace().map(str::parse::<u64>);

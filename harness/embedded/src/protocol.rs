@@ -23,10 +23,11 @@ pub(crate) const LAYERS: &str = "--layers";
 /// The argument that makes this program pull images for a cluster.
 pub(crate) const PULL: &str = "--pull";
 
-/// The argument that makes this program the provisioner of another cluster; a directory and the names to serve follow.
+/// The argument that makes this program the volume provisioner of a cluster that is not embedded. A directory and the
+/// provisioner names to serve follow.
 pub(crate) const PROVISION: &str = "--provision";
 
-/// The argument that makes this program the owner of an API server without a cluster.
+/// The argument that makes this program run an API server without a cluster, see [`crate::LoneApiServer`].
 pub(crate) const LONE: &str = "--lone";
 
 /// A line from the server or its supervisor.

@@ -1,5 +1,5 @@
-//! The provisioner of persistent volumes, which are directories of the cluster. It creates, expands and deletes them as
-//! an external provisioner does; Kubernetes binds them.
+//! The provisioner of persistent volumes. Each volume is a directory on this machine. Like any external provisioner, it
+//! creates, expands and deletes volumes, and leaves binding them to Kubernetes.
 //!
 //! Rules: kubernetes.io/docs/concepts/storage/dynamic-provisioning.
 
@@ -20,15 +20,16 @@ use serde_json::{Value, json};
 
 use crate::separate_volumes;
 
-/// The provisioner of classes whose volumes can be used on every node, as network storage can.
+/// The provisioner name for StorageClasses whose volumes can be used on every node, like network storage.
 pub const PROVISIONER: &str = "gauntlet.dev/host-path";
 
-/// The provisioner of classes whose volumes stay on the node they were provisioned for. As on K3s they cannot grow.
+/// The provisioner name for StorageClasses whose volumes stay on the node they were provisioned for. As on K3s, these
+/// volumes cannot be expanded.
 pub const LOCAL_PROVISIONER: &str = "rancher.io/local-path";
 
 const PROVISIONERS: [&str; 2] = [PROVISIONER, LOCAL_PROVISIONER];
 
-/// The class that a cluster comes with.
+/// The name of the default StorageClass.
 const STANDARD_CLASS: &str = "standard";
 
 /// Kubernetes sets this annotation on a PVC once the provisioner is to act.
@@ -47,7 +48,8 @@ enum Step {
         pvc: Object,
         volume: Value,
     },
-    /// A directory has no size, so only the numbers change.
+    /// Updates the capacity in the PersistentVolume and the PVC. The directory has no size limit, so it does not
+    /// change.
     Expand {
         pvc: Object,
         volume: Object,
@@ -60,7 +62,7 @@ pub(crate) async fn run(api: Arc<dyn Api>, store: Arc<Store>, root: PathBuf, are
     run_as(&PROVISIONERS, api, store, root, are_separate).await;
 }
 
-/// Creates only the volumes of these `provisioners`.
+/// As [`run`], but creates volumes only for PVCs whose provisioner is one of `provisioners`.
 async fn run_as(provisioners: &[&str], api: Arc<dyn Api>, store: Arc<Store>, root: PathBuf, are_separate: bool) {
     let recorder = Recorder::new(api.clone(), PROVISIONER, "");
     let mut watcher = store.watch(&[PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES]);
@@ -106,8 +108,8 @@ fn is_builtin(provisioner: Option<&str>) -> bool {
     matches!(provisioner, Some(PROVISIONER | LOCAL_PROVISIONER))
 }
 
-/// The provisioner for a PVC. In the standard class, `ReadWriteMany` and `ReadOnlyMany` PVCs go to this crate's
-/// provisioner even if the class has node-local volumes, as on kind.
+/// Returns the name of the provisioner that serves a PVC. On kind, the class `standard` has node-local volumes, which
+/// cannot be shared between nodes. Its `ReadWriteMany` and `ReadOnlyMany` PVCs therefore go to [`PROVISIONER`].
 fn provisioner_of<'a>(pvc: &Value, class: &'a Value) -> &'a str {
     let mut modes = pvc["spec"]["accessModes"].as_array().into_iter().flatten();
     let is_multi_node = modes.any(|mode| mode == "ReadWriteMany" || mode == "ReadOnlyMany");
@@ -143,7 +145,8 @@ fn directory(volume: &Value) -> &Path {
 }
 
 /// Whether the volume is released and must be deleted. Its path must be directly below `root`: any client can create a
-/// volume with the annotation, and could otherwise have any directory of the host removed.
+/// PersistentVolume that claims to come from this provisioner, and could otherwise have any directory of the host
+/// removed.
 fn should_delete(volume: &Value, root: &Path) -> bool {
     let is_inside = directory(volume).parent() == Some(root) && directory(volume).file_name().is_some();
     let is_released = volume["status"]["phase"] == "Released" && !object::is_deleting(volume);

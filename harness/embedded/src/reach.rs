@@ -18,7 +18,8 @@ pub(crate) fn programs(config: &mut Config) -> Result<()> {
     Ok(())
 }
 
-/// The program itself, or a copy in the state directory that later clusters use too.
+/// Returns a path at which every user can execute `program`. This is the program's own path if its permissions allow
+/// that, and otherwise a copy in the state directory, which later clusters reuse.
 fn reachable(program: &Path, state_dir: &Path) -> io::Result<PathBuf> {
     let program = fs::canonicalize(program)?;
     let is_world_executable = |path: &Path| fs::metadata(path).is_ok_and(|found| found.mode() & 0o001 != 0);

@@ -1,4 +1,4 @@
-//! Clusters of ordinary users: all of such a cluster lives in a user namespace.
+//! Runs clusters for users other than root. All processes of such a cluster run in a user namespace.
 //!
 //! Root in the namespace is the first of the user's subordinate ids (`/etc/subuid`). It owns neither the system's files
 //! nor the user's, so a process that escapes from a container can access neither. `unshare` of util-linux creates the
@@ -22,7 +22,8 @@ use crate::error::{Doing, Error, Result};
 use crate::inheritance::clear_environment;
 use crate::protocol::{CLEAN, Report, SUBCOMMAND};
 
-/// Whether only programs with a profile get user namespaces, as on Ubuntu since 24.04.
+/// The sysctl that says whether only programs with an AppArmor profile may use user namespaces, as on Ubuntu since
+/// 24.04.
 const APPARMOR_RESTRICTS: &str = "/proc/sys/kernel/apparmor_restrict_unprivileged_userns";
 
 /// Whether this process's clusters need a user namespace. An ordinary user can create the other kinds of namespaces
@@ -61,8 +62,8 @@ pub(crate) fn read(file: &str) -> Option<String> {
     output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// The command that starts the cluster's supervisor within a namespace.
-/// Changes `config` to what can be reached from there.
+/// Returns the command that starts the cluster's supervisor in a user namespace. Also changes `config` to use a copy of
+/// this program that can be read from inside that namespace.
 pub(crate) fn supervisor(config: &mut Config) -> Result<Command> {
     check()?;
     let program = prepare(&config.state_dir)?;

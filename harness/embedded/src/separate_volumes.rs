@@ -37,7 +37,8 @@ pub(crate) fn find(root: &Path, volume: &str) -> io::Result<PathBuf> {
     found.map(|entry| entry.path()).ok_or_else(|| io::Error::other("this cluster has not provisioned it"))
 }
 
-/// Shrinks a volume to what it holds. An empty one keeps a page, since a size of 0 is no limit.
+/// Makes a volume full by shrinking it to the size of its content. An empty volume keeps one page, since tmpfs treats a
+/// size of 0 as unlimited.
 pub(crate) fn fill(directory: &Path) -> io::Result<()> {
     let shrink = |_| {
         let usage = statvfs(directory)?;

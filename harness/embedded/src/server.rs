@@ -1,4 +1,4 @@
-//! The server's process: isolated from the host, alive until its lifeline ends.
+//! The cluster's server process. It is isolated from the host, and runs until its standard input closes.
 //!
 //! It is the first process of its PID namespace, and its mounts are in a namespace of its own: when it exits, cleanly
 //! or not, the kernel kills every process of the cluster and removes every mount. So a clean shutdown is just an exit.
@@ -21,11 +21,11 @@ use crate::state::write_whole;
 use crate::termination::termination_signal;
 use crate::{compose, disk};
 
-/// Runs the server to its end. Called before anything else in the process, as long as it has one thread.
+/// Runs the server to its end. Call this first, while the process still has only one thread.
 pub(crate) fn main() -> ExitCode {
     let filter = EnvFilter::new("warn,kube_client=off,kube_runtime=off");
     let log = tracing_subscriber::fmt().with_writer(io::stderr).with_ansi(false).with_env_filter(filter);
-    // Reporting a failed write would panic on a full disk.
+    // Do not let the logger report its own failed writes: on a full disk, that report would panic.
     log.log_internal_errors(false).init();
     match isolate().and_then(serve) {
         Ok(()) => ExitCode::SUCCESS,

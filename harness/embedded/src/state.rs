@@ -24,11 +24,11 @@ pub struct ClusterInfo {
     pub kubeconfig: PathBuf,
     pub admin_socket: PathBuf,
     pub nodes: Vec<String>,
-    /// The server's process, as the host sees it.
+    /// The PID of the cluster's server on the host.
     pub pid: i32,
-    /// Whether containers get no more CPU, memory and processes than their limits say.
+    /// Whether the limits of containers on CPU, memory and processes are enforced.
     pub enforces_limits: bool,
-    /// Hosts that are not the cluster's, which its pods reach where policies allow it.
+    /// Simulated hosts outside of the cluster. Pods can reach them unless a NetworkPolicy forbids it.
     pub outside: Vec<OutsideHost>,
 }
 
@@ -59,7 +59,8 @@ pub(crate) struct Claim {
 impl Claim {
     /// Creates the directory if it is missing and locks it; [`Error::Running`] if another process holds the lock.
     ///
-    /// The directory is searchable for all users who may read files with `file_mode`.
+    /// Every user who could read a file with the mode `file_mode` may enter the directory: 0o644 gives it the mode
+    /// 0o755.
     pub fn take(id: &str, paths: &Paths, file_mode: u32) -> Result<Self> {
         loop {
             let mut builder = fs::DirBuilder::new();
@@ -131,7 +132,8 @@ fn state_of(state_dir: &Path, id: String, locks: &str) -> ClusterState {
     ClusterState { id, log: paths.log(), status: ClusterStatus::Running(info) }
 }
 
-/// Looks a file up in the text of `/proc/locks`. Trying the lock could make a concurrent launch fail.
+/// Whether `locks`, the text of `/proc/locks`, lists a lock on this inode. Testing the lock by taking it could make a
+/// concurrent launch fail.
 fn is_locked(inode: u64, locks: &str) -> bool {
     let suffix = format!(":{inode}");
     locks.lines().any(|line| line.contains("FLOCK") && line.split_whitespace().any(|word| word.ends_with(&suffix)))

@@ -27,7 +27,7 @@ use crate::{cgroups, preflight, sweep, user_namespace};
 /// cluster.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// Runs a cluster to its end. Called before anything else in the process, as long as it has one thread.
+/// Runs a cluster to its end. Call this first, while the process still has only one thread.
 pub(crate) fn main() -> ExitCode {
     match supervise() {
         Ok(()) => {
@@ -138,7 +138,7 @@ fn spawn_server(program: &Path, paths: &Paths, log_mode: u32) -> Result<Child> {
         unshare(CloneFlags::CLONE_NEWPID).doing(|| "create a PID namespace")?;
         server.spawn().doing(|| "start the cluster's server")
     };
-    // Use a separate thread: after `unshare`, a thread can start no further threads.
+    // Use a separate thread, because a thread that has unshared its PID namespace cannot start further threads.
     let spawned = std::thread::spawn(spawn).join();
     spawned.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }

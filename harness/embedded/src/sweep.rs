@@ -1,7 +1,8 @@
 //! Removes what a cluster left: processes, mounts, cgroups, files. Goes on after errors and reports them all.
 //!
 //! Normally the kernel has done most of it: the server is the first process of a PID namespace and has its mounts in a
-//! namespace of its own, so its death ends every container and undoes every mount. This also finds what escaped.
+//! namespace of its own, so its death ends every container and undoes every mount. This module also finds anything that
+//! has survived.
 //!
 //! - Processes: members of the cluster's cgroups, and those that have a mount of the cluster's directory.
 //! - Cgroups: [`Paths::cgroup`] in every hierarchy.
@@ -212,7 +213,8 @@ fn tree(cgroup: &Path) -> Vec<PathBuf> {
     all
 }
 
-/// Removes a cgroup with all below it. The kernel may call it busy for a moment after its last process died.
+/// Removes a cgroup and its descendants. Retries, because the kernel may report a cgroup as busy for a moment after its
+/// last process has died.
 fn remove_cgroup(cgroup: &Path) -> Result<(), String> {
     let start = Instant::now();
     loop {

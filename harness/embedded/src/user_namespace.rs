@@ -1,9 +1,9 @@
 //! The user namespace of a cluster that root starts: root in a pod, or a process that escapes from one, is unprivileged
 //! on the host.
 //!
-//! The supervisor enters it once everything is done that only the machine's root can do.
-//! The cluster's directory and its control groups then belong to the ids of the namespace.
-//! [`crate::rootless`] creates the user namespaces for clusters of ordinary users.
+//! The supervisor first does everything that needs the machine's root, and then enters the namespace. By then, it has
+//! made the namespace's root the owner of the cluster's directory and cgroups. [`crate::rootless`] creates the user
+//! namespaces for clusters of ordinary users.
 
 use std::fs::{self, File};
 use std::io::Write;
@@ -30,7 +30,8 @@ const ID_COUNT: u32 = u32::MAX - FIRST;
 /// The program's name in the state directory, where the cluster can reach it.
 const PROGRAM: &str = "program";
 
-/// Whether a cluster should have a user namespace: the host's root starts it, without host access.
+/// Whether this module should create a user namespace for a cluster. That is the case if the host's root starts the
+/// cluster, and host access is not allowed.
 ///
 /// Root in a container's user namespace is already unprivileged, and has no other ids to map.
 pub(crate) fn is_wanted(host_access: bool) -> bool {
@@ -38,7 +39,7 @@ pub(crate) fn is_wanted(host_access: bool) -> bool {
     geteuid().is_root() && !host_access && has_all_ids(&map)
 }
 
-/// Whether root may create namespaces and mounts here, which it may not in an unprivileged container.
+/// Checks that root may create namespaces and mounts here. In an unprivileged container, it may not.
 #[allow(unsafe_code)]
 pub(crate) fn check(host_access: bool) -> Result<()> {
     let user = if is_wanted(host_access) { CloneFlags::CLONE_NEWUSER } else { CloneFlags::empty() };
@@ -98,8 +99,9 @@ fn give_directories(config: &Config, paths: &Paths) -> Result<()> {
     Ok(())
 }
 
-/// Mounts the state directory, and this program in it, for this process and its children only: either may be in a
-/// directory that only root can enter. Returns the program's new path.
+/// Makes the state directory and this program reachable for the cluster, even if they are below a directory that only
+/// root can enter. The program is bind-mounted into the state directory, and its new path is returned. Only this
+/// process and its children see the mounts.
 fn mount_files(current_exe_path: &Path, state_dir: &Path) -> Result<PathBuf> {
     let what = || "mount the cluster's files";
     let none = None::<&str>;
@@ -122,8 +124,9 @@ fn mount_files(current_exe_path: &Path, state_dir: &Path) -> Result<PathBuf> {
     Ok(program)
 }
 
-/// Delayed packets pass through a TUN device. Most machines let all users create one; where only root may,
-/// the cluster gets a device file of its own, in its mounts only.
+/// Gives the cluster access to `/dev/net/tun`, which faults that delay packets need. Most machines let all users open
+/// that device. Where only root may, a device file that the cluster owns is mounted over it, in the cluster's mount
+/// namespace only.
 fn give_tun_device(directory: &Path) -> std::io::Result<()> {
     const DEVICE: &str = "/dev/net/tun";
     let found = fs::metadata(DEVICE)?;
@@ -147,7 +150,7 @@ pub(crate) fn become_root([users, groups]: &[String; 2]) -> Result<()> {
     let what = || "create a user namespace";
     // Only a process outside of the namespace may write which ids it has.
     let id = std::process::id();
-    // The kernel takes a map in one piece, as `cat` writes it.
+    // The kernel requires a map to arrive in a single write, which `cat` ensures.
     let script =
         format!("read go && cat >/proc/{id}/uid_map <<U && cat >/proc/{id}/gid_map <<G\n{users}U\n{groups}G\n");
     let mut writer = Command::new("sh");

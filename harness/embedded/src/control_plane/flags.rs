@@ -17,8 +17,8 @@ fn flags(text: &str) -> Vec<String> {
     text.split_whitespace().map(|flag| format!("--{flag}")).collect()
 }
 
-/// The flags of etcd. Its data is deleted with the cluster, so it is never synced. As the only member, etcd wins its
-/// election at once.
+/// The flags of etcd. It does not call fsync, because its data is deleted with the cluster. The election timeout is
+/// short, so that the only member becomes leader quickly.
 pub(super) fn etcd() -> Vec<String> {
     flags(&format!(
         "data-dir=etcd unsafe-no-fsync heartbeat-interval=50 election-timeout=250 logger=zap log-level=warn
@@ -27,7 +27,8 @@ pub(super) fn etcd() -> Vec<String> {
     ))
 }
 
-/// Settings that only some versions of etcd know. It refuses an unknown flag, and ignores an unknown variable.
+/// Settings that only some versions of etcd know. They are passed as environment variables, because etcd refuses an
+/// unknown flag but ignores an unknown variable.
 pub(super) const ETCD_VARIABLES: [(&str, &str); 2] = [
     // For a watch without a `resourceVersion`, the API server waits up to 3 s until its cache is known to be current.
     // It requests a progress notification from etcd only if etcd is at least 3.4.31 or 3.5.13, so older versions must

@@ -1,8 +1,8 @@
 //! Runs only an API server and its etcd, to check whether Kubernetes accepts objects. The server needs no root and no
 //! namespaces, and listens on loopback for one administrator. A sandbox keeps it from other files and ports.
 //!
-//! A second instance of this program, the *owner*, holds both processes and their temporary directory, and removes them
-//! when its standard input ends. So nothing stays if the launcher is killed.
+//! A second instance of this program, the *owner*, starts both processes in a temporary directory. When its standard
+//! input closes, it stops them and removes the directory, so nothing is left behind even if the launcher is killed.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::PermissionsExt;
@@ -35,7 +35,8 @@ impl LoneApiServer {
     /// `main`.
     ///
     /// # Errors
-    /// A program does not start, with its last lines, or is not ready by the deadline.
+    /// etcd or the API server does not start, or is not ready by the deadline. If one of them has exited, the error
+    /// quotes the end of its log.
     pub async fn start(programs: &Programs, deadline: Duration) -> Result<Self> {
         let what = || "start an API server";
         let mut command = Command::new(std::env::current_exe().doing(what)?);
@@ -50,12 +51,13 @@ impl LoneApiServer {
 
     /// Stops the API server, and waits until nothing of it is left.
     pub async fn stop(mut self) {
-        // Waiting closes the owner's standard input. An owner that is gone has nothing left to stop.
+        // `wait` closes the owner's standard input, which makes the owner clean up and exit. An error means that the
+        // owner is already gone.
         let _ = self.owner.wait().await;
     }
 }
 
-/// The owner's process. Its arguments are the paths of etcd and the API server.
+/// Runs this process as the owner. The arguments are the paths of etcd and the API server.
 pub(crate) fn main(mut arguments: impl Iterator<Item = String>) -> ExitCode {
     let [etcd, api_server] = [(); 2].map(|()| PathBuf::from(arguments.next().unwrap_or_default()));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().doing(|| "start a runtime");
@@ -68,7 +70,8 @@ pub(crate) fn main(mut arguments: impl Iterator<Item = String>) -> ExitCode {
     served.map_or_else(|error| answer(Err(error)), |()| ExitCode::SUCCESS)
 }
 
-/// Writes the one line that the launcher waits for. The launcher may be gone.
+/// Writes the line that the launcher waits for: the path of the kubeconfig, or an error. A failed write is ignored,
+/// because the launcher may be gone.
 fn answer(kubeconfig: Result<PathBuf>) -> ExitCode {
     use std::io::Write;
     let _ = writeln!(std::io::stdout(), "{}", serde_json::json!(kubeconfig));

@@ -1,5 +1,5 @@
 //! Kubernetes' own control plane: etcd, kube-apiserver, kube-controller-manager and kube-scheduler, as child processes
-//! in the cluster's network namespace, which do not see the machine's files.
+//! in the cluster's network namespace. These processes cannot see the machine's files.
 //!
 //! - [`flags`]: their command lines; [`pki`]: their certificates; [`program`]: their processes; [`root`]: their files
 //! - [`port`]: the API server's port on this machine; [`outage`]: stopping them for a while
@@ -50,7 +50,7 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(50);
 /// The control plane of a cluster.
 pub(crate) struct ControlPlane {
     pub pki: Pki,
-    /// An administrator's client, through the port on this machine.
+    /// A client with administrator rights. It connects through the API server's port on this machine's loopback.
     pub client: Client,
     etcd: Program,
     api_server: Program,
@@ -92,7 +92,8 @@ impl ControlPlane {
         Ok((control_plane, died))
     }
 
-    /// Starts the programs that do not run, and returns once the API server is ready. The caller sets the deadline.
+    /// Starts each program that is not running yet, and returns once the API server is ready. There is no timeout, so
+    /// the caller must apply one.
     pub async fn start(&self) -> Result<()> {
         start_api(&self.etcd, &self.api_server, &self.directory, &self.client).await?;
         // If these started before the API server, they would pause for a second or more after their first failed
@@ -116,7 +117,7 @@ async fn start_api(etcd: &Program, api_server: &Program, directory: &Path, clien
 
 async fn client(kubeconfig: Value) -> Result<Client> {
     let what = || "create a client of the API server";
-    // The first call decides, and all choose the same provider.
+    // This fails if a crypto provider is already installed, which is harmless: all callers install the same one.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let kubeconfig = serde_json::from_value(kubeconfig).doing(what)?;
     let mut config = kube::Config::from_custom_kubeconfig(kubeconfig, &Default::default()).await.doing(what)?;

@@ -1,5 +1,5 @@
 //! An outage of the control plane, as when its machine restarts: API server, controller manager and scheduler are
-//! killed, and later start from what etcd has.
+//! killed, and later restart with the state that etcd has kept.
 //!
 //! Kubelets keep running, as on a disconnected node: they probe and restart containers,
 //! and report pod status once the API server is back. Service rules and DNS answers do not change meanwhile.

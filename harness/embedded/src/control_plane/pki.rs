@@ -60,7 +60,7 @@ impl Pki {
         Ok(pki)
     }
 
-    /// The cluster's authority, as the API's `caBundle` fields take it.
+    /// Returns the certificate of the cluster's CA in base64, as `caBundle` fields expect it.
     pub fn bundle(&self) -> String {
         STANDARD.encode(self.cluster.pem())
     }
@@ -84,7 +84,8 @@ impl Pki {
         self.write(&format!("{program}.conf"), &kubeconfig.to_string())
     }
 
-    /// TLS for a server under these `names` and addresses, whose only client is the API server.
+    /// Returns the TLS configuration for a server that accepts only the API server as a client. `names` are the host
+    /// names and addresses for the server's certificate.
     pub fn for_api_server(&self, names: &[String]) -> Result<Arc<rustls::ServerConfig>> {
         let what = || "set up TLS for the nodes";
         let (certificate, key) = sign(&self.cluster, "nodes", None, names)?;

@@ -71,7 +71,7 @@ async fn accept(listener: TcpListener, network: NetNs) {
     }
 }
 
-/// An error closes the connection, which is how the client learns of it.
+/// Relays one connection to the API server. On an error, the client only sees its connection close.
 async fn relay(mut client: TcpStream, network: NetNs) -> Option<(u64, u64)> {
     let mut server = network.connect(super::API).await.ok()?;
     client.set_nodelay(true).and_then(|()| server.set_nodelay(true)).ok()?;

@@ -30,9 +30,10 @@ pub(super) struct Environment {
 /// How the programs are isolated from the machine.
 #[derive(Clone)]
 pub(super) enum Isolation {
-    /// A [`Root`] of their own, and the cluster's network.
+    /// Each program has its own [`Root`] directory, and runs in the cluster's network namespace.
     Namespaces(NetNs),
-    /// Without privileges: they can use only their directory, and connect only to the API server's port.
+    /// The programs run in a sandbox, which needs no privileges. They can use only their directory, and connect only to
+    /// the API server's port.
     Sandbox { port: u16 },
 }
 
@@ -50,7 +51,7 @@ impl Program {
     }
 
     /// Starts the program unless it is running. The kernel kills it when the calling thread ends, so call this on a
-    /// runtime's own thread.
+    /// long-lived thread of the async runtime, and not in `spawn_blocking`.
     pub async fn start(&self) -> Result<()> {
         let mut running = self.running.lock().await;
         if running.is_some() {
@@ -65,7 +66,7 @@ impl Program {
         let stopped = stop.clone();
         let watch = tokio::spawn(async move {
             match stopped.run_until_cancelled(child.wait()).await {
-                // The program may have exited at the same moment.
+                // Ignore a failed kill: the program may have exited at the same moment.
                 None => drop(child.kill().await),
                 Some(status) => {
                     let how = status.map_or_else(|error| format!("was lost: {error}"), how_ended);
@@ -92,7 +93,7 @@ impl Program {
             Isolation::Namespaces(network) => self.in_namespaces(network.clone())?,
             Isolation::Sandbox { port } => self.in_sandbox(*port)?,
         };
-        // No proxy and no setting of the user applies.
+        // Clear the environment, so that the user's proxy variables and other settings have no effect.
         command.env_clear().envs(ETCD_VARIABLES);
         command.arg0(self.name).args(&self.flags).current_dir(&self.environment.directory).kill_on_drop(true);
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);

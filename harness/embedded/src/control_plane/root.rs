@@ -32,7 +32,8 @@ struct Bind {
 }
 
 impl Root {
-    /// Creates the mount points in the control plane's directory. Its programs share them.
+    /// Creates the mount points in the control plane's directory. All programs of the control plane use the same mount
+    /// points.
     pub fn new(directory: &Path, name: &str, source: &Path) -> io::Result<Self> {
         let root = directory.join("root");
         let program = format!("/bin/{name}");
@@ -47,7 +48,8 @@ impl Root {
         Ok(Self { directory: root, binds, program })
     }
 
-    /// Makes this directory the root of the process, and drops all other mounts. Makes nothing but system calls.
+    /// Makes this directory the root of the process, and drops all other mounts. This function only makes system calls,
+    /// so it is safe to call between fork and exec.
     pub fn enter(&self) -> nix::Result<()> {
         let none = None::<&str>;
         let bind = MsFlags::MS_BIND | MsFlags::MS_REC;
@@ -59,7 +61,7 @@ impl Root {
             mount(Some(source), target, none, bind, none)?;
             read_only.map(|flags| mount(none, target, none, flags, none)).transpose()?;
         }
-        // This way needs no directory for the old root, see pivot_root(2).
+        // `pivot_root(".", ".")` needs no separate directory for the old root, see pivot_root(2).
         chdir(&self.directory)?;
         pivot_root(".", ".")?;
         umount2(".", MntFlags::MNT_DETACH)?;
@@ -75,10 +77,11 @@ fn create_like(source: &Path, target: &Path) -> io::Result<()> {
     File::options().create(true).append(true).open(target).map(drop)
 }
 
-/// In a user namespace, a mount must keep the restrictions of its source.
+/// Returns the flags that remount a bind mount of `source` read-only. They repeat the source's `nosuid`, `nodev` and
+/// `noexec`, because a user namespace may not drop these restrictions.
 fn read_only_flags(source: &Path) -> io::Result<MsFlags> {
     let restrictions = MsFlags::MS_NOSUID | MsFlags::MS_NODEV | MsFlags::MS_NOEXEC;
-    // statvfs(3) has the same bits for these.
+    // statvfs(3) and mount(2) use the same bits for these three flags.
     let kept = MsFlags::from_bits_truncate(statvfs(source)?.flags().bits()) & restrictions;
     Ok(kept | MsFlags::MS_BIND | MsFlags::MS_REMOUNT | MsFlags::MS_RDONLY)
 }

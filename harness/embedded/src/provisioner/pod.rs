@@ -14,8 +14,9 @@ use tokio::sync::oneshot;
 use super::{LOCAL_PROVISIONER, PROVISIONER, run_as};
 use crate::{load_balancers, protocol};
 
-/// The arguments with which this program provisions below `root`, which the pod and all nodes must have at that path.
-/// With `serves_local` it also serves node-local classes, for a cluster that has no provisioner for them.
+/// Returns the arguments that start this program as a provisioner of volumes below `root`. The provisioner's pod and
+/// all nodes must see the same directory at that path. With `serves_local`, it also serves node-local StorageClasses,
+/// for a cluster that has no provisioner for them.
 pub fn provisioner_arguments(root: &str, serves_local: bool) -> Vec<&str> {
     let mut arguments = vec![protocol::SUBCOMMAND, protocol::PROVISION, root, PROVISIONER];
     arguments.extend(serves_local.then_some(LOCAL_PROVISIONER));

@@ -16,7 +16,7 @@ use nix::unistd::Pid;
 
 type Outcome = Result<(), Failed>;
 
-/// Does the work of the ordinary user and exits, if this program was started for that.
+/// If this program was started with [`AS_USER`], runs the part of a test that needs a non-root user, and exits.
 pub fn dispatch() {
     if std::env::args().nth(1).as_deref() == Some(AS_USER) {
         let runtime = tokio::runtime::Runtime::new().expect("a runtime");
@@ -112,7 +112,7 @@ async fn launch_busy(sandbox: &Sandbox) -> Result<Handle, Failed> {
 
 async fn a_released_volume_deletes_nothing_of_the_machine() -> Outcome {
     const VOLUMES: &str = "/api/v1/persistentvolumes";
-    // The controller manager removes such a directory only below /tmp.
+    // The controller manager deletes the directory of a released `hostPath` volume only if it is below /tmp.
     let place = tempfile::tempdir_in("/tmp")?;
     let canary = place.path().join("canary");
     std::fs::create_dir(&canary)?;
@@ -157,7 +157,7 @@ async fn nodes_accept_pods_when_the_launch_returns() -> Outcome {
 async fn the_api_and_dns_answer_inside_the_cluster() -> Outcome {
     let sandbox = Sandbox::new()?;
     let cluster = launch(sandbox.config("a"), DEADLINE).await?;
-    // The namespace is mounted where only the server and its children see it.
+    // The cluster's network namespace is mounted only in the server's mount namespace, so open it through /proc.
     let mounted = sandbox.config("a").paths().network().join("cluster");
     let seen = PathBuf::from(format!("/proc/{}/root{}", cluster.info().pid, mounted.display()));
     let namespace = NetNs::open(&seen)?;
@@ -437,7 +437,7 @@ async fn a_running_cluster_is_not_cleaned() -> Outcome {
     }
 }
 
-/// Expects a refusal that `matches`, names a remedy, and leaves nothing.
+/// Expects the launch to fail with an error that satisfies `matches` and has a remedy, and to leave nothing behind.
 async fn refused(sandbox: &Sandbox, config: Config, matches: fn(&Error) -> bool) -> Outcome {
     let before = Host::look(sandbox);
     match launch(config, DEADLINE).await {

@@ -370,7 +370,8 @@ async fn pods_run_on_alone(ctx: TestContext) -> Outcome {
     check(ctx.dial("caller", &called).await? == DialResult::Open, "the pods do not reach each other any more")
 }
 
-/// A keyring that the cluster created is anonymous and belongs to its root. An inherited one has another name or owner.
+/// A session keyring that the cluster created is anonymous, and belongs to the cluster's root user. A keyring inherited
+/// from the user would have another name or owner.
 async fn keyring_is_the_clusters(ctx: TestContext) -> Outcome {
     use nix::libc::{KEY_SPEC_SESSION_KEYRING, KEYCTL_DESCRIBE, SYS_keyctl};
     let script = format!(
@@ -386,7 +387,7 @@ async fn keyring_is_the_clusters(ctx: TestContext) -> Outcome {
     check(ended["status"]["phase"] == "Succeeded", "the container has a keyring that the cluster did not create")
 }
 
-/// No load is simulated: one pod spins, and one sleeps.
+/// Tests autoscaling on measured CPU usage instead of simulated load: one pod spins, and one sleeps.
 async fn measured_use_scales(ctx: TestContext) -> Outcome {
     for (app, script) in [("busy", "while :; do :; done"), ("idle", "exec sleep 600")] {
         let container = json!({"name": "c", "image": "redis:7", "command": ["sh", "-c", script],
@@ -400,7 +401,7 @@ async fn measured_use_scales(ctx: TestContext) -> Outcome {
     for app in ["busy", "idle"] {
         ctx.until("the pod to run", &format!("{DEPLOYMENTS}/{app}"), has_ready(1)).await?;
     }
-    // The first sample of a pod includes its start.
+    // A pod's first sample includes the CPU time of its startup, so wait until the idle pod looks idle.
     ctx.until("the use of both pods to be measured", POD_METRICS, |list| {
         (millicores(list, "busy")? > 20 && millicores(list, "idle")? < 5).then_some(())
     })

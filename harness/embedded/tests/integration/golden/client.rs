@@ -14,16 +14,17 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde_json::Value;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
-/// Longer than any watch of the recordings; each has a deadline of its own.
+/// This timeout is longer than any watch in the recordings, because each watch has its own deadline.
 const WATCH_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// A request as a step describes it, variables filled in.
+/// The request of a step in a recording, with its variables replaced by their values.
 pub struct Request<'a> {
     pub method: &'a str,
     pub path: &'a str,
     pub headers: &'a [(String, String)],
     pub body: Option<String>,
-    /// `none` for no credentials, or a whole Authorization header; absent for the administrator.
+    /// The value of the Authorization header, or the word `none` to send no credentials. If this field is unset, the
+    /// request uses the administrator's certificate.
     pub auth: Option<&'a str>,
 }
 
@@ -45,7 +46,8 @@ pub struct Client {
     admin: Http,
     anonymous: Http,
     server: String,
-    /// For connections that are not HTTP: host and port, and the administrator's credentials.
+    /// The server's host and port. WebSocket connections use this address and `tls`, which has the administrator's
+    /// credentials.
     pub address: String,
     pub tls: Arc<rustls::ClientConfig>,
 }
@@ -68,7 +70,8 @@ impl Client {
         let server = cluster["server"].as_str().ok_or("the kubeconfig names no server")?.to_owned();
         let builder = || -> Result<reqwest::ClientBuilder, Failed> {
             let root = reqwest::Certificate::from_pem(&authority)?;
-            // One connection per request, as when the recordings were made: controllers get some time between.
+            // One connection per request, as when the recordings were made. This gives controllers some time between
+            // two requests.
             Ok(Http::builder().tls_certs_only([root]).pool_max_idle_per_host(0))
         };
         let identity = reqwest::Identity::from_pem(&[certificate.as_slice(), b"\n", &key].concat())?;

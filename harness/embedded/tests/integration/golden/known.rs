@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-/// By file name without the extension.
+/// The known differences, by the recording's file name without its extension.
 pub type Known = BTreeMap<String, Differences>;
 
 /// The known differences of one recording. Each entry of `at` and `races` is a prefix of a difference's message, such
@@ -13,9 +13,9 @@ pub type Known = BTreeMap<String, Differences>;
 #[derive(Debug, PartialEq)]
 pub struct Differences {
     pub reason: String,
-    /// Where the replay always differs.
+    /// The differences that occur in every replay.
     pub at: Vec<String>,
-    /// Where the recording caught a moment between two states, and a replay may catch another.
+    /// The differences that occur only in some replays, because the recording shows a short-lived state.
     pub races: Vec<String>,
 }
 

@@ -30,7 +30,7 @@ use known::{Known, verdict};
 const NODES: u8 = 4;
 const DEADLINE: Duration = Duration::from_secs(60);
 
-/// What the replays share: a cluster, launched when the first of them needs it.
+/// The cluster that all replays share. It is launched when the first replay needs it.
 pub struct SharedCluster {
     runtime: Runtime,
     cluster: Mutex<Launched>,
@@ -46,7 +46,7 @@ struct Cluster {
     _state: tempfile::TempDir,
 }
 
-/// The tests, and the shared cluster that has to be cleared after them.
+/// Returns the shared cluster and one test for each recording. Call [`SharedCluster::clear`] after the tests have run.
 pub fn shared() -> Result<(Arc<SharedCluster>, Vec<Test>), Failed> {
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
     let mut files: Vec<PathBuf> =

@@ -1,4 +1,4 @@
-//! Replays one file: a namespace of its own, the steps in order, the clean-up.
+//! Replays one recording: creates a namespace for it, runs its steps in order, and cleans up.
 
 use std::path::Path;
 use std::time::Duration;
@@ -17,7 +17,7 @@ use super::rules::shape::shape;
 use super::rules::variables::Variables;
 use super::socket;
 
-/// Poll interval of wait conditions; the recordings have no watch for them.
+/// The interval at which a step polls until its conditions hold.
 const POLL: Duration = Duration::from_millis(100);
 const NAMESPACE_READY: Duration = Duration::from_secs(60);
 const KEPT_HEADERS: [&str; 4] = ["Warning", "Retry-After", "Location", "Allow"];

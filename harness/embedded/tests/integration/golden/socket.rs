@@ -17,8 +17,8 @@ use tokio_tungstenite::tungstenite::protocol::Role;
 
 use super::client::Client;
 
-/// What came back, in the form in which it was recorded: `status`, `protocol`, `stdout`, `stderr`, `error` and `close`,
-/// or `status` and `body` when the server refused.
+/// Runs the command, and returns the result in the format of the recordings: an object with `status`, `protocol`,
+/// `stdout`, `stderr`, `error` and `close`. If the server refuses the upgrade, the object has only `status` and `body`.
 pub async fn run(client: &Client, path: &str, protocols: &str, stdin: Option<&str>) -> Result<Value, Failed> {
     let host = client.address.split(':').next().unwrap_or_default().to_owned();
     let tcp = TcpStream::connect(&client.address).await?;
@@ -76,7 +76,7 @@ pub async fn run(client: &Client, path: &str, protocols: &str, stdin: Option<&st
     }))
 }
 
-/// JSON where it is an object, else the text.
+/// Parses the text if it is a JSON object, and otherwise returns it as a string.
 fn parse(text: String) -> Value {
     if text.starts_with('{') { serde_json::from_str(&text).unwrap_or(Value::String(text)) } else { text.into() }
 }

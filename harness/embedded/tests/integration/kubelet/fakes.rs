@@ -35,8 +35,9 @@ pub const POD_ADDRESS: [u8; 4] = [10, 244, 1, 2];
 /// How long a test waits for what is bound to happen.
 const DEADLINE: Duration = Duration::from_secs(20);
 
-/// A runtime whose containers follow their arguments: `exit N` exits immediately, `refuse` cannot be started,
-/// `stubborn` ignores SIGTERM; anything else runs until it is signalled. Commands do the same.
+/// A fake runtime in which a container's arguments decide its behaviour: `exit N` exits immediately, `refuse` cannot be
+/// started, `stubborn` ignores SIGTERM, and anything else runs until it is signalled. An exec of `exit N` exits
+/// immediately too, and any other exec hangs.
 #[derive(Default)]
 pub struct FakeRuntime {
     containers: Mutex<HashMap<String, watch::Sender<Option<Exit>>>>,
@@ -59,7 +60,8 @@ impl FakeRuntime {
     }
 }
 
-/// The container's name: ids are `<uid>-<name>-<run>`.
+/// Returns `<name>-<run>` from a container id of the form `<uid>-<name>-<run>`. `<run>` counts the container's
+/// restarts.
 fn name_and_run(id: &str) -> &str {
     &id["uid-00000000-".len()..]
 }
@@ -173,7 +175,7 @@ impl PodNetwork for FakeNetwork {
     }
 }
 
-/// A node that runs pods of a store.
+/// A node that gets its pods from an in-memory store instead of an API server.
 pub struct TestNode {
     pub store: Arc<Store>,
     pub runtime: Arc<FakeRuntime>,
@@ -231,7 +233,7 @@ impl TestNode {
         self.store.add(&PODS, "ns", pod);
     }
 
-    /// Asks for the pod's graceful deletion, as the API server notes it.
+    /// Marks the pod for graceful deletion, by setting the fields that the API server would set.
     pub fn delete(&self, grace: i64) {
         self.store.edit(&PODS, "ns", "p", |pod| {
             let ends = chrono::Utc::now() + chrono::Duration::seconds(grace);
@@ -281,7 +283,7 @@ impl TestNode {
         of_reason.map(|event| object::int_at(event, "/count").unwrap_or(1)).sum()
     }
 
-    /// The message of the first event of this reason, as soon as there is one.
+    /// Waits for an event with this reason, and returns its message.
     pub async fn event(&self, reason: &str) -> String {
         let mut watcher = self.store.watch(&[CORE_EVENTS]);
         let waiting = async {
@@ -302,7 +304,7 @@ impl TestNode {
     }
 }
 
-/// `status.containerStatuses[0]` and a pointer below it.
+/// Returns the string at `pointer` within the pod's `status.containerStatuses[0]`.
 pub fn container_status_field<'a>(pod: &'a Value, pointer: &str) -> &'a str {
     object::str_at(&pod["status"]["containerStatuses"][0], pointer)
 }

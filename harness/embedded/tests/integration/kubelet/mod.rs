@@ -1,4 +1,4 @@
-//! Tests of the kubelet against a store, with a fake runtime and network.
+//! Tests of the kubelet against an in-memory store of API objects, with a fake runtime and network.
 
 mod fakes;
 mod nodes;

@@ -73,7 +73,7 @@ pub fn pvc(node: &TestNode, access_mode: &str) -> PathBuf {
     path
 }
 
-/// Has the pod's container use that PVC.
+/// Mounts the PVC `data` at `/data` in the pod's container.
 pub fn mount_pvc(spec: &mut Value) {
     spec["volumes"] = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
     spec["containers"][0]["volumeMounts"] = json!([{"name": "data", "mountPath": "/data"}]);

@@ -34,7 +34,7 @@ async fn greet(pod: &PodAttachment, name: &'static str) {
     });
 }
 
-/// A server's reply to a pod; the error's kind when it cannot be reached.
+/// Connects from `pod` to a server, and returns the server's reply or the kind of the error.
 async fn ask(cluster: &Cluster, pod: &str, to: impl Into<SocketAddr>) -> Result<String, std::io::ErrorKind> {
     let to = to.into();
     let dial =
@@ -141,7 +141,8 @@ async fn an_update_of_service_rules_that_was_held_up_is_recorded_as_late() {
     cluster.serve("web", WEB, &[one.address]);
     eventually(&cluster, web, Result::is_ok).await;
     let start = Instant::now();
-    // Retry, because the network does not see the change before the stall if it is still loading the previous update.
+    // The network must notice the changed endpoints before the thread is blocked. It misses them if it is still loading
+    // the previous update, so retry.
     for (name, pod) in [("two", &two), ("one", &one)].into_iter().cycle() {
         cluster.set_endpoints("web", &[pod.address]);
         tokio::task::yield_now().await;
@@ -190,7 +191,8 @@ async fn dns_answers_pods_through_its_service() {
     let pod = cluster.attach("client", node(1)).await.unwrap();
     let web = cluster.attach("web", node(2)).await.unwrap();
     cluster.serve("dns", DNS_SERVICE, &[DNS_SERVER]);
-    // TCP first: a refused connection shows that the rules are not loaded yet, whereas a datagram would be lost.
+    // Wait over TCP until the Service's rules are loaded. Until then a connection fails at once, whereas a UDP query
+    // would be lost silently.
     let start = Instant::now();
     while cluster.network.connect_from("client", (DNS_SERVICE, 80).into()).await.is_err() {
         assert!(start.elapsed() < DEADLINE, "DNS cannot be reached over TCP");

@@ -21,7 +21,7 @@ fn partition(from: Party, to: Party) -> TrafficFault {
     TrafficFault { from: vec![from], to: vec![to], both_ways: true, ports: vec![], effect: Effect::Partition }
 }
 
-/// Two servers on different nodes and a client beside one of them.
+/// Attaches the pods `a` and `client` to node 1 and `b` to node 2, and starts echo servers in all three.
 async fn three(cluster: &Cluster) -> [PodAttachment; 3] {
     let mut pods = Vec::new();
     for (name, on) in [("a", 1), ("b", 2), ("client", 1)] {
@@ -87,7 +87,7 @@ async fn a_connection_that_a_service_sent_to_a_lost_pod_stays_with_it() {
     }
     cluster.set_endpoints("web", &[a.address]);
     until_open(&client).await;
-    // The client's SYN is sent again after one and three seconds at the latest.
+    // The client retransmits its SYN within three seconds, so four seconds show whether it would reach `a` instead.
     assert!(tokio::time::timeout(Duration::from_secs(4), early).await.is_err(), "it went to another pod");
     cluster.stop().await;
 }

@@ -139,7 +139,7 @@ async fn a_pod_that_starts_is_never_briefly_open() {
         let uid = format!("db-{n}");
         let labels = json!({"app": "db"});
         let pod = json!({"metadata": {"namespace": "ns", "name": uid, "uid": uid, "labels": labels}});
-        // The client connects from before the pod exists until after it serves.
+        // The client starts connecting before the pod exists, and keeps trying until after the pod has begun to listen.
         let to = SocketAddr::from((Ipv4Addr::new(10, 244, 2, n), 80));
         let knock = tokio::spawn({
             let client = client.clone();
@@ -148,7 +148,8 @@ async fn a_pod_that_starts_is_never_briefly_open() {
                 while Instant::now() < until {
                     let namespace = embedded_network::netns::NetNs::open(&client.netns).unwrap();
                     let short = tokio::time::timeout(Duration::from_millis(20), namespace.connect(to));
-                    // Before there is a pod there is no route; answers of any kind from the pod are wrong.
+                    // Other errors are expected, since there is no route until the pod exists. Any answer from the pod,
+                    // even a refusal, means that the policy was not enforced.
                     match short.await {
                         Ok(Ok(_)) => return Err("it is open"),
                         Ok(Err(error)) if error.source.kind() == std::io::ErrorKind::ConnectionRefused => {
@@ -170,7 +171,7 @@ async fn a_pod_that_starts_is_never_briefly_open() {
     cluster.stop().await;
 }
 
-/// Waits until a stream of datagrams is answered or not answered any more.
+/// Sends datagrams until one is answered or, if `answered` is false, until one goes unanswered.
 async fn until_answered(from: &PodAttachment, to: SocketAddr, answered: bool) {
     let start = Instant::now();
     while (udp(from, to, Duration::from_millis(20)).await == ProbeResult::Open) != answered {
@@ -274,7 +275,7 @@ async fn policies_see_the_pods_behind_services_and_dns_as_a_pod() {
         spec(json!([{"to": [to_dns], "ports": [{"port": 53}, {"port": 53, "protocol": "UDP"}]}])),
     ));
     cluster.settled("a").await;
-    // Over TCP: a listener that is open shows that DNS was reached.
+    // Use TCP, where an accepted connection shows that the DNS server was reached.
     assert_eq!(tcp(&client, (DNS_SERVICE, 80).into(), ALLOWED).await, ProbeResult::Open);
     assert_eq!(tcp(&client, (server.address, 53).into(), DENIED).await, ProbeResult::Timeout);
     assert_eq!(tcp(&client, (OUTSIDE, 80).into(), DENIED).await, ProbeResult::Timeout);
@@ -285,8 +286,8 @@ async fn policies_see_the_pods_behind_services_and_dns_as_a_pod() {
     assert_eq!(tcp(&client, (OUTSIDE, 443).into(), ALLOWED).await, ProbeResult::Open);
     assert_eq!(udp(&client, (OUTSIDE, 53).into(), ALLOWED).await, ProbeResult::Open);
     assert_eq!(tcp(&client, (METADATA, 80).into(), DENIED).await, ProbeResult::Timeout);
-    // The client is one of the Service's endpoints: it reaches itself regardless of policies, but not the other one.
-    // The timeout is longer, since some of these connections must open also on a busy machine.
+    // The client is one of the Service's endpoints: it reaches itself regardless of policies, but cannot reach
+    // `server`. The timeout is longer than `DENIED`, so that the connections to itself open even on a busy machine.
     let mut own = JoinSet::new();
     for _ in 0..40 {
         let client = Arc::new(client.clone());

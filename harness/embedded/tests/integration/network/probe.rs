@@ -54,7 +54,7 @@ pub async fn tcp(from: &PodAttachment, to: SocketAddr, within: Duration) -> Prob
     timeout(within, talk).await.unwrap_or(ProbeResult::Timeout)
 }
 
-/// A datagram and its answer, repeated since datagrams may be lost.
+/// Sends a datagram and waits for the answer. Sends it again every 100 ms, since datagrams may be lost.
 pub async fn udp(from: &PodAttachment, to: SocketAddr, within: Duration) -> ProbeResult {
     let namespace = NetNs::open(&from.netns).unwrap();
     let socket = namespace.bind_udp((Ipv4Addr::UNSPECIFIED, 0).into()).await.unwrap();

@@ -101,7 +101,8 @@ fn policy(spec: Value) -> Value {
     json!({"metadata": {"namespace": "one", "name": "p"}, "spec": spec})
 }
 
-/// The rules of the policy's only chain. Sets and chains are named by their content, which is left out.
+/// Extracts the rules of the policy's only chain from nftables text. The names of sets have a suffix that depends on
+/// their content, which is removed here.
 fn chain(text: &str) -> Vec<String> {
     let chain = text.lines().skip_while(|line| !line.contains("chain ingress-") && !line.contains("chain egress-"));
     let rules = chain.skip(1).take_while(|line| line.trim() != "}").map(|line| line.trim().to_owned());

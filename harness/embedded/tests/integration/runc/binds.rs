@@ -1,4 +1,4 @@
-//! Files of volumes, mounted at paths that no pod can change.
+//! Tests the bind mounts that pin a volume's files to a path which no pod can redirect, for example with a symlink.
 
 use std::fs::{self, File};
 use std::os::fd::OwnedFd;

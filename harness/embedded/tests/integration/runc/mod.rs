@@ -417,7 +417,8 @@ async fn postgresql_creates_its_database_on_first_start_as_any_user() {
 async fn a_starting_command_has_nothing_that_its_container_could_read() {
     let dir = tempfile::tempdir().unwrap();
     let runtime = runtime(dir.path());
-    // The secret is only in the memory of this process and of the reader, which skips itself.
+    // Only this test process and the reader know the secret, and the reader does not search its own memory. If the
+    // reader finds the secret, it has read a command that was forked from this process.
     let secret =
         format!("secret-{}", std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap().as_nanos());
     let mut config = container(dir.path(), "reader", "");

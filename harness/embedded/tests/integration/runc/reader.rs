@@ -8,10 +8,10 @@ use std::os::unix::fs::FileExt;
 /// The argument that makes this program the reader; the next one is what it looks for.
 pub const ARGUMENT: &str = "read-others";
 
-/// The reader's exit code if it did not find the secret, and was denied access to enough starting commands.
+/// The reader's exit code if it has not found the secret, and was denied access to the memory of [`ENOUGH`] processes.
 pub const REFUSED: i32 = 42;
 
-/// How many commands must have denied access before the reader stops.
+/// The reader stops once it has been denied access to the memory of this many processes.
 const ENOUGH: usize = 5;
 
 /// Runs this process as the reader if it was started as one; returns otherwise.
@@ -41,7 +41,8 @@ fn is_found(secret: &[u8]) -> bool {
     false
 }
 
-/// Whether the process's memory contains `secret`. Copies it first: the process may call exec at any moment.
+/// Whether the process's memory contains `secret`. The memory is copied before it is searched, because the process may
+/// call exec at any moment.
 fn holds(process: u32, memory: &File, secret: &[u8]) -> bool {
     let maps = fs::read_to_string(format!("/proc/{process}/maps")).unwrap_or_default();
     let writable = maps.lines().filter(|line| line.contains(" rw"));

@@ -13,7 +13,8 @@ use super::{DEADLINE, container, ended, runtime};
 
 #[tokio::main(flavor = "current_thread")]
 async fn only_what_is_synced_outlives_the_loss_of_power() {
-    // The script prints once everything is written. Calls that the seccomp profile denies stay denied.
+    // The script prints `refused` once it has written everything. That word also shows that the seccomp profile still
+    // denies `unshare` while syncs are being observed.
     let script = "cd /data; echo one > file; sync file; echo two >> file; echo three > other; \
                   echo new > next; mv -f next replaced; echo more >> replaced; echo moved > next; mv next moved; \
                   unshare --user true 2>/dev/null || echo refused; exec sleep 1000";

@@ -16,9 +16,9 @@ pub struct Client {
 }
 
 impl Client {
-    /// Trusts and presents what the kubeconfig says.
+    /// Creates a client with the CA and the credentials of the kubeconfig.
     pub async fn new(kubeconfig: &Path) -> Result<Self> {
-        // The first call decides; later ones find it done.
+        // Fails only if a crypto provider is installed already.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let kubeconfig = Kubeconfig::read_from(kubeconfig)?;
         let config = kube::Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;

@@ -69,7 +69,7 @@ impl Host {
             network: [
                 stdout_of(&["ip", "-o", "address"]),
                 stdout_of(&["ip", "route", "show", "table", "all"]),
-                // Without counters: others may have traffic.
+                // `--stateless` omits packet counters, which unrelated traffic on the host would change.
                 stdout_of(&["nft", "--stateless", "list", "ruleset"]),
                 fs::read_to_string("/proc/sys/net/ipv4/ip_forward").unwrap_or_default(),
             ],
@@ -93,7 +93,8 @@ impl Host {
     }
 }
 
-/// Processes that have mounts below `directory`, with all that share their PID namespace or have them as ancestors.
+/// Returns the processes that have mounts below `directory`, and all processes that share a PID namespace with one of
+/// them.
 fn processes(directory: &str) -> BTreeSet<i32> {
     let all: Vec<i32> = fs::read_dir("/proc")
         .into_iter()

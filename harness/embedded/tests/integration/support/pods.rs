@@ -1,4 +1,4 @@
-//! Pods for a cluster that is to be ended while they run.
+//! Starts pods for tests: long-running pods that keep a cluster busy, and pods that run one script.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -12,7 +12,7 @@ use crate::support::client::Client;
 
 const PATH: &str = "/api/v1/namespaces/default/pods";
 
-/// Creates a pod of each kind and waits until they all run.
+/// Creates one pod for each of `kinds`, which are `pause` or `redis`, and waits until all of them run.
 pub async fn run(kubeconfig: &Path, kinds: &[&str]) -> Result<(), Failed> {
     let client = Client::new(kubeconfig).await?;
     let mut events = client.watch(PATH).await?;

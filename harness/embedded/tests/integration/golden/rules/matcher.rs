@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use regex::Regex;
 use serde_json::Value;
 
-/// Placeholders and the form of what they stand for.
+/// The kinds of placeholders, such as `<uid>`, each with the regular expression for its values.
 const KINDS: [(&str, &str); 18] = [
     ("uid", "[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}"),
     ("hash", "[a-z0-9]{1,12}"),
@@ -30,10 +30,10 @@ const KINDS: [(&str, &str); 18] = [
 const FILE_WIDE: [&str; 3] = ["uid", "hash", "suffix"];
 /// For these kinds, a placeholder must match the same value within one object.
 const OBJECT_WIDE: [&str; 1] = ["ip"];
-/// Lists whose order is not part of the contract.
+/// The names of lists whose order Kubernetes does not guarantee.
 const UNORDERED: [&str; 3] = ["conditions", "endpoints", "hostIPs"];
 
-/// What placeholders were found to stand for, by kind and number.
+/// The value that each placeholder has matched, keyed by the placeholder's kind and number, as in `<uid:2>`.
 type Bindings = BTreeMap<(String, String), String>;
 
 /// Compares the answers of one file, remembering what its placeholders stand for.
@@ -54,10 +54,10 @@ impl Matcher {
         self.compare(wanted, found, "", &mut Bindings::new())
     }
 
-    /// Compares watch events: all of them in order, or, for a subsequence, the expected ones in order among others.
+    /// Compares watch events in order. With `subsequence`, other events may occur between the expected ones.
     ///
-    /// In a subsequence, repeated events need not occur as often as in the recording. How often an object is modified
-    /// without a change in the compared fields depends on how many changes a controller sees at once.
+    /// With `subsequence`, a MODIFIED event that equals an earlier expected event may also be missing. The number of
+    /// such events varies between runs, because it depends on how many changes a controller sees at once.
     pub fn events(&mut self, wanted: &[Value], found: &[Value], subsequence: bool) -> Vec<String> {
         if !subsequence {
             return self.lists(wanted, found, "/events", &mut Bindings::new(), false, true);
@@ -101,8 +101,8 @@ impl Matcher {
         }
     }
 
-    /// Compares element by element; where the order is free, each with its best match. With `own_objects`, each element
-    /// has its own placeholder bindings.
+    /// Compares two lists element by element. With `free`, the order does not matter, and each expected element is
+    /// compared with its best match. With `own_objects`, each element has its own placeholder bindings.
     fn lists(
         &mut self,
         wanted: &[Value],

@@ -31,7 +31,7 @@ pub fn resolve(value: &Value, pointer: &str) -> Option<Value> {
     Some(at)
 }
 
-/// Whether a segment means this element of a list.
+/// Whether a pointer's segment, such as `0` or `[type=Ready]`, selects this element of a list.
 pub fn selects(segment: &str, index: usize, element: &Value) -> bool {
     match segment.strip_prefix('[').and_then(|inner| inner.strip_suffix(']')) {
         Some(inner) => {
@@ -69,11 +69,12 @@ pub fn visit(value: &mut Value, segments: &[String], edit: &mut dyn FnMut(&mut V
     }
 }
 
-/// Whether a condition holds of an answer: `<pointer> ==|!=|>=|<= <json>`, `<pointer> exists|absent`; `code` in place
-/// of the pointer is the HTTP status. Fails if the condition cannot be parsed.
+/// Evaluates a condition on a response. A condition has the form `<pointer> ==|!=|>=|<= <json>` or
+/// `<pointer> exists|absent`. The word `code` in place of the pointer means the HTTP status. Fails if the condition
+/// cannot be parsed.
 pub fn holds(condition: &str, status: u16, body: &Value) -> Result<bool, String> {
     let malformed = || format!("{condition:?} is no condition");
-    // Values of `[k=v]` may hold spaces, so the operator is the first one found as a word.
+    // A pointer may contain spaces inside `[k=v]`, so search for the first operator instead of splitting at spaces.
     let operators = [" == ", " != ", " >= ", " <= ", " exists", " absent"];
     let found = operators.iter().filter_map(|operator| Some((condition.find(operator)?, *operator))).min();
     let (at, operator) = found.ok_or_else(malformed)?;

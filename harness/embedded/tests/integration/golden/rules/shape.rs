@@ -1,4 +1,4 @@
-//! Cuts an answer down to what was recorded of it.
+//! Reduces a response to the fields that the recording has.
 
 use serde_json::{Map, Value, json};
 

@@ -9,7 +9,8 @@ use serde_json::Value;
 pub struct Variables {
     values: BTreeMap<String, String>,
     namespace: String,
-    /// Node names with the variable that stands for each, where the file names nodes.
+    /// For each node, a pattern that matches its name, and its variable. Empty unless the recording refers to specific
+    /// nodes.
     nodes: Vec<(Regex, String)>,
     name: Regex,
 }
@@ -35,7 +36,7 @@ impl Variables {
         self.values.insert(name.to_owned(), value);
     }
 
-    /// Puts values in place of the names; unknown names stay.
+    /// Replaces each `{name}` in the text with the variable's value. Unknown names are left unchanged.
     pub fn fill(&self, text: &str) -> String {
         let value = |found: &Captures<'_>| self.values.get(&found[1]).cloned().unwrap_or_else(|| found[0].to_owned());
         self.name.replace_all(text, value).into_owned()
@@ -45,7 +46,8 @@ impl Variables {
         map_texts(value, &|text| self.fill(text))
     }
 
-    /// Puts names in place of the namespace and, where the file names nodes, of the nodes.
+    /// Replaces the namespace's name with `{ns}`. If the recording refers to specific nodes, also replaces their names
+    /// with `{node1}`, `{node2}` and so on.
     pub fn strip(&self, value: &Value) -> Value {
         map_texts(value, &|text| {
             let mut text = text.replace(&self.namespace, "{ns}");

@@ -8,7 +8,7 @@ use std::net::Ipv4Addr;
 
 use serde_json::Value;
 
-/// A cluster as tests make it.
+/// The namespaces, pods and policies of a test cluster.
 #[derive(Clone, Debug)]
 pub struct World {
     pub namespaces: BTreeMap<String, Value>,
