@@ -40,7 +40,7 @@ pub fn now_ms() -> u64 {
     now_us() / 1000
 }
 
-/// Microseconds since 1970, the clock of histories.
+/// Returns the current time in microseconds since 1970. Client histories use the same clock and unit.
 pub fn now_us() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     micros(since)
@@ -106,7 +106,7 @@ fn consume(
     problems
 }
 
-/// The redacted record, or a note in its place if the result cannot be deserialized.
+/// Redacts a record. If the redacted form is no longer a valid event, returns a note that says so instead.
 fn redacted(record: Record, redactor: &Redactor) -> Record {
     redactor.record(&record).unwrap_or_else(|error| {
         let text = format!("an event is left out, since it could not be redacted: {error}");

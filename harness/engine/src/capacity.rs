@@ -1,9 +1,9 @@
 //! Measures the load of this machine during a run, to decide how many clusters can run at once.
 //!
-//! Scenarios mostly wait, but the CPU use of a cluster depends on the deployment: from a tenth of a processor to two. A
-//! run therefore begins with one worker, adds a worker whenever the measured load leaves room for another, and pauses
-//! one when the processors are saturated. If saturation makes a scenario inconclusive, the rest of the run uses one
-//! worker less.
+//! Scenarios mostly wait, but the CPU use of a cluster depends on the deployment: from a tenth of a processor to two.
+//! Each *worker* runs scenarios on a cluster of its own. A run begins with one worker, adds a worker whenever the
+//! measured load leaves room for another, and pauses one when the processors are saturated. If saturation makes a
+//! scenario inconclusive, the rest of the run uses one worker less.
 
 use crate::options::Schedule;
 use parking_lot::Mutex;
@@ -32,7 +32,7 @@ const USUAL_SAMPLES: usize = 30;
 /// The memory to leave free, in bytes.
 const SPARE_BYTES: u64 = 1 << 30;
 
-/// A control plane keeps two processors busy for the seconds that it takes to start.
+/// The number of processors that a control plane keeps busy during the few seconds of its start.
 const PROCESSORS_PER_LAUNCH: usize = 2;
 
 /// The load of the machine in one second.
@@ -100,8 +100,8 @@ impl Capacity {
         }
     }
 
-    /// Waits until the machine has room for another worker. The first worker waits only for the limit on the number of
-    /// workers. Returns `None` as soon as `needed` returns false.
+    /// Waits until the machine has room for another worker. The first worker ignores the load, and waits only while
+    /// `max_workers` workers are running. Returns `None` as soon as `needed` returns false.
     pub async fn admit(&self, is_first: bool, needed: impl Fn() -> bool) -> Option<Admission<'_>> {
         while needed() {
             let workers = self.workers.load(Ordering::Relaxed);
@@ -116,8 +116,9 @@ impl Capacity {
         None
     }
 
-    /// Whether there is a processor for one more worker besides these `workers`. An idle deployment does not show what
-    /// it needs under load, so one processor is reserved per worker until a load has been measured.
+    /// Whether the number of processors allows one more worker besides these `workers`. An idle deployment does not
+    /// show how much CPU it needs once clients write to it. Until that has been measured, there is at most one worker
+    /// per processor.
     fn has_reserve(&self, workers: usize) -> bool {
         workers < self.processors || !self.is_load_unknown.load(Ordering::Relaxed)
     }
@@ -127,7 +128,7 @@ impl Capacity {
         self.is_load_unknown.store(false, Ordering::Relaxed);
     }
 
-    /// Whether the free memory is at least twice what one worker has used so far.
+    /// Whether the free memory covers [`SPARE_BYTES`] plus twice the average that a worker has used so far.
     fn has_memory(&self, workers: usize) -> bool {
         let Some((before, now)) = self.free_bytes_before.zip(free_bytes()) else { return false };
         now >= SPARE_BYTES + 2 * before.saturating_sub(now) / workers.max(1) as u64
@@ -168,7 +169,7 @@ fn mean(samples: &[Sample], count: usize, value: impl Fn(&Sample) -> f64) -> f64
     values.iter().sum::<f64>() / values.len().max(1) as f64
 }
 
-/// Whether the load of this many workers has been measured, and leaves room for one more.
+/// Whether the latest samples were taken with exactly `workers` workers, and show enough idle CPU for one more.
 fn has_room(samples: &[Sample], workers: usize) -> bool {
     let is_measured = samples
         .last_chunk::<PRESENT_SAMPLES>()
@@ -180,7 +181,8 @@ fn has_room(samples: &[Sample], workers: usize) -> bool {
         && peak_per_worker(samples) * with_one_more <= MAX_LOAD_AT_PEAKS
 }
 
-/// The highest sustained load of one worker in the whole run. A deployment that has needed it once will need it again.
+/// The highest sustained load of one worker in the whole run. Old peaks count too, because a deployment that has needed
+/// that much CPU once will need it again.
 fn peak_per_worker(samples: &[Sample]) -> f64 {
     let load_per_worker: Vec<f64> = samples
         .iter()
@@ -199,7 +201,7 @@ fn is_crowded(samples: &[Sample]) -> bool {
         .any(|window| window.iter().all(|sample| sample.workers > 1 && sample.busy >= SATURATED_LOAD))
 }
 
-/// The kernel's count of the time of all processors.
+/// The total and the idle CPU time of all processors, from `/proc/stat`.
 #[derive(Clone, Copy)]
 struct Ticks {
     all: u64,

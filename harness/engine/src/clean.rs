@@ -1,4 +1,5 @@
-//! Cleanup after dead runs: deletes their clusters, and heals their faults in clusters that outlive them.
+//! Cleans up after dead runs, which are runs whose process is gone. Deletes their clusters, and heals their faults in
+//! the clusters that remain.
 
 use crate::directory::RunRecord;
 use crate::retained;
@@ -21,8 +22,8 @@ pub struct Cleaned {
 }
 
 /// Deletes the clusters of dead runs unless they are retained, heals the faults of dead runs in clusters that still
-/// exist, and removes the run records. Faults in a deleted cluster count as healed. Continues after errors.
-/// A record stays while its fault journal has damaged lines.
+/// exist, and removes the run records. Faults in a deleted cluster count as healed. Continues after errors. The record
+/// of a run is not removed if the run's fault journal has damaged lines.
 pub async fn clean(state_dir: &Path, provider: &dyn Provider) -> Cleaned {
     let mut cleaned = Cleaned::default();
     let records = match RunRecord::dead(state_dir) {
@@ -55,7 +56,8 @@ pub async fn clean(state_dir: &Path, provider: &dyn Provider) -> Cleaned {
     cleaned
 }
 
-/// Deletes orphaned clusters. Only for providers whose clusters are all created by runs.
+/// Deletes the clusters that belong to no live run and are not retained. Call this only for providers whose clusters
+/// are all created by runs.
 pub async fn end_orphans(state_dir: &Path, provider: &dyn Provider, cleaned: &mut Cleaned) {
     match RunRecord::alive(state_dir) {
         Ok(alive) => {

@@ -11,7 +11,8 @@ gauntlet_core::check_kinds! {
 
 /// The result of probing the inferred stores on a cluster.
 pub struct Confirmed {
-    /// The contract with only the stores that clients can use, described as they actually run.
+    /// The contract with only the stores that clients can use. Their entries describe what was found on the cluster,
+    /// and not what the manifests suggested.
     pub contract: Arc<Contract>,
     pub unusable: Vec<(Store, Unusable)>,
 }

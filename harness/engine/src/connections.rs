@@ -31,7 +31,8 @@ pub(crate) struct Connections {
 impl Connections {
     /// Initializes the graph with the calls that the workloads' configuration declares.
     pub fn new(cluster: Arc<dyn Cluster>, release: &Release, emitter: Emitter) -> Self {
-        // Use the rendered objects, because stubs have different arguments. Add the objects that operators created.
+        // Use the objects as the manifests render them, because in the deployed objects stubs have replaced the
+        // arguments that name other workloads. Add the objects that operators created.
         let created = release.deployed.get(release.objects.len()..).unwrap_or_default();
         let manifests = Manifest::rendered(&[release.system.known_objects(), created].concat());
         let graph = declared::graph(&Manifests::new(&manifests));
@@ -75,7 +76,8 @@ impl Connections {
     /// Returns the calls that may explain a failure. Call this before collecting diagnostics, because diagnostics add
     /// DNS lookups from inside pods.
     pub async fn after_scenario(&self, info: Info, has_failed: bool) -> Vec<Edge> {
-        // Gauntlet's probes from inside pods cannot be distinguished from the pods' own calls.
+        // Skip scenarios that enter pods, because Gauntlet's probes from there look like the pods' own calls. Also skip
+        // scenarios with faults, unless they have failed.
         if info.needs.contains(&Capability::EnterPods) || !(info.disturbs_nothing || has_failed) {
             return vec![];
         }

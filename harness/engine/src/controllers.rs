@@ -35,7 +35,8 @@ findings! {
 /// How long a ready controller may take to create the first object for a resource.
 const BEGINS_WITHIN: Duration = Duration::from_secs(30);
 
-/// How long to wait for Jobs and pods to complete while no new workload appears.
+/// How long to wait for Jobs and other short-lived pods to complete. The time restarts whenever the set of long-running
+/// workloads changes.
 const ENDS_WITHIN: Duration = Duration::from_secs(45);
 
 /// As `ENDS_WITHIN`, for a custom resource whose status reports work in progress.
@@ -44,13 +45,14 @@ const DONE_WITHIN: Duration = Duration::from_secs(120);
 /// Few controllers report when they are done, so they count as done after creating nothing for this long.
 const QUIET_FOR: Duration = Duration::from_secs(3);
 
-/// The interval between lists. A watch for each kind would cost more for these few seconds.
+/// The interval at which the created objects are listed again. The wait is short, so polling is cheaper than a watch
+/// for each kind.
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// How many failed attempts of a Job are tolerated, because they may be transient.
 const CHANCE_FAILURES: i32 = 2;
 
-/// How often controllers may change their set of workloads.
+/// The maximum number of times that controllers may change their set of workloads before the wait fails.
 const MAX_STEPS: usize = 50;
 
 /// Whether a release may have controllers that create objects. A controller that is replaced by a stub creates nothing.
@@ -62,8 +64,8 @@ pub(crate) fn are_expected(release: &Release) -> bool {
     !resources(release).is_empty() || controllers::find(&Manifests::new(&all)).iter().any(is_real)
 }
 
-/// The custom resources that controllers may reconcile. With a written contract, a resource is left out if its CRD is
-/// not in the manifests, because the contract then names the resource's workloads.
+/// The custom resources that controllers may reconcile. If the contract lists its prerequisites, a resource is left out
+/// if its CRD is not in the manifests, because the contract then names the resource's workloads.
 pub(crate) fn resources(release: &Release) -> Vec<Manifest> {
     let applied = Manifest::rendered(&release.objects);
     custom::active(&applied, !release.system.generates_prerequisites()).into_iter().cloned().collect()
@@ -221,8 +223,8 @@ impl Controllers<'_> {
         Start { workloads: &workloads, namespaces: &namespaces, ..self.start }.finish(progress).await
     }
 
-    /// Waits for Jobs and pods that have crashed and are being retried, even if everything else is up: a retry may fail
-    /// too.
+    /// Waits for the outcome of Jobs and pods that have crashed and are being retried. This is done even if everything
+    /// else is up, because the retry may fail too.
     async fn await_retries(
         &self,
         objects: &[Value],
@@ -248,8 +250,9 @@ impl Controllers<'_> {
         Ok(())
     }
 
-    /// Waits until the set of created workloads changes. A starting workload may depend on one that is created later,
-    /// and a workload that its controller has removed never comes up.
+    /// Waits until the set of created workloads changes. The caller then restarts its wait with the new set, because
+    /// the old wait might never end: a workload may depend on one that was created later, or its controller may have
+    /// removed it.
     async fn await_change(&self, known: &BTreeSet<WorkloadRef>) -> Result<(), Error> {
         loop {
             tokio::time::sleep(QUIET_FOR).await;

@@ -30,7 +30,8 @@ const READ_BACK: [&str; 9] = [
     "updates-kept",
 ];
 
-/// The checks of the values that were read.
+/// The names of the checks that look for wrong values, such as stale, duplicated or corrupted ones, in what clients
+/// read.
 const INTEGRITY: [&str; 8] = [
     "no-job-duplicated",
     "no-unknown-values",
@@ -42,7 +43,7 @@ const INTEGRITY: [&str; 8] = [
     "records-stay-deleted",
 ];
 
-/// An entry for each workload of the scenario's cluster.
+/// Returns what the scenario has tested, with one entry for each workload that ran on its cluster.
 pub(crate) fn of_scenario(ctx: &ResultContext, seen: &Observations) -> Vec<Coverage> {
     let rendered = Manifest::rendered(ctx.deployed_objects());
     let manifests = Manifests::new(&rendered);
@@ -191,7 +192,8 @@ impl<'a> ScenarioFacts<'a> {
         !writes && self.manifests.services(workload).next().is_some()
     }
 
-    /// What is known about the workload's data without any check; `None` if nothing suggests that it holds data.
+    /// Returns the status of the workload's data for the case that no check has examined it. Returns `None` if nothing
+    /// suggests that the workload holds data.
     fn held_data(&self, workload: &'a Workload<'a>, writers: &BTreeMap<&str, Requests>) -> Option<Data> {
         let has_pvc =
             workload.is_serving() && Container::all(self.manifests, workload).any(|container| container.has_pvc());

@@ -1,4 +1,5 @@
-//! Carries out what a scenario decides about its [trials](crate::trials).
+//! Reports or discards each of a scenario's [trials](crate::trials), as the scenario decides. A trial is one of the
+//! experiments that a scenario such as a search runs.
 
 use crate::directory::Directory;
 use crate::plan::Planned;

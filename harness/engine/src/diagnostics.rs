@@ -58,7 +58,8 @@ impl Collector {
         Self { emitter, redactor, system, directory, reported: Arc::default(), versions, confirmed }
     }
 
-    /// A copy of the collector for one cluster. Once its stores are confirmed, they are queried with their credentials.
+    /// Returns a copy of the collector for one cluster. Once `confirmed` is set, the copy queries the stores in it,
+    /// using the credentials that were found for them.
     pub(crate) fn with_stores(&self, confirmed: &Arc<OnceCell<Confirmed>>) -> Self {
         Self { confirmed: confirmed.clone(), ..self.clone() }
     }
@@ -85,7 +86,8 @@ impl Collector {
     /// Collects diagnostics and returns the number of bytes written. Missing data and other errors become notes:
     /// diagnostics never change a verdict.
     ///
-    /// Boxed, since scenarios heal faults inside their own futures, which must be `Send`.
+    /// The future is boxed so that it is known to be `Send`. Scenarios need that, because they await it when they heal
+    /// a fault.
     pub fn collect<'a>(&'a self, cluster: &'a dyn Cluster, target: Target<'a>) -> BoxFuture<'a, usize> {
         self.collected(cluster, target).boxed()
     }
@@ -123,7 +125,7 @@ impl Collector {
             self.report(directory, scenario, &problems);
             Ok(collected.bytes)
         };
-        // The stage reports the error.
+        // `stage` reports any error as an event, so the error can be dropped here.
         stages.stage(Stage::Diagnostics, directory.display().to_string(), work).await.unwrap_or(0)
     }
 
@@ -151,7 +153,7 @@ impl Collector {
     /// Removes what was collected below a directory, so that it can be collected anew.
     pub(crate) fn discard(&self, directory: &Path) {
         self.reported.lock().retain(|file| !Path::new(&file.path).starts_with(directory));
-        // Nothing may have been collected.
+        // Ignore errors: the directory does not exist if nothing was collected.
         let _ = std::fs::remove_dir_all(self.path(directory));
     }
 
@@ -170,8 +172,8 @@ impl Collector {
     }
 }
 
-/// Groups missing items into one line per reason, since many pods have images without a shell. A file in the
-/// diagnostics lists them all.
+/// Returns one line for each reason why diagnostics are missing. Many items often share a reason, such as an image
+/// without a shell. A file in the diagnostics lists every item.
 fn by_reason(problems: &[Missing]) -> Vec<String> {
     let mut groups: Vec<(&Missing, usize)> = Vec::new();
     for problem in problems {

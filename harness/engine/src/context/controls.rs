@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-/// The sets of clients that have read back all their writes, in one repetition on one version of Kubernetes.
+/// The sets of clients that have read back all their writes. Scenarios share this record only if they belong to the
+/// same repetition and use the same version of Kubernetes.
 #[derive(Default)]
 pub(crate) struct Controls(Mutex<BTreeSet<String>>);
 
@@ -18,14 +19,14 @@ impl ScenarioContext {
         self.shared_controls().0.lock().contains(clients)
     }
 
-    /// The controls that this scenario may rely on. After a fault, an earlier control may no longer describe the
-    /// system.
+    /// The controls that this scenario may rely on. There are none once this scenario has disturbed the system, because
+    /// an earlier control may then no longer hold.
     fn shared_controls(&self) -> Arc<Controls> {
         self.controls.clone().filter(|_| !self.faults.is_disturbed.load(Ordering::Relaxed)).unwrap_or_default()
     }
 
-    /// Runs `read_back`, unless it passed for these `clients` in an earlier scenario. Returns its result if it does not
-    /// pass.
+    /// Runs `read_back`, unless it passed for these `clients` in an earlier scenario. Returns the result of a read-back
+    /// that did not pass, and `None` if it passed or was skipped.
     ///
     /// # Errors
     /// Any error that `read_back` returns.

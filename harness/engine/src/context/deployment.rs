@@ -30,7 +30,7 @@ pub struct DeploymentContext {
     pub workloads: Arc<[WorkloadRef]>,
     /// The deployment's Services, as clients reach them.
     pub endpoints: Arc<[Endpoint]>,
-    /// Endpoints that get no requests, because no controller has published an address for their host.
+    /// Endpoints to which clients send no requests, because no controller has published an address for their host name.
     pub endpoints_without_address: Arc<[Endpoint]>,
     /// The release that is deployed when the plan begins.
     pub(crate) release: Arc<Release>,
@@ -43,7 +43,8 @@ pub struct DeploymentContext {
     pub(crate) view: Arc<View>,
     pub(crate) progress: Arc<dyn Progress>,
     pub(crate) connections: Arc<Connections>,
-    /// Set by the first scenario on the cluster that may use inferred stores.
+    /// The result of probing the stores that were inferred from the manifests. It is set once per cluster, by the first
+    /// scenario that may use those stores.
     pub(crate) confirmed: Arc<OnceCell<Confirmed>>,
 }
 
@@ -56,7 +57,7 @@ impl DeploymentContext {
         OverlayContract { contract: &self.contract, overlay_name, overlay }
     }
 
-    /// Whether the promise is unconfirmed, so that its results do not affect the verdict.
+    /// Whether the contract marks the promise as unconfirmed. The results of such a promise do not affect the verdict.
     pub fn is_unconfirmed(&self, promise: &str) -> bool {
         self.contract.is_unconfirmed(promise)
     }
@@ -67,7 +68,7 @@ impl DeploymentContext {
         self.confirmed.get().map_or(&[], |confirmed| &confirmed.unusable)
     }
 
-    /// The cluster, with what it can do beyond the Kubernetes API.
+    /// The cluster, for operations that the Kubernetes API does not offer.
     pub fn cluster(&self) -> &dyn Cluster {
         self.cluster.as_ref()
     }
@@ -105,8 +106,8 @@ impl DeploymentContext {
         poll_until(self.progress(), what, within, look).await
     }
 
-    /// Which workload calls which, according to the configuration and to the calls observed on this cluster during
-    /// startup and in scenarios without a fault.
+    /// Returns the graph of which workload calls which. It combines the calls that the workloads' configuration
+    /// declares with those observed on this cluster during startup and in scenarios without a fault.
     pub fn connections(&self) -> Graph {
         self.connections.graph()
     }
@@ -155,13 +156,14 @@ impl DeploymentContext {
         &self.release.system.left_out
     }
 
-    /// As [`Self::workloads`], but up to date even if the current plan has adopted the next release.
+    /// Returns the workloads of the release that is deployed now. Unlike [`Self::workloads`], the result reflects an
+    /// upgrade during the current plan.
     pub fn current_workloads(&self) -> Arc<[WorkloadRef]> {
         self.upgraded.get().map_or_else(|| self.workloads.clone(), |release| release.workloads_of_scenarios())
     }
 
-    /// The workloads of the steady state. Excludes Jobs that may still be running: they finish eventually, and a fault
-    /// may terminate them.
+    /// Returns the workloads that must be up in the steady state. Jobs that are allowed to keep running after startup
+    /// are excluded: they finish eventually, and a fault may terminate them.
     pub fn long_running_workloads(&self) -> Vec<WorkloadRef> {
         self.current_workloads().iter().filter(|workload| !workload.may_run_on).cloned().collect()
     }
@@ -171,7 +173,8 @@ impl DeploymentContext {
         &self.release.system.directory
     }
 
-    /// The file or directory of the overlay, or of the mutant that is deployed in its place.
+    /// The file or directory of the overlay. If a mutant (a copy with a deliberate defect) is deployed instead, this is
+    /// the mutant's path.
     pub fn manifests_path(&self) -> PathBuf {
         let system = &self.release.system;
         system.mutant.clone().unwrap_or_else(|| system.directory.join(&self.overlay_contract().overlay.path.value))
@@ -193,8 +196,8 @@ impl DeploymentContext {
         &self.release.created.unfinished
     }
 
-    /// The values that Gauntlet generated and that may be the cause of a problem:
-    /// see [`crate::generated::unless_generated`].
+    /// Returns the values that Gauntlet generated because the manifests lack them, such as the keys of a Secret, and
+    /// that may have caused `problem`. See [`crate::generated::unless_generated`].
     pub fn generated_values(&self, problem: &Problem, snapshot: &Snapshot) -> Vec<String> {
         self.release.system.generated_values(problem, snapshot)
     }

@@ -35,8 +35,8 @@ const JOB_FAILURES: [&str; 3] = ["BackoffLimitExceeded", "DeadlineExceeded", "Po
 const MIN_AGE: Duration = Duration::from_secs(30);
 
 impl ScenarioContext {
-    /// Checks the late workloads; call this at the end of a scenario. After [`startup::SCENARIO`], these workloads
-    /// become part of the deployed release.
+    /// Checks the late workloads; call this at the end of a scenario. If that scenario is [`startup::SCENARIO`], the
+    /// late workloads are added to the deployed release.
     ///
     /// # Errors
     /// The cluster or the harness prevents a workload from starting.
@@ -76,8 +76,9 @@ impl ScenarioContext {
         let Some(search) = &self.release.search else { return Ok(vec![]) };
         let known: Vec<String> = self.release.created.objects.iter().map(name_of).collect();
         let is_wanted = |object: &Value| {
-            // Only the startup scenario checks all created objects. Other scenarios create objects themselves through
-            // kubectl and Helm, and their faults may make a Job fail, so both are ignored there.
+            // Only the startup scenario checks all created objects. Other scenarios ignore two kinds: objects that the
+            // scenario itself may have created through kubectl or Helm, and workloads such as Jobs, which the
+            // scenario's faults may have made fail.
             let may_be_from_scenario =
                 object["metadata"]["labels"][RUN_LABEL].is_string() && !custom::has_custom_owner(object);
             let is_judged =
@@ -99,8 +100,9 @@ impl ScenarioContext {
         Ok(Box::pin(controllers.finish(self.progress())).await?.objects)
     }
 
-    /// Finds Jobs that a controller deleted as soon as they failed, which only Events still show. After a fault, such
-    /// Events prove nothing.
+    /// Fails a check for each Job that failed and was then deleted by its controller, so that only Events still show
+    /// it. This is done only in the startup scenario of a new cluster, because later a fault could have made the Job
+    /// fail.
     async fn check_deleted_jobs(&self) -> Result<(), Error> {
         if self.info.name != startup::SCENARIO || self.release.search.is_none() || self.earlier_runs > 0 {
             return Ok(());
@@ -155,7 +157,8 @@ impl ScenarioContext {
             pods => Ok(pods),
         };
         let what = format!("{} to stay ready", workload.name);
-        // A timeout means that nothing failed, even if the node's clock makes the containers look younger.
+        // Treat a timeout as success: nothing has failed for `MIN_AGE`, even if the node's clock still makes the
+        // containers look younger than that.
         let pods = self.view().wait_for(&what, MIN_AGE, self.progress(), is_decided).await.unwrap_or_default();
         let check = self.check(STAYS_READY, built_in_check::STAYS_READY.id).when(Situation::NoFault);
         let check = check.about(Subject::workload(&workload.name));

@@ -3,7 +3,7 @@
 //!
 //! 1. [`DeploymentContext`] reads the contract, the releases and the cluster.
 //! 2. [`ResultContext`] also records results and notes.
-//! 3. [`InspectionContext`] also names Gauntlet's own pods, and knows what was noticed in the background.
+//! 3. [`InspectionContext`] also provides names for Gauntlet's own pods, and the observations of background checks.
 //! 4. [`ScenarioContext`] also injects faults and rolls out releases.
 //!
 //! These modules add methods to [`ScenarioContext`]:
@@ -43,14 +43,15 @@ pub struct ScenarioContext {
     pub(crate) provider: Arc<dyn Provider>,
     /// The outcome of the last rollout, kept until it is checked.
     pub(crate) rolled_out: Arc<Mutex<Option<Result<Release, StartupFailure>>>>,
-    /// The shared controls; `None` if this scenario's cluster differs from the clusters of other scenarios.
+    /// Records which clients have passed their fault-free read-back in other scenarios. `None` if this scenario's
+    /// cluster differs from the clusters of those scenarios.
     pub(crate) controls: Option<Arc<controls::Controls>>,
     /// Whether the command line sets the number of nodes.
     pub has_given_nodes: bool,
     /// Whether the user selected this scenario with `--only`. If not, the scenario may run in a short form.
     pub is_selected: bool,
-    /// Whether `--only` has the scenario's full name, and not just a part of it. Only the full name permits effects
-    /// outside of the cluster.
+    /// Whether `--only` has the scenario's full name, and not just a part of it. A scenario may affect anything outside
+    /// of the cluster only if the user gave its full name.
     pub is_named: bool,
 }
 
@@ -63,7 +64,8 @@ impl Deref for ScenarioContext {
 }
 
 impl ScenarioContext {
-    /// A copy of the context for the plan with this number, which begins undisturbed.
+    /// Returns a copy of the context for the scenario's plan with the index `subject`. In the copy, the system counts
+    /// as undisturbed and no faults have been injected.
     pub(crate) fn for_subject(&self, subject: usize) -> Self {
         let mut ctx = self.clone();
         ctx.deployed_mut().release = self.deployed_release().clone();
@@ -101,14 +103,15 @@ impl ScenarioContext {
         &self.fault_context
     }
 
-    /// Reports an action on the system that is not a fault.
+    /// Reports an action that changes the system but is not a fault. The system then counts as disturbed.
     pub fn action(&self, action: &Action) {
         self.faults.is_disturbed.store(true, Ordering::Relaxed);
         self.progress().acted(action);
     }
 
-    /// Flushes to disk what the setup and earlier scenarios have written, so that no result depends on how recent those
-    /// writes are. The engine calls this before each subject, unless the scenario needs a freshly started deployment.
+    /// Flushes to disk what the setup and earlier scenarios have written, so that a power loss in this scenario cannot
+    /// lose those writes. The engine calls this before each plan of a scenario, unless the scenario needs a freshly
+    /// started deployment.
     ///
     /// # Errors
     /// The cluster does not answer.

@@ -58,7 +58,8 @@ impl ScenarioContext {
     }
 
     /// The objects of a release that the API would refuse. Objects of charts are not checked, because a Helm hook may
-    /// first remove the obstacle. Argo CD hooks that are recreated are not checked either, because they update nothing.
+    /// first delete an object that cannot be updated. Argo CD hooks that are recreated on each sync are not checked
+    /// either, because they are never updated in place.
     ///
     /// # Errors
     /// The API does not answer.
@@ -92,14 +93,15 @@ impl ScenarioContext {
             .any(|deployed| (&deployed.name, deployed.namespace()) == (&chart.name, chart.namespace()))
     }
 
-    /// The fault that rolls out a release, which may be the deployed one, phase by phase. Charts go through
-    /// `helm upgrade`; other objects are applied together with the objects in `extra_objects`. [`Self::check_release`]
-    /// records the outcome.
+    /// Returns a fault that rolls out `release` phase by phase. `release` may be the one that is already deployed.
+    /// Charts go through `helm upgrade`; other objects are applied together with the objects in `extra_objects`.
+    /// [`Self::check_release`] records the outcome.
     pub fn upgrade_to(&self, release: &Arc<Release>, extra_objects: Vec<Value>) -> Upgrade {
         self.rollout(release, Step::Upgrade, extra_objects)
     }
 
-    /// As [`Self::upgrade_to`], for `helm rollback` to the deployed release after one upgrade.
+    /// As [`Self::upgrade_to`], but the fault runs `helm rollback`, to undo one upgrade and return to the deployed
+    /// release.
     pub fn helm_rollback(&self) -> Upgrade {
         self.rollout(self.deployed_release(), Step::Rollback, vec![])
     }
@@ -200,7 +202,8 @@ impl ScenarioContext {
         Ok(())
     }
 
-    /// Records why a Helm command or a rollout did not succeed. A failure is saved as the result of its step.
+    /// Records why a Helm command or a rollout did not succeed. A failed result is also saved as a check input, so that
+    /// `gauntlet check` can reproduce it.
     fn record_failed_step(&self, result: CheckResult) {
         if result.is_failed() {
             self.judge(&Default::default(), &StepResult::new(result.check.clone(), Some(result.finding.clone())));

@@ -24,7 +24,7 @@ const SECOND_US: u64 = 1_000_000;
 /// A kubelet's longest back-off.
 const MAX_BACK_OFF_US: u64 = 300 * SECOND_US;
 
-/// One run of a container that has exited and is waiting to be restarted.
+/// A container that has exited and is waiting to be restarted, with the start and end of its last execution.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Exit {
     /// The [`workload_key`] of the container's workload.
@@ -35,8 +35,10 @@ struct Exit {
 }
 
 impl Exit {
-    /// How much of the `waited` window is back-off that remained after the end of the fault that made the container
-    /// exit. `hindrances` are the time windows in which a fault can explain such an exit.
+    /// Returns how much of the back-off `waited` does not count against the recovery. If a fault explains the exit,
+    /// that is the part after the fault's end, and otherwise nothing. A fault explains the exit if one of the
+    /// `hindrances`, the windows in which faults could make this container exit, overlaps the container's last
+    /// execution.
     fn tolerated_us(&self, waited: TimeWindow, hindrances: &[TimeWindow]) -> u64 {
         // Timestamps in the API have a resolution of one second.
         let overlapping = hindrances
@@ -47,7 +49,7 @@ impl Exit {
     }
 }
 
-/// The start and the end of the container's last run, if it waits for a restart.
+/// Returns the times at which the container last started and exited, or `None` unless it is waiting for a restart.
 fn last_run(status: &ContainerStatus) -> Option<(u64, u64)> {
     let state = status.state.as_ref()?;
     let run = match state.waiting.as_ref().and_then(|waiting| waiting.reason.as_deref()) {
@@ -97,8 +99,8 @@ impl BackOffs {
 }
 
 impl InspectionContext {
-    /// Waits until `condition` holds. The limit grows by the longest back-off that has outlasted the fault that
-    /// caused it.
+    /// Waits until `condition` holds. The time limit `within` is extended if a container that a fault made exit is
+    /// still in back-off after the fault has ended. The extension is the longest such remaining back-off.
     ///
     /// # Errors
     /// The extended limit has passed.

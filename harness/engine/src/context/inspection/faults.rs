@@ -31,7 +31,7 @@ impl InspectionContext {
         self.intervals().until(now_us())
     }
 
-    /// Writes the intervals into the records of the faults.
+    /// Copies each fault's interval into that fault's record in the scenario's observations.
     pub(crate) fn record_intervals(&self) {
         let intervals = self.fault_intervals();
         self.observe(|observations| {

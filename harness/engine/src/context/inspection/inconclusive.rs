@@ -45,14 +45,15 @@ impl InspectionContext {
         }
     }
 
-    /// Changes the outcome to inconclusive if the check has failed after a minute of extreme pressure.
+    /// Changes the outcome to inconclusive if the check has failed after a minute of extreme CPU pressure on this
+    /// machine.
     pub fn unless_starved(&self, result: CheckResult) -> CheckResult {
         if result.is_failed() { self.grading.processors.unless_pods_starved(result) } else { result }
     }
 
-    /// The result for a Job that has not succeeded `within` the limit: failed, with the cause and the log. The result
-    /// is inconclusive if the Job might succeed with its real image and Secrets, or with access to hosts outside the
-    /// cluster.
+    /// Returns the result for a Job that has not succeeded `within` the limit. Normally the result is a failure, with
+    /// the cause and the Job's log. It is inconclusive if the Job might succeed with its real image and Secrets, or
+    /// with access to hosts outside the cluster.
     pub async fn judge_failed_job(&self, check: &Check, job: &WorkloadRef, within: Duration) -> CheckResult {
         let namespaces = BTreeSet::from([job.namespace.clone()]);
         let start = Start { workloads: std::slice::from_ref(job), ..self.start(&self.release, &namespaces) };

@@ -21,11 +21,12 @@ pub(crate) struct Intervals {
     faults: Vec<FaultInterval>,
     /// For each fault, the names of the pods that it may shut down gracefully.
     stoppable: Vec<BTreeSet<String>>,
-    /// The names of the pods that have been ready and are not terminating, by workload and uid.
+    /// For each workload, the pods that have been ready at some time and are not terminating, as a map from uid to
+    /// name.
     members: BTreeMap<String, BTreeMap<String, String>>,
     /// The pods of `members` that have begun to terminate.
     stops: Vec<Target>,
-    /// The workloads that were short of ready pods, with a new entry at each change.
+    /// A timeline of which workloads lacked ready pods. It gets a new entry, with the time, whenever that changes.
     shortages: Vec<(u64, Shortage)>,
 }
 
@@ -33,7 +34,8 @@ pub(crate) struct Intervals {
 struct Shortage {
     /// The workloads with fewer ready pods than replicas.
     workloads: BTreeSet<String>,
-    /// Whether one of these workloads has no ready pod. It may be in a back-off caused by a fault in another workload.
+    /// Whether one of these workloads has no ready pod at all. Then no workload counts as recovered, because a fault in
+    /// one workload may have sent the pods of another into back-off.
     is_any_down: bool,
 }
 
@@ -107,7 +109,7 @@ impl Intervals {
         self.faults.push(FaultInterval { kind: fault.kind().to_owned(), window, effective_us: at_us, targets });
     }
 
-    /// Notes that the wait for the effect of the fault with this index has ended.
+    /// Records the time at which Gauntlet stopped waiting for the fault with this `index` to take effect.
     pub fn set_effective(&mut self, index: usize, at_us: u64) {
         self.faults[index].effective_us = at_us;
     }
@@ -119,8 +121,9 @@ impl Intervals {
         fault.targets.iter_mut().for_each(|target| target.window.to_us = healing.to_us);
     }
 
-    /// The index of the fault that caused a pod to stop. This is the last fault that began before the stop. If that
-    /// fault does not shut this pod down but an overlapping earlier fault may, the earlier fault is chosen.
+    /// Returns the index of the fault that caused a pod to stop. Normally this is the last fault that began before the
+    /// stop. An earlier fault that was still active is chosen if it can stop this pod and the last one cannot: for
+    /// example, a rollout that overlaps the drain of another node.
     fn cause_of(&self, stop: &Target) -> Option<usize> {
         let last = self.faults.iter().rposition(|fault| fault.window.from_us <= stop.window.from_us)?;
         let is_cause = |index: &usize| {
@@ -180,7 +183,8 @@ impl Intervals {
         })
     }
 
-    /// The windows in which the target's workload had not recovered, in chronological order.
+    /// Returns, in chronological order, the windows in which the target's workload had fewer ready pods than replicas,
+    /// or any workload had no ready pod at all.
     fn absences(&self, target: &Target) -> impl Iterator<Item = TimeWindow> {
         let key = target.key();
         let ends = self.shortages.iter().skip(1).map(|(at_us, _)| *at_us).chain([OPEN]);
@@ -190,14 +194,14 @@ impl Intervals {
         })
     }
 
-    /// When the workload first recovered after one of its pods had stopped.
+    /// Returns the time at which the workload first recovered after one of its pods had stopped.
     fn first_return(&self, stop: &Target) -> u64 {
         let extend = |end_us, absence: TimeWindow| if absence.contains(end_us) { absence.to_us } else { end_us };
         self.absences(stop).fold(stop.window.from_us, extend)
     }
 
-    /// When the target last recovered before the next fault. An earlier recovery may be false: a pod can still be
-    /// marked ready when its node comes back.
+    /// Returns the time of the target's last recovery before the next fault. The first recovery is not used because it
+    /// may be false: when a node comes back, its pods can still be marked ready although they are not running.
     fn last_return(&self, target: &Target, effective_us: u64) -> u64 {
         let healed_us = target.window.to_us;
         let earliest_us = if target.impact.is_replacement() { effective_us } else { healed_us };

@@ -67,16 +67,16 @@ impl InspectionContext {
         ctx
     }
 
-    /// The scenario's name in a form that is valid in object names. It differs for each subject, and for each run that
-    /// reuses the cluster.
+    /// The scenario's name in a form that is valid in object names. A suffix makes it unique for each run that reuses
+    /// the cluster and for each subject of the scenario, as in `failover-r2-s3`.
     pub fn slug(&self) -> String {
         let slug = self.name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
         let slug = if self.earlier_runs == 0 { slug } else { format!("{slug}-r{}", self.earlier_runs + 1) };
         if self.subject == 0 { slug } else { format!("{slug}-s{}", self.subject + 1) }
     }
 
-    /// Picks one of `candidates` using the seed. Candidates depend on the live system, so they are reported with the
-    /// choice: another run may pick differently.
+    /// Picks one of `candidates` using the seed. A note lists the choice and all candidates, because the candidates
+    /// depend on the live system, so another run with the same seed may pick differently.
     pub fn choose<'a, T>(&self, label: &str, candidates: &'a [T], name: impl Fn(&T) -> String) -> Option<&'a T> {
         let chosen = self.seed.choose(label, candidates)?;
         let names: Vec<String> = candidates.iter().map(&name).collect();

@@ -21,7 +21,8 @@ impl InspectionContext {
         self.wait_for_steady_state(deadline).await.map_err(|late| Error::harness(late.to_string()))?
     }
 
-    /// Waits for the steady state, for callers that record the timeout as a result. The inner error names a failed Job.
+    /// Waits for the steady state, and returns a timeout as a separate error so that the caller can record it as a
+    /// result. The inner result is an error if a Job has failed, so that the steady state can never be reached.
     ///
     /// # Errors
     /// The deadline passed.

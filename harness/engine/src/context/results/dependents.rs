@@ -9,7 +9,8 @@ use gauntlet_proposal::{Dependents, OperatorAbsent};
 use kube::ResourceExt;
 
 impl ResultContext {
-    /// The workloads that depend on an absent operator, by their manifests and the calls that have been recorded.
+    /// Returns the workloads that depend on an operator which is not installed, judging by their manifests and by the
+    /// calls that have been observed.
     pub fn dependents(&self) -> Dependents {
         let absent = &self.release.system.absent_operators;
         if absent.is_empty() { Dependents::new() } else { absent.dependents_with(&self.connections()) }

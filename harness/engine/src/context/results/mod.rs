@@ -50,7 +50,7 @@ pub struct ResultContext {
     pub redactor: Redactor,
 }
 
-/// The choices of the user and the state of the machine that decide how much a result counts.
+/// The user's options and the machine's state that can change the outcome of a result when it is recorded.
 pub(crate) struct Grading {
     pub is_strict: bool,
     pub expected_failures: Arc<[ExpectedFailure]>,
@@ -68,15 +68,16 @@ impl Deref for ResultContext {
 }
 
 impl ResultContext {
-    /// Creates a check of this scenario. A built-in check is attributed to the contract's equivalent promise,
-    /// if there is one.
+    /// Creates a check of this scenario. If `promise` is the id of a built-in check, and a promise of the contract
+    /// lists that id under `builtInChecks`, the check counts for that promise instead.
     pub fn check(&self, kind: impl Into<CheckKind>, promise: &str) -> Check {
         Check::new(self.info.name, kind, self.contract.promise_of(promise))
     }
 
-    /// Records a result. Unconfirmed promises and expected failures do not affect the verdict. A stub's responses on an
-    /// undeclared port are not evaluated. A check is inconclusive if its limit was narrowly exceeded on an overloaded
-    /// machine, or while Service rules were late.
+    /// Records a result, after adjusting its outcome. Results of unconfirmed promises and expected failures do not
+    /// affect the verdict. A pass becomes a skip if a stub answered on a port that no container declares. A failure
+    /// becomes inconclusive if the limit was narrowly exceeded on an overloaded machine, or if a late update of the
+    /// Services' forwarding rules may explain it.
     pub fn record(&self, result: CheckResult) {
         let Grading { is_strict, expected_failures, processors, late_rules } = &*self.grading;
         let result = self.unless_operator_absent(result.strict(*is_strict));
@@ -95,8 +96,8 @@ impl ResultContext {
         self.observe(|observations| observations.checks.push(result));
     }
 
-    /// A finding if a check passed only because a stub answered on an undeclared port, which says nothing about the
-    /// real program.
+    /// Returns a finding if the check passed only because a stub answered on a port that no container declares. The
+    /// real program may not listen on that port.
     fn answered_by_stub(&self, result: &CheckResult) -> Option<Finding> {
         // The check that a Service always has a ready pod does not depend on which port answers.
         let depends_on_answers = result.outcome == Outcome::Passed && !result.check.is(ALWAYS_A_POD);
@@ -137,7 +138,8 @@ impl ResultContext {
         self.record(check.when(Situation::NoFault).failed(absent));
     }
 
-    /// Runs a checker on an input and records the results. The input is saved for a recheck.
+    /// Runs a checker on an input and records the results. The input is saved, so that `gauntlet check` can judge it
+    /// again.
     pub fn check_input(&self, input: impl CheckInput) -> Checked {
         self.check_histories(&ClientHistories::new(), input)
     }
@@ -156,8 +158,8 @@ impl ResultContext {
         checked
     }
 
-    /// As [`Self::check_histories`], for a caller that records the results itself, once it has ruled out an overloaded
-    /// machine as their cause.
+    /// As [`Self::check_histories`], but does not record the results. The caller records them, for example after ruling
+    /// out an overloaded machine as their cause.
     pub fn judge(&self, histories: &ClientHistories, input: &impl CheckInput) -> Checked {
         let files = input.histories().into_iter().filter_map(|client| {
             let (file, _) = histories.get(client)?;

@@ -1,4 +1,4 @@
-//! The addresses of ready pods with DNS names, over the course of a scenario.
+//! Tracks the IP address of each ready pod that has its own DNS name, such as a StatefulSet's pod, during a scenario.
 
 use crate::context::InspectionContext;
 use gauntlet_cluster::ready::is_ready;

@@ -62,7 +62,7 @@ const OUT_OF_MEMORY: &str = "OOMKilled";
 /// The observations that background checks collect while a scenario runs.
 #[derive(Clone, Default)]
 pub(crate) struct Noticed {
-    /// When the system was first in its steady state.
+    /// The time at which the scenario first found the system in its steady state.
     pub begun: Timestamp,
     /// Each workload's pods that were ready at `begun`.
     pub ready_pods: Arc<[ReadyPods]>,
@@ -187,7 +187,7 @@ impl InspectionContext {
 struct Change {
     result: CheckResult,
     namespace: String,
-    /// The affected pods, if their probes may be the cause.
+    /// The affected pods, if probes that timed out on an overloaded machine could explain the change. Otherwise empty.
     pods: BTreeSet<String>,
 }
 

@@ -74,7 +74,7 @@ fn has_failed(pod: &Pod) -> bool {
     pod.status.as_ref().is_some_and(|status| status.phase.as_deref() == Some("Failed"))
 }
 
-/// When the pod became ready, in whole seconds.
+/// Returns the last transition time of the pod's `Ready` condition, which has a resolution of one second.
 fn became_ready(pod: &Pod) -> Option<Timestamp> {
     let conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
     let ready = conditions.into_iter().find(|condition| condition.type_ == "Ready")?;

@@ -1,5 +1,6 @@
-//! Tracks the number of serving pods of each Service during a scenario. A stub starts instantly, so clients may barely
-//! notice a gap that would be long with the real program. Any time without a serving pod therefore matters.
+//! Tracks the number of serving pods of each Service during a scenario. Any time without a serving pod matters, even if
+//! clients barely notice it: a stub that replaces the real program starts instantly, and the gap would be much longer
+//! with the real program.
 
 use crate::context::InspectionContext;
 use gauntlet_cluster::ready::is_ready;
@@ -45,8 +46,8 @@ impl ServingPods {
 }
 
 impl InspectionContext {
-    /// The longest time without a serving pod for a Service; empty if there always was one, `None` if it was not
-    /// observed.
+    /// Returns the longest part of `window` in which the endpoint had no serving pod. The result is an empty window if
+    /// there was always a pod, and `None` if the endpoint was not observed.
     pub fn longest_without_pods(&self, endpoint: &Endpoint, window: TimeWindow) -> Option<TimeWindow> {
         let serving = self.noticed.serving_pods.lock();
         serving.longest_without(&endpoint.name, window)

@@ -1,5 +1,6 @@
-//! Detects containers that exit with an error during a fault, in pods that the fault does not target. Such a container
-//! may depend on the target, and Gauntlet cannot tell. The exit is therefore a remark and fails no check.
+//! Detects containers that exit with an error during a fault, in pods that the fault does not target. Gauntlet cannot
+//! tell whether such a container depends on the fault's target. The exit is therefore reported as a remark, and fails
+//! no check.
 
 use super::{OUT_OF_MEMORY, first_end};
 use crate::context::InspectionContext;
@@ -16,7 +17,8 @@ findings! {
 }
 
 impl InspectionContext {
-    /// Reports the first such container of each workload since the scenario began. OOM kills have their own check.
+    /// Reports, for each workload, the first container that has exited with an error in a pod that no fault targeted.
+    /// OOM kills have their own check.
     pub(crate) async fn report_untargeted_pods(&self) {
         let disturbances = self.faults.injected.lock().clone();
         if disturbances.is_empty() {

@@ -17,7 +17,7 @@ const MIN_IN_TOTAL: i32 = 3;
 const PROBE_FAILED: &str = "Unhealthy";
 const MIN_PROBE_FAILURES: usize = 3;
 
-/// Reasons that concern the cluster or have no consequences.
+/// The Event reasons that are ignored, because they are harmless or concern the cluster rather than the deployment.
 const IGNORED_REASONS: [&str; 4] =
     ["DNSConfigForming", "MissingClusterDNS", "FailedToRetrieveImagePullSecret", "FailedToUpdateEndpointSlices"];
 
@@ -52,14 +52,16 @@ impl Warning {
     }
 }
 
-/// Whether a readiness or a startup probe has failed. Such failures are judged by their effect, a pod that is not
-/// ready: a deployment may tolerate them on purpose, with a `failureThreshold` that outlasts an election.
+/// Whether a readiness or a startup probe has failed. Such Events are ignored, and other checks notice if the pod
+/// becomes unready. A deployment may tolerate failed probes on purpose, for example with a `failureThreshold` that
+/// outlasts a leader election.
 fn is_readiness_failure(event: &Event) -> bool {
     let is_liveness_failure = event.message.as_deref().is_some_and(|message| message.contains("Liveness probe"));
     event.reason.as_deref() == Some(PROBE_FAILED) && !is_liveness_failure
 }
 
-/// Whether the text can be a `pod-template-hash`. Kubernetes maps each decimal digit of the hash to a fixed character.
+/// Whether the text can be a `pod-template-hash`. Kubernetes encodes that hash with only ten different characters, one
+/// for each decimal digit.
 fn is_template_hash(text: &str) -> bool {
     text.chars().all(|letter| "456789bcdf".contains(letter))
 }
@@ -83,7 +85,7 @@ impl Warnings {
     pub fn notice(&mut self, event: &Event, now: Timestamp) {
         let about = &event.involved_object;
         let reason = event.reason.as_deref().unwrap_or_default();
-        // Autoscalers warn until metrics are available, so they are tested under load instead.
+        // Ignore autoscalers, which always warn until metrics are available. They are tested under load instead.
         let is_judged = about.kind.as_deref() != Some("HorizontalPodAutoscaler") && !IGNORED_REASONS.contains(&reason);
         let is_judged = is_judged && !is_readiness_failure(event);
         let is_from_harness =
