@@ -23,11 +23,12 @@ findings! {
         => format!("the backup of {store} was restored; {compared}");
 }
 
-/// How long to watch the live store if the backup lacks data. If that data also shrinks in the live store, as a queue
-/// does, it may have been absent when the backup was taken, and its absence proves no defect.
+/// How long to watch the live store if the backup lacks some data. Data such as a queue shrinks by itself, so it may
+/// have been absent just when the backup was taken. If the live store shows such shrinking, the gap in the backup
+/// proves no defect.
 const WATCHED_FOR: Duration = Duration::from_secs(10);
 
-/// The restore of all backups of one store.
+/// The result of restoring all backups of one store.
 pub struct Restored<'a> {
     pub store: &'a Store,
     /// The check from which the comparison's results take their promise, subject and situation.
@@ -36,12 +37,13 @@ pub struct Restored<'a> {
     pub inventory: Result<Inventory, String>,
     /// Whether the store has another backup, which may hold what this one lacks.
     pub other_backup: OtherBackup,
-    /// Whether no check of the test data has failed.
+    /// `false` if a check has found that the test data was not restored correctly.
     pub has_test_data: bool,
 }
 
-/// Checks that the restore has the data that the store had both before and after the Jobs. `source` holds those two
-/// inventories. Returns `false` only if the check has failed.
+/// Checks that the restore contains the data that the store had both before and after the backup Jobs ran. `source`
+/// holds the store's inventories from those two times. Returns `false` if the check has failed, and `true` otherwise,
+/// even if the check could not be made.
 pub async fn is_complete(
     ctx: &ScenarioContext,
     source: Result<Vec<Inventory>, String>,
@@ -83,7 +85,7 @@ pub async fn is_complete(
     let passed = results.iter().find(|result| result.outcome == Outcome::Passed);
     let completeness_results = ctx.results().into_iter().filter(|result| result.check.is(BACKUP_COMPLETE));
     let is_first = completeness_results.filter(|result| result.check.subject == restored.check.subject).count() == 1;
-    // Remark only on the store's first comparison, not again in the second round.
+    // The backup procedure has two rounds. Add the remark only in the first, so that it appears once for each store.
     if let Some(result) = passed.filter(|_| is_first && restored.has_test_data) {
         ctx.remark(BackupCompared { store: store.name.value.clone(), compared: result.finding.clone() });
     }

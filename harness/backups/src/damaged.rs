@@ -34,16 +34,16 @@ findings! {
 /// The file extensions of formats with a checksum, in which a change of the last byte is detected.
 const WITH_CHECKSUM: [&str; 4] = ["gz", "tgz", "xz", "bz2"];
 
-/// The kinds of damage that a restore can detect in files named by `pattern`. A changed last byte is included only for
-/// formats with a checksum. In other formats, such as tar, the last byte may be padding.
+/// Returns the kinds of damage that a restore can detect in files whose names match `pattern`. A changed last byte is
+/// included only for formats with a checksum. In other formats, such as tar, the last byte may be padding.
 pub fn detectable(pattern: &str) -> Vec<Damage> {
     let extension = pattern.rsplit('.').next().unwrap_or_default();
     let has_checksum = WITH_CHECKSUM.iter().any(|known| known.eq_ignore_ascii_case(extension));
     Damage::ALL.into_iter().filter(|damage| has_checksum || *damage != Damage::LastByte).collect()
 }
 
-/// Tries to restore the last backup once with each of these kinds of damage, and then once undamaged. That a damaged
-/// backup was refused proves something only if the undamaged backup can be restored.
+/// Tries to restore the last backup once with each of these kinds of damage, and then once undamaged. The last restore
+/// is needed because a procedure that always fails would also seem to refuse damaged backups.
 pub(super) async fn restore_damaged(ctx: &ScenarioContext, target: Target<'_>, kinds: &[Damage]) -> Result<(), Error> {
     ctx.phase(Phase::Inject);
     let pattern = &target.backup.files;

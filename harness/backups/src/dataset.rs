@@ -54,7 +54,7 @@ impl<'a> TestDataset<'a> {
     /// Writes the data of a cycle to every part of the store. Returns a summary.
     ///
     /// # Errors
-    /// The store does not have all of it afterwards.
+    /// The write fails, or the store lacks some of the data afterwards.
     pub async fn fill(&self, cycle: u32) -> Result<String, Error> {
         let failed = |why: String| self.error("write the test dataset to", &why);
         self.run_agent("fill", &["--cycle", &cycle.to_string()], ANSWERS_WITHIN).await.map_err(failed)?;
@@ -63,22 +63,25 @@ impl<'a> TestDataset<'a> {
         is_empty.or_else(|| self.data.gap(&filled)).map_or_else(|| Ok(filled.summary()), |why| Err(failed(why)))
     }
 
+    /// Reads the test dataset.
+    ///
     /// # Errors
-    /// The client's message, if not all of it could be read.
+    /// Part of the test dataset could not be read. The error is the message of the store's client.
     pub async fn dump(&self) -> Result<Snapshot, String> {
         let args = self.agent_args("dump", &[]);
         parsed(&self.tool.exec_read_only(&args.iter().map(String::as_str).collect::<Vec<_>>(), ANSWERS_WITHIN).await?)
     }
 
-    /// Like [`Self::dump`], for cases in which no fault could explain a failure.
+    /// Reads the test dataset like [`Self::dump`], but treats a failure as an error of Gauntlet. Use this when no fault
+    /// could explain a failure.
     ///
     /// # Errors
-    /// Not all of it could be read.
+    /// Part of the test dataset could not be read.
     pub async fn read(&self) -> Result<Snapshot, Error> {
         self.dump().await.map_err(|why| self.error("read the data of", &why))
     }
 
-    /// Deletes everything through the store itself.
+    /// Deletes all data with the store's own commands.
     ///
     /// # Errors
     /// The store refuses.
@@ -106,7 +109,7 @@ impl<'a> TestDataset<'a> {
     /// the store to archive its log up to that time.
     ///
     /// # Errors
-    /// The store does not report it.
+    /// The store does not report its time or the state of its log.
     pub async fn moment(&self, within: Duration) -> Result<RecoveryMoment, Error> {
         let printed = self
             .run_agent("moment", &["--within-seconds", &within.as_secs().to_string()], within + ANSWERS_WITHIN)

@@ -1,6 +1,6 @@
 //! Tests a backup whose restore steps are documented in the contract. Clients use the store while the backup is taken.
-//! Then the store loses its data, and the documented steps restore the data into the same store. In the first round the
-//! data is deleted through the store, and in the second round the store's volumes are lost.
+//! Then the store loses its data, and the documented steps restore the data into the same store. The test has two
+//! rounds: the first deletes the data with the store's own commands, and the second destroys the store's volumes.
 
 use super::comparison::{DATA_RESTORED, Restored, is_restored};
 use super::dataset::TestDataset;
@@ -56,7 +56,8 @@ const MIN_SUCCESSES: u64 = 20;
 
 const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(60);
 
-/// Offsets to the cycle number, so that the test dataset differs before and after the recovery target time.
+/// A point-in-time recovery is tested with two more versions (cycles) of the test dataset: one is written before the
+/// recovery target time, and one after it. These offsets are added to the round's cycle number to number them.
 const BEFORE_MOMENT: u32 = 10;
 
 const AFTER_MOMENT: u32 = 20;
@@ -64,9 +65,9 @@ const AFTER_MOMENT: u32 = 20;
 /// How the data is lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Loss {
-    /// Deleted through the store.
+    /// The data is deleted with the store's own commands.
     Deletion,
-    /// Gone with the volumes.
+    /// The store's volumes are destroyed.
     Volumes,
 }
 
@@ -75,12 +76,12 @@ impl Loss {
         if round == Round::First { Self::Deletion } else { Self::Volumes }
     }
 
-    /// The number of the test dataset's cycle.
+    /// The number of the version (cycle) of the test dataset that is written before this loss.
     fn cycle(self) -> u32 {
         if self == Self::Deletion { 1 } else { 2 }
     }
 
-    /// The form used in object names.
+    /// The word for this loss in the names of Jobs.
     fn word(self) -> &'static str {
         match self {
             Self::Deletion => "deletion",
@@ -104,7 +105,7 @@ impl Loss {
     }
 }
 
-/// One entry of the contract's `backups`.
+/// The test of one entry of the contract's `backups`.
 pub struct Documented<'a> {
     ctx: &'a ScenarioContext,
     target: Target<'a>,
@@ -191,7 +192,7 @@ impl<'a> Backups<'a> for Documented<'a> {
         let read = settled(ctx, self.dataset, &taken.expected).await;
         let is_unreadable = matches!(read, Read::Unreadable { .. });
         let has_test_data = is_restored(ctx, self.after_loss(DATA_RESTORED), read);
-        // Check whether the system is steady. If it is not, that may explain why the data cannot be read.
+        // The data cannot be read. Record a check of the steady state, whose failure may explain why.
         if is_unreadable {
             self.is_steady().await;
             return Ok(None);
@@ -202,7 +203,8 @@ impl<'a> Backups<'a> for Documented<'a> {
         Ok(Some(vec![Restored {
             store: target.store,
             check: self.after_loss(DATA_RESTORED),
-            // Do not sample rows, because the application is already changing them again.
+            // Read the inventory without samples of rows, because the running application is already changing the
+            // restored rows.
             inventory: inventory::read(ctx, target.store, READ_WITHIN).await,
             other_backup: if has_other { OtherBackup::Documented } else { OtherBackup::None },
             has_test_data,
@@ -273,8 +275,8 @@ impl<'a> Documented<'a> {
         Ok(Taken { succeeded, time, control, expected, backup: target.backup.clone() })
     }
 
-    /// For point-in-time recovery: changes the data, notes the recovery target time, and changes the data again.
-    /// Returns whether the log is archived.
+    /// Prepares a point-in-time recovery: changes the data, notes the time as the recovery target, and changes the data
+    /// again. Returns whether the store has archived its write-ahead log for both changes.
     async fn prepare_recovery_target(&self, taken: &mut Taken) -> Result<bool, Error> {
         let Self { ctx, target, dataset, loss, .. } = *self;
         dataset.fill(loss.cycle() + BEFORE_MOMENT).await?;
@@ -282,7 +284,7 @@ impl<'a> Documented<'a> {
         let moment = dataset.moment(target.backup.within.0).await?;
         taken.backup = target.backup.to_moment(&moment.time);
         dataset.fill(loss.cycle() + AFTER_MOMENT).await?;
-        // The changes that must not be restored have to be archived too.
+        // Wait until the later changes are archived too. Otherwise a restore that ignores the target time would pass.
         let later = dataset.moment(target.backup.within.0).await?;
         let check = target.check(ctx, LOG_ARCHIVED).when(Situation::NoFault);
         Ok(ctx.check_step(&check, moment.unarchived.or(later.unarchived).map_or(Ok(()), Err)))
@@ -342,7 +344,8 @@ impl<'a> Documented<'a> {
         self.ctx.check_steady_state(&check, self.target.backup.within.0).await
     }
 
-    /// Whether clients work again: readable data does not prove that writes succeed or that jobs are processed.
+    /// Checks that clients work again after the restore. Readable data alone does not prove that the application
+    /// accepts writes or processes its queued jobs.
     async fn check_served(&self) -> Result<bool, Error> {
         let ctx = self.ctx;
         let check = self.after_loss(SERVED_AFTER_FAULT);

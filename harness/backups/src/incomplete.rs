@@ -18,8 +18,9 @@ findings! {
         => format!("{}{}", job_end(end), left_files(files));
 }
 
-/// Runs a backup that may fail, as a Job of this name with at most one retry. Returns how the Job ended, and the
-/// PVC's entries without earlier backups. A Job that does not end in time is deleted.
+/// Runs a backup that may fail, as a Job of this name with at most one retry. Returns how the Job ended, and the files
+/// and directories on the PVC, except those of earlier backups. If the Job does not end in time, it is deleted, and
+/// `None` is returned for its end.
 ///
 /// # Errors
 /// The Job cannot be created or deleted, or the PVC cannot be listed.
@@ -39,15 +40,15 @@ pub async fn attempt(
     Ok((ended, entries))
 }
 
-/// The paths that match a backup's file name patterns, empty or not.
+/// Returns the paths that match a backup's file name patterns, including those of empty files.
 pub fn named_like_backups(patterns: &[String], entries: &[Entry]) -> BTreeSet<String> {
     let fits = |entry: &&Entry| patterns.iter().any(|pattern| names::time_in(pattern, &entry.path).is_some());
     entries.iter().filter(fits).map(|entry| entry.path.clone()).collect()
 }
 
-/// The result for a job that could not save everything: it must not succeed, nor leave files that could be mistaken for
-/// a backup. `ended` is `None` if the job did not end `within` its time. `left` has the files that are named like
-/// backups.
+/// Judges a Job that could not save everything. The Job must not succeed, and must not leave files that could be
+/// mistaken for a backup. `ended` is `None` if the Job exceeded the time limit `within`. `left` holds the Job's files
+/// that are named like backups, or the reason why they could not be listed.
 pub fn incomplete(
     check: &Check,
     ended: Option<&Ended>,

@@ -1,12 +1,12 @@
 //! Scenarios for scheduled backups and their restore.
 //!
-//! - `procedure`: the one procedure for all stores and backups
+//! - `procedure`: the test procedure that all backup scenarios share
 //! - `survival`: whether the last good backup survives a failed backup Job
 //! - [`comparison`]: compares restored data with the store that was backed up
 //! - `observed`: the scenario `backup.jobs`, for CronJobs of which the contract says nothing; `archive`: compressed
 //!   files and archives; `bucket`: S3
-//! - `documented`: a backup under the contract's `backups`, which [`section`] describes; [`scenario`], `kinds`: its
-//!   scenario for each kind of store
+//! - `documented`: tests a backup that is listed under the contract's `backups`; [`section`]: the format of that list;
+//!   [`scenario`], `kinds`: the scenario that runs this test for each kind of store
 //! - [`take`]: runs the Job of a documented backup and lists its files; [`names`]: the timestamps in their names
 //! - [`dataset`]: the test dataset; [`wipe`]: deletes all data; [`settling`]: waits until restored data is final
 //! - `restore`: the documented restore; `damaged`: restores from damaged files, which must fail

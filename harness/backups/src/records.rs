@@ -7,7 +7,8 @@ use std::time::Duration;
 
 const RESTORED: Situation = Situation::unplanned("restored", "after the restore", "after the restore");
 
-/// How many operations of each kind must succeed for each client. This is more than the checker needs.
+/// How many operations of each kind must succeed for each client. This is more than the minimum that the check of a
+/// client's history needs.
 const MIN_SUCCESSES: u64 = 30;
 const MIN_SUCCESSES_WITHIN: Duration = Duration::from_secs(120);
 

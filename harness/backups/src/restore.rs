@@ -1,4 +1,4 @@
-//! Runs the contract's restore procedure step by step, adding nothing to it.
+//! Runs exactly the restore steps that the contract lists.
 
 use super::take::Target;
 use crate::steps::Procedure;

@@ -1,5 +1,5 @@
-//! The scenario that tests the backups which the contract documents for one kind of store. It runs the common
-//! [procedure](crate::procedure), and then tries to restore damaged backups.
+//! The scenario for the backups that are listed in the contract. There is one instance for each kind of store. It runs
+//! the common [procedure](crate::procedure), and then tries to restore damaged backups.
 
 use super::damaged::restore_damaged;
 use super::dataset::TestDataset;
@@ -20,8 +20,8 @@ findings! {
         => format!("this overlay has no {store_type} with a backup");
 }
 
-/// The version (cycle) of the test dataset that is written after the recovery target time, before damaged backups are
-/// restored.
+/// The version (cycle) of the test dataset that `with_recovery_target` writes, so that the log has a commit after the
+/// recovery target time.
 const LAST_CYCLE: u32 = 3;
 
 /// The scenario for one kind of store.
@@ -30,7 +30,7 @@ pub struct BackupScenario {
     pub summary: &'static str,
     /// The kind's name in messages.
     pub kind: &'static str,
-    /// The protocol of the drivers that it is for.
+    /// The scenario tests the stores whose driver has this protocol.
     pub protocol: &'static str,
     /// The kinds of damage that a restore must refuse, given the pattern of the backup's files.
     pub refuses: fn(&str) -> Vec<Damage>,
@@ -86,8 +86,9 @@ impl BackupScenario {
     }
 }
 
-/// The backup with the current time as its recovery target, if it needs one. Recovery ends only at a later commit in
-/// the archived log, so this function writes such a commit.
+/// Returns a copy of the backup. If its restore is a point-in-time recovery, the copy has the current time as its
+/// target. A recovery stops only when it finds a commit after the target time in the archived log, so this function
+/// also writes such a commit.
 async fn with_recovery_target(backup: &Backup, dataset: &TestDataset<'_>) -> Result<Backup, Error> {
     if !backup.is_to_moment() {
         return Ok(backup.clone());

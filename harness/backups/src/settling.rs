@@ -8,14 +8,14 @@ use gauntlet_engine::ScenarioContext;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// How long a store may load and catch up until clients can read everything.
+/// How long a restored store may take to load its data and catch up, so that clients can read everything.
 const SETTLES_WITHIN: Duration = Duration::from_secs(60);
 
 /// The minimum interval between two reads that must agree.
 const MIN_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Reads the test dataset repeatedly, until it equals `before`, the difference is final, or the timeout expires.
-/// Returns the last read, paired with `before`.
+/// Reads the test dataset repeatedly, until it equals `before`, stops changing, or the timeout expires. Returns the
+/// last read, paired with `before`.
 pub async fn settled(ctx: &ScenarioContext, dataset: &TestDataset<'_>, before: &Snapshot) -> Read {
     let started = Instant::now();
     let readings = Mutex::new(Readings::default());

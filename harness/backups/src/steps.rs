@@ -19,7 +19,7 @@ findings! {
         => format!("step {step} of {of} ({action}): {message}");
 }
 
-/// The procedure that the steps belong to.
+/// The settings that all steps of one restore share.
 #[derive(Clone, Copy)]
 pub struct Procedure<'a> {
     pub ctx: &'a ScenarioContext,
@@ -152,7 +152,8 @@ impl Procedure<'_> {
         let api: Api<Pod> = Api::namespaced(ctx.access().client.clone(), self.namespace);
         let deleted = api.delete(pod, &DeleteParams::default()).await;
         drop(deleted.map_err(|error| Stopped::Failed(gauntlet_cluster::access::error_message(&error)))?);
-        // The watch lags. Without this wait the next step would mistake the old pod for its replacement.
+        // The watch cache lags behind the API server. Wait until it shows the deletion, or the next step would mistake
+        // the old pod for its replacement.
         let leaves = |snapshot: &Snapshot| {
             let stays = |pod: &Arc<Pod>| pod.uid() == uid && pod.metadata.deletion_timestamp.is_none();
             if snapshot.pods.iter().any(stays) { Err("it is not terminating".to_owned()) } else { Ok(()) }

@@ -1,4 +1,4 @@
-//! The check that a Job which fails leaves the last good backup in place. Pure.
+//! Checks that a failed backup Job leaves the last good backup in place. Does no I/O.
 
 use gauntlet_core::{Check, CheckResult, check_kinds, findings, words};
 use serde::{Deserialize, Serialize};
@@ -40,7 +40,8 @@ pub struct Survival {
 }
 
 impl Survival {
-    /// Compares files by fingerprint, so a file may be renamed, as in a rotation.
+    /// Checks that each file from before the Job still exists. Files are identified by their fingerprint, so a file
+    /// that was only renamed, as in a rotation, counts as present.
     pub fn check(&self) -> CheckResult {
         let Self { check, before, after } = self;
         let lost = before.needed.iter().filter(|(fingerprint, _)| !after.needed.contains_key(*fingerprint));

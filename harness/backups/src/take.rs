@@ -87,7 +87,7 @@ impl<'a> Target<'a> {
         ctx.check(name, self.promise()).about(Subject::store(&self.store.name.value))
     }
 
-    /// Patterns of everything that one backup leaves.
+    /// The path patterns of all files that one backup writes.
     pub fn patterns(&self) -> Vec<String> {
         let streams = driver::for_store(self.store).test_data().streams();
         names::stream_patterns(&self.backup.files, streams)
@@ -128,7 +128,8 @@ pub struct Setting {
 }
 
 impl Setting {
-    /// The promised settings of a CronJob. `check` has the store as its subject.
+    /// Pairs the CronJob's `schedule` and `suspend` with the values that the contract promises. `check` must have the
+    /// store as its subject.
     pub fn all(check: &Check, backup: &Backup, cron_job: &CronJob) -> [Self; 2] {
         let spec = json!(cron_job.spec);
         let setting =
@@ -144,7 +145,7 @@ impl Setting {
     }
 }
 
-/// The backup's Job, to be run under a name.
+/// Builds a Job with this name from the backup's CronJob, without creating it.
 ///
 /// # Errors
 /// The cluster has no such CronJob, or does not answer.
@@ -162,8 +163,8 @@ pub async fn run(ctx: &ScenarioContext, target: Target<'_>, name: &str, job: Val
     Ok(await_end(ctx, target.namespace(), name, target.backup.within.0).await.ok())
 }
 
-/// If the cluster had delays that may explain why a Job failed, adds a remark that names them. For example,
-/// NetworkPolicies may have admitted the Job's pod late.
+/// If the cluster had delays that may explain why a Job failed, adds a remark that names them. For example, a
+/// NetworkPolicy may have taken a moment to allow the traffic of the Job's new pod.
 pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str) {
     let snapshot = ctx.view().snapshot();
     let policies = late_policies(ctx.cluster()).await;
@@ -179,7 +180,7 @@ pub async fn remark_on_delays(ctx: &ScenarioContext, namespace: &str, name: &str
     }
 }
 
-/// Everything on the PVC.
+/// Lists all files and directories on the backup's PVC.
 ///
 /// # Errors
 /// The PVC cannot be listed.
@@ -204,8 +205,9 @@ pub fn succeeded(ended: Option<&Ended>, within: Duration) -> Result<&Ended, Find
     }
 }
 
-/// The timestamp of a complete set of files that the Job has written: every pattern has a non-empty file with this
-/// timestamp, which lies between the Job's start and end.
+/// Finds the complete set of files that the Job has written, and returns the timestamp in their names. A set is
+/// complete if every pattern matches a non-empty file with the same timestamp. That timestamp must lie between the
+/// Job's start and end.
 ///
 /// # Errors
 /// There is no such set.
@@ -279,8 +281,8 @@ mod tests {
             let cron_job: CronJob = serde_json::from_value(json!({"metadata": {}, "spec": spec})).unwrap();
             let check = Check::new("s", "cron-job", "p");
             let results = Setting::all(&check, backup, &cron_job).map(|setting| setting.check());
-            // The checks must not be tied to a fault. Otherwise a wrong schedule would be reported only once the loss
-            // of data is proven.
+            // The checks must not be tied to a fault. Otherwise a wrong schedule would be reported only if the scenario
+            // later proved that its fault, the deletion of the data, took effect.
             assert!(results.iter().all(|result| result.check.situation == Some(Situation::NoFault)));
             results.iter().filter(|result| result.is_failed()).count()
         };

@@ -2,9 +2,9 @@
 
 use gauntlet_stores::driver::restore::Files;
 
-/// Joins split files. The first part is recognised by its content, which is the start of an archive or a dump. The
-/// later parts have consecutive names, such as `a.ab` after `a.aa` or `part-10` after `part-9`. A first part is never
-/// appended to another file.
+/// Joins split files. A file is a first part if `is_first_part` recognises its content as the start of an archive or a
+/// dump. The files with the next names are appended to it, such as `a.ab` after `a.aa` or `part-10` after `part-9`. A
+/// first part is never appended to another file, so two dumps named `shard-1` and `shard-2` stay separate.
 pub fn joined(mut files: Files, is_first_part: &dyn Fn(&[u8]) -> bool) -> Files {
     let first_parts: Vec<String> =
         files.iter().filter(|(_, bytes)| is_first_part(bytes)).map(|(path, _)| path.clone()).collect();
@@ -20,8 +20,8 @@ pub fn joined(mut files: Files, is_first_part: &dyn Fn(&[u8]) -> bool) -> Files 
     files
 }
 
-/// The possible paths of the next part. Each increments one run of digits or lowercase letters in the file name,
-/// starting with the last run.
+/// Returns the paths that the next part may have. Each sequence of digits or of lowercase letters in the file name may
+/// be the counter, so `a1.x` gives `a1.y`, `a2.x` and `b1.x`, in that order.
 fn successors(path: &str) -> Vec<String> {
     let name_begins = path.rfind('/').map_or(0, |slash| slash + 1);
     let bytes = path.as_bytes();

@@ -1,4 +1,4 @@
-//! An S3 server that is part of the deployment, such as MinIO. Gauntlet only reads from it.
+//! Finds an S3 server that is part of the deployment, such as MinIO. Gauntlet only reads from such a server.
 
 use super::settings::{Settings, containers};
 use gauntlet_cluster::ready;
@@ -10,7 +10,8 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
-/// Pairs of variable name suffixes: one for an access key, and one for its secret key.
+/// The suffixes of variables that hold an access key and its secret key, such as `MINIO_ROOT_USER` and
+/// `MINIO_ROOT_PASSWORD`.
 const KEY_SUFFIXES: [(&str, &str); 3] =
     [("ROOT_USER", "ROOT_PASSWORD"), ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY"), ("ACCESS_KEY", "SECRET_KEY")];
 

@@ -6,7 +6,7 @@ use gauntlet_core::dns;
 use gauntlet_core::manifests::{Manifest, Manifests, replacement};
 use std::collections::BTreeSet;
 
-/// The domains that clients use if they are given no endpoint.
+/// The hosts that S3 clients call if no endpoint is configured.
 pub const AWS_HOSTS: [&str; 4] =
     ["s3*.amazonaws.com", "s3*.*.amazonaws.com", "s3*.dualstack.*.amazonaws.com", "s3*.*.amazonaws.com.cn"];
 
@@ -16,9 +16,10 @@ const OTHER_SERVER_WORDS: [&str; 10] =
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Endpoint {
-    /// The host name, with `*` for any part that only the running job knows.
+    /// The host name. A `*` stands for a variable whose value is unknown, as in `*.r2.example` for
+    /// `$ACCOUNT.r2.example`.
     pub host: String,
-    /// `None` if the client chooses between 80 and 443.
+    /// `None` if the endpoint states neither a port nor an HTTP scheme. The client may then use port 80 or 443.
     pub port: Option<u16>,
 }
 
@@ -26,7 +27,7 @@ pub struct Endpoint {
 pub enum Place<'a> {
     /// A Service of the deployment.
     Service(&'a Manifest),
-    /// Not part of the deployment.
+    /// A host outside the deployment.
     Outside(Endpoint),
     /// The endpoint is the pod itself, or names a Service that is missing from the deployment. No stub may answer in
     /// its place.
@@ -43,13 +44,14 @@ impl Endpoint {
         let host = host.trim_start_matches("%(bucket)s.").trim_end_matches('.').to_lowercase();
         let implied =
             [("http", 80), ("https", 443)].into_iter().find(|(name, _)| *name == scheme).map(|default| default.1);
-        // The last two labels, which are the domain, must be known.
+        // The domain (the last two labels) must not depend on an unknown variable: `*.r2.example` is accepted, but
+        // `s3.*` is not.
         let is_known = host.rsplit('.').take(2).all(|label| !label.contains('*'));
         let port = port.parse().ok().or(implied);
         (is_known && dns::is_subdomain(&host.replace('*', "x"))).then_some(Self { host, port })
     }
 
-    /// Where the endpoint leads for a pod in `namespace`.
+    /// Returns where the endpoint leads when a pod in `namespace` calls it.
     pub fn place<'a>(&self, manifests: &Manifests<'a>, namespace: &str) -> Place<'a> {
         let names = service_names(&self.host, namespace);
         let is_target = |manifest: &&Manifest| {
@@ -68,8 +70,8 @@ impl Endpoint {
         self.clone().outside(manifests)
     }
 
-    /// Decides where a host leads that is not the name of a Service. It leads outside the deployment, unless a Service
-    /// stands in for it with the annotation `gauntlet.test/replaces`.
+    /// Places a host that is not the name of a Service. Such a host is outside the deployment, unless a Service stands
+    /// in for it with the annotation `gauntlet.test/replaces`.
     fn outside<'a>(self, manifests: &Manifests<'a>) -> Place<'a> {
         replacement::service_for(manifests, &self.host).map_or(Place::Outside(self), Place::Service)
     }
@@ -91,7 +93,8 @@ pub fn in_statements(statements: &[String]) -> BTreeSet<Endpoint> {
 fn in_statement(statement: &str) -> Vec<Endpoint> {
     let words = words(statement);
     let is_signed = statement.contains("sigv4") || statement.contains("AWS");
-    // `curl` and `wget` also download clients and report to monitors, so only signed requests count.
+    // Scripts also use `curl` and `wget` to download tools and to notify monitoring services. So such a command counts
+    // as a call to S3 only if it signs its request.
     let is_for_s3 =
         if words.contains(&"curl") || words.contains(&"wget") { is_signed } else { s3::is_mentioned(statement) };
     let endpoint = |(previous_word, word): (&str, &str)| {

@@ -37,12 +37,13 @@ const NO_IDENTITY: [&str; 7] = [
 const NOT_PREPARED: [&str; 4] =
     ["nosuchbucket", "bucket does not exist", "is there a repository at", "repository not initialized"];
 
-/// Log phrases of S3 clients that distrust a certificate. Database clients use other words, or name no URL.
+/// Log phrases of S3 clients that distrust a certificate. The phrases are chosen not to match the certificate errors of
+/// database clients, such as "certificate verify failed" from `pg_dump`.
 const NOT_TRUSTED: [&str; 4] =
     ["ssl validation failed for", "certificate_verify_failed", "curl: (60)", "pkix path building failed"];
 
-/// Why the failure in this log is inconclusive, if it is. `is_diverted` says whether Gauntlet's server answered for the
-/// endpoint.
+/// Returns a reason if the log shows that the Job failed because of the test environment, for example for lack of a
+/// cloud identity. `is_diverted` says whether Gauntlet's S3 server answered in place of the Job's endpoint.
 pub fn in_log(log: &str, is_diverted: bool) -> Option<Finding> {
     let log = log.to_lowercase();
     let has = |signs: &[&str]| signs.iter().any(|sign| log.contains(sign));

@@ -15,8 +15,8 @@ use std::ops::RangeInclusive;
 /// The possible lengths of a key. MinIO's shortest access key ID has three letters.
 const LENGTHS: RangeInclusive<usize> = 3..=128;
 
-/// The values that appear literally in the Job's settings or in a Secret of its namespace. A key that a script
-/// transforms, for example by percent-encoding it, is not included.
+/// Collects every string that could be a key from the Job's settings and from the Secrets of its namespace. Only
+/// literal values are found, so a key that a script computes, for example by percent-encoding, is missed.
 pub async fn of_job(ctx: &ScenarioContext, namespace: &str, settings: &Settings) -> Result<BTreeSet<String>, Error> {
     let api = Api::<Secret>::namespaced(ctx.access().client.clone(), namespace);
     let secrets = api.list(&ListParams::default().fields("type=Opaque")).await;

@@ -1,10 +1,11 @@
-//! The S3 buckets to which a CronJob sends its backups. Only servers in the cluster's pods are ever read.
+//! Reads the backups that a CronJob uploads to S3. Gauntlet reads only from S3 servers that run in the cluster, and
+//! never from a real bucket.
 //!
 //! - `settings`: the Job's variables, commands and files; `endpoint`: the S3 endpoints that those settings name
 //! - `keys`: the values that the Job may use as S3 keys
 //! - `stub`: Gauntlet's S3 server, which replaces endpoints outside the deployment
 //! - `deployed`: an S3 server that is part of the deployment
-//! - `reach`: whether the Job may write outside the cluster, and whether its NetworkPolicies can be tested
+//! - `reach`: whether the Job may write outside the cluster, and whether its NetworkPolicies block only the stub
 //! - `inconclusive`: upload failures that show no defect of the deployment
 
 mod deployed;
@@ -73,8 +74,8 @@ pub enum Rejection {
 /// The objects on each S3 server at one time, in the order of `Bucket::servers`.
 pub type Objects = Vec<BTreeSet<Object>>;
 
-/// The S3 servers to which the Jobs of one CronJob upload. Only one such Job runs at a time, so all new objects are
-/// attributed to it.
+/// The S3 servers to which the Jobs of one CronJob upload. These Jobs run one at a time, so every new object is
+/// attributed to the Job that is running.
 pub struct Bucket<'a> {
     ctx: &'a ScenarioContext,
     namespace: String,
@@ -86,7 +87,7 @@ pub struct Bucket<'a> {
     deployed_servers: Vec<Server>,
     /// Gauntlet's server, if it replaces an endpoint outside the deployment.
     stub: Option<Stub>,
-    /// Why one of the places that the job may upload to cannot be read.
+    /// Set if the Job may upload to a server that Gauntlet cannot read. The text gives the reason.
     why_unreadable: Option<String>,
     /// Whether a Job has used the stub. The stub starts without buckets, so any bucket on it shows that it was used.
     is_stub_used: AtomicBool,
@@ -112,7 +113,8 @@ impl<'a> Bucket<'a> {
         Ok(bucket)
     }
 
-    /// Finds or starts a server for each endpoint. The error says why no Job may be started.
+    /// Finds or starts a server for each endpoint. An error means that the CronJob's Jobs must not be run, and says
+    /// why.
     async fn set_up(&mut self, pod_template: &Value) -> Result<(), Finding> {
         let rendered = Manifest::rendered(self.ctx.deployed_objects());
         let manifests = Manifests::new(&rendered);
@@ -165,7 +167,7 @@ impl<'a> Bucket<'a> {
         Stub::start(self.ctx, endpoints, keys).await.map_err(|error| NoBucketServer { why: error.message }.into())
     }
 
-    /// Why no Job of the CronJob may be started. `None` if its Jobs may run.
+    /// Returns the reason why the CronJob's Jobs must not be run, or `None` if they may run.
     pub fn why_not_runnable(&self) -> Option<Finding> {
         self.why_not_runnable.clone()
     }
@@ -174,8 +176,8 @@ impl<'a> Bucket<'a> {
         self.deployed_servers.iter().chain(self.stub.as_ref().map(|stub| &stub.server)).collect()
     }
 
-    /// Makes a Job that is about to be created reach and trust the stub, if there is one. Returns the objects that
-    /// exist before the Job runs, for [`Self::written`].
+    /// Prepares a Job before it is created. If there is a stub, changes the Job so that its pods connect to the stub
+    /// and trust its certificate. Returns the S3 objects that already exist, to be passed to [`Self::written`] later.
     pub async fn prepare(&self, job: &mut Value) -> Result<Objects, Error> {
         if let Some(stub) = &self.stub {
             stub.divert_endpoints(self.ctx).await?;
@@ -198,8 +200,8 @@ impl<'a> Bucket<'a> {
         }
     }
 
-    /// Downloads the objects that are not in `before`. When a Job is first seen to have used the stub, also adds a
-    /// remark that the real bucket was not tested.
+    /// Downloads the objects that are not in `before`. The first time that the stub turns out to have been used, this
+    /// also records a remark that the real bucket was not tested.
     async fn download(&self, before: &Objects) -> Result<BTreeMap<String, Vec<u8>>, Error> {
         let access = self.ctx.access();
         if let Some(stub) = &self.stub
@@ -237,7 +239,7 @@ impl<'a> Bucket<'a> {
             && (!self.deployed_servers.is_empty() || self.is_stub_used.load(Ordering::Relaxed))
     }
 
-    /// Why the stub rejected a request, if it has rejected one since the previous call.
+    /// Returns the stub's reason for the last request that it rejected since the previous call of this method.
     pub async fn last_rejection(&self) -> Result<Option<Rejection>, Error> {
         let Some(stub) = &self.stub else { return Ok(None) };
         Ok(match stub.last_rejection(self.ctx).await?.as_str() {
@@ -247,8 +249,8 @@ impl<'a> Bucket<'a> {
         })
     }
 
-    /// The reason why a Job's failure shows no defect of the deployment, if there is one. Call this before the Job is
-    /// deleted, because it reads the Job's logs.
+    /// Returns a reason if the Job may have failed because of the test environment, and not because of a defect in the
+    /// deployment. Call this before the Job is deleted, because it reads the Job's logs.
     pub async fn why_inconclusive(&self, job: &str, rejection: Option<&Rejection>) -> Option<Finding> {
         let unsigned = matches!(rejection, Some(Rejection::Unsigned)).then(|| inconclusive::UnsignedRequest.into());
         inconclusive::in_log(&self.log(job).await, self.stub.is_some()).or(unsigned)
@@ -266,7 +268,8 @@ impl<'a> Bucket<'a> {
             for container in &containers {
                 let container_ref = ContainerRef { namespace: &self.namespace, pod: &name, container };
                 for previous in [true, false] {
-                    // An instance that has never run has no log.
+                    // Ignore errors: a container that has not started has no log, and one that has not restarted has no
+                    // previous log.
                     logs.extend(exec::logs(self.ctx.access(), container_ref, previous, Some(LOG_LINES)).await.ok());
                 }
             }

@@ -1,4 +1,5 @@
-//! Whether a job may write outside the cluster, and whether its NetworkPolicies can be tested on this cluster. Pure.
+//! Decides whether a Job may write outside the cluster, and whether its NetworkPolicies would block Gauntlet's S3
+//! server (the stub) although they may allow the real one. Does no I/O.
 
 use super::endpoint::{self, Endpoint, Place};
 use super::settings::containers;
@@ -56,7 +57,7 @@ pub fn why_may_write_outside(
     list(spec, "volumes").find(may_be_remote).map(|volume| format!("mounts the volume {}", volume["name"]))
 }
 
-/// The hosts of URLs, and the values of settings for a host.
+/// Returns the hosts that a statement names in URLs and in settings such as `-h db` or `REDIS_ADDR=cache:6379`.
 fn hosts(statement: &str) -> Vec<Endpoint> {
     let words = endpoint::words(statement);
     let names_host =
@@ -80,7 +81,8 @@ pub fn undecided_rules(objects: &[Value], job: &End, endpoint: &Endpoint) -> Opt
     let rules = denial(diversion::ADDRESS.into())?;
     let peers = objects.iter().flat_map(|object| list(&object["spec"], "egress")).flat_map(|rule| list(rule, "to"));
     let blocks = peers.filter_map(|peer| peer["ipBlock"]["cidr"].as_str()?.split('/').next()?.parse::<IpAddr>().ok());
-    // Also try a public address, because an `ipBlock` for the internet may exclude all reserved ranges.
+    // The real address is unknown, so try the first address of each `ipBlock`. Also try a public address, because a
+    // block such as `0.0.0.0/0` may have exceptions for the reserved ranges, which include its first address.
     let mut addresses = blocks.chain([IpAddr::from(Ipv4Addr::new(1, 0, 0, 0))]);
     let may_be_pod = is_qualified(&endpoint.host) || endpoint.host.split('.').count() == 2;
     (may_be_pod || addresses.any(|address| denial(address).is_none())).then_some(rules)

@@ -22,12 +22,13 @@ type Entries = BTreeMap<String, String>;
 #[derive(Default)]
 pub struct Settings {
     pub variables: Entries,
-    /// Commands and files.
+    /// The command line of each container, and the content of each file that is mounted from a ConfigMap or Secret.
     pub texts: Vec<String>,
 }
 
 impl Settings {
-    /// Reads the settings from the cluster, which also has the Secrets that Gauntlet generated.
+    /// Reads the settings of a pod with this `spec`. ConfigMaps and Secrets are read from the cluster, because the
+    /// manifests lack the Secrets that Gauntlet generated.
     pub async fn read(ctx: &ScenarioContext, namespace: &str, spec: &Value) -> Result<Self, Error> {
         let mut settings = Self::default();
         for container in containers(spec) {
@@ -44,8 +45,9 @@ impl Settings {
         Ok(settings)
     }
 
-    /// Each variable as `NAME=VALUE`, and each command or line of a file. Variables in them are replaced by their
-    /// values, and unknown ones by `*`.
+    /// Returns the settings as a list of statements: one `NAME=VALUE` for each variable, and one statement for each
+    /// command or line of a file. A reference such as `$NAME` is replaced by the variable's value, or by `*` if the
+    /// value is unknown.
     pub fn statements(&self) -> Vec<String> {
         let mut known = self.variables.clone();
         let mut all: Vec<String> =

@@ -26,14 +26,14 @@ const SERVER_PORT: u16 = 9001;
 const READY_WITHIN: Duration = Duration::from_secs(120);
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 
-/// The name of the annotation, the volume and the directory that bring the certificate authority into a job.
+/// The name of the annotation, the volume and the directory through which a Job's pod gets the server's CA certificate.
 const AUTHORITY: &str = "gauntlet-bucket-authority";
 
 /// The variables in which OpenSSL and Go, curl, the AWS CLI and Node.js look for a CA file.
 const CA_VARIABLES: [&str; 4] = ["SSL_CERT_FILE", "CURL_CA_BUNDLE", "REQUESTS_CA_BUNDLE", "NODE_EXTRA_CA_CERTS"];
 
-/// Variables for the CA of a private S3 endpoint. They are replaced if set, but never added: rclone fails if
-/// `AWS_CA_BUNDLE` is set.
+/// Variables that name the CA file for a private S3 endpoint. Gauntlet overrides them if the Job sets them, but never
+/// adds them, because rclone fails if `AWS_CA_BUNDLE` is set.
 const S3_CA_VARIABLES: [&str; 3] = ["AWS_CA_BUNDLE", "RCLONE_CA_CERT", "RESTIC_CACERT"];
 
 /// Gauntlet's S3 server for the Jobs of one CronJob.
@@ -42,7 +42,7 @@ pub struct Stub {
     pod: Value,
     /// The Secret with the keys that the gateway accepts.
     keys: Value,
-    /// How the endpoints are diverted to the server, once it runs.
+    /// The hosts and ports that are diverted to the server. `None` until the server runs.
     diversion: Option<Diversion>,
     /// The certificate of the server's CA, in PEM.
     authority: String,
@@ -98,8 +98,8 @@ impl Stub {
         ctx.cluster().divert(self.diversion.clone()).await
     }
 
-    /// The IP address of the server's pod, once it is ready. The outer error means that the pod may still become ready,
-    /// and the inner error that it is in a back-off.
+    /// Returns the IP address of the server's pod, once the pod is ready. The outer error tells the caller to keep
+    /// waiting. The inner error ends the wait, because the pod is in a state such as `ImagePullBackOff`.
     fn address(&self, snapshot: &Snapshot) -> Result<Result<IpAddr, Error>, String> {
         let pod = snapshot.pod(&self.server.namespace, &self.server.pod).ok_or("it does not exist")?;
         match ready::pod_problem(pod) {
@@ -121,7 +121,8 @@ impl Stub {
         self.ask(ctx, "/_refusal").await
     }
 
-    /// Lets the pods of a template find the server and trust it. Their commands and endpoints stay as they are.
+    /// Changes a pod template so that its pods' S3 requests are diverted to the server, and the pods trust the server's
+    /// CA. Their commands and configured endpoints stay as they are.
     pub fn adapt_template(&self, template: &mut Value, settings: &Settings) {
         template["metadata"]["labels"][diversion::LABEL] = json!("true");
         template["metadata"]["annotations"][AUTHORITY] = json!(self.authority);

@@ -1,4 +1,4 @@
-//! The backup scenario of each kind of store. Their pages are in this directory.
+//! Defines the backup scenario for each kind of store. The scenarios' reference pages are in this directory.
 
 use crate::damaged::detectable;
 use crate::scenario::BackupScenario;
@@ -26,7 +26,7 @@ pub const OF_STORES: &[&dyn Scenario] = &[
         summary: "backs up etcd under load, deletes its data, restores it, and compares keys and revisions",
         kind: "etcd",
         protocol: "etcd",
-        // A snapshot ends with its checksum.
+        // An etcd snapshot ends with a checksum, so a restore can detect even a changed last byte.
         refuses: |_| Damage::ALL.to_vec(),
     },
     &BackupScenario {

@@ -31,7 +31,8 @@ fn is_name_of_backup(name: &str) -> bool {
 }
 
 impl<'a> Candidate<'a> {
-    /// Returns `None` for a CronJob that is named like a restore, which must never run unless requested.
+    /// Returns `None` if the CronJob is not deployed, or if it is named like a restore. A restore must run only when
+    /// the contract asks for it.
     pub fn new(ctx: &'a ScenarioContext, workload: &'a WorkloadEntry) -> Option<Self> {
         let name = workload.name.as_str();
         let is_this_cron_job = |manifest: &Manifest| {
@@ -81,9 +82,9 @@ impl<'a> Candidate<'a> {
         members.is_some_and(|members| list(&self.pod, "volumes").any(|volume| members.mounts(volume)))
     }
 
-    /// The stores related to the CronJob, including stores that Gauntlet's clients cannot use. A store is related if
-    /// the CronJob calls it or mounts its PVC. If there is no such store, a store is related if the CronJob runs its
-    /// image or is named after it.
+    /// Returns the stores related to the CronJob, including stores that Gauntlet's clients cannot use. These are the
+    /// stores that the CronJob calls or whose PVC it mounts. If there are none, they are the stores whose image the
+    /// CronJob runs or whose name it contains.
     pub fn stores(&self) -> Vec<&'a Store> {
         let unusable = self.ctx.unusable_stores().iter().map(|(store, _)| store);
         let all = self

@@ -1,5 +1,5 @@
-//! Guesses which of a server's databases the application uses. This is needed if no database has any of the
-//! application's tables. Does no I/O.
+//! Guesses from the workloads' settings which of a server's databases the application uses. The guess is needed when
+//! the application has not created any tables yet, so that the data does not show the answer. Does no I/O.
 
 use gauntlet_core::contract::store::Store;
 use gauntlet_core::manifests::Manifests;
@@ -46,8 +46,8 @@ pub fn named(manifests: &Manifests<'_>, store: &Store) -> Names {
     names_for(&hosts, &servers, &others)
 }
 
-/// `hosts` are the names of the store's Services. `servers` and `others` are the settings of the store's containers and
-/// of all other containers.
+/// Collects database names from the settings of containers. `hosts` are the names of the store's Services. `servers`
+/// are the settings of the store's containers, and `others` are those of all other containers.
 fn names_for(hosts: &[&str], servers: &[Given], others: &[Given]) -> Names {
     let mut names = Names { stated: BTreeSet::new(), mentioned: BTreeSet::new() };
     let mut from_all_workloads = BTreeSet::new();
@@ -57,8 +57,8 @@ fn names_for(hosts: &[&str], servers: &[Given], others: &[Given]) -> Names {
         let addresses: Vec<_> = texts.iter().flat_map(|(_, text)| in_addresses(text)).collect();
         let store_databases = addresses.iter().filter(|(host, _)| words(host).any(|word| hosts.contains(&word)));
         let store_databases: Vec<String> = store_databases.map(|(_, name)| name.clone()).collect();
-        // If a caller has its own connection string, ignore the variables that it shares with the server. It may import
-        // them only to get the password.
+        // If a caller has its own connection string, ignore the variables that it shares with the server, such as
+        // `POSTGRES_DB`. The caller may import the server's whole Secret only to get the password.
         let is_relevant = |variable: &&(String, String)| {
             store_databases.is_empty() || servers.iter().all(|server| !server.variables.contains(variable))
         };
@@ -80,7 +80,7 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|character: char| !character.is_alphanumeric() && character != '-' && character != '_')
 }
 
-/// The hosts of each address, with its database.
+/// Returns the hosts and the database of each connection string in the text.
 fn in_addresses(text: &str) -> Vec<(String, String)> {
     let all = ADDRESS
         .captures_iter(text)
@@ -96,7 +96,8 @@ fn in_settings(name: &str, text: &str) -> Vec<String> {
     values.filter(|value| !value.contains(':') && value.parse::<u16>().is_err()).collect()
 }
 
-/// The `databases` with the best evidence of use. The built-in database ranks last, since exporters name it too.
+/// Returns those of the `databases` that the application most likely uses. The built-in database, such as `postgres`,
+/// ranks last even if settings name it, because metrics exporters connect to it too.
 pub fn used(databases: &[&String], known: Databases<'_>, names: &Names) -> Vec<String> {
     let evidence = |name: &String| {
         let is_not_built_in = name != known.built_in;

@@ -1,8 +1,8 @@
 //! Dates in the names of backups. Pure.
 //!
 //! A schedule may run a Job once a day, but Gauntlet runs it three times in a minute. A Job that names its files after
-//! the date would then find today's files, which never happens in production. So Gauntlet renames them to an earlier
-//! date.
+//! the date would then find that today's files already exist, which never happens in production. So Gauntlet renames
+//! the files to an earlier date before it starts the next Job.
 
 use k8s_openapi::jiff::civil::Date;
 use std::collections::BTreeMap;

@@ -32,14 +32,15 @@ for process in /proc/[0-9]*; do
 done
 "#;
 
-/// What all pods for the dumps of one store have in common.
+/// The template for the pods in which the dumps of one store are restored. It copies its settings from one of the
+/// store's own pods.
 pub struct Template<'a> {
     source: &'a Source<'a>,
-    /// The `spec` of a member's pod.
+    /// The `spec` of one of the store's pods.
     member: Value,
     /// The container of that pod in which the store's server runs.
     container: Value,
-    /// The user and group ids of the store's server. `None` if they are unknown, so that the image decides.
+    /// The user and group ids of the store's server. If they are unknown, the new server runs as the user of its image.
     owner: Option<[u64; 2]>,
     /// The extensions of the store's server, separated by commas.
     extensions: String,

@@ -23,8 +23,8 @@ pub fn have_content(files: &Files) -> bool {
     files.iter().any(|(path, bytes)| may_be_dump(path, bytes))
 }
 
-/// Keeps those `files` that have the same path as a dump in `good` if digits, such as those of a timestamp, are
-/// ignored.
+/// Keeps the `files` that are named like a dump in `good`. Digits are ignored, so that timestamps may differ: `a-12.gz`
+/// is named like `a-9.gz`.
 pub fn named_like(good: &Files, mut files: Files) -> Files {
     let without_digits = |path: &str| path.replace(|letter: char| letter.is_ascii_digit(), "");
     files.retain(|file, _| {

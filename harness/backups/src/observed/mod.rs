@@ -1,10 +1,11 @@
 //! `backup.jobs`: runs the CronJobs that the contract does not describe, and inspects what they write to volumes and
 //! buckets. Files that restore into an empty server count as a backup, whatever the Job's name and command.
 //!
-//! - `candidate`: which CronJobs are run; `suspension`: schedules on clusters that reach real buckets
-//! - `trial`: the Jobs of one CronJob; `volumes`, `files`, `dates`: what they have written
-//! - `source`: a store that they may save; `databases`: the databases that the application uses
-//! - `pod`, `empty_server`: where a dump is restored; `restores`: all dumps of a store
+//! - `candidate`: what a CronJob's manifest suggests about its purpose
+//! - `suspension`: suspends CronJobs on clusters that can reach real buckets
+//! - `trial`: runs the Jobs of one CronJob; `volumes`, `files`, `dates`: the files that those Jobs have written
+//! - `source`: a store that a CronJob may back up; `databases`: the databases that the application uses
+//! - `pod`, `empty_server`: the pod in which a dump is restored; `restores`: restores all dumps of a store
 //! - `pairing`: matches each restored database with its original
 //! - `no_backup`: a Job that has left no backup; `job_failure`: a Job that has failed
 //! - `backups`: all of this, as the steps of the [procedure](crate::procedure)

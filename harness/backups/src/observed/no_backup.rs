@@ -38,7 +38,7 @@ pub enum Left {
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Ruling {
-    /// The CronJob has another purpose.
+    /// The CronJob has another purpose, or its store has another backup. The finding is only a remark.
     Remark(Finding),
     /// The CronJob may be the store's only backup, and Gauntlet cannot tell whether it works.
     Inconclusive(Finding),

@@ -1,7 +1,8 @@
 //! Matches each restored database with its original, and combines all restored copies of a store. Pure.
 //!
-//! A dump need not name its database. So each database of each store gets its own test dataset, which identifies its
-//! dumps. A dump of selected tables is identified by the tables' names and sizes.
+//! A dump does not always say which database it comes from. So Gauntlet writes a different test dataset to each
+//! database of each store, and recognises a dump by the test data in it. A dump of selected tables has no test data,
+//! and is recognised by the names and sizes of its tables.
 
 use gauntlet_core::dataset::keys::{self, KeysDump};
 use gauntlet_core::dataset::streams::{self, StreamsDump};
@@ -19,7 +20,8 @@ struct Database {
     items: Vec<Item>,
 }
 
-/// How much a restored database resembles one of a store. Earlier fields weigh more.
+/// How much a restored database resembles a database of the live store. Values are compared field by field, so the
+/// first field matters most.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Similarity {
     /// The [`overlap`] of the test datasets.
@@ -32,7 +34,7 @@ struct Similarity {
 /// Where a restored dump comes from, relative to one store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Origin {
-    /// The dump has no tables, keys or streams, like a dump of users.
+    /// The dump has no tables, keys or streams. For example, it may contain only user accounts.
     Empty,
     /// The dump's data is in no store, as far as Gauntlet's credentials can see.
     Unseen,
@@ -40,7 +42,7 @@ pub enum Origin {
     ThisStore,
 }
 
-/// The restored copies of the databases of one store, by their names in the store.
+/// The restored copies of the databases of one store, keyed by the name of the original database.
 #[derive(Debug, Default)]
 pub struct Copies {
     databases: BTreeMap<String, Vec<Database>>,
@@ -57,7 +59,7 @@ fn databases(contents: &Contents) -> Vec<Database> {
     contents.datasets.iter().map(database).collect()
 }
 
-/// How many names two datasets share. Those with the same content count twice.
+/// Counts the keys, streams or tables that are in both datasets. Those that also have the same content count twice.
 fn overlap(first: &Snapshot, second: &Snapshot) -> usize {
     fn shared<T>(first: &BTreeMap<String, T>, second: &BTreeMap<String, T>, is_same: fn(&T, &T) -> bool) -> usize {
         first.iter().filter_map(|(name, entry)| Some(1 + usize::from(is_same(entry, second.get(name)?)))).sum()
@@ -135,8 +137,8 @@ impl Copies {
         self.databases.keys().cloned().collect()
     }
 
-    /// Combines the inventories of all copies. For each item, this takes the largest size among the copies of each
-    /// shard, and adds up the shards.
+    /// Combines the inventories of all copies. Copies of the same shard hold the same data, so only the largest size of
+    /// each item counts. The sizes from different shards are added up.
     pub fn inventory(&self) -> Inventory {
         let mut all: BTreeMap<(Kind, String), Item> = BTreeMap::new();
         for (name, copies) in &self.databases {
@@ -187,9 +189,9 @@ impl Copies {
         })
     }
 
-    /// Pairs the saved test tables with their originals. Test tables that were not saved are ignored, since a Job that
-    /// dumps a fixed list of tables cannot know Gauntlet's tables. If the application has rows by which the backup can
-    /// be checked, test tables that were saved without rows are ignored too.
+    /// Pairs the restored test tables with their originals. Test tables that the dump lacks are ignored, since a Job
+    /// that dumps a fixed list of tables cannot know Gauntlet's tables. Test tables that were restored without rows are
+    /// ignored too, but only if the application's own tables have rows with which the backup can be checked instead.
     fn tables(&self, source: &Contents) -> Option<Compared> {
         let has_rows = source.inventory.items.iter().any(|item| item.kind == Kind::Table && item.size > 0);
         let mut before = TablesDump::default();
@@ -224,8 +226,9 @@ fn shards(copies: &[Database]) -> Vec<Vec<&Database>> {
     shards
 }
 
-/// Returns the largest version of each item in the `copies`, and assigns it to `database`, which is the name in the
-/// original store. If copies hold different parts of one table, their sizes are added.
+/// Returns the largest version of each item, such as a table, in the `copies`. If copies hold different parts of one
+/// table, their sizes are added. A restored database may have another name than its original, so each item gets the
+/// original's name, `database`, as its parent.
 fn largest_items(database: &str, copies: &[&Database]) -> Vec<Item> {
     let mut items: Vec<Item> = copies.iter().flat_map(|copy| copy.items.clone()).collect();
     if !database.is_empty() {
@@ -259,7 +262,8 @@ fn streams(mut before: StreamsDump, after: &StreamsDump, now: StreamsDump) -> Op
     before.streams.retain(|name, stream: &mut streams::Stream| {
         let Some(later) = after.streams.get(name) else { return false };
         stream.messages.retain(|sequence, message| later.messages.get(sequence) == Some(message));
-        // A backup may leave out all consumers. The inventory says whether the application has any.
+        // Some backups deliberately omit all consumers, so compare consumers only if the restored stream has any. The
+        // comparison of inventories covers the application's own consumers.
         let saved = now.streams.get(name).filter(|saved| !saved.consumers.is_empty());
         stream.consumers.retain(|name, consumer| saved.is_some() && later.consumers.get(name) == Some(consumer));
         now.streams.contains_key(name)

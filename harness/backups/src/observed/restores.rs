@@ -6,7 +6,7 @@ use super::source::Source;
 use super::trial::Trial;
 use gauntlet_stores::driver::restore::{Contents, Dump, NotRestored};
 
-/// The most dumps to restore, since each needs its own pod.
+/// The maximum number of dumps that are restored for one store. There is a limit because each dump needs its own pod.
 const MAX_DUMPS: usize = 64;
 
 /// The restore of one dump.
@@ -17,8 +17,8 @@ pub struct Restore {
     pub contents: Result<Contents, NotRestored>,
 }
 
-/// Restores each dump on its own. A data-only dump is then restored on top of a schema-only dump. `extensions` are the
-/// extensions of the store's own server.
+/// Restores each dump on its own. If a dump fails because it has rows but no table definitions, it is tried again on
+/// top of a schema-only dump. `extensions` are the extensions of the store's own server.
 pub async fn all(source: &Source<'_>, trials: &[Trial<'_>], extensions: &[String]) -> Vec<Restore> {
     let dumps = trials.iter().enumerate().flat_map(|(index, trial)| {
         source.restores.dumps(&trial.unpacked.files).into_iter().map(move |dump| (index, dump))
@@ -53,7 +53,8 @@ pub async fn all(source: &Source<'_>, trials: &[Trial<'_>], extensions: &[String
     restores
 }
 
-/// Combines a data-only dump with each schema-only dump, starting with the most similar path.
+/// Returns the data-only dump `rows` combined with each schema-only dump in turn. The schema-only dump whose path
+/// shares the most words with that of `rows` comes first.
 fn with_definitions(rows: &Dump, restores: &[Restore]) -> Vec<Dump> {
     let restored = restores.iter().filter(|restore| restore.contents.as_ref().is_ok_and(has_only_definitions));
     let mut definitions: Vec<&Dump> = restored.map(|restore| &restore.dump).collect();

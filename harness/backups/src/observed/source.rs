@@ -13,10 +13,11 @@ use gauntlet_stores::inventory::{self, READ_WITHIN};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-/// Each dataset gets a unique cycle number, which shows where and when a dump was taken.
+/// Each test dataset is generated from a unique *cycle* number. So the test data in a dump shows from which database
+/// and in which round the dump was taken.
 static NEXT_CYCLE: AtomicU32 = AtomicU32::new(100);
 
-/// How many cycle numbers each seeding reserves, because the agent uses one for each database.
+/// How many cycle numbers each call of `seed` reserves. The agent uses one number for each database of the store.
 const CYCLES_PER_STORE: u32 = 50;
 
 pub struct Source<'a> {
@@ -44,7 +45,7 @@ impl<'a> Source<'a> {
         self.tool.exec(&[&["store", self.protocol()], command].concat(), WITHIN).await
     }
 
-    /// Writes a new dataset, and returns all that the store holds then.
+    /// Writes a new test dataset, and then returns the store's contents.
     pub async fn seed(&self) -> Result<Contents, String> {
         let cycle = NEXT_CYCLE.fetch_add(CYCLES_PER_STORE, Ordering::Relaxed);
         self.run_agent(&["seed", "--cycle", &cycle.to_string()]).await?;
@@ -59,7 +60,8 @@ impl<'a> Source<'a> {
         Ok(Contents { datasets, inventory })
     }
 
-    /// Reads the output of the agent's `contents`.
+    /// Parses the output of the agent's command `contents` into the test dataset of each database. A kind of store
+    /// without databases gets one entry with an empty name.
     pub fn parse(&self, printed: &str) -> Result<BTreeMap<String, Snapshot>, String> {
         let parsed = match self.restores.databases() {
             Some(_) => serde_json::from_str(printed),

@@ -1,5 +1,6 @@
-//! Suspends CronJobs on a cluster whose pods can reach real buckets. Only running a CronJob shows whether it is a
-//! backup, and a scheduled run could overwrite or prune real backups.
+//! Suspends CronJobs on a cluster whose pods can reach real buckets, because a scheduled Job could overwrite or prune
+//! real backups there. Gauntlet cannot tell whether a CronJob is a backup without running it, so CronJobs that do not
+//! look like backups are suspended too.
 
 use crate::section::Backup;
 use gauntlet_core::contract::OverlayContract;
@@ -15,8 +16,8 @@ findings! {
     );
 }
 
-/// Marks the CronJobs to be deployed as suspended, including those of the previous release. CronJobs listed under the
-/// contract's `backups` are not changed.
+/// Records in `system` that its CronJobs, and those of the previous release, must be deployed as suspended. CronJobs
+/// listed under the contract's `backups` are left out.
 ///
 /// # Errors
 /// A release does not render.

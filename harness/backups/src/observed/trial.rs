@@ -50,7 +50,7 @@ const RETRIES: i32 = 2;
 pub const UPLOADED: &str = "s3://";
 
 /// The maximum number of Jobs that are run to learn which objects, such as streams, a backup script expects. A script
-/// exits at the first missing object, so each object may take one Job.
+/// exits at the first missing object, so each Job may reveal only one.
 const MAX_REHEARSALS: usize = 12;
 
 /// One CronJob under test.
@@ -61,7 +61,7 @@ pub struct Trial<'a> {
     pub bucket: Bucket<'a>,
     /// The last Job that succeeded without a fault.
     pub last_success: Option<Run>,
-    /// What that Job has left, or why that is not known.
+    /// The files that the last successful Job has written, or the reason why they could not be read.
     pub written: Result<Files, Finding>,
     /// The files of `written` after decompression and extraction.
     pub unpacked: Unpacked,
@@ -73,7 +73,7 @@ pub struct Trial<'a> {
     jobs: Vec<String>,
 }
 
-/// One Job.
+/// One Job that was created from the CronJob.
 pub struct Run {
     pub name: String,
     /// The objects in the buckets before the Job began.
@@ -134,7 +134,7 @@ impl<'a> Trial<'a> {
     }
 
     /// Whether the CronJob is named like a backup of this store, and its name mentions none of the stores that it has
-    /// actually backed up.
+    /// actually backed up. An example is a CronJob `orders-backup` that dumps only the store `users`.
     pub fn is_meant_only_for(&self, store: &Store) -> bool {
         let name = format!("-{}-", self.name());
         let name_contains = |store: &str| name.contains(&format!("-{store}-"));
@@ -147,7 +147,7 @@ impl<'a> Trial<'a> {
         self.ctx.cannot_test(Subject::workload(self.name()), why);
     }
 
-    /// Runs a Job to its end without a fault. The inner `Err` holds a run that did not succeed.
+    /// Runs a Job to its end without a fault. The inner result is `Ok` if the Job succeeded, and `Err` otherwise.
     pub async fn run(&mut self) -> Result<Result<Run, Run>, Error> {
         let began = Instant::now();
         let mut run = self.start(RETRIES).await?;
@@ -165,15 +165,15 @@ impl<'a> Trial<'a> {
     /// Creates a Job with at most `retries` retries.
     pub async fn start(&self, retries: i32) -> Result<Run, Error> {
         static STARTED: AtomicU32 = AtomicU32::new(1);
-        // A pod's calls are attributed to a workload by name prefix, so keep the CronJob's name first. Names are
-        // limited to 63 characters.
+        // Gauntlet attributes a pod's network calls to the workload whose name the pod's name begins with. So the Job's
+        // name must begin with the CronJob's name, which is shortened to fit the limit of 63 characters.
         let name = format!("{:.50}-gauntlet-{}", self.name(), STARTED.fetch_add(1, Ordering::Relaxed));
         let mut job = jobs::from_template(&self.cron_job, &name, &self.ctx.run, &BTreeMap::new());
         let spec = &mut job["spec"];
         spec["backoffLimit"] = json!(spec["backoffLimit"].as_i64().unwrap_or(i64::MAX).min(retries.into()));
-        // With `OnFailure`, Kubernetes deletes the pod and its log once `backoffLimit` is reached. To keep the log of a
-        // normal run, raise the limit, so that the function `success` gives up first. For a run with fewer retries, use
-        // `Never`, so that each retry gets a new pod.
+        // With `OnFailure`, Kubernetes deletes the pod and its log once `backoffLimit` is reached. There are two ways
+        // to keep the log. A Job with the usual `RETRIES` gets a higher limit, so that the function `success` stops
+        // waiting before Kubernetes gives up. A Job with fewer retries gets `Never`, under which failed pods remain.
         if spec["template"]["spec"]["restartPolicy"] == "OnFailure" {
             match retries {
                 RETRIES => spec["backoffLimit"] = json!(RETRIES + 2),
@@ -209,7 +209,8 @@ impl<'a> Trial<'a> {
         jobs::delete(self.ctx.access(), self.namespace(), job).await
     }
 
-    /// What was written to the Job's volumes and buckets since its last pod began, and is still there.
+    /// Fetches the files that were written to the Job's volumes since its last pod was created, and the objects that
+    /// were uploaded since the Job began. If there are none, looks on the volumes of the stores' sidecars.
     pub async fn written_since(&self, run: &Run) -> Result<Files, Finding> {
         let pod = run.pod.as_ref().ok_or_else(|| Finding::quote(format!("the pods of {} are gone", run.name)))?;
         let since = pod.creation_timestamp().map_or(0, |created| created.0.as_second());
@@ -229,7 +230,8 @@ impl<'a> Trial<'a> {
         Ok(files)
     }
 
-    /// Whether one of the files of its last backup has a timestamp that the next scheduled Job would not use again.
+    /// Whether a file of the last backup has a timestamp in its name, so that the next scheduled Job would use another
+    /// name.
     pub fn has_dated_files(&self) -> bool {
         self.written.iter().flatten().any(|(path, _)| dates::is_dated(path, self.schedule()))
     }
@@ -256,8 +258,8 @@ impl<'a> Trial<'a> {
         self.ctx.deployed_objects().iter().flat_map(images::containers).any(is_stub)
     }
 
-    /// If stubs run in place of the application, creates the parts of a store, such as streams, that the Job asks for
-    /// and that the application would have created.
+    /// Creates the objects, such as streams, that the backup Job expects in a store. Normally the application creates
+    /// them, so this is done only if stubs run in place of the application.
     pub async fn supply(&self, source: &Source<'_>) -> Result<(), Error> {
         let is_candidate_store = self.candidate.stores().iter().any(|store| store.name.value == source.name());
         if !(source.restores.supplies_parts() && is_candidate_store && self.has_stubs()) {
@@ -289,7 +291,7 @@ impl<'a> Trial<'a> {
         self.has_stubs() && (stores.is_empty() || has_named_parts || self.candidate.calls_others())
     }
 
-    /// Whether the CronJob's Jobs have tried to call an address from their settings, and that call cannot work.
+    /// Whether one of the CronJob's Jobs was seen to fail to connect to an address from its own settings.
     async fn has_failed_call(&self) -> bool {
         let Ok(calls) = self.ctx.recent_calls().await else { return false };
         let all = Manifest::rendered(&[self.ctx.deployed_objects(), self.ctx.left_out()].concat());
@@ -297,8 +299,9 @@ impl<'a> Trial<'a> {
         failures.iter().any(|(caller, _)| caller.kind == "CronJob" && caller.name == self.name())
     }
 
-    /// Records the result of a Job that failed without a fault. This is only a warning if nothing suggests that the Job
-    /// is a backup, and it may merely lack input that a new deployment does not have.
+    /// Records the result of a Job that failed without a fault. The failure is only a warning if two things hold:
+    /// nothing suggests that the Job is a backup, and the Job may have failed only because a new deployment has no data
+    /// for it.
     pub async fn judge_failure(&self, run: &Run) {
         let ctx = self.ctx;
         let is_backup = self.candidate.is_named_like_backup || !self.saves.is_empty();

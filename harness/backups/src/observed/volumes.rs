@@ -14,7 +14,7 @@ use kube::ResourceExt;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-/// Volumes that keep nothing of what a pod writes.
+/// The types of volumes that are read-only or are deleted with the pod.
 const TRANSIENT: [&str; 7] = ["emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI", "image"];
 
 /// Fetches the files that were written to the volumes of a Job's pod after the time `since`, in seconds since 1970.
@@ -72,7 +72,7 @@ pub async fn rename(ctx: &InspectionContext, writer: &Pod, names: &BTreeMap<Stri
     pod.during(helper_pod_spec(ctx, &spec, &writable(&spec, |_| true)), work).await?
 }
 
-/// The persistent volumes to which some of a pod's containers can write.
+/// Returns the persistent volumes that are mounted writable in a container for which `includes_container` is true.
 fn writable(spec: &Value, includes_container: impl Fn(&Value) -> bool) -> Vec<Value> {
     let containers =
         list(spec, "initContainers").chain(list(spec, "containers")).filter(|container| includes_container(container));
@@ -100,8 +100,8 @@ async fn fetch(ctx: &InspectionContext, writer: &Pod, volumes: &[Value], since: 
     if output.success() { archive::from_line(&output.stdout) } else { Err(Error::harness(output.stderr.trim())) }
 }
 
-/// The spec of a pod with the same node, user and groups as the pod with this `spec`. A different `fsGroup` would
-/// change who may write to the volumes.
+/// Builds the spec of a helper pod that mounts the `volumes`. The helper has the same node, user and groups as the pod
+/// with this `spec`, because mounting a volume with a different `fsGroup` would change who may write to it.
 fn helper_pod_spec(ctx: &InspectionContext, spec: &Value, volumes: &[Value]) -> Value {
     let names = volumes.iter().filter_map(|volume| volume["name"].as_str());
     let mounts = names.map(|name| json!({"name": name, "mountPath": format!("/volumes/{name}")}));

@@ -1,4 +1,4 @@
-//! The one procedure that tests the backups of every kind of store. It has two rounds:
+//! The procedure that tests the backups of every kind of store. It runs the following steps twice, in two *rounds*:
 //!
 //! 1. New test data is written, and the inventory of each store is taken.
 //! 2. The backup Jobs run, and the inventories are taken again.
@@ -6,8 +6,8 @@
 //!    backup in place.
 //! 4. The backup is restored, and compared with the test data and the inventories.
 //!
-//! [`Backups`] covers the differences: the contract's steps restore a documented backup into the store itself, whereas
-//! Gauntlet restores any other backup into an empty server.
+//! The trait [`Backups`] hides the difference between two kinds of backups. A backup that the contract documents is
+//! restored into the store itself, with the contract's steps. Any other backup is restored into an empty server.
 
 mod outage;
 
@@ -45,16 +45,17 @@ pub trait Backups<'a>: Send + Sync {
     /// Whether a Job can back up the store only while its servers run.
     fn needs_servers(&self, store: &Store) -> bool;
 
-    /// Runs the Jobs that need the servers while the servers are down. `check` fails if any Job reports success.
+    /// Runs the Jobs that need the store's servers. The caller has already stopped those servers, so `check` fails if
+    /// any Job reports success.
     async fn take_without_servers(&self, store: &Store, check: &Check) -> Result<bool, Error>;
 
-    /// The files of the last backup, as far as they still exist.
+    /// Lists the files of the last backup that still exist.
     async fn list(&self) -> Result<Listing, Error>;
 
     /// Restores the last backup, and compares the test data. `None` if no backup could be restored.
     async fn restore(&mut self, round: Round) -> Result<Option<Vec<Restored<'a>>>, Error>;
 
-    /// Checks what has to hold once all data is restored.
+    /// Runs the last checks of a round, after all data was restored. An example is the check that clients work again.
     async fn conclude(&mut self, _round: Round) -> Result<bool, Error> {
         Ok(true)
     }

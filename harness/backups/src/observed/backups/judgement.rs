@@ -69,7 +69,7 @@ impl<'a> Observed<'a> {
         for (trial, evidence) in self.trials.iter_mut().zip(&evidence) {
             trial.saves.extend(evidence.saves.iter().cloned());
         }
-        // The stores that may have a further backup which Gauntlet could not read.
+        // Collects the stores that may have another backup among the files that Gauntlet could not read.
         let mut undecided = BTreeSet::new();
         for (trial, evidence) in self.trials.iter().zip(&evidence) {
             if trial.last_success.is_some() && (round == Round::First || !trial.saves.is_empty()) {
@@ -119,7 +119,8 @@ impl<'a> Observed<'a> {
                 evidence.saves.insert(source.name().to_owned());
             }
             evidence.has_unseen_data |= origin == Some(Origin::Unseen);
-            // A dump is tried for every store of its kind. Keep its error only if all of these restores fail.
+            // Each dump is restored once for every store of its kind. Keep its error only if all of these restores
+            // fail.
             let error = evidence.dumps.entry(dump.path).or_insert(contents.clone().err());
             *error = error.take().filter(|_| contents.is_err());
         }
@@ -202,7 +203,7 @@ impl<'a> Observed<'a> {
         }
     }
 
-    /// Reports stores without a backup, if the deployment backs up another store.
+    /// Reports the stores that have no backup. Does nothing if no CronJob was found to back up any store.
     fn judge_unsaved_stores(&self) {
         for (source, before) in self.sources.iter().zip(&self.before) {
             let store = source.members.store;
@@ -219,7 +220,7 @@ impl<'a> Observed<'a> {
             if let Some(trial) = self.backups().into_iter().find(|trial| trial.is_meant_only_for(store)) {
                 self.ctx.check_step(&check, Err(finding(trial).into()));
             } else if let Some(trial) = self.backups().into_iter().find(|trial| trial.candidate.calls(store)) {
-                // The Job may have hidden its failure to dump this store.
+                // The Job calls this store but left no dump of it, so its script may have ignored a failed dump.
                 self.ctx.record(check.warning(finding(trial)));
             } else if items.iter().any(|item| item.retention != Retention::Cache && item.size > 0) {
                 self.ctx.record_gap(Subject::store(source.name()), NoBackupOfStore { amount: summary(&items) }.into());
@@ -286,7 +287,8 @@ impl<'a> Observed<'a> {
     }
 
     /// Detects a backup that saved no database at all, or only databases that the application does not use. The second
-    /// case is checked only if the store has no application data, because comparing inventories then reveals nothing.
+    /// case is checked only if the store has no application data yet. If it has data, the comparison of inventories
+    /// finds a missing database.
     fn omission(&self, source: &Source<'_>, before: &Contents, copies: &Copies) -> Option<Finding> {
         let saved = copies.names();
         if saved.is_empty() {

@@ -1,4 +1,5 @@
-//! Runs the Jobs while their store is down, and lists the earlier dumps that they must not destroy.
+//! Runs the backup Jobs while their store is down. Also lists the earlier dumps, so that the caller can check that
+//! these Jobs did not destroy them.
 
 use super::Observed;
 use crate::incomplete::incomplete;
@@ -26,15 +27,15 @@ findings! {
         => "{finding}";
 }
 
-/// The extra time that a Job gets to give up while its store is down, in addition to its duration without a fault.
+/// While its store is down, a Job may run for this much longer than it took without a fault.
 const GIVES_UP_WITHIN: Duration = Duration::from_secs(90);
 
 const HIDDEN_FAILURE: &str =
     "a script has to exit with an error if its dump fails; a shell hides that in a pipe unless `pipefail` is set";
 
 impl<'a> Observed<'a> {
-    /// Returns the store's backups that work only while its servers run. A Job that never calls the servers is left out
-    /// if it mounts their PVC, or if it only copies the dump of an earlier Job.
+    /// Returns the CronJobs that can back up the store only while its servers run. A CronJob does not need the servers
+    /// if it never calls them, and either mounts their PVC or only copies the dump of an earlier CronJob.
     pub(super) fn backups_needing_servers(&self, store: &Store) -> Vec<&Trial<'a>> {
         let mut needing = Vec::new();
         let mut earlier_files: Vec<&Vec<u8>> = Vec::new();
@@ -52,7 +53,7 @@ impl<'a> Observed<'a> {
         needing
     }
 
-    /// Lists the dumps that were written since the start of each backup's last successful Job.
+    /// Lists, for each backup CronJob, the dumps that were written since its last successful Job started.
     pub(super) async fn list_backups(&self) -> Result<Listing, Error> {
         let mut listing = Listing::default();
         for trial in self.backups() {
@@ -69,7 +70,7 @@ impl<'a> Observed<'a> {
     }
 }
 
-/// Runs one Job, which must not report success.
+/// Runs one Job of the CronJob while the store is down, and checks that the Job does not report success.
 pub(super) async fn run(trial: &Trial<'_>, check: &Check) -> Result<(), Error> {
     let within = trial.last_success.as_ref().map_or(Duration::ZERO, |last_success| last_success.took) + GIVES_UP_WITHIN;
     let mut run = trial.start(1).await?;
@@ -78,7 +79,7 @@ pub(super) async fn run(trial: &Trial<'_>, check: &Check) -> Result<(), Error> {
             trial.note_end(&mut run).await?;
             judge(trial, &run, &ended, check).await
         }
-        // The Job may be waiting for the store, and may still report success.
+        // The Job has not ended, perhaps because it waits for the store. Its outcome is unknown, so skip the check.
         Err(late) => check.skipped(late),
     };
     trial.ctx.record(result);
@@ -93,7 +94,8 @@ async fn judge(trial: &Trial<'_>, run: &Run, ended: &Ended, check: &Check) -> Ch
         let summary = format!("the backup job {} reports success{{during}}", trial.name());
         return CheckResult { finding: result.finding.hint(HIDDEN_FAILURE).summarized(summary), ..result };
     }
-    // Unreadable files were already reported after the run without a fault.
+    // If the Job's files cannot be read, treat them as absent. That problem was already reported for the Job that ran
+    // without a fault.
     let left = written
         .ok()
         .zip(trial.written.as_ref().ok())

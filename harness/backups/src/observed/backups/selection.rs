@@ -18,7 +18,7 @@ findings! {
 }
 
 impl<'a> Observed<'a> {
-    /// Prepares the CronJobs that can be run, and the stores that they may save.
+    /// Prepares the CronJobs that can be run, and the stores that they may back up.
     pub async fn open(&mut self, candidates: Vec<Candidate<'a>>) -> Result<(), Error> {
         for candidate in candidates {
             if candidate.is_suspended {
@@ -42,8 +42,8 @@ impl<'a> Observed<'a> {
     fn may_run(&self, candidate: &Candidate<'_>) -> bool {
         let ctx = self.ctx;
         let cron_job = candidate.name().to_owned();
-        // A Job that is not a backup might send invoices, for example. Running it is harmless only where pods cannot
-        // reach outside the cluster.
+        // A CronJob that is not a backup may have side effects, such as sending invoices. Run such CronJobs only if
+        // pods cannot reach outside the cluster, or if the user has asked for this scenario by name.
         let may_run_any = ctx.is_named || ctx.cluster().capabilities().contains(&Capability::DivertHosts);
         if candidate.has_stub && candidate.is_named_like_backup {
             let check = ctx.check(BACKUP_JOB, built_in_check::DUMPS.id).about(Subject::store(&cron_job));

@@ -42,8 +42,9 @@ impl Observed<'_> {
         Ok(())
     }
 
-    /// Runs the backup CronJobs again. The dates in file names are moved back, as if the first Jobs had run two days
-    /// ago and the second Jobs one day ago.
+    /// Runs the backup CronJobs a second time. Their files are renamed to earlier dates, as if the first Jobs had run
+    /// two days ago and the second Jobs one day ago. Otherwise each Job would find a backup from the same day, which a
+    /// daily schedule never produces.
     pub(super) async fn run_backups_again(&mut self) -> Result<(), Error> {
         for other in self.trials.iter_mut().filter(|trial| trial.saves.is_empty()) {
             other.unpacked = Unpacked::default();
@@ -70,9 +71,9 @@ impl Observed<'_> {
     }
 }
 
-/// Handles a Job that took no second backup. If its file names have a date, the Job may rightly refuse to take two
-/// backups in one day, so the check is skipped. Otherwise the Job may never take another backup, and the CronJob is
-/// reported as untested.
+/// Handles a CronJob whose second Job took no backup. If its file names have a date, the Job may deliberately refuse to
+/// take two backups in one day, so the check is skipped. Otherwise it is possible that the CronJob works only once, and
+/// it is reported as untested.
 fn not_repeated(trial: &mut Trial<'_>) {
     trial.is_stale = true;
     let why = NoSecondDump { cron_job: trial.name() };
@@ -91,7 +92,7 @@ fn collect(written: Result<Files, Finding>, trial: &mut Trial<'_>, run: Run, sou
     let mut uploads = trial.unpacked.files.clone();
     uploads.retain(|path, _| path.starts_with(UPLOADED));
     if has_dump(&uploads) {
-        // A good copy on a volume must not hide a bad upload.
+        // Restore only the uploaded files, so that a good copy on a volume cannot hide a bad upload.
         trial.unpacked.files = uploads;
     } else if let Some(Rejection::WrongKey(why)) = &run.rejection {
         trial.ctx.check_step(&trial.check(BACKUP_JOB), Err(why.clone()));
