@@ -1,6 +1,6 @@
-//! Stops the API server until the fault is healed. If pods are given, the scheduler is stopped and those pods are
-//! killed just before. Their replacements cannot start during the outage, so the cluster has work to catch up on
-//! afterwards.
+//! Stops the API server until the fault is healed. The caller may also name pods to kill just before the outage. The
+//! scheduler is then stopped first, so that the pods' replacements cannot start, and the cluster has work to catch up
+//! on afterwards.
 //!
 //! The fault is proven when new connections to the API server are refused. If the API server is behind a proxy, the
 //! connections may fail in another way, and the provider must then confirm that no API server runs. The fault is healed
@@ -72,8 +72,8 @@ async fn probe_readiness(fault_context: &FaultContext) -> Result<Readiness, Stri
 }
 
 /// Returns the connection's error message if the `answer` proves that the API server is down, and `Err` otherwise. A
-/// refused connection is such a proof. A timeout or a reset is a proof only if the provider also sees that no API
-/// server runs (`is_seen_stopped`), because the server may otherwise still work.
+/// refused connection is such a proof. A timeout or a reset can also happen while the server runs, so it counts only if
+/// the provider confirms that no API server runs (`is_seen_stopped`).
 fn refusal(answer: Readiness, is_seen_stopped: bool) -> Result<String, String> {
     match answer {
         Readiness::Refused(why) => Ok(why),

@@ -57,7 +57,8 @@ impl CrashContainer {
         fault_context.cluster.containers()?.is_paused(&self.namespace, &self.pod, &self.container).await
     }
 
-    /// Whether the container that was started in place of the killed one is paused. `None` if there is no replacement.
+    /// Whether the container that was started in place of the killed one is paused. `None` if no new container runs.
+    /// Some clusters cannot prevent the restart, and keep the container down by pausing its replacement.
     async fn is_successor_paused(&self, fault_context: &FaultContext) -> Result<Option<bool>, Finding> {
         let (_, victim) = self.victim()?;
         let now = self.status(&fault_context.view.snapshot());
@@ -71,8 +72,8 @@ impl CrashContainer {
         self.victim.as_ref().ok_or(Finding::from(NotRecorded))
     }
 
-    /// Waits until `condition` holds for the victim's status and the container's current status.
-    /// `None` if the pod is deleted first.
+    /// Waits until `condition` returns `Ok`. Its arguments are the container's status before the kill and its current
+    /// status. Returns `None` if the pod is deleted first.
     async fn await_status<T: Send>(
         &self,
         fault_context: &FaultContext,
@@ -196,7 +197,7 @@ fn back_off(restarts: i32) -> Duration {
     })
 }
 
-/// The restart count, once a container other than the victim is running.
+/// Checks that a new container runs in place of the killed one, the `victim`. Returns the restart count.
 fn check_restarted(victim: &ContainerStatus, now: &ContainerStatus) -> Result<i32, String> {
     if !is_running(now) {
         return Err("it does not run".to_owned());

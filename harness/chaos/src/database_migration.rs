@@ -28,7 +28,8 @@ findings! {
         => format!("failed attempts in the middle of a step: {attempts}");
 }
 
-/// The number of failed attempts to wait for. The second attempt is the first that finds a half-migrated database.
+/// The number of failed attempts to wait for. Two are needed to see a retry, which starts from a half-migrated
+/// database.
 const ATTEMPTS: u32 = 2;
 
 /// Timeout for a migration to fail: a pod has to start and connect to the database.
@@ -93,7 +94,8 @@ impl DatabaseMigration {
         }
     }
 
-    /// Removes what was rolled out. The schema changes stay in the database, as after a release.
+    /// Deletes the migration's Job, or reverts the change to its Deployment. Changes to the database schema are not
+    /// undone, just as in a real rollback.
     ///
     /// # Errors
     /// An API request failed.
@@ -139,15 +141,15 @@ fn request_error(doing: &str, migration: &DatabaseMigration, error: &kube::Error
 /// A release of one workload, whose database migration fails in every attempt.
 pub struct FailingMigration {
     migration: DatabaseMigration,
-    /// The variables of the migrating container.
+    /// The environment variables that tell the migration's container the release's name, and make it fail.
     variables: [Value; 2],
     /// The Job to create, if a Job runs the migration.
     job: Option<Value>,
 }
 
 impl FailingMigration {
-    /// One fault for each workload in `objects` that migrates a database. `release` must be new to the database, and is
-    /// used in object names.
+    /// Returns one fault for each workload in `objects` that migrates a database. `release` is a name that no earlier
+    /// migration of the database has used. It also becomes part of the names of Jobs.
     pub fn all(objects: &[Value], run: &str, release: &str) -> Vec<Self> {
         let mut all = Vec::new();
         for object in objects {
@@ -220,8 +222,8 @@ impl Fault for FailingMigration {
     }
 }
 
-/// Returns the number of failed attempts. Returns `Err` until the migration has failed halfway, and has then either
-/// been retried or been given up by its Job.
+/// Returns the number of failed attempts once two things hold: an attempt has failed in the middle of a step, and the
+/// migration was retried or its Job has given up. Until then, the error says what is missing.
 fn failed_attempts(migration: &DatabaseMigration, snapshot: &Snapshot) -> Result<u32, String> {
     let statuses = snapshot.pods.iter().filter_map(|pod| {
         let name = &migration.container(pod)?.name;
@@ -240,8 +242,8 @@ fn failed_attempts(migration: &DatabaseMigration, snapshot: &Snapshot) -> Result
     }
 }
 
-/// How many runs of a container have failed. `restartCount` increases only when the next run starts, so a run that has
-/// just failed, or is followed by a back-off, is added here.
+/// Counts how often a container has failed. `restartCount` increases only when the container starts again, so one is
+/// added if it has just failed or is waiting in a back-off.
 fn failures(status: &ContainerStatus) -> u32 {
     let is_waiting = status.state.as_ref().is_some_and(|state| state.waiting.is_some());
     let last = exit_code(if is_waiting { &status.last_state } else { &status.state });

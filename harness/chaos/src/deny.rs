@@ -49,7 +49,7 @@ const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 /// the network rate-limits rejections.
 const AGREEING_PROBES: usize = 3;
 
-/// A probe from one harness pod to another.
+/// A test connection from one of Gauntlet's pods to another, which shows whether a policy is enforced.
 #[derive(Debug, Clone)]
 pub struct Canary {
     pub namespace: String,
@@ -131,8 +131,9 @@ fn agreed(tries: &[Attempt], is_expected: fn(ProbeResult) -> bool) -> Option<&[A
     last.iter().all(|attempt| is_expected(attempt.seen)).then_some(last)
 }
 
-/// How policies deny traffic, or `None` if they do not. One refusal among timeouts counts as `Rejects`, because a
-/// network that rate-limits its rejections drops the other packets.
+/// Returns whether the cluster rejects or drops denied traffic, or `None` if the last probes were not all denied. One
+/// refusal among timeouts counts as `Rejects`, because a network that rate-limits its rejections drops the other
+/// packets.
 fn enforcement(tries: &[Attempt]) -> Option<Enforcement> {
     let refused = agreed(tries, is_denied)?.iter().any(|attempt| attempt.seen == ProbeResult::Refused);
     Some(if refused { Enforcement::Rejects } else { Enforcement::Drops })
@@ -148,7 +149,7 @@ pub struct DenyIngress {
 }
 
 impl DenyIngress {
-    /// `run` is the run label set on every created object.
+    /// `run` is the id of the run, with which the policy is labelled.
     pub fn new(run: &str, policy: &str, labels: BTreeMap<String, String>, canary: Canary) -> Self {
         Self { run: run.to_owned(), policy: policy.to_owned(), labels, canary, effect: Arc::default() }
     }
@@ -172,8 +173,9 @@ impl DenyEffect {
         self.tries.get().map_or(&[], Vec::as_slice)
     }
 
-    /// Upper bound on the enforcement delay: from the API server's response to the start of the first probe of the
-    /// final series of denials. The resolution is the time between two probes.
+    /// Returns how long the cluster took to enforce the policy, at most. The time is measured from the creation of the
+    /// policy to the start of the first of the consecutive denied probes, so it may be too long by the time between two
+    /// probes.
     pub fn enforced_after(&self) -> Option<Duration> {
         let denied = agreed(self.tries(), is_denied)?.first()?;
         Some(denied.began.duration_since(*self.created_at.get()?))
@@ -184,7 +186,7 @@ impl DenyEffect {
         enforcement(self.tries())
     }
 
-    /// Whether the pods were still consistently reachable at the timeout.
+    /// Whether the cluster ignores the policy: the last probes before the timeout all reached the pods.
     pub fn is_ignored(&self) -> bool {
         agreed(self.tries(), is_open).is_some()
     }

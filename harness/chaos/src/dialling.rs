@@ -1,4 +1,5 @@
-//! Connection attempts that show whether a path responds, times out, or has recovered.
+//! Tries to open connections in order to prove network faults. Each attempt follows a *path*, which leads from a pod to
+//! a port of another pod or of an address.
 
 use crate::fault::FaultContext;
 use crate::paths::{Path, address};
@@ -39,8 +40,9 @@ pub async fn dial_all(
     join_all(paths.iter().map(|path| dial(fault_context, path, within))).await
 }
 
-/// Returns the paths that get a response. A refusal counts as a response only if no path is open. It may come from a
-/// NetworkPolicy on the nearest node, so that the packets never cross the link that a partition would cut.
+/// Returns the paths that accept a connection. If none does, returns the paths that refuse it. Refused paths are only a
+/// fallback, because a NetworkPolicy on the source's own node may cause the refusal, and the packets then never cross
+/// the link that a partition would cut.
 pub async fn answered(fault_context: &FaultContext, paths: Vec<Path>) -> Vec<Path> {
     let outcome = dial_all(fault_context, &paths, ANSWERS_WITHIN).await;
     let is_open = |outcome: &Result<DialOutcome, Error>| matches!(outcome, Ok(DialOutcome::Open));

@@ -41,8 +41,9 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         false
     }
 
-    /// What the fault does to a pod that is running when the fault is injected. Graceful shutdowns are not declared
-    /// here: the engine observes them on the cluster.
+    /// Returns what the fault does to a pod that is running when the fault is injected. Returns `None` for a pod that
+    /// is unaffected or is only shut down gracefully, because the engine detects graceful shutdowns by watching the
+    /// cluster.
     fn impact(&self, _pod: &Pod) -> Option<Impact> {
         None
     }
@@ -69,15 +70,15 @@ pub trait Disturbance: Listed + fmt::Debug + Send + Sync {
         false
     }
 
-    /// Whether the disturbance itself may terminate the pod's containers.
-    /// True for disturbances without a specific target.
+    /// Whether the disturbance itself may terminate the pod's containers. The default is `true`, for disturbances that
+    /// have no specific target and so may affect any pod.
     fn may_end(&self, _pod: &Pod) -> bool {
         true
     }
 }
 
-/// A disturbance that can be read from the journal again. Only the list in `catalog.rs` implements this, so a
-/// disturbance that no other process could heal does not compile.
+/// A disturbance that can be written to the journal and read back. Only the list in `catalog.rs` implements this trait.
+/// A disturbance that is missing from that list could not be healed by another process, and so it does not compile.
 #[diagnostic::on_unimplemented(note = "add `{Self}` to the list in harness/chaos/src/catalog.rs")]
 pub trait Listed {
     /// The [`Disturbance::name`] of its type.

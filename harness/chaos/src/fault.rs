@@ -44,8 +44,8 @@ pub trait Fault: Send + Sync {
     /// The data that another process needs to heal the fault.
     fn disturbance(&self) -> Arc<dyn Disturbance>;
 
-    /// Checks that the fault may be injected. If the cluster is already in the state that the fault would cause,
-    /// Gauntlet did not cause that state, and must not revert it by healing.
+    /// Checks that the fault may be injected. For example, a node that someone else has cordoned must not be drained,
+    /// because healing would uncordon it.
     ///
     /// # Errors
     /// The fault must not be injected; nothing was changed.
@@ -134,7 +134,8 @@ impl<F: Fault> Injected<F> {
         self.effect = self.fault.took_effect(&self.fault_context).await;
     }
 
-    /// Heals the fault without waiting for a proof, which another active fault could make impossible to observe.
+    /// Heals the fault without waiting for the proof. Use this while another fault is active, because that fault may
+    /// hide the recovery.
     ///
     /// # Errors
     /// The fault could not be healed.

@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 /// The pause between two injections.
 pub(crate) const PAUSE: Duration = Duration::from_millis(250);
 
-/// The container of a fault that is injected repeatedly until it is healed.
+/// The target container of a fault that is injected repeatedly until it is healed.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Followed {
     namespace: String,
@@ -47,7 +47,8 @@ impl Followed {
         started(fault_context, &self.namespace, &self.pod, &self.container).await.map(|(pod, _)| pod)
     }
 
-    /// Calls `inject` until it returns false, the pod is gone, [`Self::end`] is called, or the task is dropped.
+    /// Starts a task that calls `inject` at intervals. The task ends when `inject` returns `false`, the pod is gone,
+    /// [`Self::end`] is called, or the returned set is dropped.
     pub(crate) fn repeat<F: Future<Output = bool> + Send>(
         &self,
         fault_context: &FaultContext,

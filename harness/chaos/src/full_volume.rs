@@ -21,7 +21,8 @@ findings! {
     };
 }
 
-/// A volume with fewer free bytes counts as full: a program may have deleted a small file since it was filled.
+/// A volume counts as full if it has fewer free bytes than this. The limit is not zero, because a program may delete a
+/// small file after the volume was filled.
 const FULL_BELOW: u64 = 1 << 20;
 
 /// Fills volumes. This type is both the fault and its [`Disturbance`].

@@ -95,7 +95,8 @@ impl Entry {
     }
 }
 
-/// Reads all complete lines. A last line truncated by a crash was never acted on.
+/// Reads all complete lines. If a crash has truncated the last line, that line can be ignored: a fault is injected only
+/// after its entry is complete, and healing a fault twice is safe.
 fn complete_lines(path: &Path) -> Result<Vec<u8>, Error> {
     let mut bytes = match std::fs::read(path) {
         Ok(bytes) => bytes,

@@ -3,11 +3,11 @@
 //! - [`disturbance`]: what a fault does, as data with which another process can heal it; `catalog`: the list of them
 //! - [`journal`]: the fault journal, written before injection; [`open_faults`]: reading it, and healing what is left
 //! - [`fault`]: injecting, proving and healing
-//! - [`crash`], [`drain`], [`outage`], [`api_outage`], [`traffic`], [`volumes`], [`deny`], [`truncate`],
-//!   [`replace`], [`release`], [`upgrade`], [`load`], [`database_migration`],
-//!   [`full_volume`], [`renewal`], [`pause`], [`member_files`],
-//!   [`cron_job`], [`stress`], [`skew`]: the faults; [`followed`]: the target of the last two
-//! - [`wipe`]: the disturbance of a fault that backups implement
+//! - [`crash`], [`drain`], [`outage`], [`api_outage`], [`traffic`], [`volumes`], [`deny`], [`truncate`], [`replace`],
+//!   [`release`], [`upgrade`], [`load`], [`database_migration`], [`full_volume`], [`renewal`], [`pause`],
+//!   [`member_files`], [`cron_job`], [`stress`], [`skew`]: the faults
+//! - [`followed`]: repeats the injection of `stress` and `skew`, so that they also hit new processes
+//! - [`wipe`]: describes the deletion of a store's data, which the backup scenarios inject themselves
 //! - [`rollout_history`]: the revisions that Deployments can roll back to
 //! - `paths`, `dialling`, `successors`: the connections used to prove network faults
 

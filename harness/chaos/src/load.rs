@@ -61,8 +61,9 @@ impl Scaled {
         cluster.pod_load()?.unload(&self.load_id()).await
     }
 
-    /// Scales back down, and replaces the load of an active [`LoadPods`]. Healing that fault also removes the new load.
-    /// `cpu` and `memory` are percentages of the requests.
+    /// Scales the workload back to its original replica count, and replaces the load of an active [`LoadPods`] fault
+    /// with a new load. `cpu` and `memory` are percentages of the pods' resource requests. Healing the fault also
+    /// removes the new load.
     ///
     /// # Errors
     /// The cluster does not respond.
@@ -76,7 +77,8 @@ impl Scaled {
         cluster.pod_load()?.load(&self.load_id(), &self.namespace, &self.labels, cpu, Some(memory)).await
     }
 
-    /// Removes the load and scales back down. An autoscaler would wait for minutes first.
+    /// Removes the load, and sets the original replica count directly, because an autoscaler would wait for minutes
+    /// before it scales down.
     pub(crate) async fn restore(&self, cluster: &dyn gauntlet_cluster::Cluster) -> Result<(), Error> {
         self.remove_load(cluster).await?;
         unless_missing(self.scale(cluster.access()).await).map_err(|error| {
@@ -120,9 +122,10 @@ impl LoadPods {
         Self { memory_percent: Some(percent), ..self }
     }
 
-    /// Sets the documented default `spec.behavior` on an autoscaler that has none. Without that field, the controller
-    /// applies its highest recommendation of the last five minutes, even if that adds pods. It would then undo the
-    /// scale-down at the end of a load, and a later load could not measure at which usage pods are added.
+    /// Sets Kubernetes' default `spec.behavior` on an autoscaler that has none. Without that field, the controller
+    /// applies its highest recommendation of the last five minutes, even if that adds pods. So after Gauntlet has
+    /// removed a load and scaled down, the controller would scale up again. The next load could then not show at which
+    /// usage the autoscaler adds pods.
     async fn set_default_behavior(&self, access: &Access) -> Result<(), Error> {
         let api: Api<HorizontalPodAutoscaler> = Api::namespaced(access.client.clone(), &self.scaled.namespace);
         let doing = || format!("cannot set the default behavior of {}", self.autoscaler);

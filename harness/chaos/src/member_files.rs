@@ -1,7 +1,8 @@
 //! Flips bits in the files of one member of a StatefulSet, while it runs or is kept down.
 //!
-//! A server may rightly refuse to start with damaged files, so healing restores the bits if the member does not become
-//! ready. A member that does become ready keeps the damage, and must hide it from clients.
+//! It is correct for a server to refuse to start with damaged files, so healing restores the bits if the member does
+//! not become ready. If the member does become ready, its files stay damaged, and it must not serve damaged data to
+//! clients.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -50,8 +51,8 @@ const STAYS_READY_FOR: Duration = Duration::from_secs(5);
 /// The exit codes of a container that was stopped or killed, as opposed to one that failed by itself.
 const ENDED_FROM_OUTSIDE: [i32; 3] = [0, 137, 143];
 
-/// Damages the files of a member. This type is both the fault and its [`Disturbance`]. As with a deleted volume,
-/// another process cannot undo the damage.
+/// Damages the files of a member. This type is both the fault and its [`Disturbance`]. The journal does not record
+/// which bits were flipped, so another process cannot undo the damage.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct MemberFilesDamaged {
     namespace: String,
@@ -63,7 +64,7 @@ pub struct MemberFilesDamaged {
     /// The flipped bits, with one list for each PVC.
     #[serde(skip)]
     flips: Vec<Vec<BitFlip>>,
-    /// The number of repaired files, or `None` if the member has kept its damage.
+    /// Set once the fault is healed: the number of repaired files, or `None` if the files were left as they are.
     #[serde(skip)]
     healing: Arc<OnceLock<Option<usize>>>,
 }
@@ -85,8 +86,9 @@ fn node_of(pod: &Pod) -> Option<String> {
     pod.spec.as_ref()?.node_name.clone()
 }
 
-/// A `securityContext` with the pod's user. If the pod names none, root is used, since its image may run as any user.
-/// `fsGroup` is left out because it would change the modes of the files.
+/// Builds the `securityContext` for a helper pod that opens this pod's files. The helper runs as the pod's user. If the
+/// pod names no user, the helper runs as root, since the pod's image may run as any user. `fsGroup` is left out because
+/// it would change the modes of the files.
 fn security_context(pod: &Pod) -> Value {
     let spec = json!(pod.spec);
     let contexts = [&spec["containers"][0]["securityContext"], &spec["securityContext"]];
@@ -150,7 +152,7 @@ impl MemberFilesDamaged {
         poll_until(&Logged, &format!("{} to be ready", self.pod), READY_WITHIN, look).await.unwrap_or(false)
     }
 
-    /// Returns the number of repaired files.
+    /// Restores the flipped bits, and returns the number of repaired files.
     async fn repair(&self, cluster: &dyn Cluster) -> Result<usize, Error> {
         let node = live_pod(cluster, &self.namespace, &self.pod).await?.as_ref().and_then(node_of);
         let mut repaired = 0;

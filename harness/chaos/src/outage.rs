@@ -2,8 +2,8 @@
 //!
 //! Two observations prove the outage, since either alone could have another cause: the nodes' leases are overdue, and
 //! connections to their pods, which responded before, time out. A node's status proves nothing, since a node that is
-//! down cannot update it. A node is back when its pods are in the state expected after the outage, and the pods that
-//! were deleted from the API meanwhile no longer respond.
+//! down cannot update it. A node is back when it is ready and its containers have restarted (after a power-off) or are
+//! still running (otherwise). Pods that were deleted during the outage must also have stopped responding.
 
 use crate::dialling;
 use crate::disturbance::Disturbance;
@@ -119,10 +119,11 @@ impl NodeOutage {
 
     async fn prove_outage(&self, fault_context: &FaultContext, before: &Before) -> Result<Finding, Finding> {
         let connections = if before.is_drained { None } else { Some(connections(&before.paths)?) };
-        // A renewal that was in flight when the outage began does not count.
+        // Read the leases again now, so that a renewal that was in flight when the outage began is not taken as a sign
+        // of life.
         let last = heartbeats(fault_context, &self.nodes).await?;
         dialling::silent(fault_context, &before.paths).await?;
-        // Twice the longest renewal interval of a healthy node.
+        // Wait for twice the longest renewal interval, in which a healthy node would certainly renew its lease.
         let silence = before.heartbeats.iter().map(|heartbeat| heartbeat.due_every * 2).max().unwrap_or_default();
         tokio::time::sleep(silence).await;
         let now = heartbeats(fault_context, &self.nodes).await?;
@@ -160,7 +161,8 @@ impl NodeOutage {
         }
     }
 
-    /// Checks that the nodes are ready and that their remaining pods show the outage's expected effect.
+    /// Checks that the nodes are ready, that their containers have restarted or kept running as `judge` expects, and
+    /// that pods which were deleted during the outage no longer accept connections.
     async fn check_returned(&self, fault_context: &FaultContext, before: &Before) -> Result<NodeContainers, String> {
         let now = heartbeats(fault_context, &self.nodes).await.map_err(|error| error.message)?;
         if self.renewed(&before.heartbeats, &now).len() < self.nodes.len() {
@@ -230,7 +232,8 @@ impl Fault for NodeOutage {
     }
 }
 
-/// A fault on the traffic from the pods of all other nodes to these nodes and their pods.
+/// Describes a partition between the other nodes and these `nodes`. It is never injected, and serves only to choose the
+/// connections that prove the outage.
 fn partition_from_other_nodes(snapshot: &Snapshot, nodes: &[String]) -> TrafficFault {
     let others = snapshot.nodes.iter().map(|other| other.name_any()).filter(|other| !nodes.contains(other));
     TrafficFault {
@@ -242,7 +245,8 @@ fn partition_from_other_nodes(snapshot: &Snapshot, nodes: &[String]) -> TrafficF
     }
 }
 
-/// The paths to deleted pods, by their former addresses, unless another pod has reused the address.
+/// Returns the paths to pods that have since been deleted, with each pod's former IP address as the target. Addresses
+/// that another pod now uses are left out.
 fn paths_to_deleted_pods(snapshot: &Snapshot, before: &Before) -> Vec<Path> {
     let is_taken = |address: &IpAddr| {
         let of_pod = |pod: &Pod| pod.status.as_ref()?.pod_ip.as_ref()?.parse::<IpAddr>().ok();
@@ -412,7 +416,7 @@ mod tests {
             (Outage::Freeze, pods(&[("a", "1", &["x2", "y2"])]), false),
             (Outage::Disconnect, pods(&[("a", "1", &["x", "y"])]), true),
             (Outage::Disconnect, pods(&[("a", "1", &["x2", "y2"])]), false),
-            // A new pod with the same name proves nothing.
+            // A new pod with the same name has another uid, so its containers are ignored.
             (Outage::Freeze, pods(&[("a", "2", &["z"])]), true),
         ] {
             assert_eq!(judge(outage, &before, &now).is_ok(), shown, "{outage:?} {now:?}");

@@ -38,7 +38,7 @@ findings! {
 /// The maximum number of source pods per node.
 const MAX_SOURCES_PER_NODE: usize = 2;
 
-/// The maximum number of target pods per node; policies may block some of them.
+/// The maximum number of target pods per node. Several are tried, because NetworkPolicies may block some of them.
 const MAX_TARGETS_PER_NODE: usize = 8;
 
 /// The discard port (RFC 863), which is almost always closed.
@@ -66,8 +66,8 @@ impl Path {
         Connections { paths: 1, from, to, port: self.port }
     }
 
-    /// The finding that this path still responds despite the fault. For a delay fault, `within` is the time in which it
-    /// responded.
+    /// Builds the finding that this path still responds despite the fault. For a fault that adds latency, `within` is
+    /// the time limit within which the response came, although it should have taken longer.
     pub(crate) fn still_answered(&self, within: Option<Duration>) -> Finding {
         Finding::from(StillAnswered { connections: self.connections(), within_us: within.map(micros) })
     }
@@ -89,7 +89,7 @@ impl fmt::Display for Target {
     }
 }
 
-/// Summarizes, for a proof, the paths that responded before the fault.
+/// Summarizes the paths that responded before the fault, for use in the message of a proof.
 ///
 /// # Errors
 /// There are no such paths, so nothing can be proven.
@@ -125,8 +125,9 @@ fn one_way(snapshot: &Snapshot, from: &[Party], to: &[Party], ports: &[u16]) -> 
     sources.iter().flat_map(from_source).collect()
 }
 
-/// The pods from which connections are tried. If all parties are nodes, and Gauntlet's clients run there, only those
-/// clients are used. NetworkPolicies allow their traffic even where the deployment's own pods are blocked.
+/// Chooses the pods from which connections are tried. If all parties are nodes, and Gauntlet's clients run there, only
+/// those clients are chosen, because NetworkPolicies allow their traffic even where the deployment's own pods are
+/// blocked.
 fn sources(snapshot: &Snapshot, from: &[Party]) -> Vec<Arc<Pod>> {
     let all = || from.iter().flat_map(|party| pods(snapshot, party, MAX_SOURCES_PER_NODE));
     let clients: Vec<Arc<Pod>> = all().filter(|pod| is_client(pod)).collect();

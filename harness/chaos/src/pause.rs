@@ -1,7 +1,7 @@
 //! Pauses one process of a container (SIGSTOP) until healed, as a long garbage collection or a stalled disk does.
 //!
-//! The other processes run on, and the kernel still accepts its connections. If a liveness probe restarts the container
-//! meanwhile, the new process is not paused.
+//! The container's other processes keep running, and the kernel still accepts connections for the paused process. If a
+//! liveness probe restarts the container meanwhile, the new process is not paused.
 
 use crate::crash::{PodDeleted, started, starts_within, status_of};
 use crate::disturbance::Disturbance;
@@ -48,8 +48,8 @@ impl PauseProcess {
         Self { target, pod: None, effect: Proof::Missing(NotRecorded.into()) }
     }
 
-    /// Sends SIGSTOP, and succeeds if the process is already stopped by an earlier call. The caller polls this
-    /// function.
+    /// Sends SIGSTOP, and returns `Ok` if the kernel shows the process as stopped. The signal may take a moment to act,
+    /// so the caller repeats this call until it succeeds.
     async fn pause(&self, fault_context: &FaultContext) -> Result<Finding, String> {
         let state = self.target.request(fault_context.cluster.as_ref(), ProcessAction::Pause).await;
         match state.map_err(|error| error.message)? {

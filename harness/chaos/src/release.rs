@@ -1,7 +1,8 @@
-//! Rolls out bad releases of Deployments: three that cannot start, and one that starts but must still be rolled back.
+//! Rolls out a bad release of Deployments. A release has one of four defects. Three of them keep its pods from
+//! starting. With the fourth, the pods start and replace the old ones before the release has to be rolled back.
 //!
-//! [`rollout_history::roll_back`] rolls back like `kubectl rollout undo`. Healing restores the changed fields directly,
-//! independent of the Deployment's revision history.
+//! Healing restores the changed fields directly, so it works even if the Deployment keeps no revision history. To roll
+//! back as `kubectl rollout undo` does, use [`rollout_history::roll_back`].
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -171,7 +172,8 @@ impl Release {
         }
     }
 
-    /// Checks that all pods belong to the release and the revision history is trimmed.
+    /// Checks that all pods belong to the release and are ready, and that the controller has deleted the ReplicaSets
+    /// beyond `revisionHistoryLimit`.
     fn has_taken_over(&self, snapshot: &Snapshot) -> Result<(), String> {
         let deployment = self.find_deployment(snapshot).ok_or_else(|| format!("{} is gone", self.deployment))?;
         let workload = self.workload();
@@ -211,7 +213,8 @@ fn cannot_run(pod: &Pod, container: &str) -> bool {
     unscheduled || statuses.into_iter().any(|status| status.name == container && has_failed(status))
 }
 
-/// A container that is merely starting is also `Waiting`, which is not a failure.
+/// Whether the container has terminated, or is waiting because of an error. Waiting for a normal start, as with
+/// `ContainerCreating`, does not count.
 fn has_failed(status: &ContainerStatus) -> bool {
     let Some(state) = &status.state else { return false };
     let reason = state.waiting.as_ref().and_then(|waiting| waiting.reason.as_deref());

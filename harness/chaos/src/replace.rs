@@ -177,7 +177,8 @@ impl PodId {
         }
     }
 
-    /// Deletes the pod with this grace period, or else with its own. Returns whether it still existed.
+    /// Deletes the pod. If `grace_period_seconds` is `None`, the pod's own grace period applies. Returns whether the
+    /// pod still existed.
     pub(crate) async fn delete(&self, cluster: &dyn Cluster, grace_period_seconds: Option<u32>) -> Result<bool, Error> {
         let Self { namespace, name, uid } = self;
         let api: Api<Pod> = Api::namespaced(cluster.access().client.clone(), namespace);
@@ -202,7 +203,8 @@ pub(crate) async fn live_pod(cluster: &dyn Cluster, namespace: &str, name: &str)
 /// access to nodes, the pods are only deleted, so the kubelet may still send the stop signal.
 pub struct KillPods {
     pods: Vec<PodId>,
-    /// The pods that still existed, each with the number of killed containers if its node was reached.
+    /// The pods that still existed when the fault was injected, each with the number of its killed containers. The
+    /// number is `None` if the pod was only deleted.
     hit: Vec<(String, Option<usize>)>,
 }
 
@@ -381,7 +383,7 @@ pub struct PodsStopped {
     pub pods: Vec<String>,
 }
 
-/// This disturbance declares no impact, because graceful shutdowns are observed directly.
+/// This disturbance does not implement `impact`, because the engine detects graceful shutdowns by watching the cluster.
 #[async_trait]
 impl Disturbance for PodsStopped {
     fn name() -> &'static str {

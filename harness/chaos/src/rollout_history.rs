@@ -1,5 +1,5 @@
-//! Rolls a Deployment back to the pod template of its previous revision. Like `kubectl rollout undo`, it uses the
-//! retained ReplicaSets, so it succeeds in exactly the same cases.
+//! Rolls a Deployment back to the pod template of its previous revision. The template is taken from the old ReplicaSets
+//! that the Deployment retains, so a rollback is possible exactly when `kubectl rollout undo` would work.
 
 use gauntlet_cluster::access::{Access, error_message};
 use gauntlet_core::error::WithContext;

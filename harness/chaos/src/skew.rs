@@ -1,7 +1,8 @@
 //! Shifts the wall clock of a container's processes until healed, including processes that start during the fault.
 //!
-//! The fault is proven by clock values that the application itself has read. There is no proof for an application that
-//! never reads the clock through the vDSO.
+//! The fault patches the vDSO, which is the code that the kernel maps into each process for reading the clock without a
+//! system call. The proof is a shifted time that the application itself has read, so there is no proof for an
+//! application that never reads the clock through the vDSO.
 
 use crate::crash::status_of;
 use crate::disturbance::Disturbance;
@@ -32,13 +33,14 @@ findings! {
         => format!("no process of {container} has a patched vDSO");
 }
 
-/// An offset too small to affect any program, used for a trial run.
+/// An offset too small to affect any program. It is applied first, to show that the program reads the patched clock.
 const TRIAL_OFFSET_MS: i64 = 1;
 
-/// The maximum age of a process's clock reading at the time when the node reports it.
+/// A time that a process has read counts as a proof only if the process read it at most this many milliseconds ago.
 const FOUND_WITHIN_MS: i64 = 5_000;
 
-/// How long the healing waits for a reading. An idle process may not need the time again.
+/// How long healing waits for a process to read the true time. The wait is short, because an idle process may never
+/// read the clock again.
 const READS_AGAIN_WITHIN: Duration = Duration::from_secs(5);
 
 fn time(ms: i64) -> String {
@@ -61,8 +63,9 @@ impl SkewClock {
         Self { target, effect: Proof::Missing(NotRecorded.into()), injections: JoinSet::new() }
     }
 
-    /// Shifts the clock. A program that exits on seeing the shifted time leaves no reading to prove the fault, so a
-    /// trial with a harmless offset first shows that the program reads the patched clock.
+    /// Shifts the clock, and returns the proof. Some programs exit as soon as they see the shifted time, before the
+    /// time that they read can be collected. So a trial with a harmless offset first shows that the program reads the
+    /// patched clock. After that, an exit counts as a proof too.
     async fn shift(&self, fault_context: &FaultContext) -> Result<Finding, Finding> {
         let FaultContext { cluster, progress, view, .. } = fault_context;
         let place = self.target.container.place();

@@ -1,7 +1,7 @@
 //! Uses CPU time or memory in the cgroup of a container until healed, so that the container's limits apply.
 //!
-//! The stress resumes in a restarted container, except after an OOM kill. That kill frees the memory, as it would after
-//! a real leak.
+//! If the container restarts, the stress is applied to the new container too. The exception is an OOM kill, which ends
+//! the stress, just as it would free the memory of a real leak.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -94,7 +94,7 @@ impl Fault for StressContainer {
         if let Some(pod) = running.filter(|_| !has_ended) {
             self.injections = self.target.container.repeat(fault_context, pod, move |cluster| {
                 let target = target.clone();
-                // A stressor that has failed is reported when it is healed.
+                // Ignore errors here. If the stressor has failed, healing the fault reports that.
                 async move { !matches!(target.request(cluster.as_ref(), true).await, Ok(StressState::OomKilled)) }
             });
         }
@@ -159,13 +159,15 @@ impl Disturbance for ContainerStressed {
     }
 
     async fn heal_abandoned(&self, cluster: &dyn Cluster) -> Result<(), Error> {
-        // The process that injected the stress has stopped renewing it, so the stress may have expired. The first
-        // attempt to heal it then fails with the error that it ended early.
+        // A stress expires unless it is renewed regularly, and nothing renews an abandoned one. If it has expired, the
+        // first attempt to heal it fails with an error that it ended early. So ignore that attempt's result, and heal
+        // again.
         let _ = self.heal(cluster).await;
         self.heal(cluster).await
     }
 
-    /// Stress within the limits is a load that the application has to bear, so no outage is tolerated.
+    /// Only a stress that reaches the memory limit has an impact. The application must cope with any lesser stress, so
+    /// no outage is tolerated for it.
     fn impact(&self, pod: &Pod) -> Option<Impact> {
         self.exceeds_memory_limit(pod).then_some(Impact::Killed)
     }

@@ -24,7 +24,8 @@ pub fn new_pods(workload: &WorkloadRef, other_side: &[Party], snapshot: &Snapsho
     }
 }
 
-/// Maps paths between the pods of `before` to the pods of `now`. Paths without a running pod at both ends are dropped.
+/// Updates paths that were chosen in the snapshot `before`: a pod that has since been replaced is swapped for its
+/// replacement in `now`. Paths without a running pod at both ends are dropped.
 pub fn current_paths(paths: &[Path], before: &Snapshot, now: &Snapshot) -> Vec<Path> {
     let current = |path: &Path| {
         let pod = successor(before.pod(&path.namespace, &path.pod)?, before, now)?;

@@ -1,6 +1,6 @@
-//! The period in which the steps of a user's test change the deployment. The period is recorded as a fault, so that the
-//! judge knows why pods stop. The test itself makes and reverts the changes. They are not journalled, since they may
-//! contain secrets.
+//! A placeholder fault for the period in which the steps of a user's test change the deployment. Recording this period
+//! as a fault tells the checks why pods stop during it. The test itself makes and reverts the changes. They are not
+//! written to the fault journal, since they may contain secrets.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -15,8 +15,8 @@ findings! {
     PatchesReverted = "patches-reverted" => "what `apply`, `patch`, `scale` and `delete` had changed is reverted";
 }
 
-/// The changes of a test, as a fault. The proofs are requested only after the last step, and after the API has accepted
-/// the reversal of each change.
+/// The changes of a test, as a fault. Its proofs always succeed, because the caller asks for them only after the last
+/// step has run and after the API server has accepted the reversal of each change.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct TestChanges {}
 

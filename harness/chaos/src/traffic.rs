@@ -1,8 +1,9 @@
 //! Disturbs the traffic between some *parties* (pods, workloads, nodes or addresses) until healed.
 //!
 //! A partition is proven by trying connections between its parties. Each connection must get a response before the
-//! partition, no response during it, and a response again afterwards. Packets must also have been dropped. A refusal is
-//! proven in the same way. Faults that only degrade traffic are proven by their packet counters.
+//! partition, no response during it, and a response again afterwards. The fault's packet counters must also show
+//! dropped packets. A fault that refuses connections is proven in the same way, except that the connections must be
+//! refused during it. Faults that only degrade traffic are proven by their packet counters.
 
 use crate::dialling;
 use crate::disturbance::Disturbance;
@@ -108,8 +109,8 @@ impl DisturbTraffic {
         fault
     }
 
-    /// A copy of the fault, with the parties that are probed to prove it. Refusals and resets are probed only from the
-    /// client side.
+    /// Returns a copy of the fault that describes which connections are tried to prove it. For refusals and resets,
+    /// connections are tried only from the `from` side, even if the fault applies in both directions.
     fn probed(&self) -> TrafficFault {
         let both_ways = self.fault.both_ways && !matches!(self.fault.effect, Effect::Refuse | Effect::Reset);
         match self.probe_parties.clone() {
@@ -185,8 +186,8 @@ impl DisturbTraffic {
         self.counters_with_drops(fault_context).await
     }
 
-    /// Checks that no connection is answered in much less than the delay, as measured in its pod.
-    /// Returns the number of delayed packets.
+    /// Checks that the delay is in effect: no path may respond in much less time than the `delay`. The time is measured
+    /// in the source pod. Returns the number of delayed packets.
     async fn delays(&self, fault_context: &FaultContext, paths: &[Path], delay: Duration) -> Result<u64, Finding> {
         let within = delay.min(dialling::SILENT_FOR) * 3 / 4;
         for (path, outcome) in paths.iter().zip(dialling::dial_all(fault_context, paths, within).await) {
@@ -268,12 +269,13 @@ impl Disturbance for TrafficDisturbed {
         "traffic"
     }
 
-    /// Only the sources of the traffic count as targets of the fault.
+    /// Only the pods on the `from` side count as affected by the fault.
     fn impact(&self, pod: &Pod) -> Option<Impact> {
         let includes = |party: &Party| match party {
             Party::Pod { .. } | Party::Workload { .. } => party.names(&identity(pod)),
             Party::Node { name } => pod.spec.as_ref().is_some_and(|spec| spec.node_name.as_ref() == Some(name)),
-            // A fault names its sources by address only if it applies to the pods of all nodes, so every pod matches.
+            // Gauntlet uses an address on the `from` side only in faults that apply to the pods of all nodes, so every
+            // pod matches.
             Party::Address { .. } => true,
         };
         let is_partition = self.fault.ports.is_empty() && self.fault.effect == Effect::Partition;

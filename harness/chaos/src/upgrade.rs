@@ -1,5 +1,5 @@
-//! Applies a new release over the running one, as an operator would. There is nothing to heal: the cluster is deleted
-//! afterwards.
+//! Applies a new release over the running one, as an administrator would. There is nothing to heal: the cluster is
+//! deleted afterwards.
 
 use crate::disturbance::Disturbance;
 use crate::fault::{Fault, FaultContext};
@@ -63,7 +63,7 @@ impl Upgrade {
                 "DaemonSet" => {
                     Api::<DaemonSet>::namespaced(client, namespace).get_metadata_opt(name).await.map(generation_from)
                 }
-                // Jobs and pods do not roll.
+                // Jobs and bare pods have no rollouts.
                 _ => return Ok(None),
             };
             found.map_err(|error| {

@@ -24,7 +24,7 @@ findings! {
     NoPvcs { stateful_set: String } = "no-pvcs" => format!("the pods of {stateful_set} had no PVCs to lose");
 }
 
-/// Pods may be slow to terminate and to start again.
+/// How long pods may take to terminate or to start again, and PVCs to be deleted or bound.
 pub(crate) const SHOWS_WITHIN: Duration = Duration::from_secs(180);
 
 /// Deletes the PVCs of a StatefulSet with everything on them.
@@ -87,7 +87,8 @@ impl LoseVolumes {
     }
 }
 
-/// The PVCs that the StatefulSet created for this pod. Other PVCs are not recreated, and may hold backups.
+/// Returns the PVCs that the StatefulSet created for this pod from its `volumeClaimTemplates`. The pod's other PVCs are
+/// left out, because nothing would recreate them, and they may hold backups.
 pub(crate) fn own_pvcs(pod: &Pod) -> Vec<String> {
     let suffix = format!("-{}", pod.name_any());
     volumes::pvcs_of(pod).into_iter().filter(|pvc| pvc.ends_with(&suffix)).collect()
