@@ -12,12 +12,14 @@ use gauntlet_proposal::services_of_stores;
 /// The kind of server that answers the requests to an endpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Server {
-    /// The deployment's own program. When its pod is stopped, it can keep serving until no more requests reach the pod.
+    /// The deployment's own program. No request needs to fail when its pod is stopped, because the program can keep
+    /// serving until Kubernetes no longer routes requests to the pod.
     Program,
-    /// A store. Its clients retry, and it exits immediately on SIGTERM.
+    /// A store. Some failed requests are normal, because a store exits immediately on SIGTERM and relies on its clients
+    /// to retry.
     Store,
-    /// A stub, or a controller in front of the Service: occasional failures do not show a defect of the deployment's
-    /// program.
+    /// A stub that replaces the program, or an ingress controller in front of the Service. Occasional failures then do
+    /// not show a defect of the deployment's program.
     Other,
 }
 
@@ -60,7 +62,7 @@ impl Server {
     }
 }
 
-/// The contract's limit for the endpoint, if it has one.
+/// Returns the share of requests to the endpoint that the contract allows to fail in this situation, if it sets one.
 pub fn promised_errors(
     ctx: &DeploymentContext,
     endpoint: &Endpoint,
@@ -72,8 +74,8 @@ pub fn promised_errors(
     rollout_limit.or(objective.planned.errors_at_most.filter(|_| is_planned))
 }
 
-/// The limit for planned disruptions if the contract has none. `endpoint` is `None` if no endpoint is known for the
-/// host, as for a headless Service.
+/// Returns the share of requests that may fail during a planned disruption if the contract sets no limit. `endpoint` is
+/// `None` if the client's host is not a known endpoint, as with a headless Service.
 pub fn default_errors(ctx: &DeploymentContext, endpoint: Option<&Endpoint>) -> Percent {
     endpoint.map_or(Server::Other, |endpoint| Server::for_endpoint(ctx, endpoint)).allowance()
 }

@@ -1,5 +1,6 @@
-//! Evaluates the control, which is the period before the first fault. Also provides checks of histories that scenarios
-//! can add to those of the *judge*, which checks every history for outages and lost data (`core/src/checks/judge/`).
+//! Evaluates the *control*: the period before the first fault, in which clients must succeed. Also provides optional
+//! checks of client histories that a scenario can run. They are in addition to the *judge* (`core/src/checks/judge/`),
+//! which checks every history for outages and lost data.
 
 use super::client::{Client, SERVICES};
 use super::fleet::Histories;
@@ -43,9 +44,9 @@ findings! {
     NoClients = "no-clients" => "the deployment has nothing that clients could use: only pods are watched";
 }
 
-/// Returns whether the judge has passed the histories, and every job that ended is in the state that the contract
-/// promises. Late jobs are accepted. For each pipeline with jobs in a wrong state, records a failed result that has the
-/// same situation as `check`.
+/// Checks that every finished job has the final state that the contract promises, however long the job took. For each
+/// pipeline with jobs in another state, records a failed result with the same situation as `check`. Returns `false` if
+/// there is such a pipeline, or if the judge has already failed the histories.
 pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &Check) -> bool {
     let mut are_done = !histories.is_failed;
     for pipeline in ctx.overlay_contract().pipelines() {
@@ -63,8 +64,8 @@ pub fn jobs_done_after(ctx: &InspectionContext, histories: &Histories, check: &C
     are_done
 }
 
-/// Checks that jobs were accepted and completed as promised without a fault. Other checks accept any final state, so a
-/// system that refuses every job would pass them.
+/// Checks that, without a fault, jobs were accepted and reached the promised state in time. This check is needed
+/// because the other checks accept any final state, so a system that refuses every job would pass them.
 pub fn jobs_done_without_fault(ctx: &InspectionContext, histories: &Histories) {
     jobs_done(ctx, histories, &Situation::NoFault, 0);
 }
@@ -116,7 +117,7 @@ fn is_tolerated(finding: &Finding, percent: u64) -> bool {
         .is_some_and(|not_done| (not_done.late + not_done.states.values().sum::<u64>()) * 100 <= not_done.of * percent)
 }
 
-/// Checks that no request of a group succeeded while there was no quorum for it.
+/// Checks that no request of the `group` succeeded during the `window`, in which the store had no quorum.
 pub fn needs_quorum(
     ctx: &InspectionContext,
     histories: &Histories,
@@ -127,7 +128,8 @@ pub fn needs_quorum(
     histories.check(ctx, NeedsQuorum { check, client: client.to_owned(), group, window });
 }
 
-/// Checks that no publish of a client was acknowledged while there was no quorum for it.
+/// Checks that none of the client's published messages was acknowledged during the `window`, in which its stream had no
+/// quorum.
 pub fn refusals(ctx: &InspectionContext, histories: &Histories, client: &str, check: Check, window: TimeWindow) {
     let client = client.to_owned();
     let stream = histories.stream.clone();
@@ -137,7 +139,7 @@ pub fn refusals(ctx: &InspectionContext, histories: &Histories, client: &str, ch
 /// A window in which a client had to be served.
 pub struct Served<'a> {
     pub client: &'a str,
-    /// The groups of operations that count, or all operations.
+    /// The groups of operations that count. `None` means all operations.
     pub groups: Option<Vec<OperationGroup>>,
     pub window: TimeWindow,
     pub limit: Duration,
@@ -185,8 +187,8 @@ pub fn control(ctx: &InspectionContext, histories: &Histories) -> Control {
     histories.check(ctx, input).control.unwrap_or_default()
 }
 
-/// The pause that the control tolerates: half of the shortest unavailability limit, so that a busy machine's short
-/// pauses do not count.
+/// The longest time without a success that the control tolerates. It is half of the shortest unavailability limit, so
+/// that short stalls of a busy machine do not fail the control.
 fn pause(ctx: &InspectionContext) -> Duration {
     let objectives = ctx.endpoints.iter().filter_map(|endpoint| ctx.overlay_contract().serving(endpoint));
     let promised_limits = objectives.filter_map(|objective| objective.unavailable_at_most).map(|limit| limit.0);
@@ -208,7 +210,7 @@ fn load_client(client: Client<'_>, fleet_stream: &str) -> LoadClient {
 pub fn began_late(histories: &Histories, answering: &[Endpoint]) -> bool {
     let Some(history) = histories.get(SERVICES) else { return false };
     let first_request = |endpoint: &Endpoint| history.attempts.iter().find(|attempt| is_request_to(endpoint)(attempt));
-    // An early request may be answered late, once the program listens.
+    // A request that was sent before the program listened may also succeed after a long delay, instead of failing.
     let is_late =
         |attempt: &Attempt| attempt.completed.is_none_or(|at| at.mono_us >= attempt.invoked.mono_us + LATE_US);
     answering.iter().filter_map(first_request).any(|attempt| !attempt.is_ok() || is_late(attempt))
@@ -257,21 +259,23 @@ fn is_gone(endpoint: &Endpoint, snapshot: &Snapshot) -> bool {
     !not_terminating.any(|pod| pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) == Some(address))
 }
 
-/// The id of the promise that the endpoint responds. If the contract has a serving objective with a URL for the
-/// endpoint, the promise of that objective takes precedence.
+/// Returns the id of the promise under which the endpoint must respond. If the contract has a serving objective with a
+/// URL for the endpoint, the promise of that objective takes precedence.
 pub(super) fn promise_to_answer<'a>(ctx: &'a InspectionContext, endpoint: &'a Endpoint) -> &'a str {
     let objective = ctx.overlay_contract().serving(endpoint).filter(|objective| objective.url.is_some());
     let promise = objective.and_then(|objective| objective.promise.as_ref()).map(|promise| promise.as_str());
     promise.or(endpoint.promise.as_deref()).unwrap_or(built_in_check::ANSWERS.id)
 }
 
-/// Checks that the endpoint responds. `closed_port` is a port that only Gauntlet's own NetworkPolicy opens, so a
-/// response there does not show that other clients get one.
+/// Checks that the endpoint responds. `closed_port` is set if the deployment's NetworkPolicies allow no traffic to the
+/// endpoint's port. Gauntlet's client gets through only because Gauntlet adds its own policy, so a response does not
+/// show that real clients get one.
 fn answers(ctx: &InspectionContext, histories: &Histories, endpoint: &Endpoint, closed_port: Option<u64>) -> bool {
     let check = ctx.check(SERVICE_ANSWERS, promise_to_answer(ctx, endpoint)).when(Situation::NoFault);
     let check = check.about(Subject::client(&endpoint.name));
     if let Some(why) = &endpoint.denied {
-        // A proxy also responds for hosts that it does not serve, so a response would prove nothing here.
+        // The ingress controller has rejected this host. It would still respond, for example with a 404, so a response
+        // would prove nothing.
         ctx.record(check.failed(RequestFailed { url: endpoint.url.clone(), message: why.clone() }));
         return false;
     }

@@ -18,7 +18,7 @@ use std::time::Duration;
 /// Timeout of a command in the pod.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How long to wait for room in an exhausted quota: Job pods finish by themselves.
+/// How long to wait if the namespace's ResourceQuota is exhausted. Room may become free when the pods of Jobs finish.
 const QUOTA_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The number of lines that [`ComponentPod::log`] returns.
@@ -39,8 +39,9 @@ pub struct ComponentPod<'a> {
 }
 
 impl<'a> ComponentPod<'a> {
-    /// Creates the pod. `settings` are files under `/settings`; `/tmp` is writable for all containers. The container
-    /// `agent` gets `readiness` as its probe, and that probe decides whether Services send traffic to the pod.
+    /// Creates the pod with these `containers` and an extra container `agent`. In the `containers`, `settings` are
+    /// mounted as files under `/settings`, and `/tmp` is writable. `readiness` becomes the readiness probe of `agent`,
+    /// and so decides whether Services send traffic to the pod.
     ///
     /// # Errors
     /// An API request failed, or the namespace's quota has no room for the pod.
@@ -124,7 +125,7 @@ impl<'a> ComponentPod<'a> {
         Ok(component)
     }
 
-    /// Waits until `is_up` holds or a container has restarted. Returns whether the pod is up.
+    /// Waits until `is_up` holds for the pod, and then returns `true`. Returns `false` if a container restarts first.
     ///
     /// # Errors
     /// Neither happened in time.
@@ -141,7 +142,7 @@ impl<'a> ComponentPod<'a> {
     /// The last log lines of a container. If the container has restarted, the lines come from its previous instance.
     pub async fn log(&self, container: &str) -> Option<String> {
         let container_ref = self.container_ref(container);
-        // The flag selects the previous instance of the container.
+        // `true` requests the log of the container's previous instance, and `false` that of the current one.
         let previous = exec::logs(self.ctx.access(), container_ref, true, Some(LAST_LINES)).await;
         previous.or(exec::logs(self.ctx.access(), container_ref, false, Some(LAST_LINES)).await).ok()
     }
@@ -155,8 +156,8 @@ impl<'a> ComponentPod<'a> {
         ContainerRef { namespace: &self.namespace, pod: &self.name, container }
     }
 
-    /// Has the agent request a URL at a port of the pod, with extra `agent request` options.
-    /// `extra_timeout` extends the timeout.
+    /// Makes the agent request `url`, but connect to `port` of its own pod instead of the URL's host. `options` are
+    /// passed to `agent request`, and `extra_timeout` is added to the command's timeout.
     ///
     /// # Errors
     /// The request got no response.

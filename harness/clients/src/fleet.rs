@@ -1,5 +1,5 @@
-//! Starts, monitors and stops a fleet, which is a set of clients that each run one session. The clients' pods outlive
-//! the fleet.
+//! Starts, monitors and stops a *fleet*, which is a set of clients that generate load together. Each client runs in a
+//! pod. A fleet only opens and closes a *session* in each client, so the pods remain for later fleets.
 
 use super::client::{Client, Load, SERVICES, Session};
 use super::period::{Period, StatedLimits};
@@ -41,8 +41,8 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(200);
 /// three minutes on a busy machine.
 const VERIFY_TIMEOUT: Duration = Duration::from_secs(400);
 
-/// How many responses a Service must send to count as available. A higher number would add successes to the history,
-/// and so lower the share of failed requests.
+/// How many responses a Service must send to count as available. Keep this low: waiting for more responses adds
+/// successes to the history, which dilutes the share of failed requests.
 pub const SERVED: u64 = 50;
 
 /// How long to wait for those responses. This is enough for programs that start to listen 15 s after their pods are
@@ -74,7 +74,8 @@ pub struct Fleet<'a> {
 #[derive(Default)]
 pub(super) struct State {
     pub periods: Vec<Period>,
-    /// When the wait for recovery began after the last period, and the names of the clients that have recovered.
+    /// Set by `has_recovered`, and cleared when a new period begins. Holds the time at which the wait for recovery
+    /// began, and the names of the clients that have recovered.
     pub recovered: Option<(tokio::time::Instant, Vec<String>)>,
     /// The names of the clients that [`Fleet::dismiss`] has removed.
     dismissed: BTreeSet<String>,
@@ -122,8 +123,9 @@ impl Histories {
 }
 
 impl<'a> Fleet<'a> {
-    /// Starts the client that requests these endpoints, unless there is none. `part` names the fleet. Fleets on the
-    /// same cluster need different names, so that none reads another's data.
+    /// Creates a fleet with one client that sends requests to the `endpoints`. If there are no endpoints, the fleet is
+    /// empty. `part` names the fleet. Fleets on the same cluster need different names, so that none reads another's
+    /// data.
     ///
     /// # Errors
     /// The client did not start.
@@ -279,8 +281,8 @@ impl<'a> Fleet<'a> {
         Some(TimeWindow { from_us, to_us: periods.next().map_or_else(now_us, |next| next.from_us) })
     }
 
-    /// Removes a client that can no longer do its work. `why` is the result that explains why its history is not
-    /// checked.
+    /// Removes a client that can no longer do its work, so that its history is not checked. Records the result `why` in
+    /// place of those checks.
     ///
     /// # Errors
     /// The client does not respond.
@@ -293,7 +295,7 @@ impl<'a> Fleet<'a> {
         Ok(())
     }
 
-    /// Stops the load. The clients stay until [`Fleet::finish`].
+    /// Stops the load. The clients' sessions stay open until [`Fleet::finish`].
     ///
     /// # Errors
     /// A client does not answer.
@@ -353,8 +355,8 @@ impl<'a> Fleet<'a> {
             .map(drop)
     }
 
-    /// Successful operations of each client, in total and by group, so that healthy groups do not mask one that is
-    /// down.
+    /// Returns the number of successful operations of each client, in total and for each group of operations, such as
+    /// those on one shard. The total alone would hide a group that is down.
     ///
     /// # Errors
     /// A client does not answer.
@@ -393,8 +395,8 @@ impl<'a> Fleet<'a> {
         self.await_service_of(|name| name != SERVICES, more, deadline).await
     }
 
-    /// Waits until the clients whose names match `is_wanted` are served again, or the deadline passes. A timeout is
-    /// reported as a suspected failure.
+    /// Waits until each client whose name matches `is_wanted` has `more` further successes, or the deadline passes. A
+    /// timeout is not an error, but causes diagnostics to be collected before the fault is healed.
     ///
     /// # Errors
     /// A client does not answer.
@@ -427,7 +429,7 @@ impl<'a> Fleet<'a> {
         Ok(self.await_progress(is_wanted, more, deadline).await?.is_ok())
     }
 
-    /// Like [`Fleet::progress_of`], but a timeout names the clients that were behind.
+    /// Like [`Fleet::progress_of`], but after a timeout the inner error names the clients that had too few successes.
     ///
     /// # Errors
     /// A client does not answer.
@@ -519,7 +521,8 @@ impl<'a> Fleet<'a> {
         self.close().await.map(|()| histories)
     }
 
-    /// The histories so far, while the clients keep running. They are saved in the scenario's directory under `part`.
+    /// Fetches the histories so far, while the clients keep running. They are saved in the scenario's directory, in
+    /// files whose names include `part`.
     ///
     /// # Errors
     /// A history could not be fetched.
@@ -543,8 +546,8 @@ impl<'a> Fleet<'a> {
         Ok(Histories { stream: self.session.stream(), is_failed: false, by_client })
     }
 
-    /// Fetches a client's history and returns it with its file name. The client's file is authoritative; a copy that
-    /// was corrupted in transit is fetched once more.
+    /// Fetches a client's history, saves it, and returns it with the name of the saved file. A history that cannot be
+    /// parsed is fetched once more, since it may have been corrupted in transit.
     async fn history(&self, client: &Client<'_>, name: &str) -> Result<(String, History), Error> {
         for is_last_try in [false, true] {
             let text = self.run_command(client, "history").await?;
@@ -611,8 +614,9 @@ async fn addresses(ctx: &InspectionContext, endpoints: &[Endpoint]) -> Result<BT
 /// The number of successful operations by client and group. The entry without a group is the client's total.
 pub type Successes = BTreeMap<(String, Option<OperationGroup>), u64>;
 
-/// How many successes to await from a group. Fewer are needed for a consumer's state, which is polled several times
-/// more slowly than other operations and would prolong every wait.
+/// Returns how many successes to wait for in a group, if the caller wants `more`. Only a quarter is needed for the
+/// queries of a NATS consumer's state, because they run much less often than other operations and would prolong every
+/// wait.
 fn needed(group: Option<&OperationGroup>, more: u64) -> u64 {
     if matches!(group, Some(OperationGroup::ConsumerFloor(_))) { more.div_ceil(4) } else { more }
 }

@@ -22,7 +22,8 @@ const UNSTEADY_READ_WITHIN: Duration = Duration::from_secs(10);
 const SHORTEST_WATCH: Duration = Duration::from_secs(10);
 const LONGEST_WATCH: Duration = Duration::from_secs(60);
 
-/// The inventories of stores before the first fault, or why one could not be read.
+/// The inventories that were taken before the first fault. If a store's inventory could not be read, the reason is kept
+/// instead.
 pub struct Inventories<'a> {
     ctx: &'a InspectionContext,
     before: Vec<(&'a Store, Result<Vec<Sample>, String>)>,
@@ -106,7 +107,7 @@ fn input(
     if may_lose_all && is_cache(ctx.overlay_contract(), store) {
         transient.push("*".to_owned());
     }
-    // A reason why missing data may not be a defect.
+    // `doubt` is a reason why missing data may not be a defect.
     let doubt = if may_lose_all {
         Some("the store's settings allow it to lose recent writes in this fault, and all data here is recent")
     } else {
@@ -135,7 +136,8 @@ async fn judge_store(ctx: &InspectionContext, store: &Store, input: DataKept, pr
     let watched = ctx.poll_until(&what, if progress.is_steady { LONGEST_WATCH } else { SHORTEST_WATCH }, poll).await;
     let input = input.into_inner();
     match watched {
-        // The recovery checks have already failed, so this check is only skipped.
+        // The store is unreadable because the deployment has not recovered. The recovery checks have already reported
+        // that, so this check is only skipped.
         Err(timed_out) if input.after.is_empty() && !progress.is_steady => {
             ctx.record(input.check.skipped(InventoryNotRead { why: timed_out.last_seen }));
         }

@@ -3,7 +3,8 @@
 //!
 //! - `start`: starts all clients of an experiment, and verifies that they succeed without a fault (the *control*)
 //! - [`fleet`]: starts, monitors and stops a fleet
-//! - `judgement`: hands every history to the judge; `period`: the situations that a scenario names
+//! - `judgement`: has every history checked for outages and lost data; `period`: divides a fleet's time into periods,
+//!   such as a node drain
 //! - [`inventories`]: checks that the application's own data is still there after an experiment
 //! - [`checks`]: the control, and checks that scenarios add; [`allowance`]: how many requests may fail
 //! - [`recovery`]: checks that clients are served again after a fault

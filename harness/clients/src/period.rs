@@ -5,10 +5,10 @@ use gauntlet_core::Situation;
 use gauntlet_core::contract::objective::Percent;
 use std::time::Duration;
 
-/// The time from one situation until the next, or until the load stops.
+/// A period lasts until the next period begins, or until the load stops.
 #[derive(Debug, Clone)]
 pub struct Period {
-    /// In microseconds since 1970.
+    /// The start of the period, in microseconds since 1970.
     pub from_us: u64,
     pub situation: Situation,
     pub limits: Vec<StatedLimits>,
@@ -23,7 +23,8 @@ pub const BETWEEN_FAULTS: Situation =
 pub const PLANNED_STEPS: Situation =
     Situation::planned("planned-test-steps", "during the steps of the test", "after the steps of the test");
 
-/// Limits that the contract states for one period. They replace the default ones, and apply during every fault.
+/// Limits that the contract states for one period. They replace the default limits, and are strict: no fault excuses
+/// exceeding them.
 #[derive(Debug, Clone, PartialEq)]
 pub struct StatedLimits {
     /// The name of the endpoint, store, pipeline or `records` entry to which the limits apply.

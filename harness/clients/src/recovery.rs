@@ -1,4 +1,5 @@
-//! Waits until every client is served again after a fault, and reads its counters meanwhile.
+//! Checks that every client is served again after a fault, by polling the client's counters of successful and failed
+//! operations.
 
 use super::checks::promise_to_answer;
 use super::judgement::{is_of_store, promise_to_recover};
@@ -27,23 +28,25 @@ check_kinds! {
     pub SERVICE_RECOVERS = "service-recovers", "{clients} served again once all pods are ready{after}";
 }
 
-/// The share of a sample that may fail for the client of a store. Some operations fail by design:
-/// transactions conflict, and a consumer finds no message.
+/// The client of a store counts as recovered even if this share of its recent operations fails. Some operations fail by
+/// design: transactions conflict, and a consumer finds no message.
 const FAILED_OPERATIONS_PERCENT: u64 = 50;
 
-/// The minimum time that a client gets to recover, counted from the return of the steady state.
+/// The minimum time that a client gets to recover, counted from when all pods are ready again.
 const SHORTEST_WAIT: Duration = Duration::from_secs(60);
 
-/// How long an outage of an application is watched beyond the tolerated time. This is longer than every default limit,
-/// so that a lasting outage exceeds its limit.
+/// If an application is down, `await_application` waits for the tolerated time plus this extra time. The extra time is
+/// longer than every default unavailability limit, so an application that stays down is sure to exceed its limit.
 const EXTRA_WATCH_TIME: Duration = Duration::from_secs(15);
 
-/// The pause before the second batch of test jobs. It doubles for each further batch, since every batch needs a pod.
+/// `check_new_jobs` submits batches of test jobs until one succeeds. This is the pause before the second batch. It
+/// doubles for each further batch, since every batch needs a pod.
 const FIRST_PAUSE: Duration = Duration::from_secs(5);
 
 impl<'a> Fleet<'a> {
-    /// Like [`Fleet::finish`], after a fault. If the deployment `is_steady` again, every client must be served first,
-    /// and new jobs must succeed. Otherwise the caller has already recorded a failure.
+    /// Like [`Fleet::finish`], but also checks the recovery from a fault: every client must be served again, and new
+    /// jobs must succeed. If `is_steady` is false, the pods have not recovered. The caller has then already recorded a
+    /// failure, and the recovery of the clients is not checked.
     ///
     /// # Errors
     /// A client could not be started or stopped, or a history could not be fetched.
@@ -87,9 +90,10 @@ impl<'a> Fleet<'a> {
         Ok(are_all_served && is_redundant)
     }
 
-    /// Waits until the application serves requests, or has failed for longer than the judge tolerates. Call this while
-    /// a store is serving with one member down. Once the member returns, an application that depends on that member
-    /// would go unnoticed.
+    /// Waits until the application serves requests, or has been down for so long that the check of its availability
+    /// will fail. Call this while one member of a store is down and the others are serving. An application that works
+    /// only with that member recovers as soon as the member returns, so healing the fault earlier would hide the
+    /// defect.
     pub async fn await_application(&self) {
         let store_endpoints = self.endpoints().iter().filter(|endpoint| is_of_store(self.ctx, endpoint));
         let ignored: Vec<OperationGroup> =
@@ -127,7 +131,8 @@ impl<'a> Fleet<'a> {
         Ok(recovered)
     }
 
-    /// Reads the counters of the client until it is served, apart from the `ignored` groups, or the time is up.
+    /// Polls the client's counters until its operations succeed again, or the time is up. Operations in the `ignored`
+    /// groups need not succeed.
     async fn await_recovery(&self, client: Client<'a>, within: Duration, ignored: &[OperationGroup]) -> Recovery {
         let name = client.name();
         let situation = self.situation();
@@ -163,7 +168,7 @@ fn is_served(recovery: &Recovery, ignored: &[OperationGroup]) -> bool {
     recovery.behind().is_ok_and(|groups| groups.iter().all(|group| ignored.contains(group)))
 }
 
-/// The tally of each group in a client's status.
+/// Reads from a client's status how many operations of each group have succeeded and failed.
 fn tallies(status: &Value) -> Vec<(OperationGroup, Tally)> {
     let tally = |counts: &Value| Tally {
         ok: counts["ok"].as_u64().unwrap_or(0),
@@ -177,7 +182,8 @@ fn tallies(status: &Value) -> Vec<(OperationGroup, Tally)> {
 /// recover only when its liveness probe restarts it, so its client gets as long as a pod needs to start.
 fn time_to_recover(deployment: OverlayContract<'_>, client: Client<'_>) -> Duration {
     match client.model() {
-        // Elections take only seconds, and waiting longer would not bring back a lost stream.
+        // A message broker gets only the minimum: its leader elections take seconds, and waiting longer would not bring
+        // back a lost stream.
         Model::Messages => SHORTEST_WAIT,
         _ => deployment.contract.steady_state.within.0.max(SHORTEST_WAIT),
     }

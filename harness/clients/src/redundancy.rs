@@ -32,7 +32,8 @@ impl RunningClients for Fleet<'_> {
 }
 
 impl Fleet<'_> {
-    /// Takes the full status of each store with replicas, as it is before the first fault.
+    /// Records the status of each replicated store before the first fault, so that its redundancy can be compared
+    /// afterwards.
     ///
     /// # Errors
     /// A replicated store has no workload.

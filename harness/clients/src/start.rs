@@ -1,4 +1,5 @@
-//! Starts all clients that the deployment supports, and verifies that they succeed without a fault.
+//! Starts all clients that the deployment supports, and verifies that they succeed without a fault. That fault-free
+//! period is called the *control*.
 
 use super::client::SERVICES;
 use super::fleet::Successes;
@@ -39,8 +40,8 @@ pub struct Started<'a> {
 }
 
 impl<'a> Started<'a> {
-    /// Starts no clients, for an experiment in which only the steps are checked. Without a load, the control has
-    /// nothing to fail.
+    /// Starts no clients, for an experiment in which only the steps are checked. With no load that could fail, the
+    /// control always passes.
     ///
     /// # Errors
     /// The cluster does not answer.
@@ -70,8 +71,8 @@ pub async fn start_all<'a>(
         .filter_map(Client::store)
         .collect();
     let mut inventories = Inventories::take(ctx, stores).await;
-    // If an earlier experiment already ran this control, the writers can start before the Services are known to
-    // respond.
+    // If these writers have passed their control in an earlier scenario, start them together with the client for
+    // Services. Otherwise they start only after the Services have been checked.
     let early_writers = if ctx.has_control(&names(&writers)) { &writers[..] } else { &[] };
     let (requests_control, mut fleet) = start_requests(ctx, load, early_writers).await?;
     if writers.is_empty() && fleet.endpoints().is_empty() && !ctx.endpoints.is_empty() {
@@ -114,8 +115,8 @@ fn writers(ctx: &ScenarioContext) -> Vec<Client<'_>> {
     clients
 }
 
-/// Whether `store` of the release `after` is missing from the release `before`, or has other endpoints or TLS there.
-/// `workloads` are the workloads of `before`.
+/// Whether a store of the new release (`after`) is missing from the old release (`before`), or had other endpoints or
+/// TLS settings there. `workloads` are the workloads of the old release.
 fn is_new(store: &Store, after: OverlayContract<'_>, before: OverlayContract<'_>, workloads: &[WorkloadRef]) -> bool {
     let is_deployed = after.workload(&store.workload).is_none_or(|workload| {
         let wanted = (workload.kind.as_str(), workload.namespace.as_str(), workload.name.as_str());
@@ -155,8 +156,8 @@ async fn start_requests<'a>(
     Ok((checks::control(ctx, &histories), fleet))
 }
 
-/// Sends requests to Services without a fault. Services have no data to read back, so the same client can continue
-/// after its control.
+/// Sends requests to Services without a fault, and returns the running fleet with its histories so far. This client
+/// writes no data that would have to be read back, so it can keep running into the fault.
 async fn request_without_fault<'a>(
     ctx: &'a InspectionContext,
     part: &str,
@@ -172,9 +173,9 @@ async fn request_without_fault<'a>(
     Ok((fleet, histories))
 }
 
-/// Adds the clients that write, and returns their control. Once per run, a separate load named `control` is first
-/// written and read back without any fault. This finds data loss that needs no fault, which a fault's tolerance could
-/// otherwise hide.
+/// Adds the clients that write, and returns their control. First, a separate fleet writes data and reads it back
+/// without any fault, unless the same clients have passed that test in an earlier scenario. The test finds a store that
+/// loses data even without a fault. Later, such a loss could be mistaken for one that the fault is allowed to cause.
 async fn add_writers<'a>(
     ctx: &'a ScenarioContext,
     fleet: &mut Fleet<'a>,
@@ -199,7 +200,8 @@ async fn add_writers<'a>(
     Ok(read_back_problem.unwrap_or(Control::Clean { finding: stretch.into() }))
 }
 
-/// How long the clients may take to make progress. Records may be written slowly, and are read only after their delay.
+/// How long the clients may take to reach `MIN_SUCCESSES`. Clients of the contract's `records` get extra time, because
+/// they may have a low `writesPerSecond`, and read a record only after its `visibleWithin`.
 fn progress_timeout(ctx: &InspectionContext) -> Duration {
     let time_needed = |records: &Records| {
         records.visible_within.0 + Duration::from_secs(MIN_SUCCESSES) / records.writes_per_second.max(1)

@@ -1,4 +1,5 @@
-//! Tells the judge what each client wrote, which promise covers the writes, and how much loss the store tolerates.
+//! Builds the input with which the *judge* (`core/src/checks/judge/`) looks for lost data: what each client wrote,
+//! which promise covers the writes, and how much loss the store is allowed.
 
 use super::servers;
 use crate::checks::LossNotJudged;
@@ -91,8 +92,9 @@ pub(super) fn completions(ctx: &ResultContext, clients: &[Client<'_>]) -> Vec<Co
     clients.iter().filter_map(completion).collect()
 }
 
-/// The driver's tolerance, adjusted to what the running servers report. Drains may have their own limit for failed
-/// requests.
+/// Returns how much data the store may lose. This starts from the driver's tolerance, and adds the replication settings
+/// that the running servers have reported. If a node was drained and the store replicates asynchronously, the
+/// contract's limit on lost writes under `drain` may replace the usual limit.
 fn live_tolerance(fleet: &Fleet<'_>, store: &Store, faults: &[FaultInterval]) -> Tolerance {
     let contract = fleet.ctx.overlay_contract();
     let mut tolerance = driver::for_store(store).tolerance(contract, store);
@@ -126,7 +128,7 @@ fn promise_to_keep<'a>(contract: OverlayContract<'a>, client: Client<'a>) -> &'a
     }
 }
 
-/// The promise that the client can work again after a fault.
+/// Returns the id of the promise that the client can work again after a fault.
 pub fn promise_to_recover(contract: OverlayContract<'_>, client: Client<'_>) -> String {
     match client.store().map(|store| driver::for_store(store).tolerance(contract, store)) {
         Some(Tolerance { share: Some(share), .. }) => share.promise,

@@ -39,7 +39,7 @@ const DNS_TTL: Duration = Duration::from_secs(30);
 /// Gauntlet has no store driver.
 const ROLE_MOVES_WITHIN: Duration = Duration::from_secs(30);
 
-/// The situation of a fault for which the scenario has not begun a period.
+/// The situation that results get if the scenario injected a fault without first calling `Fleet::enter` to name one.
 const UNNAMED_FAULT: Situation = Situation::unplanned("fault", "during the fault", "after the fault");
 
 /// A period in which faults were active while the clients ran.
@@ -130,10 +130,10 @@ impl Part<'_> {
         Demand { servers: servers::behind_client(ctx, client), proxy, ..default_demand }
     }
 
-    /// The demand for a client of the application. Its requests have the limits of their Service, even if the Service
-    /// has only one replica.
+    /// Builds the demand for a client that uses the application's API. The client gets the limits of the Service that
+    /// it calls, even if that Service has only one replica.
     fn for_application(&self, ctx: &InspectionContext, client: Client<'_>) -> Demand {
-        // A user's own client may connect to a store.
+        // A user's own client may connect directly to a store, so an outage during a failover is tolerated for it.
         let tolerable = if matches!(client, Client::Own(_)) { Tolerable::Failover } else { Tolerable::Downtime };
         let situation = self.situation();
         let endpoint = servers::hosts(client).first().and_then(|host| servers::endpoint_of(ctx, host));
@@ -161,7 +161,8 @@ impl Part<'_> {
         let is_replicated = endpoint.replicas > 1;
         let tolerable = match is_replicated {
             false => Tolerable::LossOfMember,
-            // The members of a store are not ready while it has no primary or no quorum.
+            // A store's Service may have no ready pod during a failover, because members are not ready while the store
+            // has no primary or no quorum.
             true if self.impacts().into_iter().any(Impact::is_absence) && servers::is_of_store(ctx, endpoint) => {
                 Tolerable::Failover
             }
@@ -180,7 +181,9 @@ impl Part<'_> {
         if !endpoint.role.is_empty() {
             demand.unavailable_us.at_most += micros(ROLE_MOVES_WITHIN);
         }
-        // An impaired server slows its client too, so late requests then do not show that the machine is busy.
+        // Late requests usually mean that the machine is too busy to measure. But a fault that impairs the server, for
+        // example by delaying its traffic, makes requests late too, so that conclusion is not drawn during such a
+        // fault.
         let is_impaired = self.impacts().contains(&Impact::Impaired);
         if let Some(slowness) = too_busy(histories, endpoint, self.window).filter(|_| !is_impaired) {
             ctx.record(demand.check.inconclusive(slowness));
@@ -206,8 +209,10 @@ impl Part<'_> {
         if let Some(share) = allowance::promised_errors(ctx, endpoint, &self.situation(), self.is_planned()) {
             return Some(Limit { at_most: share.0, tolerable: Tolerable::Impairment });
         }
-        // Without a URL in the contract, requests go to the probe's path, where every response counts as a success. The
-        // outage of a dependency then cannot explain failed requests, so it does not excuse them.
+        // If the contract gives a URL, requests may fail because a dependency of the server is down, and that is
+        // tolerated (`Downtime`). Otherwise requests go to the probe's path, and any response counts as a success, even
+        // an error. A failed request then means that the server itself did not respond, which a dependency's outage
+        // does not explain.
         let has_contract_url =
             ctx.overlay_contract().serving(endpoint).is_some_and(|objective| objective.url.is_some());
         let tolerable = if has_contract_url { Tolerable::Downtime } else { Tolerable::Impairment };
@@ -250,7 +255,8 @@ fn too_busy(histories: &Histories, endpoint: &Endpoint, window: TimeWindow) -> O
 }
 
 /// Checks that an endpoint always has a ready pod while its pods are replaced in a planned disruption. Even a very
-/// short gap fails the check, because the real programs start more slowly than their stubs.
+/// short gap fails the check: the pods may run stubs that start quickly, and the gap would be longer with the real
+/// programs.
 #[derive(Serialize, Deserialize)]
 pub struct AlwaysAPod {
     check: Check,

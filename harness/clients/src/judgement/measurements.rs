@@ -9,8 +9,8 @@ use gauntlet_engine::ResultContext;
 use gauntlet_histories::checkers::latency;
 use gauntlet_histories::history::{Attempt, Operation, Reply};
 
-/// Reports the metrics for the requests of a demand. Store operations get no metrics, since some fail or wait by
-/// design.
+/// Reports the metrics for the requests that a `demand` (one client's limits in one period) covers. Store operations
+/// get no metrics, since some fail or wait by design.
 pub(super) fn report(ctx: &ResultContext, histories: &Histories, demand: &Demand) {
     let is_application =
         Client::for_application(ctx.overlay_contract()).iter().any(|client| client.name() == demand.client);

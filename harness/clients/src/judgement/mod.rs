@@ -3,7 +3,7 @@
 //!
 //! - `data`: what each client wrote, and what its store tolerates
 //! - `demands`: the limits of each client's requests
-//! - `servers`: which workloads answer a client, and whom they call
+//! - `servers`: which workloads answer a client, and which other workloads they call
 //! - `measurements`: metrics of requests that no check covers
 
 mod data;
@@ -62,7 +62,9 @@ impl Fleet<'_> {
         histories.check(ctx, judgement).results
     }
 
-    /// The periods in which a fault was active, whether or not the scenario has named them.
+    /// Divides the time since the first fault into periods, and returns those whose limits must be checked: periods in
+    /// which a fault began, and steps of a user's test that have limits. The time from the first fault to the first
+    /// period that the scenario has named is a period too.
     fn disturbed_parts<'p>(&self, periods: &'p [Period], faults: &'p [FaultInterval]) -> Vec<demands::Part<'p>> {
         let stopped_us = self.stopped_us.get().copied().unwrap_or_else(now_us);
         let unnamed_start = faults.first().map(|fault| (fault.window.from_us, None));
@@ -83,8 +85,8 @@ impl Fleet<'_> {
     }
 }
 
-/// Drops the faults that ended before `started_us`. From the other faults, drops the targets that were no longer
-/// affected at that time.
+/// Returns the faults that were still active at `started_us` or later. Each fault keeps only the targets that were
+/// still affected by then.
 fn active_since(mut faults: Vec<FaultInterval>, started_us: u64) -> Vec<FaultInterval> {
     faults.retain(|fault| fault.window.to_us >= started_us);
     faults.iter_mut().for_each(|fault| fault.targets.retain(|target| target.window.to_us >= started_us));

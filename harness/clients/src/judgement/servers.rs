@@ -52,8 +52,8 @@ pub fn is_of_store(ctx: &ResultContext, endpoint: &Endpoint) -> bool {
     !behind_endpoint(ctx, endpoint).is_disjoint(&of_stores(ctx.overlay_contract()))
 }
 
-/// Adds the roles of a store's workloads. Managers that run in their own workloads, such as Sentinels, keep working
-/// while a majority of them is left.
+/// Adds the roles of a store's workloads, and of its failover managers if those run in workloads of their own, as Redis
+/// Sentinels may. Such managers keep working while a majority of their pods is left.
 fn add_store(roles: &mut BTreeMap<String, Role>, contract: OverlayContract<'_>, store: &Store) {
     let replicas = driver::for_store(store).tolerance(contract, store).replicas;
     let failover = replicas.map(|replicas| replicas.failover).unwrap_or_default();
@@ -157,7 +157,8 @@ pub(super) fn hosts(client: Client<'_>) -> Vec<&str> {
     }
 }
 
-/// The workloads that answer a data client. A pooler or Sentinels may stand in front of a store.
+/// Returns the workloads that answer a client which writes data. For a store, these include a connection pooler or
+/// Sentinels in front of it.
 pub(super) fn behind_client(ctx: &ResultContext, client: Client<'_>) -> BTreeSet<String> {
     if let Client::Own(user_client) = client {
         return [key_of(ctx.overlay_contract(), &user_client.workload)].into();
