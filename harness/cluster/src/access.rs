@@ -2,7 +2,7 @@
 //!
 //! - [`retry`]: the layer of the client that retries requests
 //! - `explain`: why an API server cannot be used
-//! - `proxy`: the proxy through which it is reached
+//! - `proxy`: chooses the proxy through which the API server is reached
 //! - `quoted_value`: shortens the API's messages
 
 mod explain;
@@ -110,7 +110,8 @@ impl Access {
             .await
             .map_err(|error| explain::bad_kubeconfig(path, &error))?;
         config.proxy_url = proxy::choose(&file, options.context.as_deref(), &config.cluster_url)?;
-        // The client's built-in retries would hide an eviction that a PDB refused.
+        // Turn off kube's built-in retries. They repeat every request that gets a 429, and so would hide that a
+        // PodDisruptionBudget has refused an eviction.
         config.default_retry = false;
         let server = config.cluster_url.to_string();
         let certificate_expired =
@@ -140,7 +141,8 @@ impl Access {
     pub async fn kinds(&self) -> Result<Discovery, kube::Error> {
         match Discovery::new(self.client.clone()).run_aggregated().await {
             Ok(kinds) => Ok(kinds),
-            // A proxy may have dropped the request for aggregated discovery.
+            // Fall back to per-group discovery, since a proxy in front of the API server may not support the aggregated
+            // form.
             Err(_) => Discovery::new(self.client.clone()).run().await,
         }
     }
@@ -211,7 +213,8 @@ fn cause(error: &kube::Error) -> String {
     }
     let mut innermost: &(dyn std::error::Error + 'static) = error;
     loop {
-        // The error's own text includes everything that a credential program printed.
+        // Do not use the text of an `AuthError`: it includes everything that a credential program printed, which may be
+        // secret.
         if let Some(error) = innermost.downcast_ref::<AuthError>() {
             return explain::no_credentials(error, None).message;
         }
@@ -229,7 +232,7 @@ fn client_certificate(user: &AuthInfo) -> Option<Vec<u8>> {
     }
 }
 
-/// Whether an error comes from a refused connection, which the layers above it wrap.
+/// Whether the error, or any error that it wraps, is a refused connection.
 fn is_refused(error: &(dyn std::error::Error + 'static)) -> bool {
     match error.downcast_ref::<io::Error>() {
         Some(error) if error.kind() == io::ErrorKind::ConnectionRefused => true,
@@ -256,7 +259,7 @@ fn read(path: &Path) -> Result<Kubeconfig, Error> {
     Kubeconfig::read_from(path).map_err(|error| explain::bad_kubeconfig(path, &error))
 }
 
-/// Major and minor of `v1.36.2` and the like.
+/// Parses the major and minor version from a string such as `v1.36.2`.
 fn minor_version(version: &str) -> Option<(u32, u32)> {
     let mut parts = version.trim_start_matches('v').split(|c: char| !c.is_ascii_digit());
     Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
@@ -309,7 +312,7 @@ mod tests {
         }
     }
 
-    /// A server that lists a group whose own document is gone.
+    /// A fake API server that still lists an API group, but returns 404 for that group's discovery document.
     fn with_a_deleted_group() -> Access {
         let list = |items: Value| {
             json!({

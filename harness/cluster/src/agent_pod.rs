@@ -3,13 +3,15 @@
 
 use serde_json::{Value, json};
 
-/// The label on everything that runs the agent; its value is the role. NetworkPolicies admit clients by it.
+/// The label on every pod that runs the agent. Its value is the pod's role, such as [`CLIENT`]. Gauntlet's
+/// NetworkPolicies select this label to allow the traffic of clients.
 pub const AGENT_LABEL: &str = "gauntlet.test/agent";
 
 /// The value of [`AGENT_LABEL`] on client pods.
 pub const CLIENT: &str = "client";
 
-/// The user of the agent's image. Also set in pod specs, since admission does not inspect images.
+/// The user id of the agent's image. Pod specs state it too, because admission controllers see only the spec, not the
+/// image.
 const USER: u32 = 65532;
 
 /// An agent container that runs as its pod's user.

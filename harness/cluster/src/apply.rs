@@ -25,13 +25,15 @@ const ESTABLISHED_WITHIN: Duration = Duration::from_secs(30);
 /// How long the ServiceAccount controller may take to create a new namespace's default account.
 const ACCOUNT_COMES_WITHIN: Duration = Duration::from_secs(10);
 
-/// How long a webhook may stay unreachable after its pods are ready: Services and NetworkPolicies follow with a delay.
+/// How long a webhook may stay unreachable after its pods are ready. Services and NetworkPolicies take a moment to
+/// apply to a new pod.
 const WEBHOOK_ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
-/// The retry interval; a watch would need an extra permission.
+/// The interval between retries. Retrying is preferred to watching for the missing object, because a watch would need
+/// an extra permission.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The API's warnings about applied objects, each with its objects as `Kind namespace/name`.
+/// Maps each warning from the API server to the objects that caused it, written as `Kind namespace/name`.
 pub type ApiWarnings = BTreeMap<String, Vec<String>>;
 
 /// Why objects could not be applied.
@@ -101,8 +103,9 @@ pub async fn refusals(access: &Access, run: &str, objects: Vec<Value>) -> Result
     }
 }
 
-/// Dry-runs objects that another program is going to create, and retries until transient refusals have passed. Returns
-/// the API's warnings if all objects are accepted. Refusals are left for that program to report.
+/// Dry-runs objects that another program, such as Helm, is going to create. A temporary refusal, for example by a
+/// webhook that is not reachable yet, is retried, so that the program does not run into it. Returns the API's warnings
+/// if all objects are accepted. Lasting refusals are not an error here, because the program reports them.
 ///
 /// # Errors
 /// The API does not answer.
@@ -151,7 +154,7 @@ pub async fn apply_among_others(access: &Access, run: &str, objects: Vec<Value>)
     Ok(())
 }
 
-/// Applies objects in the run's namespaces, or with `among_others` in any.
+/// Applies objects. On a shared cluster they must be in the run's namespaces, unless `among_others` is set.
 pub(crate) async fn apply_in(
     access: &Access,
     run: &str,
@@ -228,7 +231,7 @@ impl Applying<'_> {
         if refusals.is_empty() { Ok(api_warnings) } else { Err(NotApplied::Refused { refusals, of: count }) }
     }
 
-    /// Applies objects of kinds that are served already.
+    /// Applies objects whose kinds the API server already serves. Any CRDs that they need must be established.
     async fn apply_all(&self, objects: Vec<Value>, api_warnings: &mut ApiWarnings) -> Result<Vec<Refusal>, NotApplied> {
         let kinds = self.access.kinds().await.with_context(|| "cannot discover the API's kinds");
         let kinds = kinds.map_err(NotApplied::Error)?;
@@ -287,7 +290,7 @@ impl Applying<'_> {
         self.patch(&api, name, object).await.map_err(|error| Refused::by_api(&error))
     }
 
-    /// Like [`Api::patch`], which does not return warnings.
+    /// Applies an object like [`Api::patch`], but also returns the API server's warnings.
     async fn patch(&self, api: &Api<DynamicObject>, name: &str, object: &Value) -> Result<Vec<String>, kube::Error> {
         let parameters = PatchParams { dry_run: self.dry_run, ..PatchParams::apply(MANAGER).force() };
         let request = kube::core::Request::new(api.resource_url()).patch(name, &parameters, &Patch::Apply(object));
@@ -312,7 +315,7 @@ impl Applying<'_> {
     }
 }
 
-/// Waits until the API serves the kind that an object defines, and its discovery lists that kind.
+/// Waits until a CRD is established, and API discovery lists its kind.
 pub(crate) async fn await_served(access: &Access, definition: &Value) -> Result<(), String> {
     let text = |pointer| definition.pointer(pointer).and_then(Value::as_str).unwrap_or_default();
     let api: Api<CustomResourceDefinition> = Api::all(access.client.clone());
@@ -320,7 +323,7 @@ pub(crate) async fn await_served(access: &Access, definition: &Value) -> Result<
         await_condition(api, text("/metadata/name"), conditions::is_crd_established()).await?;
         for version in list(&definition["spec"], "versions").filter(|version| version["served"] == true) {
             let version = format!("{}/{}", text("/spec/group"), version["name"].as_str().unwrap_or_default());
-            // Discovery follows a moment later, and cannot be watched.
+            // Discovery lists the kind a moment after the CRD is established. It cannot be watched, so poll it.
             while !is_discovered(access, &version, text("/spec/names/kind")).await {
                 tokio::time::sleep(RETRY_INTERVAL).await;
             }
@@ -363,8 +366,8 @@ fn set_label(object: &mut Value, run: &str) {
     }
 }
 
-/// How long to retry a transient refusal; `None` if it is permanent. Refusals can only be recognized by the messages of
-/// their admission plugins.
+/// Returns how long to retry after a refusal with this message, or `None` if the refusal is permanent. The message is
+/// the only way to tell which admission plugin has refused the object.
 fn retry_period(why: &str) -> Option<Duration> {
     // A new namespace has no default ServiceAccount yet. Other ServiceAccounts are not created automatically.
     let lacks_account =

@@ -9,8 +9,8 @@ use std::path::Path;
 use x509_parser::pem::parse_x509_pem;
 use x509_parser::time::ASN1Time;
 
-/// Known connection errors. Each entry has the library's error text, its meaning, and a hint. The kubeconfig's name is
-/// appended to the hint.
+/// Known connection errors. Each entry has the library's error text, its meaning, and a hint. The caller appends "in"
+/// and the kubeconfig's path to the hint, as in "there is nothing to change in ~/.kube/config".
 const KNOWN_ERRORS: [(&str, &str, &str); 11] = [
     (
         "Connection refused",
@@ -64,12 +64,12 @@ const REFUSES_CLIENT: [&str; 2] = ["(401", "fatal alert"];
 
 const HTML: &str = "it answers with an HTML page, as a proxy or load balancer does";
 
-/// The reason that the client sets when a response is not from Kubernetes.
+/// The `reason` that the kube crate puts in an error if the response is not a Kubernetes `Status`.
 pub const NOT_KUBERNETES: &str = "Failed to parse error data";
 
-/// Why an API server cannot be used, and a hint, to which the kubeconfig's name is appended. `cause` is the innermost
-/// error; `is_html` is whether the response was an HTML page; `expired` is the client certificate's expiry date,
-/// if that has passed.
+/// Returns an explanation of why an API server cannot be used, and a hint to which the caller appends the kubeconfig's
+/// path. Returns `None` for an unknown cause. `cause` is the innermost error, and `is_html` says whether the response
+/// was an HTML page. `expired` is the client certificate's expiry date, if that has passed.
 pub fn explain(server: &str, cause: &str, is_html: bool, expired: Option<&str>) -> Option<(String, &'static str)> {
     let mentions = |texts: &[&str]| texts.iter().any(|text| cause.contains(text));
     if let Some(date) = expired.filter(|_| mentions(&REFUSES_CLIENT)) {

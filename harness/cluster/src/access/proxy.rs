@@ -9,7 +9,8 @@ use kube::config::Kubeconfig;
 /// The `proxy-url` of the context's cluster, or else the proxy that the environment names for `server`.
 ///
 /// # Errors
-/// The proxy's scheme is not supported. The library's own error would show the proxy's password.
+/// The proxy's URL has an unsupported scheme. This is checked here because the kube crate's error would show the
+/// proxy's password.
 pub fn choose(file: &Kubeconfig, context: Option<&str>, server: &Uri) -> Result<Option<Uri>, Error> {
     let proxy = proxy_in_kubeconfig(file, context).or_else(|| Proxies::from_environment().for_cluster(server));
     let Some(proxy) = proxy else { return Ok(None) };

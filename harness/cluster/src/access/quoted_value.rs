@@ -1,10 +1,10 @@
-//! Shortens the messages in which the API quotes a whole structure, such as a pod template,
+//! Shortens the API server's validation errors. Such an error may quote a whole structure, such as a pod template,
 //! before it says what is wrong.
 
 /// The text that precedes the quoted value in a message.
 const VALUE_PREFIX: &str = "Invalid value: ";
 
-/// Quotations of up to this many bytes are kept: a selector is worth reading.
+/// Quoted values of up to this many bytes are kept, because short ones, such as a label selector, help the reader.
 const MAX_KEPT_BYTES: usize = 160;
 
 /// The message with `…` in place of each long structure that it quotes.

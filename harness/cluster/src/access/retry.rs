@@ -61,7 +61,8 @@ enum Reply {
     Nothing,
 }
 
-/// The statistics key for a throttled or failed request; `None` for any other reply.
+/// Returns the key under which a throttled or failed request is counted in `RetryStats`. Returns `None` for any other
+/// reply, including the 429 with which a PodDisruptionBudget refuses an eviction.
 fn counted_as(path: &str, reply: Reply) -> Option<String> {
     match reply {
         Reply::Nothing => Some("no answer".to_owned()),
@@ -71,7 +72,7 @@ fn counted_as(path: &str, reply: Reply) -> Option<String> {
     }
 }
 
-/// Whether a request is idempotent, and so may be retried even if it was served.
+/// Whether a request is idempotent, and so may be retried even if the first attempt has taken effect.
 fn may_be_repeated(method: &Method, path: &str) -> bool {
     let starts_something = ["/exec", "/attach", "/portforward", "/eviction"].iter().any(|end| path.ends_with(end));
     !starts_something && [Method::GET, Method::PUT, Method::PATCH, Method::DELETE].contains(method)
@@ -140,7 +141,7 @@ impl Interrupted {
     }
 }
 
-/// `Retry-After` in seconds; a date is not understood, nor do API servers send one.
+/// Reads the `Retry-After` header. Only a number of seconds is supported, since API servers never send the date form.
 fn retry_after_header<B>(response: &Response<B>) -> Option<Duration> {
     let seconds = response.headers().get(http::header::RETRY_AFTER)?.to_str().ok()?.parse().ok()?;
     Some(Duration::from_secs(seconds))

@@ -31,7 +31,7 @@ use tokio_rustls::TlsAcceptor;
 
 const HOST: &str = "127.0.0.1";
 
-/// The start of the proxy's response if the API server did not answer.
+/// The text with which the proxy's response begins if the API server did not answer.
 pub const NOT_FORWARDED: &str = "the API cannot be reached";
 
 pub struct Proxy<'a> {
@@ -41,7 +41,7 @@ pub struct Proxy<'a> {
     /// are checked in advance.
     scope: Option<Scope>,
     listener: TcpListener,
-    /// `kubectl` sends a token only over TLS.
+    /// The proxy uses TLS even on loopback, because `kubectl` sends a token only over TLS.
     tls: TlsAcceptor,
     certificate: String,
     token: String,

@@ -1,6 +1,6 @@
-//! Which API requests a command may send to a cluster that has other users. Does no I/O.
+//! Decides which API requests a command may send to a cluster that has other users. Does no I/O.
 //!
-//! Rule: kubernetes.io/docs/reference/using-api/api-concepts, "Resource URIs".
+//! The forms of the paths are documented at kubernetes.io/docs/reference/using-api/api-concepts, under "Resource URIs".
 
 use http::Method;
 use std::collections::BTreeSet;
@@ -23,7 +23,8 @@ pub enum Decision {
 impl Scope {
     pub fn decide(&self, method: &Method, path: &str) -> Decision {
         let parts: Vec<&str> = path.trim_matches('/').split('/').collect();
-        // A server may normalize such a path, and then serve a different one than was checked here.
+        // Refuse paths with `..`, `.`, empty segments or escapes such as `%2F`. The server may normalize such a path,
+        // and then serve a different one than was checked here.
         if path.to_lowercase().contains("%2") || parts.iter().any(|part| ["", ".", ".."].contains(part)) {
             return Decision::Refuse;
         }

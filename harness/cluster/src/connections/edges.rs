@@ -24,10 +24,10 @@ findings! {
         => format!("the API server denied its request to {request}, as ServiceAccount {account}");
 }
 
-/// A generated pod name starts with its workload's name, or with at least this many characters of that name.
+/// Kubernetes shortens a long workload name when it generates a pod's name. At least this many characters are kept.
 const MIN_NAME_PREFIX_LENGTH: usize = 50;
 
-/// The objects of a cluster, by their addresses.
+/// The live objects of a cluster, with which IP addresses are mapped to workloads and Services.
 pub(super) struct Live<'a> {
     objects: &'a [Manifest],
     /// The pods of the deployment, each with its workload.

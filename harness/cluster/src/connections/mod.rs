@@ -50,7 +50,8 @@ async fn objects(access: &Access, namespaces: BTreeSet<&str>) -> Result<Vec<Valu
         objects.extend(list::<Service>(Api::namespaced(client(), namespace)).await?);
         objects.extend(list::<NetworkPolicy>(Api::namespaced(client(), namespace)).await?);
     }
-    // Without the permission to read these, calls to the API server are left out.
+    // The Service `kubernetes` and its EndpointSlice have the API server's addresses. If they cannot be read, calls to
+    // the API server are left out of the graph.
     let service = Api::<Service>::namespaced(client(), "default");
     let slice = Api::<EndpointSlice>::namespaced(client(), "default");
     objects.extend(service.get("kubernetes").await.ok().map(|service| json!(service)));

@@ -1,4 +1,5 @@
-//! The TCP connections that pods have open, or closed within the last minute, from the kernel's tables.
+//! Reads from `/proc/net/tcp` which TCP connections pods have open. The table also lists connections that were closed
+//! within the last minute.
 
 use crate::access::Access;
 use crate::exec::{self, ContainerRef};

@@ -49,7 +49,8 @@ pub fn discard_logs(pod: &Pod, directory: &Path) {
     }
 }
 
-/// Includes part of the uid, since a StatefulSet's pod has the same name as its predecessor.
+/// The name of the file for a container's log. It includes part of the pod's uid, since a StatefulSet's pod has the
+/// same name as its predecessor.
 fn file_name(pod: &Pod, container: &str) -> String {
     let uid = pod.uid().unwrap_or_default();
     let uid_prefix = uid.split('-').next().unwrap_or_default();

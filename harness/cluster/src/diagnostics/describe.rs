@@ -159,7 +159,7 @@ fn pvc(pvc: &Value) -> String {
     format!("  {} {} {}\n", name(pvc), text(&pvc["status"], "phase"), text(&pvc["spec"], "volumeName"))
 }
 
-/// The event objects, the newest last.
+/// Formats the Kubernetes events, one on each line, with the newest last.
 pub fn events(found: &Found) -> String {
     let lines: BTreeSet<String> = found.by_kind("events").map(event).collect();
     String::from_iter(lines)

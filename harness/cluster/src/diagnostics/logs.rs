@@ -1,4 +1,5 @@
-//! Container logs: of the current instance and, after a restart, the previous one.
+//! Collects the log of each container. For a container that has restarted, also collects the log of its previous
+//! instance.
 
 use super::sink::{Keep, Sink};
 use super::{Scope, Task, not_running};

@@ -1,5 +1,5 @@
-//! Collects what is needed to find a cause: objects, events, all container logs, the status of nodes and stores, and
-//! the network as pods see it.
+//! Collects what is needed to find the cause of a failure: objects, events, all container logs, the status of nodes and
+//! stores, and the network as pods see it.
 //!
 //! Everything is redacted before it is written. Collection is concurrent and limited in time and size. Anything that
 //! could not be collected is listed.
