@@ -1,4 +1,4 @@
-//! How long rules and DNS take to follow a change.
+//! The simulated delays with which nftables rules and DNS answers reflect a change in the cluster.
 
 use embedded_apimachinery::delays::DelaySampler;
 use std::time::Duration;
@@ -8,11 +8,11 @@ use std::time::Duration;
 pub struct Delays {
     /// Rules of Services change at most once in this time.
     pub min_sync_period: Duration,
-    /// The longest time from a change of endpoints until the rules follow, once `min_sync_period` has passed. Each
-    /// update draws its own latency, of at least a quarter of this.
+    /// The upper bound of the time from a change of endpoints until the rules of Services reflect it. Each update gets
+    /// a random latency between a quarter of this value and this value, and also waits for `min_sync_period`.
     pub sync_latency: Duration,
-    /// The longest time from a pod's start until policies admit it as a peer; each pod draws its own delay. Until then
-    /// its connections to pods that are restricted are refused.
+    /// The upper bound of the random time from a pod's start until the NetworkPolicies that select it as a peer allow
+    /// its traffic. Until then, connections that only such a policy would allow are refused.
     pub peer_delay: Duration,
     /// How long DNS caches an answer, including NXDOMAIN.
     pub dns_cache: Duration,

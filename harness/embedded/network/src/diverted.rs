@@ -18,7 +18,8 @@ use crate::netns::NetNs;
 #[derive(Clone, Default)]
 pub struct Diverted {
     current: Arc<Mutex<Option<Diversion>>>,
-    /// The open sockets, which are kept for later diversions. While there is no diversion, they close each connection.
+    /// The addresses that have a listener. Listeners stay open after a diversion ends, so that the next one can reuse
+    /// them. While there is no diversion, they close each connection at once.
     listening: Arc<Mutex<BTreeSet<SocketAddr>>>,
 }
 
@@ -65,7 +66,7 @@ impl Diverted {
     }
 }
 
-/// The addresses at which a diversion listens. None may be in a range that the cluster uses.
+/// Returns the addresses at which a diversion listens. Fails if one of them is in a range that the cluster uses.
 pub(crate) fn addresses(diversion: &Diversion) -> Result<Vec<Ipv4Addr>> {
     let literal_addresses: Vec<Ipv4Addr> = diversion.hosts.iter().filter_map(|host| host.parse().ok()).collect();
     let ranges = [POD_NETWORK, SERVICE_NETWORK, CONTROL_PLANE];

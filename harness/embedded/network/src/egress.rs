@@ -1,7 +1,8 @@
 //! Real hosts outside of the cluster: the ones that pods may reach, and the ones that they have failed to resolve.
 //!
-//! An allowed host gets an address inside the cluster's namespace, and its TCP connections are relayed from there.
-//! So no packet of a pod leaves the cluster, and NetworkPolicies apply as to any other address outside of it.
+//! An allowed host gets an address inside the cluster's network namespace, and this process relays TCP connections from
+//! that address to the real host. No packet of a pod therefore leaves the cluster, and NetworkPolicies treat the
+//! address like any other external one.
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt;
@@ -14,13 +15,14 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::net::{TcpListener, TcpStream};
 
-/// The addresses of allowed names follow this one. The range is for tests of networks (RFC 2544).
+/// The address of the first allowed host name; further names get the next addresses. The range is reserved for network
+/// benchmarks (RFC 2544).
 const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 1);
 
 /// The pause after a failed `accept`. An error such as a lack of file descriptors would otherwise repeat at once.
 const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
 
-/// How many names are recorded for one pod.
+/// The maximum number of unresolved external names that are recorded for one pod.
 const MAX_NAMES: usize = 8;
 
 /// A port of a host that pods may reach, written `HOST:PORT`, or `HOST:PORT=OTHER:PORT` if another
@@ -30,7 +32,7 @@ pub struct AllowedHost {
     /// A name in lower case, or an IPv4 address.
     pub host: String,
     pub port: u16,
-    /// Where connections to the host are relayed, as this machine resolves it.
+    /// The `HOST:PORT` to which connections are relayed. This machine resolves the name, not the cluster's DNS.
     pub target: String,
 }
 
@@ -75,7 +77,7 @@ pub struct Egress {
     addresses: Arc<Mutex<HashMap<String, Ipv4Addr>>>,
     /// The external names that each pod has failed to resolve, keyed by the pod's namespace and name.
     missed: Arc<Mutex<HashMap<[String; 2], BTreeSet<String>>>>,
-    /// The allowed hosts whose last connection from this machine has failed.
+    /// The allowed hosts to which this machine's latest attempt to connect has failed.
     unreachable: Arc<Mutex<BTreeSet<String>>>,
 }
 
@@ -87,7 +89,8 @@ pub(crate) struct HostAddress {
 }
 
 impl Egress {
-    /// The address that pods use for a host.
+    /// Allows a host, and returns the address that pods use for it. A host that is given as an IPv4 address keeps that
+    /// address.
     pub(crate) fn allow(&self, host: &str) -> HostAddress {
         let mut addresses = self.addresses.lock();
         let next = Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + u32::try_from(addresses.len()).unwrap_or(0));

@@ -1,4 +1,4 @@
-//! Which pod addresses of a node are taken.
+//! Allocates the pod addresses of a node.
 //!
 //! Addresses are allocated in rotation, so that a freed one is reused only after all others: clients that still hold
 //! the address of a dead pod then fail rather than reach another pod.

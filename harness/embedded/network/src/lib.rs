@@ -1,10 +1,12 @@
 //! The network of an embedded cluster, inside a network namespace of its own.
 //!
-//! One namespace holds the whole cluster: nodes are addresses in it, every pod has a further namespace joined to it by
-//! a veth pair. Pods are routed, never bridged, so every packet between two pods passes the cluster namespace's ip
-//! hooks, also between pods of one node: that is where Services act, and where network policies and faults belong.
-//! The host's interfaces, routes and firewall are neither needed nor changed, and clusters may use equal addresses
-//! side by side.
+//! One network namespace holds the whole cluster. Each node is an address in it, and each pod has its own namespace,
+//! which a veth pair joins to the cluster's. Pods are routed, never bridged, so every packet between two pods passes
+//! the netfilter hooks of the cluster's namespace, even if both pods are on one node. Services, NetworkPolicies and
+//! faults are implemented at these hooks.
+//!
+//! The host's interfaces, routes and firewall are neither needed nor changed, and several clusters can use the same
+//! addresses at the same time.
 //!
 //! - [`address`]: the address plan; [`address_set`]: sets of addresses
 //! - [`ipam`]: which pod addresses are taken
@@ -18,7 +20,7 @@
 //! - [`diverted`]: outside hosts for which a pod answers
 //! - [`sweep`]: removes what a dead process left
 //! - [`netns`], [`netlink`], [`nft`]: the system calls
-//! - `delays`: how long rules and DNS take to follow a change
+//! - `delays`: the simulated delays with which rules and DNS reflect a change
 
 pub mod address;
 pub mod address_set;

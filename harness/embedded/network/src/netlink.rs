@@ -1,7 +1,7 @@
-//! The routing netlink verbs that we need, one request at a time.
+//! A minimal rtnetlink client for interfaces, addresses and routes. It sends one request at a time.
 //!
-//! A socket belongs to the namespace it was opened in, whichever thread uses it later: so it is opened once, on a
-//! thread inside the namespace, and kept.
+//! A socket belongs to the network namespace in which it was opened, whichever thread uses it later. It is therefore
+//! enough to open it once, on a thread inside the namespace.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -57,7 +57,8 @@ impl RouteSocket {
         self.request(Message::NewLink(message), 0).doing(|| format!("set interface {index} up"))
     }
 
-    /// Creates a veth pair: one end here, up, and its peer in the namespace that `peer_ns` refers to, down.
+    /// Creates a veth pair. The end `here` is in this socket's namespace, and is up. The end `peer` is in the namespace
+    /// `peer_ns`, and is still down.
     pub fn add_veth(&mut self, here: &VethEnd<'_>, peer: &VethEnd<'_>, peer_ns: BorrowedFd<'_>) -> Result<()> {
         let peer_message = end(peer, LinkMessageBuilder::default()).setns_by_fd(peer_ns.as_raw_fd()).build();
         let message = end(here, LinkMessageBuilder::<LinkUnspec>::new_with_info_kind(InfoKind::Veth))
@@ -75,7 +76,7 @@ impl RouteSocket {
             .doing(|| format!("add address {address}"))
     }
 
-    /// A route to a network that is directly reachable through an interface.
+    /// Adds a route to a network that is directly reachable through an interface.
     pub fn add_link_route(&mut self, to: (Ipv4Addr, u8), index: u32, source: Ipv4Addr) -> Result<()> {
         let message = link_route(to, index).pref_source(source).build();
         self.add_route(message).doing(|| format!("add a route to {}/{}", to.0, to.1))
@@ -120,7 +121,8 @@ impl RouteSocket {
         self.request(Message::NewRule(rule), NLM_F_CREATE | NLM_F_EXCL).doing(doing)
     }
 
-    /// Routes packets with a mark by a separate routing table, except those to the namespace's own addresses.
+    /// Adds a rule that looks up the routes of packets with this mark in `table`. Packets for the namespace's own
+    /// addresses are still delivered locally.
     pub fn route_marked(&mut self, mark: u32, table: u32) -> Result<()> {
         self.request(Message::NewRule(mark_rule(mark, table)), NLM_F_CREATE | NLM_F_EXCL)
             .doing(|| format!("route packets with mark {mark:#x}"))

@@ -1,7 +1,8 @@
-//! Network namespaces: created on a dedicated thread, kept alive by an open file, entered by further threads.
+//! Network namespaces. Each is created on a dedicated thread and kept alive by an open file. Work inside it runs on
+//! further threads that enter it.
 //!
-//! A namespace is only mounted on request: each container's runtime copies and reads the whole mount table, so a mount
-//! for each pod would make every further pod more expensive.
+//! A namespace is bind-mounted only if the caller asks for that. The container runtime copies and reads the whole mount
+//! table for each container, so a mount for each pod would slow down the start of every later pod.
 //!
 //! `unshare` and `setns` change the calling thread only. A thread that changed its namespace is never returned to a
 //! pool: it does its work and exits.
@@ -21,7 +22,8 @@ use tokio::sync::oneshot;
 
 use crate::error::{Doing, Result};
 
-/// A network namespace that lives as long as this is not dropped, a process is in it or it is mounted. Cheap to clone.
+/// A handle to a network namespace. The namespace exists as long as it has a handle, a process or a mount. Cheap to
+/// clone.
 #[derive(Clone, Debug)]
 pub struct NetNs {
     path: PathBuf,
@@ -60,7 +62,8 @@ impl NetNs {
         Ok(Self { path: path.to_owned(), file: Arc::new(file) })
     }
 
-    /// The namespace's path for processes of this PID namespace, valid until this is dropped.
+    /// The path at which other processes in this PID namespace can open the network namespace. It is valid until this
+    /// handle is dropped.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -86,7 +89,7 @@ impl NetNs {
         setns(&self.file, CloneFlags::CLONE_NEWNET).doing(|| format!("enter network namespace {}", self.path.display()))
     }
 
-    /// A connection from inside the namespace. The caller sets the deadline.
+    /// Opens a TCP connection from inside the namespace. There is no timeout, so the caller must apply one.
     pub async fn connect(&self, to: SocketAddr) -> Result<TcpStream> {
         let socket = self.run(|| TcpSocket::new_v4().doing(|| "open a TCP socket")).await?;
         socket.connect(to).await.doing(|| format!("connect to {to}"))

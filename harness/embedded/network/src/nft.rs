@@ -11,7 +11,7 @@ use table::Table;
 
 /// A table in the kernel, and its last known content.
 pub(crate) struct LoadedTable {
-    /// Names the table in errors.
+    /// The operation that error messages name, such as "load the rules of Services with `nft`".
     what: &'static str,
     content: Option<Table>,
 }
@@ -22,7 +22,7 @@ impl LoadedTable {
         Self { what, content: None }
     }
 
-    /// Whether the kernel has what was loaded last.
+    /// Whether the table's content in the kernel is known. It is unknown before the first load, and after a failed one.
     pub fn is_known(&self) -> bool {
         self.content.is_some()
     }
@@ -41,7 +41,7 @@ impl LoadedTable {
     }
 }
 
-/// Loads rules into a namespace. `what` names them in the error.
+/// Loads rules into a namespace. `what` describes the operation in an error message.
 pub(crate) async fn load(namespace: &NetNs, what: &'static str, rules: String) -> Result<()> {
     run(namespace, what, ["-f", "-"].map(str::to_owned).to_vec(), rules).await.map(drop)
 }
@@ -76,7 +76,8 @@ fn execute(arguments: &[String], input: &str) -> io::Result<Vec<u8>> {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()?;
-    // Writing fails when nft exits early; its stderr, below, then has the reason. It reads all input before it answers.
+    // The write fails if nft exits early, and its stderr then has the reason. The write cannot deadlock, because nft
+    // reads all of its input before it prints anything.
     let written = nft.stdin.take().map_or(Ok(()), |mut stdin| stdin.write_all(input.as_bytes()));
     let Output { status, stdout, stderr } = nft.wait_with_output()?;
     if status.success() {
@@ -91,7 +92,8 @@ pub(crate) fn replace_table(name: &str) -> String {
     format!("table ip {name} {{\n}}\ndelete table ip {name}\ntable ip {name} {{\n")
 }
 
-/// A named set or map of a table.
+/// Appends the declaration of a set or a map to `text`. `name` includes the keyword, as in `set from`, and `kind` is
+/// the nftables type of the elements.
 pub(crate) fn set(text: &mut String, name: &str, kind: &str, elements: impl IntoIterator<Item = String>) {
     use std::fmt::Write;
     let _ = writeln!(text, "\t{name} {{\n\t\ttype {kind}");

@@ -19,7 +19,7 @@ use crate::address::{METADATA, OUTSIDE, PRIVATE};
 use crate::error::Result;
 use crate::netns::NetNs;
 
-/// The HTTP port; all other ports echo.
+/// The port that serves HTTP. All other ports echo what they receive.
 const HTTP: u16 = 80;
 
 /// The maximum length of a request, in bytes.
@@ -75,7 +75,8 @@ async fn listen(listener: TcpListener, name: &'static str, port: u16) {
     }
 }
 
-/// Answers with the host's name. The metadata service has only its root, so clients find no cloud identity there.
+/// Answers an HTTP request with the host's name. The metadata service returns 404 for every path except `/`, so clients
+/// find no cloud credentials there.
 async fn answer(mut stream: TcpStream, name: &'static str) -> io::Result<()> {
     let mut request = Vec::new();
     while !request.windows(4).any(|bytes| bytes == b"\r\n\r\n") && request.len() < MAX_REQUEST {

@@ -30,7 +30,7 @@ const TTL: Duration = Duration::from_secs(5);
 /// The caching resolver.
 pub struct Answers {
     store: Arc<Store>,
-    /// How long an answer is cached; zero queries the API each time.
+    /// How long an answer is cached. With zero, each answer is computed from the current API objects.
     cache_time: Duration,
     /// Records the pods that get a stale answer.
     met: MetDelays,
@@ -82,7 +82,7 @@ impl Answers {
         Self { misses, ..self }
     }
 
-    /// The answer to a client at this address, and its TTL.
+    /// Answers a query from the address `client`. Returns the answer and its TTL.
     pub fn lookup(&self, client: IpAddr, name: &str, kind: RecordType) -> (Answer, Duration) {
         let mut current = zone::resolve(self.store.as_ref(), name, kind);
         if let Some(name) = unknown_name(name, &current) {
@@ -122,7 +122,7 @@ impl Answers {
         if entries.len() >= CAPACITY {
             entries.retain(|_, entry| age(entry) < self.cache_time);
         }
-        // Bounds memory use when a client queries ever new names.
+        // A full cache takes no more entries, so that a client that keeps querying new names cannot exhaust memory.
         if entries.len() < CAPACITY {
             entries.insert(key, CachedAnswer { answer: current.clone(), since: now });
         }
@@ -143,7 +143,8 @@ impl Answers {
         self.diverted.covers(name) && self.pod_at(client).is_some_and(has_label)
     }
 
-    /// Completes the answer for an allowed host, and notes other names outside of the cluster.
+    /// Adds the address of `name` to the answer if pods are allowed to reach that external host. For any other external
+    /// host, records that the client's pod failed to resolve it.
     fn resolve_outside(&self, client: IpAddr, name: String, kind: RecordType, answer: &mut Answer) {
         if let Some(address) = self.egress.address(&name) {
             add_address(answer, name, kind, address);

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use super::zone;
 use crate::address::CLUSTER_DOMAIN;
 
-/// Bounds memory use when a client queries ever new names.
+/// The maximum number of recorded queries. It bounds memory use when a client keeps querying new names.
 const CAPACITY: usize = 10_000;
 
 /// Queries that got NXDOMAIN, each with its client. Cheap to clone: clones share the same data.
@@ -59,8 +59,8 @@ impl Misses {
     }
 }
 
-/// Whether a name belongs to a host outside of the cluster. Short Service names such as `db` and `db.shop` do not,
-/// although resolvers also query them without a suffix.
+/// Whether a name belongs to a host outside of the cluster. Resolvers also query short Service names such as `db` and
+/// `db.shop` without a search suffix; these names count as internal.
 pub(super) fn is_outside(store: &Store, name: &str) -> bool {
     let Some((_, last)) = name.rsplit_once('.') else { return false };
     !["local", "svc", "arpa"].contains(&last) && !name.contains(".svc.") && store.get(&NAMESPACES, "", last).is_none()

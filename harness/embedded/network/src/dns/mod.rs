@@ -5,7 +5,8 @@
 //! - [`misses`]: the names that did not resolve
 //! - [`server`]: serves the answers over UDP and TCP
 //!
-//! Names outside the zone do not exist: nothing leaves the machine.
+//! No query is forwarded to another server. Names outside the zone get NXDOMAIN, except for external hosts that are
+//! allowed ([`crate::egress`]), diverted ([`crate::diverted`]) or replaced by a Service.
 
 pub mod answers;
 pub mod misses;

@@ -27,7 +27,6 @@ const TTL: u32 = 5;
 const TCP_IDLE: Duration = Duration::from_secs(30);
 const TCP_BUFFER: usize = 64;
 
-/// The port of DNS.
 pub const PORT: u16 = 53;
 
 /// Answers DNS queries at `address` in `namespace` until `shutdown`. The sockets are bound when this returns, and the
@@ -104,7 +103,7 @@ impl Handler {
         let client = request.src().ip();
         let (answer, time_to_live) = self.answers.lookup(client, name.trim_end_matches('.'), info.query.query_type());
         let ttl = u32::try_from(time_to_live.as_secs()).unwrap_or(TTL);
-        // The queried name is repeated as it was spelled: some clients check.
+        // Keep the upper and lower case of the queried name, because some clients reject an answer that changes it.
         let to_record = |record: &zone::Record| {
             let owner =
                 if record.name == name.trim_end_matches('.') { queried_name.clone() } else { absolute(&record.name)? };

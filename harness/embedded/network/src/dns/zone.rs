@@ -24,7 +24,7 @@ use serde_json::Value;
 use crate::address::CLUSTER_DOMAIN;
 use crate::services::frontends::{cluster_ips, is_ready, slices_of};
 
-/// How many aliases are followed.
+/// The maximum number of CNAME records that are followed for one query.
 const ALIAS_LIMIT: usize = 8;
 
 /// The data of a record. Names are absolute, without the final dot.
@@ -54,7 +54,7 @@ pub struct Answer {
     /// False means NXDOMAIN.
     pub exists: bool,
     pub answers: Vec<Record>,
-    /// The addresses of the answers' targets.
+    /// The A records of the hosts that the SRV records in `answers` point to.
     pub additionals: Vec<Record>,
 }
 
@@ -144,7 +144,8 @@ fn pod(store: &Store, ns: &str, address: &str) -> Option<Vec<Data>> {
     Some(vec![Data::A(address.replace('-', ".").parse().ok()?)])
 }
 
-/// The names of a Service's address or an endpoint's address.
+/// Returns the PTR records for a ClusterIP or an endpoint's address. `reversed` is the address with its octets in
+/// reverse order, such as `20.0.96.10` for `10.96.0.20`.
 fn reverse(store: &Store, reversed: &str) -> Option<Vec<Data>> {
     let octets: Vec<&str> = reversed.rsplit('.').collect();
     let address: Ipv4Addr = octets.join(".").parse().ok()?;
@@ -166,13 +167,13 @@ fn name_of(ns: &str, service: &str) -> String {
     format!("{service}.{ns}.svc.{CLUSTER_DOMAIN}")
 }
 
-/// A Service with its slices.
+/// A Service, and the EndpointSlices of its namespace.
 struct ServiceRecords {
     service: object::Object,
     slices: Vec<object::Object>,
 }
 
-/// A port under its name and protocol (`tcp`).
+/// A port of a Service or an EndpointSlice. `protocol` is in lower case, such as `tcp`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Port {
     name: String,
@@ -200,7 +201,8 @@ impl ServiceRecords {
         name_of(object::namespace(&self.service), object::name(&self.service))
     }
 
-    /// Ready endpoints. One address may appear once per slice.
+    /// Returns the ready endpoints, or all endpoints if the Service has `publishNotReadyAddresses`. An address that is
+    /// in several EndpointSlices appears once for each.
     fn endpoints(&self) -> Vec<Endpoint> {
         let mut found = Vec::new();
         let publishes_unready = bool_at(&self.service, "/spec/publishNotReadyAddresses");
@@ -245,7 +247,7 @@ impl ServiceRecords {
         (!records.is_empty()).then(|| records.into_iter().collect())
     }
 
-    /// The records of `_port._proto`; any port when `port` is `None`.
+    /// Returns the SRV records of a name such as `_http._tcp`. If `port` is `None`, every port of the protocol matches.
     fn ports(&self, port: Option<&str>, protocol: &str) -> Option<Vec<Data>> {
         let protocol = protocol.strip_prefix('_')?;
         let name = match port {

@@ -31,7 +31,7 @@ pub fn check(name: &str, fault: &TrafficFault) -> Result<(), String> {
     }
 }
 
-/// Only traffic between pods passes a point where it can be delayed.
+/// Rejects a delay fault that names an address outside the pod CIDR, because only traffic between pods can be delayed.
 fn between_pods(fault: &TrafficFault) -> Result<(), String> {
     let pods = Addresses::block(POD_CIDR).unwrap_or_default();
     let is_outside_pods = |party: &&Party| match party {

@@ -8,8 +8,8 @@
 //! at the same hooks as for policies, but before connection state is checked: a partition also affects established
 //! connections.
 //!
-//! A node's probes are unaffected unless the node itself is named: CIDR blocks never include nodes. Only pod-to-pod
-//! traffic can be delayed, and by one fault at a time.
+//! A kubelet's probes are affected only if the fault names the node or its exact address, because a CIDR block never
+//! includes the addresses of nodes. Only pod-to-pod traffic can be delayed, and only one fault delays any given packet.
 
 mod check;
 pub mod delay;
@@ -31,7 +31,7 @@ use crate::nft as tables;
 use check::{check, check_name};
 use delay::Detour;
 
-/// Where each pod is.
+/// Each pod with its IP address.
 pub(crate) type PodAddresses = Vec<(PodIdentity, Ipv4Addr)>;
 
 /// The nodes by name.
@@ -56,7 +56,7 @@ struct ActiveFault {
     fault: TrafficFault,
     /// The addresses that are loaded into the kernel.
     sides: Sides,
-    /// Set for a delay.
+    /// `None` unless the fault is a delay.
     detour: Option<Detour>,
 }
 
@@ -77,7 +77,8 @@ impl Faults {
         let doing = || format!("inject a network fault ({name})");
         check(name, &fault).map_err(io::Error::other).doing(doing)?;
         let mut state = self.state.lock().await;
-        // One known party per side is enough: other pods may be deleted and not yet recreated.
+        // `from` and `to` each need only one party that exists. Other pods that they name may have been deleted and not
+        // yet recreated.
         let unknown = [&fault.from, &fault.to].into_iter().find(|side| !side.iter().any(|party| state.knows(party)));
         if let Some(party) = unknown.and_then(|side| side.first()) {
             return Err(io::Error::other(format!("{party} is not on the network"))).doing(doing);
@@ -92,7 +93,7 @@ impl Faults {
         };
         let text = nft::render(name, &fault, &sides, detour.as_ref());
         if let Err(error) = tables::load(namespace, "load the rules of a fault with `nft`", text).await {
-            // The first error is the one to report.
+            // Ignore an error of the cleanup, so that the error from loading the rules is reported.
             let _ = close(Some(ActiveFault { fault, sides, detour })).await;
             return Err(error);
         }

@@ -15,7 +15,8 @@ pub fn table(name: &str) -> String {
     format!("fault-{name}")
 }
 
-/// The rule that accepts packets returning from a detour: they were filtered on their way out.
+/// The rule that accepts packets that come back from a delay fault's device. They were already filtered before their
+/// delay.
 pub(crate) fn pass_returning() -> String {
     format!("iifname \"{PREFIX}*\" accept")
 }
@@ -47,7 +48,8 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, route: Option<&Deto
         add_rules(&mut text, fault, "ip saddr @to ip daddr @from", route);
     }
     text.push_str("\t}\n");
-    // After DNAT, before connection state is checked; for a delay also before routing.
+    // Priority -50 is after DNAT for Services, and before the policies accept the replies of established connections. A
+    // delay uses `prerouting`, because its mark must be set before the packet is routed.
     let hooks: &[&str] = if route.is_some() { &["prerouting"] } else { &["forward", "input", "output"] };
     for hook in hooks {
         let pass = if *hook == "output" { String::new() } else { format!("\t\t{}\n", pass_returning()) };
@@ -62,13 +64,13 @@ fn table_of(name: &str, fault: &TrafficFault, sides: &Sides, route: Option<&Deto
     text
 }
 
-/// Keeps a connection unanswered once a Service has routed it into a network partition, even if the Service later has
-/// other endpoints.
+/// Adds the set and the chains that keep a TCP connection attempt unanswered once a Service has routed it to a pod
+/// behind a network partition, even if the Service later gets other endpoints.
 ///
-/// On a real cluster conntrack on the client's node sends retransmissions of a SYN to the pod that was chosen first,
-/// for two minutes (`nf_conntrack_tcp_timeout_syn_sent`). Here all nodes share one conntrack table,
-/// which keeps no entry for a packet that is dropped. So such connections are remembered in a set,
-/// and their packets are dropped before a Service chooses again.
+/// On a real cluster, conntrack on the client's node sends retransmitted SYNs to the pod that was chosen first, for two
+/// minutes (`nf_conntrack_tcp_timeout_syn_sent`). Here all nodes share one conntrack table, which keeps no entry for a
+/// dropped packet, so the Service would choose an endpoint again for each retransmission. The set `unanswered`
+/// therefore remembers such connections, and their packets are dropped before they reach the rules of Services.
 fn add_unanswered(text: &mut String) {
     let key = "ipv4_addr . inet_service . ipv4_addr . inet_service";
     let _ = writeln!(text, "\tset unanswered {{\n\t\ttype {key}\n\t\tflags dynamic, timeout\n\t\ttimeout 2m\n\t}}");
@@ -87,7 +89,7 @@ fn remember_unanswered(fault: &TrafficFault, parties: &str) -> Vec<String> {
     rules::ports(fault).into_iter().filter(|_| fault.effect == Effect::Partition).map(rule).collect()
 }
 
-/// Replaces the parties of a fault and keeps its counters.
+/// Returns the nftables script that replaces the addresses in a fault's `from` and `to` sets, and keeps its counters.
 pub fn update(name: &str, sides: &Sides) -> String {
     let table = table(name);
     let mut text = String::new();
@@ -103,7 +105,7 @@ pub fn update(name: &str, sides: &Sides) -> String {
     text
 }
 
-/// Removes the table, whether it is there or not.
+/// Returns the nftables script that removes a fault's table. The script also succeeds if the table does not exist.
 pub fn remove(name: &str) -> String {
     let table = table(name);
     format!("table ip {table} {{\n}}\ndelete table ip {table}\n")

@@ -20,7 +20,7 @@ pub struct Table {
     hooks: String,
 }
 
-/// A set, or a map: then its elements have values.
+/// An nftables set or map. In a set, the values of `elements` are empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Set {
     is_map: bool,
@@ -39,7 +39,7 @@ impl Table {
         self.sets.insert(name.into(), Set { is_map: false, kind, elements });
     }
 
-    /// As [`Table::set`], with a value for each element. Of equal keys the last one counts.
+    /// Like [`Table::set`], but adds a map. If a key occurs several times, its last value is used.
     pub fn map(
         &mut self,
         name: impl Into<String>,
@@ -131,7 +131,7 @@ fn chain(text: &mut String, name: &str, rules: &[String]) {
     text.push_str("\t}\n");
 }
 
-/// A short name for a content (FNV-1a).
+/// Hashes the lines with FNV-1a, for use in the name of a chain or a set.
 fn digest(lines: &[String]) -> String {
     let bytes = lines.iter().flat_map(|line| line.bytes().chain([0]));
     let hash =

@@ -1,7 +1,7 @@
 //! Compiles a cluster's policies to packet rules (pure).
 //!
-//! Pods that the same policies select share a chain, so that a further replica costs an element of a map. Peers are
-//! resolved to addresses here; the kernel knows nothing of labels.
+//! Pods that the same policies select share a chain, so each further replica adds only a map element and no rules.
+//! Selectors of peers are resolved to addresses here, because the kernel knows nothing of labels.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -37,15 +37,16 @@ struct Chains<'a> {
     chains: Vec<Chain>,
     /// The index of each chain in `chains`.
     indices: BTreeMap<Chain, usize>,
-    /// The index of the chain for pods that the same policies, by index, restrict in the same way.
+    /// The index in `chains` for each [`Restriction`]. It avoids compiling the same chain again for each replica.
     by_restriction: HashMap<Restriction, usize>,
 }
 
-/// A direction, the policies that restrict it, and the numbers of their named ports.
+/// Everything that determines a pod's chain: the direction, the indices of the policies that select the pod, and the
+/// numbers that the named ports in their ingress rules have on this pod.
 type Restriction = (Direction, Vec<usize>, Vec<Option<u16>>);
 
 impl Chains<'_> {
-    /// The chain of a pod; `None` when no policy restricts it in this direction.
+    /// Returns the index of the pod's chain, or `None` if no policy restricts the pod in this direction.
     fn pod_chain(&mut self, pod: &Pod, direction: Direction) -> Option<usize> {
         let policies = &self.cluster.policies;
         let selecting: Vec<usize> = (0..policies.len())
@@ -81,8 +82,8 @@ impl Chains<'_> {
     }
 }
 
-/// The pods to select peers from: either those that policies already know, or the *newcomers*, which have only just
-/// started.
+/// The pods to select peers from. If `are_new` is set, these are the *newcomers*, which started so recently that
+/// policies do not allow their traffic yet. Otherwise they are all other pods.
 #[derive(Clone, Copy)]
 struct PeerPods<'a> {
     cluster: &'a Cluster,
@@ -147,7 +148,8 @@ fn compile_rule(peer_pods: PeerPods<'_>, policy: &Policy, rule: &Rule, direction
     all
 }
 
-/// The range of a port; `None` for a named port that does not resolve, or resolves per peer.
+/// Returns the port numbers that a port of a rule covers. Returns `None` for a named port if the pod has no such port,
+/// or if the rule is for egress, where [`named_ports_of_peers`] resolves the name.
 fn range(port: &Port, direction: Direction, pod: &Pod) -> Option<PortRange> {
     let (first, last) = match (&port.number, direction) {
         (PortNumber::Any, _) => (0, u16::MAX),
@@ -191,7 +193,7 @@ fn addresses(peer_pods: PeerPods<'_>, policy: &Policy, peers: &[Peer]) -> Addres
         peers.iter().any(|peer| matches!(peer, Peer::Pods { .. }) && is_peer(peer_pods.cluster, policy, peer, pod))
     });
     let mut all: Addresses = pods.map(|pod| pod.address).collect();
-    // IP blocks apply without the delay for new pods.
+    // An `ipBlock` allows even new pods at once, so it is left out of the addresses that are refused.
     for peer in peers.iter().filter(|_| !peer_pods.are_new) {
         if let Peer::Block(block) = peer {
             all.add(block);

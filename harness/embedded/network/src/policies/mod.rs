@@ -5,9 +5,9 @@
 //! - [`compile()`]: the rules for a cluster (pure), whose meaning [`rules`] defines
 //! - [`nft`]: the table for those rules (pure)
 //! - `pods`: which pods are attached to the network, and what policies see of them
-//! - `newcomers`: the pods that started so recently that policies do not admit them as peers yet
+//! - `newcomers`: the simulated delay until policies allow the traffic of a new pod
 //!
-//! Where Kubernetes leaves a choice:
+//! Kubernetes leaves some behaviour to the network plugin. This one behaves as follows:
 //! - A change affects established connections: every packet from the initiating side is evaluated.
 //! - All nodes share the cluster's network namespace. Traffic from that namespace counts as coming from the pod's own
 //!   node, and is always allowed. This covers probes, pods with `hostNetwork` and the API server's proxy. A pod may
@@ -55,7 +55,7 @@ use pods::AttachedPods;
 
 pub use compile::compile;
 
-/// Names the table in errors.
+/// The operation that an error message names when the table cannot be loaded.
 pub(crate) const WHAT: &str = "load the rules of network policies with `nft`";
 
 /// Changes within this time are batched.
@@ -64,7 +64,7 @@ const BATCH_WINDOW: Duration = Duration::from_millis(3);
 /// After a failed load, the rules are retried after this time even if nothing changes.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// How long a pod that starts waits for the rules that cover it.
+/// How long a starting pod waits at most until rules for its address are loaded.
 const COVERED_WITHIN: Duration = Duration::from_secs(20);
 
 /// The parts of a cluster's network that policies read and change.
@@ -130,7 +130,7 @@ pub(crate) async fn run(store: Arc<Store>, network: Network<'_>, delays: Delays,
     }
 }
 
-/// Records the admission delays of the pods that have just started.
+/// Records, for each pod that has just started, how long it takes until policies allow its traffic as a peer.
 fn note_delays(pods: &AttachedPods, newcomers: &Newcomers, met: &MetDelays) {
     for pod in pods.all() {
         if let Some(delay) = newcomers.drawn_delay(pod.address) {
@@ -139,7 +139,8 @@ fn note_delays(pods: &AttachedPods, newcomers: &Newcomers, met: &MetDelays) {
     }
 }
 
-/// The cached input of the compiler. Most pod changes do not affect it, and need no scan of the other pods.
+/// The input of the compiler, which is updated incrementally. Most changes of a pod do not affect it, and are handled
+/// without looking at the other pods.
 #[derive(Default)]
 struct CompilerInput {
     cluster: Cluster,

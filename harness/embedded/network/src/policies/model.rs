@@ -18,8 +18,8 @@ pub struct Cluster {
     /// The labels of each namespace.
     pub namespaces: BTreeMap<String, Labels>,
     pub policies: Vec<Policy>,
-    /// Pods that started so recently that policies do not admit them as peers yet. Traffic to or from them is refused
-    /// where a policy would allow it only by selecting them as a peer.
+    /// The addresses of pods that have only just started, or not yet. Their traffic is refused if it would be allowed
+    /// only because a policy selects them as peers.
     pub newcomers: BTreeSet<Ipv4Addr>,
 }
 
@@ -30,7 +30,7 @@ pub struct Pod {
     pub name: String,
     pub labels: Labels,
     pub address: Ipv4Addr,
-    /// The address of its node; `None` for a pseudo-pod that only policies see.
+    /// The address of the pod's node. `None` for the DNS server, which policies treat as a pod although it is not one.
     pub node: Option<Ipv4Addr>,
     pub ports: Vec<NamedPort>,
 }
@@ -109,7 +109,7 @@ impl Protocol {
 }
 
 impl Pod {
-    /// A pod object that is attached to the network.
+    /// Reads the Pod object of a pod that is attached to the network at `address`.
     pub fn from_object(pod: &Value, address: Ipv4Addr, node: Option<Ipv4Addr>) -> Self {
         // The ports of sidecars count like those of regular containers.
         let sidecars = list_at(pod, "/spec/initContainers").iter().filter(|c| str_at(c, "/restartPolicy") == "Always");

@@ -1,5 +1,8 @@
-//! Tracks which pods policies know as peers (pure). On real clusters the policy agent of each node learns of a new pod
-//! from the API and updates its rules some time after the pod has started.
+//! Simulates the delay until NetworkPolicies allow the traffic of a new pod (pure). On real clusters, the policy agent
+//! of each node learns of a new pod from the API, and updates its rules some time after the pod has started.
+//!
+//! Until this delay is over, the pod is a *newcomer*. Afterwards it is a *peer*: policies that select it allow its
+//! traffic.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
@@ -13,12 +16,13 @@ use super::pods::PodStart;
 /// The minimum delay; no policy agent is faster.
 const SHORTEST: Duration = Duration::from_millis(50);
 
-/// The pods that have started, and the pods that are not peers yet.
+/// The newcomers, and the time at which each started pod becomes a peer.
 pub(super) struct Newcomers {
-    /// The longest time from a pod's start until it is a peer; zero makes pods peers before they start.
+    /// The upper bound of the time from a pod's start until it is a peer. With zero, no pod is ever a newcomer.
     longest: Duration,
     draw: DelaySampler,
-    /// How many pods of each template have started. Delays are drawn by this count, because pod names are random.
+    /// The number of started pods for each pod template. A pod's delay is derived from this number instead of its
+    /// random name, so that the same seed gives the same delays.
     started: BTreeMap<String, u32>,
     /// When each started pod becomes a peer.
     peer_from: BTreeMap<Ipv4Addr, Instant>,

@@ -1,12 +1,12 @@
-//! The nftables table for compiled policies, and the changes that lead from one to the next.
+//! Builds the nftables table for compiled policies.
 //!
 //! Packets between pods pass the `forward` hook. Packets from a pod to an address in the cluster's namespace (a node,
 //! the API server, DNS, an external host) pass `input`. Packets from those addresses pass `output`, where policies
 //! apply only to the control plane's connections to pods; all other packets count as coming from the pod's own node.
 //! The rules see the address of a Service's endpoint, not of the Service, because DNAT happens before these hooks.
 //!
-//! Every packet from the initiating side of a connection is evaluated, and only those: replies pass, and a change of
-//! policies affects established connections.
+//! The rules evaluate every packet from the side that opened a connection, so a change of policies also affects
+//! established connections. Replies always pass.
 //!
 //! Traffic of a pod that is missing from the `egress` and `ingress` verdict maps is dropped.
 
@@ -52,7 +52,8 @@ fn add_chain(table: &mut Table, chain: &Chain) -> String {
     table.chain(direction, rules)
 }
 
-/// One rule per protocol.
+/// Renders `allow` as one nftables rule for each protocol. `side` is the address to match against the peers (`saddr` or
+/// `daddr`), and `pass` is the verdict.
 fn rules_for(table: &mut Table, allow: &Allow, side: &str, pass: &str) -> Vec<String> {
     let peers = allow.peers.as_ref().map_or_else(String::new, |peers| {
         let name = table.ranges("peers", peers.texts());

@@ -1,4 +1,5 @@
-//! The pods that are attached to the network, as policies see them, kept up to date change by change.
+//! Tracks the pods that are attached to the network, with the labels and ports that policies need. The state is updated
+//! incrementally from watch events.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::Ipv4Addr;
@@ -15,7 +16,7 @@ use crate::faults::PodAddresses;
 
 /// Whether an attached pod has started.
 pub(super) struct PodStart<'a> {
-    /// The name of the pod's template.
+    /// The pod's `generateName`, which the replicas of a template share, or its name if it has none.
     pub template: &'a str,
     pub address: Ipv4Addr,
     /// Whether the API reports the pod as started.
@@ -26,7 +27,8 @@ pub(super) struct PodStart<'a> {
 pub(super) struct AttachedPods {
     /// Every pod that the API has, by uid.
     objects: HashMap<String, Object>,
-    /// By uid. A pod whose object is gone keeps its identity until it is detached: its processes may still run.
+    /// The attached pods, by uid. A pod stays here with its labels after its object is deleted, until it is detached,
+    /// because its processes may still run.
     attached: BTreeMap<String, Arc<Pod>>,
 }
 
@@ -35,7 +37,7 @@ impl AttachedPods {
         self.attached.values()
     }
 
-    /// Whether each pod has started.
+    /// Lists the attached pods, and says for each whether it has started.
     pub fn starts(&self) -> impl Iterator<Item = PodStart<'_>> {
         self.attached.iter().map(move |(uid, pod)| {
             let object = self.objects.get(uid);
@@ -45,7 +47,7 @@ impl AttachedPods {
         })
     }
 
-    /// Where each pod is.
+    /// Lists the attached pods with their IP addresses.
     pub fn addresses(&self) -> PodAddresses {
         let placed = self.attached.iter().map(|(uid, pod)| {
             let owner = self.objects.get(uid).and_then(|object| list_at(object, "/metadata/ownerReferences").first());

@@ -25,13 +25,13 @@ pub struct Rules {
     pub chains: Vec<Chain>,
 }
 
-/// The rules for pods that the same policies select. Traffic that no element allows is dropped.
+/// The rules for pods that the same policies select. Traffic that matches neither `allows` nor `refuses` is dropped.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Chain {
     pub direction: Direction,
     pub allows: Vec<Allow>,
-    /// Traffic with pods that have only just started, which will be allowed once policies admit these pods as peers.
-    /// Until then it is rejected instead of dropped, so that clients fail fast.
+    /// Traffic that a policy allows, but whose peer has started so recently that the simulated policy delay is not
+    /// over. It is rejected instead of dropped, so that clients fail fast.
     pub refuses: Vec<Allow>,
 }
 
@@ -41,7 +41,7 @@ pub enum Direction {
     Egress,
 }
 
-/// What one rule of a policy allows. `None` means all.
+/// The traffic that one rule of a policy allows. `None` in `peers` or `ports` means all peers or all ports.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Allow {
     /// `namespace/name` of the policy, for the rule's comment.

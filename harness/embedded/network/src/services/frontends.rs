@@ -10,7 +10,7 @@ use serde_json::Value;
 /// The label of EndpointSlices that names their Service.
 const SERVICE_NAME: &str = "kubernetes.io/service-name";
 
-/// A port that clients connect to.
+/// One port of a Service, with the endpoints that it forwards to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Frontend {
     /// `namespace/service:port`, for the rule's comment.
@@ -22,7 +22,7 @@ pub struct Frontend {
     pub node_port: Option<u16>,
     /// One client always gets the same endpoint (`sessionAffinity: ClientIP`).
     pub sticky: bool,
-    /// Sorted; empty means that connections are refused.
+    /// The endpoints, sorted. If there are none, connections are refused.
     pub backends: Vec<Backend>,
 }
 

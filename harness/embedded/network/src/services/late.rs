@@ -1,8 +1,8 @@
-//! Updates of Service rules that took longer than the simulated delays allow. Clients were then routed by old endpoints
-//! through no fault of the deployment.
+//! Records updates of Service rules that took longer than the simulated delays allow. During such an update, clients
+//! were routed to outdated endpoints, and the deployment under test is not to blame for that.
 //!
-//! The duration of an update is counted from when the change was seen here. A delay in the EndpointSlice controller is
-//! therefore not included.
+//! The duration of an update is counted from when this process saw the change of a Service or an EndpointSlice. A delay
+//! in the EndpointSlice controller is therefore not included.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -15,10 +15,11 @@ use parking_lot::Mutex;
 /// How long loading the rules may take, beyond the simulated delays.
 const LOADED_WITHIN: Duration = Duration::from_secs(1);
 
-/// Older updates are forgotten.
+/// The number of late updates that are kept. Older ones are forgotten.
 const KEPT: usize = 100;
 
-/// The most recent late updates, each from when it was due until its rules were loaded. Clones share the same data.
+/// The most recent late updates. Each range begins when the rules should have been loaded, and ends when they were.
+/// Clones share the same data.
 #[derive(Clone, Debug, Default)]
 pub struct LateUpdates(Arc<Mutex<VecDeque<Range<SystemTime>>>>);
 

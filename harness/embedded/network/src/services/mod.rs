@@ -5,9 +5,10 @@
 //! - [`nft`]: the nftables table for these ports and backends (pure)
 //! - [`late`]: updates that took too long
 //!
-//! Only new connections pass these rules: an established one keeps its endpoint, as with kube-proxy. UDP flows that
-//! repeat within conntrack's timeout (30 s, 120 s once answered) from one port to a Service keep their endpoint too,
-//! even when that endpoint is gone; clients like DNS resolvers use a new port per query and do not notice.
+//! These rules apply only to new connections: an established one keeps its endpoint, as with kube-proxy. A UDP client
+//! that keeps sending from the same port also keeps its endpoint, even if that endpoint is gone, until it pauses for
+//! conntrack's timeout (30 s, or 120 s once it got an answer). DNS resolvers use a new port for each query, so they are
+//! not affected.
 
 pub mod frontends;
 pub mod late;
@@ -26,7 +27,7 @@ use crate::netns::NetNs;
 use crate::nft::LoadedTable;
 use late::LateUpdates;
 
-/// Names the table in errors.
+/// The operation that an error message names when the table cannot be loaded.
 pub(crate) const WHAT: &str = "load the rules of Services with `nft`";
 
 /// Changes within this time are batched.
@@ -35,8 +36,8 @@ const BATCH_WINDOW: Duration = Duration::from_millis(3);
 /// After a failed load, the rules are retried after this time even if nothing changes.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Keeps the rules of `namespace` in sync with Services and EndpointSlices, until `shutdown`. They follow a change
-/// after a latency, and change at most once in `min_sync_period`, as kube-proxy calls it.
+/// Keeps the rules of `namespace` in sync with Services and EndpointSlices, until `shutdown`. Each update is delayed by
+/// a random latency, and the rules change at most once in `min_sync_period`, like those of kube-proxy.
 pub async fn run(store: Arc<Store>, namespace: NetNs, delays: Delays, late: LateUpdates, shutdown: CancellationToken) {
     let mut watcher = store.watch(&[SERVICES, ENDPOINT_SLICES]);
     let mut table = LoadedTable::new(WHAT);

@@ -15,7 +15,7 @@ use super::frontends::Frontend;
 use crate::address::{NODE_CIDR, NodeIndex, POD_CIDR, SERVICE_CIDR};
 use crate::nft::table::Table;
 
-/// The table that belongs to Services; policies and faults keep to tables of their own.
+/// The name of the table for Services. Policies and faults have their own tables.
 pub const TABLE: &str = "services";
 
 /// nft refuses longer comments.

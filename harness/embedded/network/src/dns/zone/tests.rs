@@ -40,7 +40,8 @@ fn cluster() -> Arc<Store> {
     store
 }
 
-/// `NXDOMAIN`, or the answers as "data" (with the owner where it is not the queried name).
+/// Returns `NXDOMAIN`, or the data of each record as text. A record for a name other than the queried one is prefixed
+/// with that name.
 fn ask(name: &str, kind: RecordType) -> Vec<String> {
     let answer = resolve(&cluster(), name, kind);
     if !answer.exists {

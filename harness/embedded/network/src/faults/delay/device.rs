@@ -1,4 +1,4 @@
-//! The interface of a delay (TUN), and the routes that lead to it.
+//! The TUN device through which a delay fault receives packets, and the routes that lead to it.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Write};
@@ -13,7 +13,8 @@ use crate::netlink::RouteSocket;
 
 const CONTROL: &str = "/dev/net/tun";
 
-/// The first packet mark and routing table number for detours; the kernel's own tables have lower numbers.
+/// The device with number `n` uses `FIRST_MARK + n` both as its packet mark and as the number of its routing table. The
+/// kernel's own tables have lower numbers.
 const FIRST_MARK: u32 = 0x4400_0000;
 
 /// A TUN device. The kernel removes its interface when this is dropped.

@@ -9,7 +9,7 @@ const LIMIT: usize = 50_000;
 /// The packets of one delay.
 pub struct Held {
     delay: Duration,
-    /// In the order of their arrival, each with the time at which it is due.
+    /// The packets in the order of their arrival, each with the time at which it is due.
     packets: VecDeque<(Instant, Vec<u8>)>,
 }
 
@@ -27,7 +27,7 @@ impl Held {
         true
     }
 
-    /// The next packet that is due.
+    /// Removes and returns the oldest packet if it is due.
     pub fn due(&mut self, now: Instant) -> Option<Vec<u8>> {
         self.next_due().filter(|due| *due <= now)?;
         self.packets.pop_front().map(|(_, packet)| packet)

@@ -1,13 +1,14 @@
 //! Delay faults: matching packets take a detour through this process, which holds them for a while.
 //!
 //! - [`held`]: the delay queue (pure)
-//! - `device`: the interface that packets leave the kernel by and come back through
+//! - `device`: the TUN device that hands packets to this process, and takes them back after the delay
 //!
-//! The rules of the fault mark packets where they enter the cluster's namespace, after DNAT for Services; the mark
-//! routes them to the fault's device. Policies and other faults therefore filter packets on their way out, with their
-//! usual addresses. Returning packets are recognized by their device: they are not tracked, filtered or delayed a
-//! second time. Only pod-to-pod traffic can take a detour, not traffic that the namespace itself sends or receives
-//! (nodes, API server, DNS, external hosts).
+//! The fault's nftables rules mark packets as they enter the cluster's network namespace, after DNAT for Services. The
+//! mark routes them to the fault's device. Policies and other faults therefore filter a packet before its delay, and
+//! see its usual addresses. A packet that comes back from the device is not tracked, filtered or delayed a second time.
+//!
+//! Only pod-to-pod traffic can take a detour. Traffic that the namespace itself sends or receives (nodes, API server,
+//! DNS, external hosts) cannot.
 
 mod device;
 pub mod held;
@@ -34,7 +35,7 @@ const PACKET: usize = 1 << 16;
 /// The number of packets to read before checking again for due ones.
 const BATCH: usize = 64;
 
-/// A detour that is open until it is closed or dropped.
+/// The device and the task that delay the packets of one fault. Both end after this value is closed or dropped.
 pub(crate) struct Detour {
     number: u16,
     namespace: NetNs,
@@ -93,7 +94,8 @@ fn watched(device: Device) -> Result<AsyncFd<Device>, AsyncFdRegisterError<Devic
     unsafe { AsyncFd::register(device) }
 }
 
-/// Holds packets until `closing`, and then until none is held any more.
+/// Reads packets from the device, and writes each back when it is due. Returns once `closing` is cancelled and the
+/// queue is empty.
 async fn relay(device: AsyncFd<Device>, mut held: Held, counts: Arc<Counts>, closing: CancellationToken) {
     let mut buffer = vec![0; PACKET];
     loop {
