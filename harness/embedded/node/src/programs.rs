@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-/// Searched even if `PATH` omits them: cron's is `/usr/bin:/bin`.
+/// Directories that are searched even if `PATH` omits them. Under cron, for example, `PATH` is only `/usr/bin:/bin`.
 const SYSTEM_DIRECTORIES: [&str; 4] = ["/usr/local/bin", "/usr/local/sbin", "/usr/sbin", "/sbin"];
 
 /// The program's path.
@@ -16,7 +16,8 @@ pub fn search_path() -> Vec<PathBuf> {
     std::env::split_paths(&path).chain(SYSTEM_DIRECTORIES.map(PathBuf::from)).collect()
 }
 
-/// Whether a program is available to the containers of recipes. They see this machine's `/usr`, whatever its `PATH` is.
+/// Whether a program is available to containers that run from a recipe. This ignores `PATH`, because such containers
+/// see only this machine's `/usr`.
 pub(crate) fn is_installed(program: &str) -> bool {
     ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin"]
         .iter()

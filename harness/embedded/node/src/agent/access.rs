@@ -1,4 +1,4 @@
-//! Logs, commands and port-forwarding, for the API server.
+//! Gives the API server access to containers: logs, exec, attach and port-forwarding.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -62,7 +62,7 @@ impl NodeAgent {
         let new_lines =
             LogOptions { container: slot.name.clone(), follow: true, tail_lines: Some(0), ..LogOptions::default() };
         let log = self.logs(pod, new_lines).await?;
-        // The log of a container that ended meanwhile has nothing new.
+        // Report an error if the container has exited meanwhile, because the session would be empty.
         let has_ended = running.exit.borrow().is_some();
         if has_ended { Err(not_attachable(pod, &slot.name)) } else { Ok(session_from_log(log)) }
     }
@@ -142,11 +142,12 @@ fn session_from_log(mut log: LogStream) -> ExecSession {
     ExecSession { stdin: None, output, resize: None, exit }
 }
 
-/// The number of the container's current run, or of its previous run if `previous` is set. The first run is 0.
+/// Returns the number of the log file to read. Each start of a container has its own file, numbered from 0. This is the
+/// file of the latest start, or of the one before if `previous` is set.
 fn run_number(pod: &Value, slot: &Slot, previous: bool) -> Result<u32, Status> {
     if previous {
         let before = match &slot.state {
-            // While a container waits for a restart, the previous run is the one that has just ended.
+            // While a container waits for a restart, `previous` refers to the instance that has just exited.
             State::Waiting { .. } if slot.last.is_some() => Some(slot.restarts),
             _ => slot.restarts.checked_sub(1),
         };

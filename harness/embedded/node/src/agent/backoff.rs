@@ -1,4 +1,4 @@
-//! How long a container that keeps failing waits before it is started again.
+//! Computes how long a container that keeps failing waits before it is started again.
 
 use std::time::{Duration, Instant};
 
@@ -15,7 +15,8 @@ pub struct Backoff {
 }
 
 impl Backoff {
-    /// The remaining and the total wait after a failure at `failed`.
+    /// Returns the remaining wait and the total wait before the retry that follows a failure at `failed`. Returns
+    /// `None` if the retry may happen now.
     pub fn remaining(&self, failed: Instant, now: Instant) -> Option<(Duration, Duration)> {
         let (wait, updated) = self.entry?;
         if failed.saturating_duration_since(updated) > FORGET_AFTER {
@@ -25,7 +26,8 @@ impl Backoff {
         (!remaining.is_zero()).then_some((remaining, wait))
     }
 
-    /// The remaining wait since the last call of [`Self::advance`]. `None` if the wait is over.
+    /// Returns the remaining part of the wait that began with the last call of [`Self::advance`], or `None` if that
+    /// wait is over.
     pub fn pending(&self, now: Instant) -> Option<Duration> {
         let (wait, updated) = self.entry?;
         let remaining = (updated + wait).saturating_duration_since(now);

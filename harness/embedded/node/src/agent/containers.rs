@@ -1,4 +1,5 @@
-//! Requests to kill, crash, pause and stress containers, which are passed on to their workers or the runtime.
+//! Handles requests to kill, crash, pause and stress containers, by passing them to the pod's worker or to the
+//! container runtime.
 
 use std::path::Path;
 use std::time::Duration;
@@ -35,7 +36,8 @@ impl NodeAgent {
         self.tell(namespace, pod, Message::Release { container: container.to_owned() });
     }
 
-    /// Kills all containers of the pod with this uid, and starts none for a time. Returns how many have died.
+    /// Kills all containers of the pod if it has this uid, and starts none of them for `down_for`. Returns the number
+    /// of containers that were killed.
     pub async fn kill(&self, namespace: &str, pod: &str, uid: &str, down_for: Duration) -> Result<usize, String> {
         self.request(namespace, pod, |done| Message::Kill { uid: uid.to_owned(), down_for, done }).await
     }

@@ -40,7 +40,7 @@ pub struct Machine {
     pub runtime: Arc<dyn ContainerRuntime>,
     pub network: Arc<dyn PodNetwork>,
     pub catalogue: Arc<Catalogue>,
-    /// Pods' files: volumes, logs, termination messages.
+    /// The directory for the files of all pods: volumes, logs and termination messages.
     pub directory: PathBuf,
     pub host_paths: HostPaths,
     /// The data that persistent volumes keep when a node loses power.
@@ -89,7 +89,7 @@ impl Node {
         }
     }
 
-    /// The volumes of a pod on this node, none of them mounted yet.
+    /// Creates the [`Volumes`] of a pod on this node, without mounting any.
     pub fn volumes_of(&self, pod: &Value) -> Volumes {
         let machine = &self.machine;
         let uid = object::uid(pod);

@@ -1,4 +1,5 @@
-//! Faults in a pod's worker: containers killed or kept down, nodes frozen or powered off.
+//! Handles faults in a pod's worker: killing containers, keeping them from restarting, and freezing or powering off the
+//! node.
 
 use std::time::{Duration, Instant};
 
@@ -11,7 +12,8 @@ use super::slot::Slot;
 use super::worker::Worker;
 
 impl Worker {
-    /// Kills a container and keeps it down; replies once it has exited.
+    /// Kills a container, and keeps it from restarting until [`Self::release`] is called. Replies on `done` once the
+    /// container has exited.
     pub(super) async fn crash(&mut self, container: String, done: oneshot::Sender<Result<(), String>>) {
         let Some(slot) = self.slots.iter_mut().find(|slot| slot.name == container) else {
             let _ = done.send(Err(format!("pod {} has no container {container}", object::name(&self.pod))));
@@ -37,7 +39,7 @@ impl Worker {
         self.slots.iter_mut().filter(|slot| slot.name == container).for_each(Slot::disturb);
     }
 
-    /// Kills all containers at once, and returns their number when they have exited.
+    /// Kills all containers at once, waits until they have exited, and returns how many there were.
     pub(super) async fn kill(&mut self, uid: &str, down_for: Duration) -> Result<usize, String> {
         if object::uid(&self.pod) != uid {
             return Err(format!("pod {} has been replaced", object::name(&self.pod)));
@@ -95,7 +97,8 @@ impl Worker {
                 tracing::warn!("volumes of pod {}: {error}", object::name(&self.pod));
             }
         }
-        // Apply pending releases, or their containers would stay down after the reboot.
+        // Handle the `Release` messages that are still in the inbox. Otherwise the crashed containers that they name
+        // would not restart after the reboot.
         while let Ok(message) = self.inbox.try_recv() {
             if let Message::Release { container } = message {
                 self.release(&container);

@@ -1,4 +1,4 @@
-//! Fields of pods that environments and downward API volumes may refer to.
+//! Resolves the downward API: the `fieldRef` and `resourceFieldRef` of environment variables and volumes.
 
 use std::net::IpAddr;
 
@@ -35,7 +35,7 @@ pub fn field(pod: &Value, path: &str, facts: &NodeFacts) -> Option<String> {
     }
 }
 
-/// `metadata.labels['key']` as (`labels`, `key`).
+/// Splits a path such as `metadata.labels['key']` into `labels` and `key`.
 fn subscript(path: &str) -> Option<(&str, &str)> {
     let (map, rest) = path.strip_prefix("metadata.")?.split_once("['")?;
     Some((map, rest.strip_suffix("']")?))

@@ -14,7 +14,7 @@ use super::network::PodNetwork;
 use super::worker::Worker;
 use crate::probe::{self, Dialer, Outcome, ProbeTarget};
 
-/// Connections from the node.
+/// Opens connections from the node to its pods.
 pub struct NodeDialer(pub Arc<dyn PodNetwork>);
 
 #[async_trait]
@@ -24,7 +24,8 @@ impl Dialer for NodeDialer {
     }
 }
 
-/// Runs a hook's handler; the error is the failure message. The caller sets the deadline.
+/// Runs a hook's handler, and returns its failure message as the error. There is no timeout, so the caller must apply
+/// one.
 pub async fn run(machine: &Machine, handler: &Value, target: &ProbeTarget) -> Result<(), String> {
     if let Some(seconds) = object::int_at(handler, "/sleep/seconds") {
         tokio::time::sleep(Duration::from_secs(u64::try_from(seconds).unwrap_or(0))).await;

@@ -48,7 +48,8 @@ fn pull_secrets(node: &Node, pod: &Value) -> Vec<String> {
     object::list_at(pod, "/spec/imagePullSecrets").iter().filter_map(content).collect()
 }
 
-/// When the simulated pull of a container's image will finish; `None` if the image is present or will never be pulled.
+/// Starts a simulated pull of the container's image if the node needs one, and returns the time at which it finishes.
+/// Returns `None` if the image is present on the node, or if no pull is simulated for it.
 pub fn simulated_pull_end(
     node: &Node,
     pod: &Value,
@@ -126,12 +127,13 @@ pub fn pull(node: &Node, pod: &Value, container: &Value, slot: &mut Slot) -> Res
     Err(NotStarted { reason: "ErrImagePull", message: missing })
 }
 
-/// The parse error of an image name, worded as in distribution/reference.
+/// Returns the error for an invalid image name, in the wording of the Go library `distribution/reference`.
 fn name_error(image: &str) -> Option<String> {
     let (name, digest) = image.split_once('@').map_or((image, None), |(name, digest)| (name, Some(digest)));
     let tagged = name.rsplit_once(':').filter(|(_, tag)| !tag.contains('/'));
     let (name, tag) = tagged.map_or((name, None), |(name, tag)| (name, Some(tag)));
-    // A host has a dot, a port or a capital letter; everything else is a part of the path.
+    // The first component is a registry host if it is `localhost`, or has a dot, a port or a capital letter. Otherwise
+    // it belongs to the path.
     let is_host = |first: &str| first.contains(['.', ':']) || first == "localhost" || first != first.to_lowercase();
     let path = name.split_once('/').filter(|(first, _)| is_host(first)).map_or(name, |(_, path)| path);
     if path != path.to_lowercase() {

@@ -38,7 +38,7 @@ pub struct Sandbox {
 /// `podPidsLimit`.
 const POD_PIDS_LIMIT: u32 = 4096;
 
-/// Why a container did not start: the reason and the message of its waiting state.
+/// The `reason` and `message` of the waiting state of a container that could not be started.
 #[derive(Debug)]
 pub struct NotStarted {
     pub reason: &'static str,
@@ -191,7 +191,8 @@ fn needs_syncs(container: &Value, volumes: &Volumes) -> bool {
     names.any(|name| volumes.get(name).is_some_and(|volume| volume.needs_syncs))
 }
 
-/// `command` replaces the entrypoint and with it the image's arguments; `args` replaces the arguments.
+/// Builds the container's command line. `command` replaces the image's entrypoint, and discards the image's default
+/// arguments. `args` replaces only these arguments.
 fn arguments(
     container: &Value,
     image: &ImageSpec,
@@ -226,7 +227,7 @@ fn all_mounts(
         let programs = mounts::for_image(&directory.join("programs"), recipe);
         all.extend(programs.map_err(|error| format!("writing the image's programs: {error}"))?);
     }
-    // A volume hides what the image has there.
+    // Drop the recipe's files that lie below a volume's mount path, since a volume hides the image's files there.
     let volumes = object::list_at(container, "/volumeMounts").iter().map(|mount| object::str_at(mount, "/mountPath"));
     all.retain(|mount| !volumes.clone().any(|path| mount.target.starts_with(path)));
     let pod_files = mounts::for_pod(&directory.join("etc"), pod, sandbox.attachment.address, container);
@@ -257,13 +258,13 @@ fn limits(container: &Value, is_memory_unlimited: bool) -> Limits {
     }
 }
 
-/// The log of one run of a container.
+/// The path of the log file for one start of a container. `run` is the restart count.
 pub fn log_path(node: &Node, pod_uid: &str, container: &str, run: u32) -> PathBuf {
     node.directory_of(pod_uid).join("logs").join(container).join(format!("{run}.log"))
 }
 
-/// The termination message file of one run of a container, at the same path as on a real kubelet. The mount of this
-/// file shows which container a process belongs to.
+/// The path of the termination message file for one start of a container, laid out as on a real kubelet. The path
+/// appears in the mount table of the container's processes, and so reveals which container a process belongs to.
 pub fn termination_path(node: &Node, pod_uid: &str, container: &str, run: u32) -> PathBuf {
     node.directory_of(pod_uid).join("containers").join(container).join(run.to_string())
 }

@@ -1,5 +1,5 @@
-//! Simulated load: pods' metrics report it and autoscalers really react, but no CPU or memory is used. A machine that
-//! hosts several nodes would not have enough for real load.
+//! Simulates load. The metrics of pods report the load, and autoscalers really react to it, but no CPU or memory is
+//! used. A machine that hosts several nodes would not have enough of either for real load.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,8 @@ use serde_json::Value;
 
 use super::NodeAgent;
 
-/// The usage to report for pods with these labels in place of the measured one, including pods created later.
+/// A simulated usage that replaces the measured usage of all pods with these labels, including pods that are created
+/// later.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Load {
@@ -24,8 +25,9 @@ pub struct Load {
 }
 
 impl Load {
-    /// The simulated usage of `cpu` or `memory` by a container of the pod, in thousandths of a core or a byte. `None`
-    /// if the container requests none, or the load does not cover it.
+    /// Returns a container's simulated usage of `resource`: millicores for `cpu`, and thousandths of a byte for
+    /// `memory`. Returns `None` if the container has no request for the resource, or if this load does not apply to the
+    /// pod or the resource.
     fn usage(&self, pod: &Value, container: &str, resource: &str) -> Option<u128> {
         let labels = object::labels(pod);
         let is_selected = object::namespace(pod) == self.namespace && selector::carries(&labels, &self.labels);
@@ -50,7 +52,8 @@ impl NodeAgent {
         self.measure_now.notify_one();
     }
 
-    /// The simulated usage of `cpu` or `memory` by a container, in thousandths of a core or a byte.
+    /// Returns the highest usage that any simulated load gives a container: millicores for `cpu`, and thousandths of a
+    /// byte for `memory`.
     pub(super) fn simulated(&self, pod: &Value, container: &str, resource: &str) -> Option<u128> {
         self.loads.lock().values().filter_map(|load| load.usage(pod, container, resource)).max()
     }

@@ -19,13 +19,14 @@ pub enum Message {
     Probed { container: String, id: String, report: Report },
     /// The pod exceeds a storage limit; the message says which.
     Evict(String),
-    /// Kill a container and keep it down.
+    /// Kill a container, and do not restart it until `Release` arrives.
     Crash { container: String, done: oneshot::Sender<Result<(), String>> },
-    /// Let a container restart that `Crash` keeps down.
+    /// Allow a container to restart after a `Crash`.
     Release { container: String },
     /// A process of the container was paused.
     Paused { container: String },
-    /// Kill all containers if the pod has this uid, and keep them down for a time. The reply is how many were running.
+    /// Kill all containers if the pod has this uid, and start none for `down_for`. The reply is the number of
+    /// containers that were running.
     Kill { uid: String, down_for: Duration, done: oneshot::Sender<Result<usize, String>> },
 }
 

@@ -37,7 +37,6 @@ struct Sample {
     at: DateTime<Utc>,
 }
 
-/// A container that runs.
 struct Running {
     name: String,
     id: String,

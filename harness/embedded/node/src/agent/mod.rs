@@ -5,10 +5,10 @@
 //! - [`pulls`]: how long image pulls take; [`speed`]: how quickly nodes start pods
 //! - `env`, `fields`, `security`, `ids`, `mounts`, [`volumes`], `tokens`, `images`:
 //!   the parts of a container's configuration
-//! - `storage`: limits of a pod's files, and the eviction of those that exceed them
+//! - `storage`: limits of local storage, and the eviction of pods that exceed them
 //! - `hooks`: lifecycle hooks; `backoff`: waits between restarts
-//! - [`power`], `switch`, `faults`: nodes that are stopped, frozen, disconnected and brought back, containers that are
-//!   kept down; `containers`: requests to kill, crash and pause them
+//! - [`power`], `switch`: stopping, freezing and disconnecting nodes, and bringing them back
+//! - `containers`: requests to kill, crash and pause containers; `faults`: how a pod's worker handles faults
 //! - [`metrics`]: resource usage of pods and nodes; [`mod@load`]: simulated CPU load
 //! - `references`: the objects that a pod uses; `access`: logs, commands and port-forwarding for the API server
 //! - [`context`], [`network`]: the kubelet's dependencies
@@ -161,8 +161,8 @@ impl NodeAgent {
         }
     }
 
-    /// Wakes pods that wait for a volume when an unready node changes: the volumes of a deleted or out-of-service node
-    /// can be attached elsewhere.
+    /// Wakes the pods that wait for a volume whenever a node is deleted, or changes while it is not ready. The volumes
+    /// of a deleted or out-of-service node can be attached elsewhere.
     async fn follow_nodes(&self) {
         let mut watcher = self.machine.store.watch(&[NODES]);
         loop {
@@ -193,7 +193,7 @@ impl NodeAgent {
             }
             let _ = entry.inbox.send(Message::Removed);
         }
-        // All pods of the node are delivered when it boots again.
+        // A powered-off node starts no workers. `boot` starts them for all of its pods.
         if node.power.phase() == Phase::Off {
             return;
         }

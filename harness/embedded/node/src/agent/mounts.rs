@@ -17,8 +17,8 @@ use crate::runtime::{Mount, MountKind};
 pub const CLUSTER_DNS: &str = "10.96.0.10";
 const CLUSTER_DOMAIN: &str = "cluster.local";
 
-/// The mounts of `volumeMounts`, outer ones first, as containerd orders them.
-/// The error is the text of `CreateContainerConfigError`.
+/// Returns the mounts for the container's `volumeMounts`. As with containerd, parent directories come first, such as
+/// `/data` before `/data/logs`. The error is the text of `CreateContainerConfigError`.
 pub fn for_volumes(
     container: &Value,
     volumes: &Volumes,
@@ -50,7 +50,7 @@ pub fn for_volumes(
     Ok(mounts)
 }
 
-/// The files of an image's recipe; its scripts are written below `directory`.
+/// Returns the mounts for the files and scripts of an image's recipe. Writes the scripts below `directory`.
 pub fn for_image(directory: &Path, recipe: &ImageSpec) -> io::Result<Vec<Mount>> {
     let mount =
         |target: &Path, source| Mount { target: target.to_owned(), kind: MountKind::Bind { source }, read_only: true };
@@ -67,7 +67,8 @@ pub fn for_image(directory: &Path, recipe: &ImageSpec) -> io::Result<Vec<Mount>>
     Ok(mounts)
 }
 
-/// `/etc/hosts`, `/etc/hostname` and `/etc/resolv.conf`, written below `directory`, unless a volume is mounted there.
+/// Writes `/etc/hosts`, `/etc/hostname` and `/etc/resolv.conf` below `directory`, and returns their mounts. A file gets
+/// no mount if the container mounts a volume at its path.
 pub fn for_pod(directory: &Path, pod: &Value, address: IpAddr, container: &Value) -> io::Result<Vec<Mount>> {
     fs::create_dir_all(directory)?;
     let files = [("hosts", hosts(pod, address)), ("hostname", hostname(pod) + "\n"), ("resolv.conf", resolver(pod))];

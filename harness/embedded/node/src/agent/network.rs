@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use async_trait::async_trait;
 use tokio::net::TcpStream;
 
-/// Where a pod is attached.
+/// The network namespace and the IP address of a pod.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attachment {
-    /// The file that the pod's network namespace is mounted on.
+    /// The path at which the pod's network namespace can be opened.
     pub netns: PathBuf,
     pub address: IpAddr,
 }
@@ -17,16 +17,16 @@ pub struct Attachment {
 /// The pod network, as nodes use it. Errors are texts for an Event.
 #[async_trait]
 pub trait PodNetwork: Send + Sync {
-    /// Gives a pod its namespace and address; one that is attached keeps them.
+    /// Gives a pod a network namespace and an address. A pod that is already attached keeps the ones that it has.
     async fn attach(&self, pod_uid: &str, node: &str) -> Result<Attachment, String>;
 
-    /// The namespace of all nodes, for pods with `hostNetwork`.
+    /// The network namespace that all nodes share, for pods with `hostNetwork`.
     fn host_namespace(&self) -> PathBuf;
 
     /// Detaches a pod. Succeeds if it is not attached.
     async fn detach(&self, pod_uid: &str) -> Result<(), String>;
 
-    /// A connection from the node's side, for probes. The caller sets the deadline.
+    /// Connects from the nodes' network namespace, for probes. There is no timeout, so the caller must apply one.
     async fn connect(&self, to: SocketAddr) -> std::io::Result<TcpStream>;
 
     /// A connection from inside a pod's namespace, for port-forwarding.

@@ -20,7 +20,7 @@ impl Phase {
     }
 }
 
-/// The power of one node.
+/// The power state of one node, which tasks can wait on.
 #[derive(Debug)]
 pub struct Power {
     state: watch::Sender<State>,
@@ -76,8 +76,8 @@ impl Power {
         let _ = self.state.subscribe().wait_for(|state| !state.phase.runs()).await;
     }
 
-    /// Polls `work` only while the node runs: it is paused while the node is frozen, and dropped once the node has been
-    /// off, which returns `None`.
+    /// Polls `work` only while the node runs, so `work` is paused while the node is frozen. If the node is powered off,
+    /// even briefly, this drops `work` and returns `None`.
     pub async fn drive<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         self.drive_while(Phase::runs, work).await
     }

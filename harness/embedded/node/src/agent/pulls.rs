@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use embedded_apimachinery::delays::{DelaySampler, MetDelays};
 use parking_lot::Mutex;
 
-/// The shortest pull that was measured: an image of 5 MB from a local registry.
+/// The minimum pull time. It is the fastest pull that was measured: an image of 5 MB from a local registry.
 const SHORTEST: Duration = Duration::from_millis(900);
 
 /// The images on the nodes of a cluster.
@@ -27,7 +27,8 @@ impl Pulls {
         Self { longest, draw, met, finish_times: Mutex::default() }
     }
 
-    /// Requests an image at this time. Returns when its pull finishes; `None` if it is present.
+    /// Starts a simulated pull at `now`, unless the node has requested the image before. Returns the time at which the
+    /// pull finishes, or `None` if the image is already present.
     pub fn request(&self, node: &str, image: &str, now: Instant) -> Option<Instant> {
         if self.longest.is_zero() {
             return None;

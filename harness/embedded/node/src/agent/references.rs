@@ -11,10 +11,10 @@ use serde_json::Value;
 
 use super::context::Machine;
 
-/// How long a watch may take to deliver an object that exists.
+/// How long to wait at most for an object that exists in the API to appear in the cache.
 const CACHED_WITHIN: Duration = Duration::from_secs(5);
 
-/// Resource and name, in the pod's namespace.
+/// The objects that a pod references, each as its resource and its name. All are in the pod's namespace.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct References(HashSet<(GroupResource, String)>);
 
@@ -44,13 +44,14 @@ impl References {
         Self(all)
     }
 
-    /// Waits until the store has every referenced object that exists. Each resource has its own watch, so a pod can be
-    /// seen before an older Secret. If that Secret is optional, the pod would start without it.
+    /// Waits until the cache has every referenced object that exists in the API. Each resource has its own watch, so a
+    /// pod can arrive before a Secret that was created earlier. Without this wait, the pod would start without that
+    /// Secret if the reference is optional.
     pub async fn await_cached(&self, machine: &Machine, namespace: &str) {
         for (resource, name) in &self.0 {
             let is_cached = |store: &Store| store.get(resource, namespace, name).is_some();
             if !is_cached(&machine.store) && machine.api.get(resource, namespace, name).await.is_ok() {
-                // The object may have been deleted meanwhile.
+                // Ignore a timeout: the object may have been deleted meanwhile.
                 let _ = tokio::time::timeout(CACHED_WITHIN, machine.store.until(&[*resource], is_cached)).await;
             }
         }

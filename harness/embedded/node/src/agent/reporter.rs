@@ -1,6 +1,6 @@
-//! Writes a pod's status, and finally deletes the Pod object. As in a kubelet, a separate task does this, so that a
-//! slow or unavailable API server does not delay containers. A state that has waited for a second is skipped if there
-//! is a newer one.
+//! Writes a pod's status to the API server, and deletes the Pod object once a deleted pod has terminated. As in a
+//! kubelet, a separate task does this, so that a slow or unavailable API server does not delay containers. A status
+//! that has been queued for a second is skipped if a newer one is queued too.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,7 +59,7 @@ impl Reporter {
     }
 
     fn send(&self, change: Update) {
-        // The task has ended if the object is gone.
+        // Sending fails if the task has ended, for example because the Pod object is gone.
         let _ = self.changes.send((Instant::now(), change));
     }
 }

@@ -55,7 +55,7 @@ pub fn user(pod: &Value, container: &Value, image_user: &str, accounts: &Account
     Ok(User { uid, gid, additional_gids })
 }
 
-/// A setting of the container, or else of the pod.
+/// Returns a field of the container's `securityContext`, or else of the pod's.
 fn setting<'a>(pod: &'a Value, container: &'a Value, name: &str) -> Option<&'a Value> {
     let setting_in = |holder: &'a Value| holder.get("securityContext")?.get(name).filter(|value| !value.is_null());
     setting_in(container).or_else(|| setting_in(pod.get("spec")?))

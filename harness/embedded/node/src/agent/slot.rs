@@ -48,9 +48,11 @@ pub struct Slot {
     pub pulls_since: Option<Instant>,
     /// Set while a fault keeps the container down.
     pub kept_down: bool,
-    /// Set if a fault has hit the current or last run. The next run starts at once, and does not increase the back-off.
+    /// Set if a fault has killed or paused the current or last run. The container then restarts at once, and that
+    /// restart does not increase its back-off.
     pub is_disturbed: bool,
-    /// Set for a completed init container that must run again because the pod has lost its network.
+    /// Set for a completed init container that must run again because a reboot of the node has destroyed the pod's
+    /// sandbox.
     pub must_rerun: bool,
 }
 
@@ -127,7 +129,7 @@ impl Slot {
         self.ended().is_some_and(|ended| ended.exit_code == 0)
     }
 
-    /// Notes that a fault hits the container.
+    /// Records that a fault kills or pauses the container, so that it restarts without a back-off.
     pub fn disturb(&mut self) {
         self.is_disturbed = true;
         self.backoff.reset();
@@ -178,8 +180,8 @@ pub fn pod_slots(pod: &Value) -> Vec<Slot> {
     first.chain(main).collect()
 }
 
-/// Updates a pod's containers after a reboot of its node: running ones are terminated with an unknown cause
-/// (containerd's `unknownExitCode`), and back-offs are reset.
+/// Updates a pod's containers after a reboot of its node. Containers that were running become terminated, with the
+/// reason `Unknown` and exit code 255 (containerd's `unknownExitCode`). All back-offs are reset.
 pub fn after_reboot(slots: &mut [Slot], pod_policy: &str, now: DateTime<Utc>) {
     for slot in slots.iter_mut() {
         if let State::Running(run) = &slot.state {
@@ -198,7 +200,8 @@ pub fn after_reboot(slots: &mut [Slot], pod_policy: &str, now: DateTime<Utc>) {
         slot.backoff.reset();
         slot.image_backoff.reset();
     }
-    // A pod that keeps running starts over with its init containers (`computePodActions`, pkg/kubelet/kuberuntime).
+    // If a main container is to run after the reboot, the init containers run again first (`computePodActions`,
+    // pkg/kubelet/kuberuntime).
     let will_run = |slot: &Slot| slot.ended().is_none_or(|ended| slot.restarts_after(ended, pod_policy));
     if slots.iter().any(|slot| slot.role == Role::Main && will_run(slot)) {
         let is_completed_init = |slot: &&mut Slot| slot.role == Role::Init && slot.unblocks_next();

@@ -1,5 +1,5 @@
-//! How quickly nodes start pods. Each node has its own speed, so that pods created at the same time start in an order
-//! that depends on where they run.
+//! Simulates the delay with which nodes start pods. Each node has its own delay, so that pods created at the same time
+//! start in an order that depends on where they run.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ const SHORTEST: Duration = Duration::from_millis(300);
 /// The speeds of the nodes of a cluster.
 #[derive(Debug, Default)]
 pub struct Speeds {
-    /// The start delay of the slowest node; with zero all pods start at once.
+    /// The upper bound of a node's start delay. With zero, all pods start at once.
     pub longest: Duration,
     pub draw: DelaySampler,
 }

@@ -15,8 +15,8 @@ use super::storage;
 use super::worker::{Next, Worker};
 use crate::probe::ProbeTarget;
 
-/// A container gets this long after its `preStop` hook, even if that used the grace period up
-/// (`minimumGracePeriodInSeconds`, pkg/kubelet/kuberuntime).
+/// The time that a kubelet leaves between the stop signal and SIGKILL, even if the `preStop` hook has used up the grace
+/// period (`minimumGracePeriodInSeconds`, pkg/kubelet/kuberuntime).
 const MIN_GRACE: Duration = Duration::from_secs(2);
 
 impl Worker {
@@ -45,8 +45,8 @@ impl Worker {
         tokio::spawn(async move { node.power.drive(stop).await });
     }
 
-    /// Terminates the whole pod: main containers first, then sidecars in reverse order; then network and volumes. A pod
-    /// whose node loses power meanwhile is left as it is.
+    /// Terminates the whole pod. Stops the main containers first, then the sidecars in reverse order, and then tears
+    /// down the network and the volumes. Returns without the teardown if the node loses power meanwhile.
     pub(super) async fn terminate(&mut self) {
         let begun = Instant::now();
         // Publish the status while all containers still run, so that conditions that others have added, such as
@@ -73,7 +73,8 @@ impl Worker {
         self.slots.iter().filter(|s| s.running().is_some() && wanted(s)).map(|slot| slot.name.clone()).collect()
     }
 
-    /// When the grace period ends and containers get SIGKILL, for a termination that started at `begun`.
+    /// Returns the time at which the grace period ends and containers get SIGKILL, for a termination that started at
+    /// `begun`.
     fn kill_time(&self, begun: Instant) -> Instant {
         if self.removed {
             return begun;
@@ -102,7 +103,7 @@ impl Worker {
         }
         let mut hooks = Box::pin(self.pre_stop(&names));
         let mut signalled = false;
-        // Set once the hooks have finished, to give the containers `MIN_GRACE` after the stop signal.
+        // Set once the hooks have finished. It extends a grace period that is shorter than `MIN_GRACE`.
         let mut earliest_kill = None;
         loop {
             let still_running: Vec<String> = names.iter().filter(|name| self.is_running(name)).cloned().collect();

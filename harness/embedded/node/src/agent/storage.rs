@@ -25,7 +25,7 @@ pub const EVICTED: &str = "Evicted";
 /// The grace period of an evicted pod, in seconds.
 pub const GRACE: i64 = 1;
 
-/// How often a kubelet measures.
+/// The interval at which a pod's disk usage is measured, as in a kubelet.
 const INTERVAL: Duration = Duration::from_secs(10);
 
 const RESOURCE: &str = "ephemeral-storage";
@@ -39,7 +39,7 @@ pub struct Usage {
     containers: HashMap<String, u64>,
 }
 
-/// Evicts the pod once it exceeds a limit. `None` for a pod without limits.
+/// Starts a task that evicts the pod once it exceeds a storage limit. Returns `None` for a pod without such limits.
 pub fn watch(node: &Arc<Node>, pod: &Object, outbox: &mpsc::UnboundedSender<Message>) -> Option<AbortOnDropHandle<()>> {
     if !is_limited(pod) {
         return None;
@@ -94,7 +94,8 @@ fn exceeded(pod: &Value, usage: &Usage) -> Option<String> {
     })
 }
 
-/// Measures with `du`, which follows no symlinks and handles trees of any depth: pods control the content.
+/// Measures the pod's disk usage. The pod controls the content of these directories, so this uses `du`, which follows
+/// no symlinks and handles trees of any depth.
 async fn measure(node: &Node, pod: &Value) -> io::Result<Usage> {
     let uid = object::uid(pod);
     let directory = node.directory_of(uid);

@@ -1,6 +1,7 @@
-//! Stopping, freezing, disconnecting and returning nodes.
+//! Powers off, freezes and disconnects nodes, and brings them back.
 //!
-//! Pod traffic is not blocked here: the caller partitions a node from the network before switching it.
+//! This module does not block the traffic of pods. The caller cuts a node off from the network before it changes the
+//! node's power state.
 
 use std::sync::Arc;
 
@@ -49,7 +50,8 @@ impl NodeAgent {
         Ok(())
     }
 
-    /// Periodically writes data back to the disks, as Linux does. Never returns.
+    /// Periodically marks all data on persistent volumes as written to disk, which simulates the writeback of Linux.
+    /// Never returns.
     pub(super) async fn write_back(&self) {
         let mut ticks = tokio::time::interval(WRITE_BACK);
         loop {
@@ -58,7 +60,7 @@ impl NodeAgent {
         }
     }
 
-    /// Writes everything back to the disks of all nodes.
+    /// Marks all data on the persistent volumes of all nodes as written to disk, so that it survives a power loss.
     pub async fn sync_disks(&self) {
         self.with_synced(SyncedFiles::write_back).await;
     }
@@ -74,7 +76,8 @@ impl NodeAgent {
     /// Freezes a node's containers and kubelet. Idempotent.
     ///
     /// # Errors
-    /// There is no such node, it is off or disconnected, or a container cannot be frozen; then the others are thawed.
+    /// There is no such node, it is off or disconnected, or a container cannot be frozen. In the last case, the node's
+    /// other containers are thawed again.
     pub async fn freeze_node(&self, name: &str) -> Result<(), String> {
         let node = self.node(name)?;
         let _switching = node.switching.lock().await;
@@ -137,7 +140,8 @@ impl NodeAgent {
 
     async fn thaw(&self, node: &Node) -> Result<(), String> {
         let runtime = &self.machine.runtime;
-        // Includes containers whose pods were force-deleted meanwhile: they run until the kubelet sees the deletion.
+        // This set also has the containers of pods that were force-deleted during the freeze. They resume, and run
+        // until the kubelet sees the deletion.
         let frozen_containers = std::mem::take(&mut *node.frozen_containers.lock());
         let thawed = join_all(frozen_containers.iter().map(|id| runtime.thaw(id))).await;
         // The kubelet resumes even after errors: only it can restart containers that did not thaw.
@@ -154,7 +158,8 @@ impl NodeAgent {
             }
         }
         {
-            // The lock keeps pod changes from being delivered between the list and the last delivery.
+            // Hold the lock until every listed pod is delivered. Otherwise a watch event could deliver a newer version
+            // of a pod before the listed one.
             let mut pods = self.pods.lock();
             node.power.switch(Phase::On);
             let all = self.machine.store.list(&PODS, None);

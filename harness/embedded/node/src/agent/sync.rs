@@ -28,8 +28,8 @@ use crate::probe::{self, ProbeTarget};
 /// or Secret, also wakes the pod when that object is created.
 const RETRY: Duration = Duration::from_secs(10);
 
-/// The first wait before another attempt to mount volumes or to join the network, and how often it doubles, up to about
-/// two minutes (`durationBeforeRetry`, pkg/util/goroutinemap/exponentialbackoff).
+/// The wait after the first failure to mount volumes or to join the network. It doubles after each further failure, at
+/// most `DOUBLINGS` times, to about two minutes (`durationBeforeRetry`, pkg/util/goroutinemap/exponentialbackoff).
 const FIRST_RETRY: Duration = Duration::from_millis(500);
 const DOUBLINGS: u32 = 8;
 
@@ -94,7 +94,8 @@ impl Worker {
         if self.settled.is_some() { self.settle() } else { Next::Wait }
     }
 
-    /// After termination: deletes the object if that was requested, after showing its last status for a moment.
+    /// Finishes a pod that has terminated. If the pod is being deleted, this leaves its final status visible for a
+    /// moment, and then deletes the Pod object.
     fn settle(&mut self) -> Next {
         if self.removed {
             self.remove_files();
@@ -177,7 +178,8 @@ impl Worker {
         }
     }
 
-    /// Attaches the pod's exclusive volumes. If one is in use elsewhere, the error holds the time to retry, if known.
+    /// Attaches those of the pod's volumes that only one node or pod can use at a time. If one is in use elsewhere, the
+    /// error holds the time to retry, if that is known.
     fn attach_volumes(&self) -> Result<(), Option<Instant>> {
         let machine = &self.node.machine;
         let store = machine.store.as_ref();
@@ -234,7 +236,8 @@ impl Worker {
         self.slots.iter().any(|slot| slot.role == Role::Main && (slot.running().is_some() || slot.ended().is_some()))
     }
 
-    /// When the pending image pull of a container that has never run finishes.
+    /// Returns the time at which the simulated image pull for a container's first start finishes, or `None` if the
+    /// container need not wait for one.
     fn image_pull_end(&mut self, name: &str) -> Option<Instant> {
         let container = slot::container(&self.pod, name)?;
         let slot = self.slots.iter_mut().find(|slot| slot.name == name)?;
@@ -242,7 +245,8 @@ impl Worker {
         if is_new { images::simulated_pull_end(&self.node, &self.pod, container, slot, Instant::now()) } else { None }
     }
 
-    /// Starts a container if it should run and does not. Returns when to retry, if it has to wait.
+    /// Starts a container that should be running but is not. If the container has to wait, returns the time at which to
+    /// try again.
     async fn bring_up(&mut self, name: &str) -> Option<Instant> {
         let pod = self.pod.clone();
         let index = self.slots.iter().position(|slot| slot.name == name)?;
@@ -275,7 +279,7 @@ impl Worker {
             return Some(again);
         }
         match self.start(index, &pod, container).await {
-            // The runtime refused to start the container: that counts as a run that failed at once.
+            // The runtime refused to start the container. That counts as an immediate exit, so sync again at once.
             Ok(()) if self.slots[index].running().is_none() => Some(Instant::now()),
             Ok(()) => None,
             Err(failure) => Some(self.note_failure(index, &pod, failure)),

@@ -17,7 +17,7 @@ const LONGEST: Duration = Duration::from_secs(24 * 3600);
 /// The audience (empty for the API server) and the lifetime in seconds.
 type TokenSpec = (String, i64);
 
-/// Each token, or the error of its request, and when to request it again.
+/// The tokens of one pod. Each entry holds the token or the error from requesting it, and the time of the next request.
 #[derive(Default)]
 pub(super) struct Tokens(HashMap<TokenSpec, (Result<String, String>, Instant)>);
 

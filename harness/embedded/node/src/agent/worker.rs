@@ -38,7 +38,7 @@ pub struct Worker {
     pub(super) address: Option<IpAddr>,
     pub(super) tokens: Tokens,
     pub(super) reporter: Reporter,
-    /// When the node will create the sandbox.
+    /// The earliest time at which the sandbox is created, after the node's simulated start delay.
     pub(super) due_at: Instant,
     /// Failed attempts to create the sandbox.
     pub(super) sandbox_failures: u32,
@@ -51,9 +51,9 @@ pub struct Worker {
     pub(super) failure_reason: Option<(String, String)>,
     /// Pending replies to requests to crash a container.
     pub(super) crash_replies: Vec<(String, oneshot::Sender<Result<(), String>>)>,
-    /// Until when no container starts, because the pod was killed and is about to be deleted.
+    /// No container starts before this time, because a fault has killed the pod and is about to delete it.
     pub(super) killed_until: Option<Instant>,
-    /// When the pod was fully torn down, except for its API object.
+    /// The time at which the pod's containers, network and volumes were all torn down. The Pod object may still exist.
     pub(super) settled: Option<Instant>,
     /// Whether the Pod object no longer exists in the API, or the cluster is shutting down.
     pub(super) removed: bool,
@@ -63,7 +63,7 @@ pub struct Worker {
     pub(super) needs_catch_up: bool,
     /// Whether the last published status reported the pod as ready.
     reported_ready: bool,
-    /// The node was powered off after the pod's network was set up.
+    /// Set if the pod was on this node before a reboot. It is cleared when the `SandboxChanged` event is recorded.
     pub(super) rebooted: bool,
     /// The snapshot of `slots` that other tasks read.
     pub(super) directory: Directory,
@@ -77,7 +77,8 @@ pub(super) enum Next {
     Finished,
 }
 
-/// The time until the node starts this pod. Resets the pod's recorded delays, and records this one.
+/// Returns the simulated delay before the node starts this pod, and records it. Delays that were recorded earlier under
+/// the pod's name are forgotten.
 fn start_delay(node: &Node, pod: &Object) -> Duration {
     let namespace = object::namespace(pod);
     let name = object::name(pod);
@@ -218,7 +219,8 @@ impl Worker {
             Message::Pod(pod) => {
                 self.pod = pod;
                 self.add_ephemeral();
-                // Conditions set by other clients may open or close readiness gates.
+                // Publish the status again if another client may have changed the condition of a readiness gate, or has
+                // marked the pod not ready.
                 if !self.pod["spec"]["readinessGates"].is_null() || self.was_marked_not_ready() {
                     self.publish();
                 }
@@ -371,8 +373,9 @@ fn has_pvc(pod: &Object) -> bool {
     !pvc_names(pod).is_empty()
 }
 
-/// Marks everything on the node's volumes as written to disk, when a pod becomes ready. In production, startup data is
-/// long on disk when a fault occurs. Here a fault follows within seconds, and must not lose that data.
+/// Marks everything on the node's volumes as written to disk. This is called when a probe makes a container ready. In
+/// production, the data that a pod writes at startup has long been on disk when a fault occurs. Here a fault can follow
+/// within seconds, and must not lose that data.
 async fn keep_written(node: &Arc<Node>) {
     let synced = node.machine.synced.clone();
     let name = node.name.clone();
@@ -381,7 +384,7 @@ async fn keep_written(node: &Arc<Node>) {
     }
 }
 
-/// The end of a file. The container may have written any amount to it.
+/// Reads at most the last `limit` bytes of a file, since the container may have written any amount to it.
 fn tail(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
     let mut file = File::open(path)?;
     let start = file.metadata()?.len().saturating_sub(limit);

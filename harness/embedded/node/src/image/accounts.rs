@@ -33,7 +33,8 @@ impl Accounts {
         Self { passwd: topmost("etc/passwd"), group: topmost("etc/group") }
     }
 
-    /// The users that all Debian images have. Others differ between machines, and pods must not depend on that.
+    /// Returns those users of this machine that all Debian images have too. The machine's other users are left out,
+    /// because they differ between machines and pods must not depend on them.
     pub fn debian_defaults() -> Self {
         let all = read(Path::new("/"), "etc/passwd").unwrap_or_default();
         let common = all.lines().filter(|line| account(line).is_some_and(|user| is_everywhere(user.uid)));
@@ -75,7 +76,8 @@ fn account(line: &str) -> Option<Account<'_>> {
     }
 }
 
-/// Reads a file with `root` as the root of its links. A pipe does not block, and a whiteout is an empty file.
+/// Reads a file below `root`, and resolves symlinks as if `root` were `/`. Returns `None` if the file does not exist. A
+/// file that cannot be read counts as empty, such as a FIFO or an overlayfs whiteout (the marker of a deleted file).
 fn read(root: &Path, file: &str) -> Option<String> {
     let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let mut bytes = Vec::new();

@@ -3,7 +3,7 @@
 use super::base::{PATH, image};
 use super::{ImageSpec, busybox, uploaders};
 
-/// Where Debian has the programs of PostgreSQL, the newest release first.
+/// The directories in which Debian installs PostgreSQL's programs, the newest release first.
 pub(super) const POSTGRES_PATH: &str = "/usr/lib/postgresql/18/bin:/usr/lib/postgresql/17/bin:\
     /usr/lib/postgresql/16/bin:/usr/lib/postgresql/15/bin";
 
@@ -37,17 +37,18 @@ pub fn recipes() -> Vec<ImageSpec> {
         entrypoint: script(include_str!("entrypoints/postgres.sh"), "docker-entrypoint.sh"),
         cmd: vec!["postgres".into()],
         env: vec![("PATH".into(), format!("{POSTGRES_PATH}:{PATH}")), ("LANG".into(), "C.UTF-8".into())],
-        // Debian keeps the server's program in a directory for each release; `pg_ctlcluster` comes with every release.
+        // The path of `postgres` depends on the release, so check for `pg_ctlcluster`, which is installed with every
+        // release.
         requires: vec!["pg_ctlcluster".into()],
         ..image(&["postgres:*"])
     };
-    // From release 18 on, the image declares the parent directory as its volume instead.
+    // Images up to release 17 declare the data directory as a volume. Later ones declare its parent instead.
     let older_postgres = ImageSpec {
         images: (9..=17).map(|release| format!("postgres:{release}*")).collect(),
         volumes: vec!["/var/lib/postgresql/data".into()],
         ..postgres.clone()
     };
-    // Only the nginx server: no controller handles Ingresses.
+    // This recipe provides only the nginx server, and not the controller that would handle Ingresses.
     let nginx = tool("nginx", "registry.k8s.io/ingress-nginx/controller:*");
     let prometheus = tool("prometheus", "quay.io/prometheus/prometheus:*");
     let alertmanager = ImageSpec {
@@ -94,7 +95,8 @@ fn tool(program: &str, name: &str) -> ImageSpec {
     ImageSpec { requires: vec![program.to_owned()], is_tool: true, ..image(&[name]) }
 }
 
-/// A shell script as an entrypoint; arguments follow it.
+/// Returns an entrypoint that runs the shell script `text`. The script gets `name` as `$0`, and the container's
+/// arguments as `$@`.
 pub(super) fn script(text: &str, name: &str) -> Vec<String> {
     ["sh", "-c", text, name].map(str::to_owned).to_vec()
 }

@@ -15,11 +15,11 @@ const ACCOUNTS: &str = include_str!("entrypoints/accounts.pl");
 const CRON: &str = include_str!("entrypoints/cron.sh");
 const NC: &str = include_str!("entrypoints/nc.pl");
 
-/// The installed BusyBox's `nslookup` fails if any search domain lacks the name. Scripts wait for it to succeed, so
-/// fall back to `getent`.
+/// A wrapper for BusyBox's `nslookup`, which fails unless the name exists in every search domain. Scripts often loop
+/// until `nslookup` succeeds, so the wrapper falls back to `getent`.
 const NSLOOKUP: &str = "#!/bin/sh\nbusybox nslookup \"$@\" || getent hosts \"$1\" > /dev/null\n";
 
-/// Commands that probes and scripts use in Alpine-based images of other programs.
+/// The commands that probes and scripts commonly use in images such as `redis:7-alpine`.
 const IN_ALPINE_VARIANTS: [&str; 5] = ["apk", "ash", "nc", "nslookup", "wget"];
 
 /// Commands that Alpine has in `/sbin` or `/usr/sbin`, where scripts call them by path.
@@ -38,20 +38,20 @@ static COMMANDS: LazyLock<Vec<String>> = LazyLock::new(|| {
 pub(super) fn recipe() -> ImageSpec {
     ImageSpec {
         cmd: vec!["sh".into()],
-        // The host's commands take precedence, unless they take different options.
+        // The host's commands are used wherever they exist, except for those in `REPLACEMENTS`, which comes first.
         env: vec![("PATH".into(), format!("{REPLACEMENTS}:{PATH}"))],
         ..image(&["alpine:*", "busybox:*", "registry.k8s.io/e2e-test-images/busybox:*"])
     }
 }
 
-/// How much of BusyBox an image has here.
+/// The kind of a BusyBox-based image, which decides the commands that its containers get.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Tools {
     /// The image is BusyBox.
     BusyBox,
     /// The image is Alpine, alone or with further tools.
     Alpine,
-    /// A program on Alpine.
+    /// The image is the Alpine variant of another program, such as `redis:7-alpine`.
     AlpineVariant,
 }
 
@@ -104,16 +104,18 @@ fn scripts(tools: Tools, commands: &[String]) -> Vec<(PathBuf, String)> {
     all
 }
 
-/// Additions to the image's recipe. `may_set_sysctls` means that the container is privileged and its node is not the
-/// host itself.
+/// Returns the files and scripts to add to the recipe of an image that contains BusyBox; for other images, the result
+/// is empty. `may_set_sysctls` is set for a privileged container without host access. Such a container gets a `sysctl`
+/// that reports success but leaves the host's kernel unchanged.
 pub fn additions(image: &str, may_set_sysctls: bool) -> ImageSpec {
     let mut additions = ImageSpec::default();
     let Some(tools) = tools(image) else { return additions };
     if !COMMANDS.is_empty() {
         additions.scripts = scripts(tools, &COMMANDS);
     }
-    // The image's `sh` has `pipefail`, `[[`, `source` and `echo -e`, so use bash. Debian's `sh` lacks them, and
-    // Debian's BusyBox would not look for the replacement scripts.
+    // Mount bash as `sh`. The real image's `sh` supports `pipefail`, `[[`, `source` and `echo -e`, which Debian's `sh`
+    // lacks. The shell of Debian's BusyBox is no alternative, because it would run its own commands instead of the
+    // replacement scripts.
     if let Ok(bash) = Path::new("/bin/bash").canonicalize()
         && let Ok(sh) = Path::new("/bin/sh").canonicalize()
     {

@@ -18,8 +18,8 @@ use crate::programs::is_installed;
 /// again.
 const FAILURE_LASTS: Duration = Duration::from_secs(5);
 
-/// The images that were first requested after the cluster started, by name. `None` means that a packaged program ran
-/// instead.
+/// The images that were first requested after the cluster started, by name. The value is `None` if a packaged program
+/// ran instead of the real image.
 pub type LateImages = BTreeMap<String, Option<Image>>;
 
 /// The images of a cluster.
@@ -30,7 +30,7 @@ pub struct Catalogue {
     /// The states of pulls, by the image name in a pod's specification.
     known: Mutex<HashMap<String, Lookup>>,
     late: Mutex<LateImages>,
-    /// The directory of the cache.
+    /// The directory in which the layers of pulled images are cached.
     cache: PathBuf,
     /// The channel to the service that pulls images. `None` if nothing is pulled; an image without a recipe then counts
     /// as missing.
@@ -58,7 +58,8 @@ impl Catalogue {
         Self { cache, service, ..self }
     }
 
-    /// Adds to each recipe the programs that it requires. `programs` are paths on this machine, by name.
+    /// Mounts required programs into the containers of each recipe, so that they need not be installed on this machine.
+    /// `programs` maps the name of a program to its path on this machine.
     #[must_use]
     pub fn with_programs(mut self, programs: &BTreeMap<String, PathBuf>) -> Self {
         for recipe in self.configured.iter_mut().chain(&mut self.packaged).map(Arc::make_mut) {
@@ -81,7 +82,7 @@ impl Catalogue {
             .collect()
     }
 
-    /// What runs for an image, if that is known without a pull.
+    /// Returns the real image or the recipe to use for an image name, if that is known without a pull.
     pub fn find(&self, image: &str) -> Option<Arc<ImageSpec>> {
         if let Some(Lookup::Found(found)) = self.known.lock().get(image) {
             return Some(found.clone());

@@ -33,7 +33,7 @@ pub fn recipes() -> Vec<ImageSpec> {
         requires: vec!["pgbouncer".into()],
         ..image(&["edoburu/pgbouncer:*"])
     };
-    // Only the programs: no entrypoint initialises a database.
+    // This recipe provides only the programs. Unlike the real image, it has no entrypoint that initialises a database.
     let mariadb = ImageSpec {
         cmd: vec!["mariadbd".into()],
         requires: vec!["mariadbd".into(), "mariadb-dump".into()],

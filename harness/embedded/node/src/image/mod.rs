@@ -56,13 +56,13 @@ pub struct ImageSpec {
     pub is_tool: bool,
 }
 
-/// What only a real image has.
+/// The properties of a real image that a recipe does not have.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RealImage {
     pub digest: String,
-    /// Directories, the lowest first.
+    /// The directories of the unpacked layers, the lowest first.
     pub layers: Vec<PathBuf>,
-    /// Directories that stay writable below a read-only root.
+    /// The volumes that the image declares. They stay writable in a container with a read-only root.
     pub volumes: Vec<PathBuf>,
     /// A name such as `SIGQUIT` or `QUIT`, or a number.
     pub stop_signal: Option<String>,
@@ -108,7 +108,7 @@ impl ImageSpec {
     }
 }
 
-/// The number of `15`, `TERM`, `SIGTERM` or `SIGRTMIN+3`. Real-time signals are counted as containerd counts them.
+/// Parses a signal such as `15`, `TERM`, `SIGTERM` or `SIGRTMIN+3`. As in containerd, `RTMIN` is 34 and `RTMAX` is 64.
 fn signal_number(name: &str) -> Option<i32> {
     let name = name.trim_start_matches("SIG");
     let counted = |base: &str, from: i32| match name.strip_prefix(base)? {

@@ -1,4 +1,4 @@
-//! Recipes for the images with which jobs send backups to S3, and for the server that takes them.
+//! Recipes for the images that Jobs use to upload backups to S3, and for the S3 server that receives the uploads.
 
 use super::ImageSpec;
 use super::base::image;

@@ -12,11 +12,11 @@ pub enum Outcome {
     Success,
     /// The Kubernetes message that follows `Readiness probe failed: ` in an event.
     Failure(String),
-    /// The attempt could not be made: it says nothing of the container.
+    /// The attempt could not be made, so the container's health is unknown.
     Errored(String),
 }
 
-/// Connections from the node to its pods. The caller sets deadlines.
+/// Opens connections from the node to its pods. There is no timeout, so the caller must apply one.
 #[async_trait]
 pub trait Dialer: Send + Sync {
     async fn connect(&self, to: SocketAddr) -> io::Result<TcpStream>;
@@ -32,7 +32,8 @@ pub(super) struct Address {
 }
 
 impl Address {
-    /// `dial tcp 10.1.2.3:80: connect: connection refused`, as Go says it.
+    /// Connects to the address. Errors are worded as in Go, such as
+    /// `dial tcp 10.1.2.3:80: connect: connection refused`.
     pub async fn dial(&self, network: &dyn Dialer) -> Result<TcpStream, String> {
         let ip = self.host.parse().unwrap_or(self.ip);
         let to = SocketAddr::new(ip, self.port);

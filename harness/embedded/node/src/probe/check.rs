@@ -22,14 +22,14 @@ pub struct ProbeTarget {
 }
 
 impl ProbeTarget {
-    /// `container` is its part of the pod's spec.
+    /// `container` is the container's entry in the pod's spec.
     pub fn new(pod_ip: IpAddr, container_id: impl Into<String>, container: &Value) -> Self {
         let port = |port: &Value| Some((port["name"].as_str()?.to_owned(), number(port.get("containerPort")?)?));
         let ports = list_at(container, "/ports").iter().filter_map(port).collect();
         Self { pod_ip, container_id: container_id.into(), ports }
     }
 
-    /// A port by number or by name, as `IntOrString`.
+    /// Resolves a port that is given by number or by name (an `IntOrString`).
     fn port(&self, port: &Value) -> Result<u16, String> {
         let named = || self.ports.get(port.as_str()?).copied();
         let digits = || port.as_str()?.parse().ok();
@@ -43,7 +43,8 @@ fn number(port: &Value) -> Option<u16> {
 
 /// Probes once. `handler` is a probe or a lifecycle hook: it has one of `exec`, `httpGet`, `tcpSocket`, `grpc`.
 ///
-/// The limit is `timeoutSeconds`; without one (hooks have none) the caller sets it by dropping the future.
+/// The attempt times out after the handler's `timeoutSeconds`. Hooks have no such field, so their caller must apply a
+/// timeout by dropping the future.
 pub async fn check(
     handler: &Value,
     target: &ProbeTarget,

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::attempt::{Outcome, within};
 use crate::runtime::ContainerRuntime;
 
-/// Bytes of output that are kept, as the kubelet keeps them.
+/// The maximum number of bytes of output that are kept, as in a kubelet.
 const OUTPUT_LIMIT: usize = 10 << 10;
 
 pub async fn check(
@@ -35,7 +35,7 @@ pub async fn check(
     }
 }
 
-/// The exit code, or why there is none, and what was printed.
+/// Waits for the command to end. Returns its exit code or an error, and its output.
 async fn finish(mut session: ExecSession) -> (Result<i32, String>, String) {
     let mut text = Vec::new();
     while let Some(ExecOutput::Stdout(bytes) | ExecOutput::Stderr(bytes)) = session.output.recv().await {

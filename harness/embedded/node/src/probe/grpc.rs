@@ -39,7 +39,8 @@ pub fn check<'a>(action: &'a Value, to: Address, network: &'a dyn Dialer, limit:
 async fn request_health(stream: TcpStream, to: &Address, service: &str) -> Result<ServingStatus, Status> {
     let unavailable = |error: &dyn std::fmt::Display| Status::new(Code::Unavailable, error.to_string());
     let endpoint = Endpoint::from_shared(format!("http://{to}")).map_err(|error| unavailable(&error))?;
-    // The connection is made already: it is handed over once, and never made again.
+    // tonic expects a connector, but the connection is already open. This connector returns it on the first call, and
+    // fails if tonic tries to reconnect.
     let mut stream = Some(stream);
     let connector = tower::service_fn(move |_| {
         let stream = stream.take().map(TokioIo::new).ok_or_else(|| std::io::Error::other("connection closed"));

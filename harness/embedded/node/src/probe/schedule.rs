@@ -1,9 +1,9 @@
-//! When a container's probes run: the startup probe alone until it has passed,
-//! then readiness and liveness side by side.
+//! Schedules a container's probes. The startup probe runs alone until it has passed, and then the readiness and
+//! liveness probes run concurrently.
 //!
-//! In Kubernetes the first attempt comes at any moment between `initialDelaySeconds` and one period later,
-//! since periods are counted from before the container's start. Here the moment is chosen:
-//! as soon as an attempt would succeed.
+//! In Kubernetes, the first attempt comes at an arbitrary moment between `initialDelaySeconds` and one period later,
+//! because the probe's timer starts before the container does. Here, startup and readiness probes make several attempts
+//! within that window and count only a successful one, so that pods become ready early.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ pub enum Report {
     /// The startup probe has passed, or there is none.
     Started,
     Ready(bool),
-    /// An attempt failed: for an `Unhealthy` event, with its message.
+    /// An attempt has failed. `message` is the text of the `Unhealthy` event.
     Unhealthy {
         kind: Kind,
         message: String,
@@ -33,8 +33,9 @@ pub enum Report {
     Dead(Kind),
 }
 
-/// Probes a container that has just started, until it is dead or this future is dropped. `container` is its part of the
-/// pod's spec. A container without probes is `Started` and `Ready` at once, and this returns.
+/// Probes a container that has just started, until it is reported `Dead` or this future is dropped. `container` is the
+/// container's entry in the pod's spec. A container without probes is reported `Started` and `Ready` at once, and this
+/// returns.
 pub async fn run(
     container: &Value,
     target: &ProbeTarget,
@@ -67,7 +68,7 @@ pub async fn run(
     }
 }
 
-/// One probe of one run of a container.
+/// Runs one probe of a container, from one start of the container until it exits.
 struct Worker<'a> {
     kind: Kind,
     probe: &'a Value,
@@ -80,7 +81,7 @@ struct Worker<'a> {
 }
 
 impl Worker<'_> {
-    /// Whether the startup probe passed; otherwise the container is reported dead.
+    /// Runs the startup probe until it passes or fails, and returns whether it passed. A failure is reported as `Dead`.
     async fn until_passed(self) -> bool {
         let passed = self.follow(|changed| Some(changed == Changed::Passing)).await;
         if !passed {
@@ -103,7 +104,8 @@ impl Worker<'_> {
         .await;
     }
 
-    /// Probes until `decide` returns a value for a state change.
+    /// Probes periodically, and calls `decide` whenever the probe's state changes. Returns once `decide` returns a
+    /// value.
     async fn follow<T>(&self, mut decide: impl FnMut(Changed) -> Option<T>) -> T {
         let mut tracker = Tracker::new(self.kind, self.probe);
         if self.await_first_success().await
@@ -190,7 +192,7 @@ mod tests {
     use serde_json::json;
     use tokio::sync::mpsc;
 
-    /// The probe reports with their times in milliseconds, until `until` or until probing stops.
+    /// Runs the probes for at most `until` milliseconds. Returns their reports, each with its time in milliseconds.
     async fn reports(container: Value, exit_codes: &[i32], until: u64) -> Vec<(u64, Report)> {
         let runtime = Scripted::new(exit_codes);
         let target = ProbeTarget::new([127, 0, 0, 1].into(), "c", &container);

@@ -19,7 +19,8 @@ pub enum Changed {
     Failing,
 }
 
-/// Counts outcomes in a row. A container is alive until proven dead, and not ready until proven ready.
+/// Counts consecutive equal outcomes of a probe. A liveness probe starts as passing, a readiness probe as failing, and
+/// a startup probe as neither.
 #[derive(Clone, Debug)]
 pub struct Tracker {
     success_threshold: i64,
@@ -30,7 +31,7 @@ pub struct Tracker {
 }
 
 impl Tracker {
-    /// Absent thresholds are Kubernetes' defaults.
+    /// Thresholds that `probe` does not set get Kubernetes' defaults.
     pub fn new(kind: Kind, probe: &Value) -> Self {
         let threshold = |pointer, default| int_at(probe, pointer).filter(|n| *n > 0).unwrap_or(default);
         let state = match kind {
@@ -51,7 +52,7 @@ impl Tracker {
         self.run.is_some()
     }
 
-    /// Takes an outcome into account. One that says nothing of the container is not counted.
+    /// Records an outcome, and returns the probe's new state if it has changed. An `Errored` outcome is ignored.
     pub fn record(&mut self, outcome: &Outcome) -> Option<Changed> {
         let (result, threshold) = match outcome {
             Outcome::Success => (Changed::Passing, self.success_threshold),
@@ -76,7 +77,8 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    /// `+` success, `-` failure, `?` no answer; `P` and `F` where the verdict changes, `.` where it does not.
+    /// In `outcomes`, `+` is a success, `-` a failure and `?` an error. The result has a letter for each outcome: `P`
+    /// or `F` if the state changes to passing or failing, and `.` if it stays the same.
     fn verdicts(kind: Kind, probe: Value, outcomes: &str) -> String {
         let mut tracker = Tracker::new(kind, &probe);
         let outcome = |c| match c {

@@ -37,22 +37,22 @@ pub struct NodeSpec {
     pub memory: String,
     pub ephemeral_storage: String,
     pub pods: u16,
-    /// Labelled and tainted so that only pods with a toleration run here.
+    /// Whether the node gets the control-plane label and taint, so that only pods with a toleration run on it.
     pub control_plane: bool,
-    /// Labelled as a zone of its own.
+    /// Whether the node gets a zone label with its own name.
     pub is_zone: bool,
     /// As in `runc://1.1.5`.
     pub container_runtime: String,
     /// The version of Kubernetes, as in `v1.34.3`.
     pub version: String,
-    /// The names of images that are here.
+    /// The image names for the node's `status.images`.
     pub images: Vec<String>,
     /// Heartbeat interval: a quarter of the lease duration. A real kubelet's is 10 s.
     pub heartbeat: Duration,
 }
 
-/// Registers the node and keeps it alive until `shutdown`, or until this future is dropped: then heartbeats cease, as
-/// when a machine stops. Running it again brings the node back.
+/// Registers the node, and sends its heartbeats until `shutdown` or until this future is dropped. The node then looks
+/// like a machine that has stopped. Calling this again brings the node back.
 pub async fn run(api: Arc<dyn Api>, spec: NodeSpec, shutdown: CancellationToken) {
     let mut ticks = tokio::time::interval(spec.heartbeat);
     let node = Registration { api, spec };

@@ -10,8 +10,8 @@ pub const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
 
 const ZONE: &str = "topology.kubernetes.io/zone";
 
-/// Annotation: containers may get a seccomp filter that they did not request, which the node uses to observe their
-/// syncs.
+/// The annotation by which a node announces that it may add a seccomp filter to containers that did not request one.
+/// The node uses the filter to observe calls such as `fsync`.
 const OWN_FILTER: &str = "gauntlet.dev/filters-system-calls";
 
 /// Type, status, reason and message of a healthy node's conditions.

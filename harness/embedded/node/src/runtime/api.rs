@@ -16,7 +16,7 @@ use super::written::WrittenFile;
 pub enum RuntimeError {
     #[error("container {0} is not running")]
     NotRunning(String),
-    /// The runtime refused: a program that does not exist, a mount that fails.
+    /// The runtime refused to start the container, for example because its program does not exist or a mount failed.
     #[error("{message}")]
     CannotRun { message: String },
     #[error("{doing}: {source}")]
@@ -42,7 +42,8 @@ pub struct Started {
 pub trait ContainerRuntime: Send + Sync {
     async fn start(&self, config: &ContainerConfig) -> Result<Started, RuntimeError>;
 
-    /// Signals the container's first process; SIGKILL ends them all. A container that is gone is no error.
+    /// Sends a signal to the container's first process. SIGKILL ends all of the container's processes. Succeeds if the
+    /// container is gone.
     async fn signal(&self, id: &str, signal: i32) -> Result<(), RuntimeError>;
 
     /// The containers that have not been removed.

@@ -1,7 +1,7 @@
 //! Attaching to the standard input and output of a running container: `kubectl attach` and `kubectl run -i`.
 //!
-//! Only for containers with `stdin` enabled. Output written before a client attaches is buffered for the first client,
-//! which would otherwise miss the prompt.
+//! This module is used only for containers with `stdin` or `tty`. Output written before a client attaches is buffered
+//! for the first client, which would otherwise miss the prompt.
 
 use std::collections::VecDeque;
 use std::os::fd::OwnedFd;

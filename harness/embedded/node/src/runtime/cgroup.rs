@@ -39,7 +39,7 @@ impl Cgroups {
         usable.then(|| Self { roots, parent: format!("/{}", parent.trim_matches('/')) })
     }
 
-    /// The path that the runtime is given.
+    /// The absolute path of a cgroup, for `cgroupsPath` in the OCI specification.
     pub fn path(&self, name: &str) -> String {
         format!("{}/{name}", self.parent)
     }
@@ -49,14 +49,15 @@ impl Cgroups {
         self.roots.iter().map(move |root| root.join(&relative)).filter(|path| path.is_dir())
     }
 
-    /// The membership files of a cgroup, open for a process that is to join it.
+    /// Opens a cgroup's `cgroup.procs` file in each hierarchy. Writing a PID to these files moves the process into the
+    /// cgroup.
     pub fn procs(&self, name: &str) -> Vec<File> {
         let files = self.directories(name).map(|directory| directory.join("cgroup.procs"));
         files.filter_map(|path| OpenOptions::new().write(true).open(path).ok()).collect()
     }
 
-    /// Bounds the processes of a cgroup and of all below it together.
-    /// Hosts without the `pids` controller have no bound.
+    /// Limits the total number of processes in a cgroup and its descendants. Does nothing on hosts without the `pids`
+    /// controller.
     pub fn limit_processes(&self, name: &str, limit: u32) -> io::Result<()> {
         let files = self.directories(name).map(|directory| directory.join("pids.max"));
         files.filter(|file| file.exists()).try_for_each(|file| fs::write(file, limit.to_string()))
@@ -80,8 +81,8 @@ impl Cgroups {
 
     /// Freezes every process of a cgroup; blocks until they are frozen. Frozen processes can still be killed.
     ///
-    /// Requires the cgroup v2 hierarchy, which a host may have alongside v1: the v1 freezer blocks even SIGKILL, and
-    /// with it the shutdown of the whole cluster.
+    /// Requires the cgroup v2 hierarchy, which a host may have alongside v1. The v1 freezer is not used, because it
+    /// blocks even SIGKILL, and would so block the shutdown of the whole cluster.
     pub fn freeze(&self, name: &str) -> io::Result<()> {
         let frozen = self
             .unified(name)
@@ -90,8 +91,8 @@ impl Cgroups {
         fs::write(frozen.join("cgroup.freeze"), "1")?;
         let start = Instant::now();
         loop {
-            // A v1-only runtime puts processes only in v1 cgroups. Processes forked meanwhile are caught in the next
-            // iteration.
+            // If the runtime uses only v1 cgroups, the processes must first be moved into the v2 cgroup. Processes that
+            // are forked meanwhile are moved in the next iteration.
             let v1_directories = self.directories(name).filter(|directory| *directory != frozen);
             let outside: BTreeSet<String> = v1_directories.flat_map(|directory| members(&directory)).collect();
             let outside: Vec<String> = outside.difference(&members(&frozen)).cloned().collect();

@@ -1,4 +1,4 @@
-//! A fully resolved container configuration: no Kubernetes objects from here on.
+//! The fully resolved configuration of a container. The runtime sees only this, and no Kubernetes objects.
 
 use std::fmt::Debug;
 use std::fs::File;
@@ -15,7 +15,7 @@ pub struct ContainerConfig {
     pub cgroup: String,
     /// Program and arguments; the program is looked up in `PATH` of `env`.
     pub args: Vec<String>,
-    /// In order; later entries win.
+    /// The environment variables. If a name occurs several times, its last value is used.
     pub env: Vec<(String, String)>,
     pub working_dir: PathBuf,
     pub root: Root,
@@ -40,29 +40,32 @@ pub struct ContainerConfig {
     pub interaction: Interaction,
     /// Where standard output and error go, one line each with its time.
     pub log_path: PathBuf,
-    /// Notified of the container's syncs.
+    /// The observer to notify when the container calls `fsync` or a similar function.
     pub syncs: Option<Arc<dyn SyncObserver>>,
 }
 
-/// The files that a container has beside its mounts.
+/// The source of a container's root file system.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Root {
-    /// The programs of this machine.
+    /// The programs that are installed on this machine. `volumes` are the volumes that the recipe's image declares.
     Machine { volumes: Vec<PathBuf> },
     /// The directories of an image's layers, the lowest first, and the volumes that the image declares.
     Layers { layers: Vec<PathBuf>, volumes: Vec<PathBuf> },
 }
 
-/// Observes the syncs of containers. The syncing process blocks until the call returns. Commands started with exec in a
-/// running container are not observed.
+/// Observes *syncs*: the system calls with which containers flush data to disk, such as `fsync`. The container's
+/// process is blocked until the observer's method returns. Commands that are started with exec in a running container
+/// are not observed.
 pub trait SyncObserver: Debug + Send + Sync {
-    /// A regular file is synced, or is about to replace another one, which makes file systems flush it first.
+    /// Called when a regular file is synced, or is about to be renamed over another file. File systems flush a file
+    /// before such a rename.
     fn file(&self, file: &File);
 
     /// A regular file was opened with `O_SYNC` or `O_DSYNC`.
     fn written_through(&self, file: &std::fs::Metadata);
 
-    /// A directory is synced. `path` leads to what the process has open, which may not be a directory.
+    /// Called when a process syncs anything other than a regular file, usually a directory. `path` is the descriptor's
+    /// path in `/proc`.
     fn directory(&self, path: &Path);
 
     /// A call has synced a whole file system, or a memory-mapped file. Which files are affected is unknown.
@@ -111,7 +114,7 @@ pub struct Interaction {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mount {
-    /// Inside the container; missing directories and files are made.
+    /// The path inside the container. A missing mount point is created.
     pub target: PathBuf,
     pub kind: MountKind,
     pub read_only: bool,

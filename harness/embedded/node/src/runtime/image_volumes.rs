@@ -1,5 +1,6 @@
-//! Volumes that an image declares below a volume of the pod. As with containerd, each hides that part of the pod's
-//! volume, and is deleted with the container.
+//! Handles volumes that an image declares (`VOLUME`) below the mount path of a pod's volume, such as `/db/data` below
+//! `/db`. As with containerd, the image's volume hides that part of the pod's volume, and is deleted with the
+//! container.
 
 use std::os::unix::fs::chown;
 use std::path::{Path, PathBuf};

@@ -5,14 +5,14 @@
 //! - [`runc`]: implements that interface with `runc` or `crun`; every process of a cluster is a child of the cluster's
 //!   server
 //! - `spec`: the OCI runtime specification of a container, a pure function of its configuration
-//! - `overlay`: a root of an image's layers; `rootfs`: one of the host's programs, and nothing else of the host
-//! - `locked_flags`: options of the machine's mounts that containers keep
+//! - `overlay`: a root file system from an image's layers; `rootfs`: a root file system with the host's programs
+//! - `locked_flags`: the mount flags, such as `nosuid`, that bind mounts must keep
 //! - `exec`: commands inside a container; `attach`: attaching to the container itself; `console`: terminals of commands
 //! - `log`: container logs, in files with timestamps
 //! - `cgroup`: limits, where the host lets us set them; `stress`: CPU and memory stress within them
 //! - [`usage`]: resource usage of containers; [`written`]: their files
 //! - `standstill`: freezing containers with signals, where cgroups are not writable
-//! - `syncs`: observing container syncs, to simulate power loss; `renames`: files that replace others
+//! - `syncs`: observing calls such as `fsync`, to simulate power loss; `renames`: files that are renamed over others
 //! - `socket`: receiving file descriptors from the runtime program
 //! - `child`: handles and exit status of child processes
 

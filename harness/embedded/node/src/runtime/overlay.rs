@@ -1,4 +1,5 @@
-//! The root file system of a container of a real image: its layers, which all containers share, below a writable one.
+//! Mounts the root file system for a container that runs a real image. It is an overlay of the image's layers, which
+//! all containers share, and a writable layer on top.
 //!
 //! Rule: docs.kernel.org/filesystems/overlayfs.
 
@@ -15,8 +16,8 @@ use super::config::{Mount, MountKind};
 /// The name of the writable layer: the directory in a container's bundle that holds what the container has written.
 pub const WRITTEN: &str = "written";
 
-/// Mounts `layers`, the lowest first, at `root` in a bundle. The mount is in this process's own namespace,
-/// and ends with it.
+/// Mounts an overlay of `layers`, the lowest first, at `root`. The writable layer is created in `bundle`. The mount is
+/// in this process's own mount namespace, and disappears with it.
 pub fn mount_root(bundle: &Path, root: &Path, layers: &[PathBuf]) -> io::Result<()> {
     let [upper, work, empty] = [WRITTEN, "work", "empty"].map(|name| bundle.join(name));
     [&upper, &work, &empty].into_iter().try_for_each(fs::create_dir_all)?;
@@ -50,7 +51,7 @@ pub fn try_layers(directory: &Path) -> io::Result<()> {
 
 /// Does nothing if `root` is not mounted.
 pub fn unmount_root(root: &Path) {
-    // If it stays mounted, the removal of the bundle fails.
+    // Ignore errors: if the root stays mounted, the removal of the bundle fails and reports that.
     let _ = umount2(root, MntFlags::MNT_DETACH);
 }
 

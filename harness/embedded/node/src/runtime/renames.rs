@@ -19,12 +19,12 @@ use nix::libc::{AT_FDCWD, PATH_MAX};
 /// Attempts to resolve a path; concurrent renames make the kernel fail the lookup with `EAGAIN`.
 const ATTEMPTS: u32 = 100;
 
-/// A path as a process gives it to the kernel.
+/// A path argument of another process's system call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Name {
     /// The descriptor of the directory from which a relative path is resolved.
     directory: u32,
-    /// Where the text is in the memory of the process.
+    /// The address of the path string in the memory of the process.
     text: u64,
 }
 
@@ -35,7 +35,8 @@ impl Name {
         Self { directory: AT_FDCWD.cast_unsigned(), text }
     }
 
-    /// `directory` and `text` are arguments of a system call. The kernel looks at no more than 32 bits of the first.
+    /// A path relative to the descriptor `directory`, as in `renameat`. Both values are raw arguments of the system
+    /// call. The kernel uses only the low 32 bits of `directory`.
     pub fn at(directory: u64, text: u64) -> Self {
         Self { directory: directory as u32, text }
     }
@@ -73,7 +74,8 @@ pub fn located(process: u32, name: Name) -> io::Result<Option<(File, PathBuf)>> 
     Ok(Some((root, fs::read_link(begins_at)?.join(path))))
 }
 
-/// Reads a NUL-terminated path. `None` if there is none: the kernel then rejects the call.
+/// Reads the NUL-terminated path at the address `at`. Returns `None` if there is no valid path, in which case the
+/// kernel rejects the system call too.
 fn path_in(memory: &File, at: u64) -> Option<PathBuf> {
     let mut bytes = vec![0; usize::try_from(PATH_MAX).ok()?];
     let count = memory.read_at(&mut bytes, at).ok()?;

@@ -13,10 +13,10 @@ use std::path::{Path, PathBuf};
 
 use super::config::{Mount, MountKind, User};
 
-/// Top-level names that are links into `/usr` on merged systems, directories on others.
+/// The top-level directories for programs and libraries. On hosts with a merged `/usr`, they are symlinks into `/usr`.
 const PROGRAMS: [&str; 6] = ["bin", "lib", "lib32", "lib64", "libx32", "sbin"];
 
-/// Directories of `/etc` without secrets that programs need.
+/// The directories of `/etc` that programs need. They hold no secrets.
 const ETC_DIRECTORIES: [&str; 5] = ["alternatives", "ca-certificates", "ld.so.conf.d", "ssl/certs", "terminfo"];
 
 /// Files of `/etc` without secrets, copied so that a container may change its own.
@@ -91,7 +91,8 @@ pub fn build(root: &Path, user: &User, targets: &[&Path]) -> io::Result<Vec<Moun
     Ok(mounts)
 }
 
-/// Whether Debian gives this id to the same user and group on every machine and in every image.
+/// Whether this user or group id is fixed in Debian, so that it means the same account on every machine and in every
+/// image.
 pub fn is_everywhere(id: u32) -> bool {
     id < 100 || id == 65534
 }
@@ -128,8 +129,9 @@ fn name_user(passwd: &Path, user: &User) -> io::Result<()> {
     fs::write(passwd, text)
 }
 
-/// The mounts for a host directory. A mount point cannot be created in a read-only directory, so if a volume needs one
-/// there, the directory is recreated and its entries are mounted one by one.
+/// Returns the read-only mounts that make a directory of the host appear in the container. Usually that is a single
+/// mount. If one of `targets` needs a new mount point inside the directory, a read-only mount would not allow creating
+/// it. The directory is then created in `root`, and its entries are mounted one by one.
 fn programs(root: &Path, directory: &Path, targets: &[&Path]) -> io::Result<Vec<Mount>> {
     if !lacks_any(directory, targets) {
         return Ok(vec![read_only(directory.to_owned())]);

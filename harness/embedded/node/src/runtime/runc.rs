@@ -80,7 +80,8 @@ enum Output {
 }
 
 impl Runc {
-    /// `directory` holds what containers need on disk; `cgroup` is the cluster's cgroup, as in `gauntlet/<cluster>`.
+    /// `directory` is for the containers' bundles and the runtime's state. `cgroup` is the cluster's cgroup, such as
+    /// `gauntlet/<cluster>`.
     pub fn new(directory: PathBuf, cgroup: &str) -> Result<Self, RuntimeError> {
         let program = PROGRAMS.iter().find_map(|name| find_program(name)).ok_or_else(|| RuntimeError::CannotRun {
             message: format!("no container runtime: neither of {} is installed", PROGRAMS.join(", ")),
@@ -127,7 +128,7 @@ impl Runc {
         command
     }
 
-    /// The bundle: a root file system and `config.json`.
+    /// Creates the container's OCI bundle, which consists of a root file system and `config.json`. Returns its path.
     fn prepare(&self, config: &ContainerConfig) -> std::io::Result<PathBuf> {
         let bundle = self.bundle(&config.id);
         let root = bundle.join("rootfs");
@@ -187,7 +188,8 @@ impl Runc {
         let mut command = self.command();
         command.arg("--log").arg(&log).args(["run", "--detach", "--bundle"]).arg(bundle);
         // A session keyring for each container would count against the kernel's quota of 200 keys for each user
-        // (`kernel.keys.maxkeys`), which all clusters of a machine share. Containers inherit the one of this process.
+        // (`kernel.keys.maxkeys`), which all clusters of a machine share. So containers inherit this process's keyring
+        // instead.
         command.arg("--no-new-keyring");
         command.arg("--pid-file").arg(&pid_file).arg(&config.id);
         command.stdin(Stdio::null()).stdout(Stdio::from(out_write)).stderr(Stdio::from(err_write));
@@ -334,7 +336,8 @@ impl Drop for Runc {
 impl ContainerRuntime for Runc {
     async fn start(&self, config: &ContainerConfig) -> Result<Started, RuntimeError> {
         let (pid, ends) = match (self.create(config, config.syncs.as_ref()).await, &config.syncs) {
-            // The runtime program or the kernel may not support seccomp notifications.
+            // Try again without observing syncs, because the runtime program or the kernel may not support seccomp
+            // notifications.
             (Err(RuntimeError::CannotRun { message }), Some(observer)) => {
                 let created = self.create(config, None).await?;
                 observer.unseen(message);
@@ -427,7 +430,8 @@ impl ContainerRuntime for Runc {
         let state =
             stressors.set(cgroups, &config, stress, is_on).await.map_err(RuntimeError::io("the stress failed"))?;
         if state == StressState::OomKilled {
-            // With cgroup v2, the kubelet has the kernel kill all processes of the container (`memory.oom.group`).
+            // Kill the whole container, as on a real node with cgroup v2. There, the kubelet sets `memory.oom.group`,
+            // so an OOM kill of one process kills all processes of the container.
             self.signal(id, nix::libc::SIGKILL).await?;
         }
         Ok(state)

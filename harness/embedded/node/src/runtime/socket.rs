@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 
 use super::exec::receive;
 
-/// Where the runtime program is to send a descriptor.
+/// A Unix socket on which the runtime program sends one file descriptor to this process.
 pub struct RuntimeSocket {
     listener: UnixListener,
-    /// Keeps the path valid.
+    /// The socket's directory. It must stay open, because [`Self::path`] refers to its descriptor.
     directory: File,
     name: &'static str,
 }

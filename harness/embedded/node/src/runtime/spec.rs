@@ -29,7 +29,8 @@ const DEFAULT_CAPABILITIES: [&str; 14] = [
     "SYS_CHROOT",
 ];
 
-/// What `ALL` adds: every capability of Linux 5.9 and later.
+/// The capabilities that `ALL` adds to the default set. Together, the two lists have every capability of Linux 5.9 and
+/// later.
 const FURTHER_CAPABILITIES: [&str; 27] = [
     "AUDIT_CONTROL",
     "AUDIT_READ",
@@ -60,7 +61,8 @@ const FURTHER_CAPABILITIES: [&str; 27] = [
     "WAKE_ALARM",
 ];
 
-/// Capabilities that reach beyond a container: to mounts that name the machine's disks, to its kernel, clock and logs.
+/// The capabilities with which a container could mount the machine's disks, or reach its kernel, clock or logs.
+/// Containers get them only if host access is allowed.
 const HOST_CAPABILITIES: [&str; 15] = [
     "AUDIT_CONTROL",
     "BLOCK_SUSPEND",
@@ -94,12 +96,13 @@ const MASKED: [&str; 10] = [
 
 const READ_ONLY: [&str; 5] = ["/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"];
 
-/// The intercepted system calls. `sync_file_range` is not one: it guarantees nothing on power loss.
+/// The system calls that are intercepted to observe syncs. `sync_file_range` is left out, because it does not guarantee
+/// that data survives a power loss.
 pub const SYNC_CALLS: [&str; 8] = ["fdatasync", "fsync", "msync", "rename", "renameat", "renameat2", "sync", "syncfs"];
 
-/// System calls that containers without `CAP_SYS_ADMIN` are refused: they load code into the kernel, change mounts,
-/// namespaces, clocks or swap, or read other processes' keys. The profile is shorter than containerd's,
-/// which names what is allowed and would have to follow every kernel.
+/// The system calls that the default seccomp profile denies to containers without `CAP_SYS_ADMIN`. They load code into
+/// the kernel, change mounts, namespaces, clocks or swap, or read other processes' keys. containerd's profile lists the
+/// allowed calls instead, but such a list would need updates for new kernels.
 const REFUSED_SYSTEM_CALLS: [&str; 29] = [
     "acct",
     "add_key",
@@ -301,8 +304,8 @@ fn mount(mount: &Mount) -> Value {
     }
 }
 
-/// CPU shares and quota as the kubelet reckons them (pkg/kubelet/cm/helpers_linux.go): a period of 100 ms, at least 2
-/// shares and 1 ms of quota.
+/// Builds the cgroup settings of the OCI specification. CPU shares and quota are computed as in the kubelet
+/// (pkg/kubelet/cm/helpers_linux.go): with a period of 100 ms, at least 2 shares, and a quota of at least 1 ms.
 fn resources(limits: &Limits, all_devices: bool) -> Value {
     let mut resources = json!({"devices": [{"allow": all_devices, "access": "rwm"}]});
     if let Some(bytes) = limits.memory_bytes {

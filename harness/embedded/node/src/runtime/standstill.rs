@@ -37,7 +37,7 @@ impl Container {
         let mut stopped = BTreeSet::new();
         loop {
             let members = self.members();
-            // Newly seen processes may have forked others meanwhile.
+            // A process can fork before the signal stops it, so repeat until no new process appears.
             let newcomers: Vec<i32> = members.iter().copied().filter(|pid| stopped.insert(*pid)).collect();
             newcomers.iter().for_each(|pid| signal(*pid, Signal::SIGSTOP));
             if newcomers.is_empty() && members.iter().all(|pid| is_stopped(*pid)) {
@@ -93,7 +93,8 @@ mod tests {
                 std::thread::sleep(POLL);
             }
         };
-        // While the program is loaded from disk, the process waits in the kernel.
+        // Wait until `sleep` has started. While it is loaded from disk, it is blocked in the kernel, which `is_stopped`
+        // counts as stopped.
         until(false);
         signal(pid, Signal::SIGSTOP);
         until(true);

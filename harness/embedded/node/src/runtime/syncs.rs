@@ -1,6 +1,7 @@
-//! Observes container syncs before they execute (seccomp_unotify(2)).
+//! Intercepts the system calls with which containers flush data to disk, such as `fsync`, before they execute
+//! (seccomp_unotify(2)).
 //!
-//! The kernel blocks a process in such a system call until it gets a response, which is always to continue.
+//! The kernel blocks the calling process until this module responds. The response always lets the call proceed.
 
 use std::fs::{self, File, OpenOptions};
 use std::io;
@@ -26,13 +27,14 @@ const CONTINUE: u32 = 1;
 /// The flag `MS_SYNC`. Without this flag, `msync` does not wait until the data is on the disk.
 const MS_SYNC: u64 = 4;
 
-/// How often to look for files that a container is about to create, in milliseconds.
+/// The interval at which to check whether a file that a container is opening with `O_SYNC` or `O_DSYNC` exists yet.
 const POLL_INTERVAL_MS: u8 = 10;
 
 nix::ioctl_readwrite!(receive_call, b'!', 0, seccomp_notif);
 nix::ioctl_readwrite!(answer_call, b'!', 1, seccomp_notif_resp);
 
-/// Enables sync notifications in a container's bundle, and returns the socket that will receive the listener.
+/// Enables sync notifications in a container's bundle. Returns the socket on which the runtime program will send the
+/// seccomp listener's descriptor.
 pub fn enable(bundle: &Path) -> io::Result<RuntimeSocket> {
     let socket = RuntimeSocket::bind(bundle, "syncs")?;
     let path = bundle.join("config.json");
@@ -50,7 +52,7 @@ enum Synced {
     Opened(u64),
     /// A file that is being renamed, possibly over another file. Holds the old name and the new name.
     Renamed([Name; 2]),
-    /// Every write to the file that is being opened.
+    /// A file that is being opened with `O_SYNC` or `O_DSYNC`, so that every later write to it is synced.
     WrittenThrough(Name),
     Everything,
 }
@@ -71,11 +73,12 @@ pub fn follow(calls: OwnedFd, observer: Arc<dyn SyncObserver>) -> io::Result<()>
     std::thread::Builder::new().name("syncs".into()).stack_size(256 << 10).spawn(serve).map(drop)
 }
 
-/// Answers all pending calls. Calls that sync everything share one notification.
+/// Answers all pending system calls. If several of them sync everything, such as `sync` and `syncfs`, the observer is
+/// notified only once.
 fn answer_all(calls: &OwnedFd, observer: &dyn SyncObserver, pending_opens: &mut PendingOpens) {
     let mut waiting = Vec::new();
     while wait(calls, PollTimeout::ZERO).is_some_and(|events| events.contains(PollFlags::POLLIN)) {
-        // The caller may have died meanwhile.
+        // `receive` fails if the calling process has died meanwhile.
         waiting.extend(receive(calls).map(|call| (synced(c_long::from(call.data.nr), call.data.args), call)));
     }
     pending_opens.appeared().iter().for_each(|file| observer.written_through(file));
@@ -157,7 +160,7 @@ fn notify(what: Synced, process: u32, observer: &dyn SyncObserver, pending_opens
         }),
     };
     if let Err(error) = notified
-        // The process is gone, or has no such descriptor.
+        // Ignore errors that only mean that the process has exited, or that its descriptor is invalid.
         && error.kind() != io::ErrorKind::NotFound
         && error.raw_os_error() != Some(libc::ESRCH)
         && Path::new(&format!("/proc/{process}")).exists()
@@ -166,7 +169,7 @@ fn notify(what: Synced, process: u32, observer: &dyn SyncObserver, pending_opens
     }
 }
 
-/// The `/proc` path of a process's descriptor. The kernel, too, uses only the low 32 bits.
+/// The `/proc` path of a process's descriptor. Like the kernel, this uses only the low 32 bits of `descriptor`.
 fn opened(process: u32, descriptor: u64) -> String {
     format!("/proc/{process}/fd/{}", descriptor & u64::from(u32::MAX))
 }

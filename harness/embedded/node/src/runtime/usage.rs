@@ -1,7 +1,8 @@
 //! Resource usage of containers: from their cgroups, or from their processes if there are none.
 //!
-//! Kubernetes also counts active page cache. Here pods share the host's programs, whose pages would be charged to the
-//! first reader, so only memory that processes have written counts.
+//! Unlike in Kubernetes, memory usage does not include the active page cache. Here pods share the host's programs, and
+//! their cached pages would be charged to whichever container read them first. So only anonymous and shared memory
+//! count.
 
 use std::collections::HashMap;
 use std::fs;
@@ -34,14 +35,14 @@ pub fn read_cgroup(directories: impl Iterator<Item = PathBuf>) -> Option<Usage> 
     Some(Usage { cpu, memory })
 }
 
-/// A line such as `usage_usec 17`.
+/// Reads the number for `key` from a file with lines such as `usage_usec 17`.
 fn entry(file: &Path, key: &str) -> Option<u64> {
     let text = fs::read_to_string(file).ok()?;
     text.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(' ')?.trim().parse().ok())
 }
 
-/// Sums the usage of all host processes by mount namespace. Exited processes count only through their parents' child
-/// CPU time.
+/// Sums the usage of all host processes by mount namespace. The CPU time of an exited process is included in that of
+/// the parent that waited for it.
 pub fn by_mount_namespace() -> HashMap<PathBuf, Usage> {
     let mut usage: HashMap<PathBuf, Usage> = HashMap::new();
     for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {

@@ -2,7 +2,7 @@
 //! sync call.
 //!
 //! The `open` call is intercepted before it runs, so the file may not exist yet. The node therefore polls for the file
-//! afterwards. It also looks for the file before it lets the container's next rename proceed, which could move it.
+//! afterwards. It also looks for the file before it lets a rename proceed, because the rename could move the file away.
 
 use std::fs::{self, File, Metadata};
 use std::io;

@@ -37,9 +37,11 @@ pub(super) fn list(bundle: &Path, layer: PathBuf) -> io::Result<Vec<WrittenFile>
     Ok(files)
 }
 
-/// Lists with `find`, which follows no links and handles trees of any depth: pods control the content.
+/// Lists the non-empty files below `directory`. A file counts as new if it was modified later than the file `since`.
+/// Pods control the directory's content, so this uses `find`, which follows no symlinks and handles trees of any depth.
 fn list_below(directory: &Path, mount: &str, since: &Path) -> io::Result<Vec<WrittenFile>> {
-    // `find` also fails for files that vanish meanwhile, so its exit code does not tell whether the directory is there.
+    // Check that the directory exists. The exit code of `find` cannot show that, because `find` also fails if a file
+    // vanishes while it runs.
     directory.metadata()?;
     let mut find = Command::new("find");
     find.arg(directory).args(["-xdev", "-type", "f", "-size", "+0", "(", "-newer"]).arg(since);

@@ -13,7 +13,7 @@ use super::{ErrorResponse, Parameters, is_set, spdy, values, websocket};
 use crate::agent::NodeAgent;
 use crate::runtime::session::{ExecOptions, ExecOutput, ExecSession};
 
-/// The types of streams in SPDY, in the order of their numbers in a WebSocket.
+/// The stream types, as SPDY names them. Over a WebSocket, a stream's channel number is its index in this list.
 const TYPES: [&str; 5] = ["stdin", "stdout", "stderr", "error", "resize"];
 
 type Streams = HashMap<String, Stream>;
@@ -86,7 +86,7 @@ async fn run(mut streams: Streams, session: Result<ExecSession>) {
     }
 }
 
-/// Returns the exit code.
+/// Copies data between the client's streams and the session until the command exits. Returns its exit code.
 async fn relay_streams(streams: &mut Streams, session: ExecSession) -> Result<i32> {
     let ExecSession { stdin, mut output, resize, exit } = session;
     let client_stdin = streams.remove("stdin");
@@ -126,7 +126,7 @@ async fn relay_streams(streams: &mut Streams, session: ExecSession) -> Result<i3
     }
 }
 
-/// Columns and rows of the last size in a chunk.
+/// Returns the columns and rows from the last resize message in `bytes`, which may hold several.
 fn terminal_size(bytes: &[u8]) -> Option<(u16, u16)> {
     let size = serde_json::Deserializer::from_slice(bytes).into_iter::<Value>().map_while(Result::ok).last()?;
     let number = |key: &str| size.get(key)?.as_u64()?.try_into().ok();

@@ -54,7 +54,7 @@ pub async fn serve(agent: NodeAgent, listener: TcpListener, tls: Arc<rustls::Ser
     }
 }
 
-/// Errors of a connection concern only its client.
+/// Serves one connection. Errors are ignored, because they affect only this client.
 async fn handle_connection(stream: TcpStream, tls: TlsAcceptor, router: Router) {
     let _ = stream.set_nodelay(true);
     let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE, tls.accept(stream)).await else { return };

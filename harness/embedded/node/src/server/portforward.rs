@@ -1,4 +1,4 @@
-//! `portforward`: each connection has a stream for its data and one for an error.
+//! Serves `portforward`. Each forwarded connection has two streams: one for its data, and one for an error message.
 
 use std::collections::HashMap;
 
@@ -31,7 +31,7 @@ pub(super) async fn forward(
     Ok(websocket::accept(request, count, |streams| over_websocket(agent, pod, ports, streams))?)
 }
 
-/// One connection to each port. Each stream begins with its port's number.
+/// Forwards one connection to each port. The protocol requires the server to begin each stream with the port number.
 async fn over_websocket(agent: NodeAgent, pod: Object, ports: Vec<u16>, streams: Vec<Stream>) {
     let mut streams = streams.into_iter();
     let mut connections = JoinSet::new();
@@ -45,7 +45,8 @@ async fn over_websocket(agent: NodeAgent, pod: Object, ports: Vec<u16>, streams:
     connections.join_all().await;
 }
 
-/// The client opens the two streams of each connection with the same `requestid`.
+/// Forwards a connection for each pair of streams that the client opens. The data stream and the error stream of a pair
+/// have the same `requestid` header.
 async fn over_spdy(agent: NodeAgent, pod: Object, mut opened: spdy::Opened) {
     let mut waiting = HashMap::new();
     let mut connections = JoinSet::new();

@@ -72,7 +72,8 @@ pub fn negotiate(request: &Request, header: &str, supported: &[&'static str]) ->
     supported.iter().copied().find(|protocol| offered.contains(protocol)).ok_or_else(|| Status::bad_request(no_match()))
 }
 
-/// Completes the `response` that accepts an upgrade, and runs `work` on the connection once that is sent.
+/// Builds the `101 Switching Protocols` response from `response`. Once it is sent, a task runs `work` on the upgraded
+/// connection.
 pub fn upgrade<F: Future<Output = ()> + Send>(
     request: Request,
     response: response::Builder,

@@ -47,7 +47,7 @@ pub(super) fn conditions(pod: &Value, slots: &[Slot], facts: &PodFacts, phase: P
         ("Ready", gated),
         ("ContainersReady", ready),
     ];
-    // Other components' conditions come first, except `PodScheduled`, as a kubelet writes them.
+    // Use a kubelet's order: the conditions of other components, then the kubelet's own, then `PodScheduled`.
     let (mut scheduled, mut conditions): (Vec<Value>, Vec<Value>) = object::list_at(pod, "/status/conditions")
         .iter()
         .filter(|c| owned.iter().all(|(kind, _)| c["type"] != *kind))
@@ -98,7 +98,8 @@ impl ConditionState {
     }
 }
 
-/// `readinessGates`: conditions that others must set before the pod is ready.
+/// Computes the `Ready` condition from `ready`, the readiness of the containers. It is true only if all conditions in
+/// the pod's `readinessGates` are true too.
 fn gates(pod: &Value, ready: ConditionState) -> ConditionState {
     let kinds = object::list_at(pod, "/spec/readinessGates").iter().map(|gate| object::str_at(gate, "/conditionType"));
     let unmet_gates: Vec<String> = kinds

@@ -22,7 +22,7 @@ pub struct PodFacts {
     /// Set once the pod is on the network.
     pub pod_ip: Option<IpAddr>,
     pub start_time: DateTime<Utc>,
-    /// Whether the network and the volumes are there.
+    /// Whether the pod's network and volumes are set up.
     pub sandbox_ready: bool,
     /// Set once no container runs or will run again: after deletion or a deadline.
     pub stopped_for_good: bool,

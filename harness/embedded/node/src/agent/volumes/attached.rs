@@ -1,8 +1,9 @@
 //! Tracks which pods use exclusive volumes, which attach to one node at a time.
 //!
-//! Provisioned volumes behave like network disks: they follow their pods from node to node, and a `ReadWriteOnce` one
-//! is on one node only. Rules and texts are those of k8s.io/kubernetes/pkg/controller/volume/attachdetach: a pod keeps
-//! its volume for as long as it exists in the API, whatever the state of its node.
+//! Provisioned volumes behave like network disks: they follow their pods from node to node, and a `ReadWriteOnce`
+//! volume is attached to only one node. The rules and messages are those of
+//! k8s.io/kubernetes/pkg/controller/volume/attachdetach. In particular, a pod keeps its volume for as long as the Pod
+//! object exists, whatever the state of its node.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -18,7 +19,7 @@ use super::host_path::HostPaths;
 use super::pvc::persistent_volume;
 use crate::agent::message::Message;
 
-/// How long an unready node keeps the volume of a deleted pod, since it may still write to it
+/// How long the volume of a deleted pod stays attached to an unready node, which may still be writing to it
 /// (`maxWaitForUnmountDuration`).
 const UNMOUNTED_WITHIN: Duration = Duration::from_secs(360);
 
@@ -47,7 +48,8 @@ struct User {
 }
 
 impl User {
-    /// When this pod's volume becomes free for other nodes. `None` while that is unknown.
+    /// Returns the time from which other nodes may take over this pod's volume. Returns `None` if the Pod object still
+    /// exists, or if its node is ready and will release the volume itself.
     fn free_from(&self, host: NodeState) -> Option<Instant> {
         match host {
             NodeState::Ready => None,
@@ -89,12 +91,12 @@ pub(in crate::agent) struct Exclusive {
     to_one_pod: bool,
 }
 
-/// Another node or pod has a volume.
+/// The error for a volume that another node or pod is using.
 #[derive(Debug, PartialEq, Eq)]
 pub(in crate::agent) struct InUse {
     /// The message of the event to record, unless it was already reported.
     pub event_message: Option<String>,
-    /// When to retry, if the pod is not woken before.
+    /// The time at which to retry, unless a message wakes the pod earlier.
     pub until: Option<Instant>,
 }
 
@@ -156,7 +158,8 @@ impl AttachedVolumes {
         }
     }
 
-    /// Wakes waiting pods, because a node may have lost its volumes.
+    /// Wakes the pods that wait for a volume. Call this when a node's state has changed, which may have freed its
+    /// volumes.
     pub(in crate::agent) fn wake_waiting_pods(&self) {
         self.0.lock().wake();
     }
@@ -208,8 +211,8 @@ pub(in crate::agent) fn exclusive(store: &Store, pod: &Value, host_paths: &HostP
     volumes.filter(is_disk).filter_map(exclusive).collect()
 }
 
-/// Whether these access modes limit a volume to one pod (`true`) or to one node (`false`); `None` if they do not limit
-/// it.
+/// Returns `Some(true)` if these access modes limit a volume to one pod, `Some(false)` if they limit it to one node,
+/// and `None` if several nodes can share it.
 pub(super) fn is_to_one_pod(modes: &[Value]) -> Option<bool> {
     let has = |wanted: &str| modes.iter().any(|mode| mode == wanted);
     let is_shareable = modes.is_empty() || has("ReadWriteMany") || has("ReadOnlyMany");

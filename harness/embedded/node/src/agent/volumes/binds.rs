@@ -1,8 +1,8 @@
 //! Bind-mounts files of volumes at paths that no pod can change.
 //!
-//! A container runtime takes paths, and a path through a volume may lead elsewhere by the time that the runtime follows
-//! it. So the resolved file is first bind-mounted at a path that only the kubelet controls. These mounts are in the
-//! cluster's own mount namespace.
+//! The container runtime takes the source of a mount as a path. If that path leads through a volume, a pod could
+//! replace a part of it with a symlink before the runtime follows it. So the kubelet opens the file first, and
+//! bind-mounts it at a path that only the kubelet controls. These mounts are in the cluster's own mount namespace.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -45,15 +45,16 @@ impl Binds {
     pub fn release_all(&self) -> Vec<io::Error> {
         let entries = fs::read_dir(&self.directory).into_iter().flatten().flatten();
         let errors = entries.filter_map(|entry| release(&entry.path()).err()).collect();
-        // Leftovers are either reported above or belong to another pod.
+        // Ignore failures to remove the directories. What remains in this pod's directory is already in `errors`, and
+        // the parent may hold the directories of other pods.
         let _ = fs::remove_dir(&self.directory);
         let _ = self.directory.parent().map(fs::remove_dir);
         errors
     }
 }
 
-/// Removes a mount and the empty file or directory below it. Never removes recursively: if the mount were still in
-/// place, that would delete a volume's data.
+/// Unmounts `target`, and removes the empty file or directory that served as the mount point. Never removes
+/// recursively: if the mount were still in place, that would delete a volume's data.
 fn release(target: &Path) -> io::Result<()> {
     match umount2(target, MntFlags::MNT_DETACH | MntFlags::UMOUNT_NOFOLLOW) {
         // Nothing is mounted there.

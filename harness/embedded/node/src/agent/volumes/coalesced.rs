@@ -1,9 +1,9 @@
-//! Coalesces concurrent requests for the same work into one run.
+//! Lets concurrent callers that need the same work share one execution of it, called a *run*.
 
 use parking_lot::{Condvar, Mutex};
 
-/// A caller that arrives during a run waits for the next one, since the current run may have missed its changes. All
-/// such callers share that next run.
+/// Runs the work on one thread at a time. A caller that arrives during a run waits for the next run, since the current
+/// one may have missed what the caller changed. All such callers share that next run.
 #[derive(Debug, Default)]
 pub struct Coalesced {
     counts: Mutex<RunCounts>,
@@ -25,7 +25,8 @@ enum Turn {
 }
 
 impl RunCounts {
-    /// The next step for a caller that needs run number `wanted` to finish.
+    /// Decides whether a caller must do the work, wait or return. The caller needs the run with the number `wanted` to
+    /// finish.
     fn turn(&mut self, wanted: u64) -> Turn {
         if self.ended >= wanted {
             return Turn::Done;
@@ -56,7 +57,7 @@ impl Coalesced {
     }
 }
 
-/// Notifies waiters when the run ends. After a panic the run does not count, and one of them repeats it.
+/// Notifies the waiting callers when the run ends. A run that panics does not count, and a waiting caller repeats it.
 struct RunGuard<'a>(&'a Coalesced);
 
 impl Drop for RunGuard<'_> {

@@ -1,7 +1,7 @@
 //! `hostPath` volumes: files of the node.
 //!
-//! Each node has a directory that serves as the root for such volumes. They refer to the machine's real files only if
-//! host access is allowed.
+//! Each node has a directory that serves as the root for such volumes. The volumes refer to the machine's real files
+//! only if host access is allowed.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -62,7 +62,7 @@ pub struct HostPaths {
 }
 
 impl HostPaths {
-    /// Nodes share the files of the machine.
+    /// Lets the `hostPath` volumes of all nodes refer to the machine's real files.
     pub fn shared_with_machine(provisioned: PathBuf) -> Self {
         Self { disks: None, provisioned }
     }
@@ -87,8 +87,9 @@ impl HostPaths {
         Ok(Self { disks: Some(disks), provisioned })
     }
 
-    /// Fills each node's `/dev`. A container that mounts the node's `/dev` over its own would not start otherwise. A
-    /// user namespace cannot create devices, so they are mounts: this process must have a mount namespace of its own.
+    /// Adds the default devices to each node's `/dev`. Without them, a container that mounts the node's `/dev` over its
+    /// own would not start. A user namespace cannot create devices, so the machine's devices are bind-mounted instead.
+    /// This process must therefore have its own mount namespace.
     pub fn with_devices(self) -> io::Result<Self> {
         for node in self.disks.as_ref().map(fs::read_dir).transpose()?.into_iter().flatten() {
             mount_devices(&node?.path().join("dev"))?;
@@ -101,7 +102,8 @@ impl HostPaths {
         self.disks.is_none()
     }
 
-    /// Whether this is the directory of a provisioned volume. Pods can change what is in it, not the path to it.
+    /// Whether `path` is the directory of a provisioned volume. Such a path is safe to use directly, because pods can
+    /// change only what is inside the directory.
     pub fn is_provisioned(&self, path: &Path) -> bool {
         path.parent() == Some(self.provisioned.as_path()) && path.file_name().is_some()
     }

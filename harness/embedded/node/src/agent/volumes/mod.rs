@@ -5,8 +5,9 @@
 //! - [`attached`]: which pods use the volumes that attach to one node at a time
 //! - `safe_paths`, [`binds`]: safe resolution of paths that pods can change
 //! - `ownership`: `fsGroup`
-//! - [`synced`]: what persistent volumes keep when their node loses power; `coalesced`: one copy for concurrent syncs;
-//!   `processes`: files that change without a system call
+//! - [`synced`]: what persistent volumes keep when their node loses power
+//! - `coalesced`: lets concurrent syncs share one pass over the files
+//! - `processes`: finds files that are memory-mapped, or open with `O_SYNC`
 
 pub mod attached;
 pub mod binds;
@@ -54,7 +55,8 @@ pub struct Volumes {
     fs_group: Option<u32>,
     /// By name.
     mounted: HashMap<String, Volume>,
-    /// The last written payloads, so that unchanged ones are not rewritten.
+    /// The files that were last written to each volume, and their generation, by volume name. A volume whose files have
+    /// not changed is not rewritten.
     written: HashMap<String, (Payload, u64)>,
     /// The tmpfs mounts of `emptyDir` volumes with `medium: Memory`.
     memory: Vec<PathBuf>,
@@ -137,8 +139,9 @@ impl Volumes {
         self.mounted.get(name)
     }
 
-    /// The path of a `subPath`; missing directories are created with the permissions of the volume. `user` identifies
-    /// the container's mount, so that the container's next run replaces the previous bind.
+    /// Bind-mounts a `subPath` of a volume at a path that no pod can change, and returns that path. Missing directories
+    /// are created with the permissions of the volume. `user` identifies the container and its `volumeMounts` entry, so
+    /// that a restart of the container replaces the earlier bind mount.
     pub fn sub_path(&self, volume: &Volume, sub_path: &str, user: &str) -> io::Result<PathBuf> {
         let root = safe_paths::directory(&volume.path)?;
         let mode = Mode::from_bits_truncate(fs::metadata(&volume.path)?.mode() & 0o7777);
@@ -220,7 +223,8 @@ impl Volumes {
         self.binds.bind(&format!("volume_{name}"), source).map_err(|error| error.to_string())
     }
 
-    /// The files of a `hostPath` volume belong to the node, so `fsGroup` leaves them as they are.
+    /// Sets up a PersistentVolume, and returns its path. `fsGroup` is applied to a `local` volume, but not to a
+    /// `hostPath` volume, whose files belong to the node.
     fn persistent(&self, name: &str, volume: &Object) -> Result<PathBuf, String> {
         if let Some(spec) = volume.pointer("/spec/hostPath") {
             let path = PathBuf::from(object::str_at(spec, "/path"));
@@ -302,8 +306,8 @@ fn removal_error(result: io::Result<()>) -> Option<io::Error> {
     result.err().filter(|error| error.kind() != ErrorKind::NotFound)
 }
 
-/// The mount points of other volumes within this one, relative to it. A read-only volume needs them created beforehand,
-/// as a kubelet does.
+/// Returns the mount points of other volumes inside the volume `name`, relative to its root. They cannot be created
+/// once the volume is mounted read-only, so the kubelet creates them beforehand.
 fn mounted_within(name: &str, pod: &Value) -> Vec<PathBuf> {
     let lists = ["/spec/initContainers", "/spec/containers"];
     let containers = lists.iter().flat_map(|list| object::list_at(pod, list));

@@ -12,13 +12,13 @@ use nix::libc::{ESRCH, O_DSYNC};
 /// Timestamp tolerance: some file systems only have a granularity of whole seconds.
 const TIMESTAMP_GRANULARITY: Duration = Duration::from_secs(2);
 
-/// The files with writable shared mappings. Their change time is set by the first write to a page; later writes do not
-/// update it.
+/// A snapshot of the files that have writable shared memory mappings. The change time (ctime) of such a file is
+/// unreliable: only the first write to a page updates it.
 #[derive(Debug)]
 pub struct Mappings {
-    /// When the snapshot was taken. A file that is mapped and written later gets a change time after this time.
+    /// The time of the snapshot. A file that is mapped and written afterwards gets a later change time.
     since: SystemTime,
-    /// `None` if some process cannot be inspected.
+    /// The inodes of the mapped files. `None` if some process cannot be inspected.
     inodes: Option<HashSet<u64>>,
 }
 
@@ -37,20 +37,22 @@ impl Mappings {
         Self { since, inodes: Some(inodes) }
     }
 
-    /// Whether every future write to a file last changed at `changed` will update its change time.
+    /// Whether any further write to the file is sure to give it a change time other than `changed`, its current one.
+    /// This requires that the file is not mapped, and that `changed` is too old for a new write to get the same
+    /// timestamp.
     pub fn is_ctime_reliable(&self, inode: u64, changed: SystemTime) -> bool {
         changed + TIMESTAMP_GRANULARITY < self.since
             && self.inodes.as_ref().is_some_and(|mapped| !mapped.contains(&inode))
     }
 }
 
-/// The inode of a `/proc/<process>/maps` line, if the mapping is shared and writable. The device is ignored: some file
-/// systems report a different one here than for the file itself.
+/// Returns the inode from a line of `/proc/<process>/maps`, if the mapping is shared and writable. The device number is
+/// ignored, because on some file systems it differs from the one that `stat` reports.
 fn written_inode(line: &str) -> Option<u64> {
     let mut fields = line.split_ascii_whitespace().skip(1);
     let permissions = fields.next()?.as_bytes();
     let is_written = permissions.get(1) == Some(&b'w') && permissions.get(3) == Some(&b's');
-    // Offset and device come between.
+    // Skip the offset and the device, which come before the inode.
     is_written.then(|| fields.nth(2))?.and_then(|inode| inode.parse().ok())
 }
 

@@ -12,7 +12,7 @@ use nix::errno::Errno;
 use nix::fcntl::{OFlag, OpenHow, ResolveFlag, openat2};
 use nix::sys::stat::{Mode, fchmod, mkdirat};
 
-/// How often to try resolving a path while the kernel detects concurrent renames.
+/// The maximum number of attempts to resolve a path. `openat2` fails with `EAGAIN` if it detects a concurrent rename.
 const ATTEMPTS: u32 = 100;
 
 /// Where links in a path may lead.
@@ -36,7 +36,7 @@ impl Links {
     }
 }
 
-/// Opens a directory by a path that no pod can change.
+/// Opens a directory. Symlinks are followed, so the caller must make sure that no pod can change `path`.
 pub fn directory(path: &Path) -> io::Result<OwnedFd> {
     Ok(nix::fcntl::open(path, OFlag::O_PATH | OFlag::O_DIRECTORY | OFlag::O_CLOEXEC, Mode::empty())?)
 }
@@ -115,7 +115,7 @@ mod tests {
         let works = |path: &str, links| find(&root, Path::new(path), links).is_ok();
         assert_eq!([Links::Refused, Links::Beneath, Links::InRoot].map(|l| works("inside", l)), [false, true, true]);
         assert_eq!([Links::Refused, Links::Beneath, Links::InRoot].map(|l| works("outside", l)), [false; 3]);
-        // As if the directory were the root, so this is its own `etc`.
+        // With `InRoot`, the symlink to `/etc` leads to the directory's own `etc`.
         assert_eq!([Links::Beneath, Links::InRoot].map(|l| works("absolute/real", l)), [false, true]);
     }
 

@@ -1,9 +1,10 @@
 //! Simulates power loss: disks keep only data that was synced or that Linux had already written back.
 //!
-//! Killing processes leaves all their writes in the host's page cache. So each file of a persistent volume has a copy
-//! of its on-disk content, taken when a container syncs the file and when Linux would write it back. The file is
-//! restored from that copy when its node is powered off. Names, renames and truncation count as durable immediately, as
-//! on journaling file systems.
+//! Killing a node's processes loses no data, because their writes stay in the host's page cache. So this module keeps a
+//! *copy* of each file of a persistent volume, which stands for the content that is on disk. The copy is updated when a
+//! container syncs the file, and when Linux would write the file back. When the node is powered off, the file is
+//! restored from its copy. Creating, renaming and truncating a file count as durable immediately, as on journaling file
+//! systems.
 
 use std::cell::LazyCell;
 use std::collections::{HashMap, HashSet};
@@ -38,14 +39,14 @@ const COPY_INTERVAL_FACTOR: u32 = 10;
 /// The persistent volumes of all nodes, and what their disks hold.
 #[derive(Debug)]
 pub struct SyncedFiles {
-    /// Holds the copies. No pod reaches it.
+    /// The directory for the copies. No pod can access it.
     directory: PathBuf,
     volumes: Mutex<Vec<Volume>>,
-    /// Keyed by the name of the file's copy. Locked while a copy is made.
+    /// The state of each file, by the name from [`name_of`]. The lock is held while a file is copied.
     files: Mutex<HashMap<String, FileState>>,
     /// The names of files that were opened with `O_SYNC` or `O_DSYNC`. They lose nothing.
     written_through: Mutex<HashSet<String>>,
-    /// Coalesces the copies of all volumes that a sync of everything triggers.
+    /// Lets concurrent calls such as `sync` and `syncfs` share one pass over all volumes.
     full_syncs: Coalesced,
     /// Holds the reason if the syncs of some container cannot be observed. A power loss then discards nothing.
     unseen: Mutex<Option<String>>,
@@ -66,7 +67,8 @@ struct FileState {
     at: SystemTime,
     took: Duration,
     on_disk: OnDisk,
-    /// The file's change time before the copy, if every later write is sure to update it.
+    /// The change time that the file had when it was copied. `None` if a later write might not update the change time,
+    /// as with a memory-mapped file.
     reliable_ctime: Option<SystemTime>,
 }
 
@@ -92,12 +94,13 @@ enum OnDisk {
     All,
 }
 
-/// How many bytes of its copy are restored to a file of this length; `None` if the file stays unchanged.
+/// Returns the number of bytes to restore from the copy after a power loss, for a file that now has `length` bytes.
+/// Returns `None` if the file keeps its current content.
 fn restored(length: u64, on_disk: OnDisk) -> Option<u64> {
     match on_disk {
         OnDisk::Nothing => Some(0),
-        // A file shorter than its copy was truncated, and perhaps rewritten. Restoring would give it a torn piece of
-        // its old content.
+        // A file that is shorter than its copy was truncated, and perhaps rewritten. Truncation counts as durable, so
+        // the old content must not come back.
         OnDisk::Copy(copied) => (length >= copied).then_some(copied),
         OnDisk::All => None,
     }
@@ -127,7 +130,7 @@ impl SyncedFiles {
         fs::create_dir_all(&self.directory)?;
         {
             let mut volumes = self.volumes.lock();
-            // The previous node has unmounted it, so everything is on disk.
+            // If the volume was attached before, it has been unmounted since, which writes all of its data to disk.
             volumes.retain(|volume| volume.id != id);
             volumes.push(Volume { id, root: root.clone(), node: node.to_owned() });
         }
@@ -166,7 +169,8 @@ impl SyncedFiles {
             .retain(|volume| fs::metadata(descriptor_path(&volume.root)).is_ok_and(|found| found.nlink() > 0));
         let existing = self.remember_all(&self.roots(|_| true));
         self.files.lock().retain(|name, state| {
-            // The walk may have missed a file that is being renamed.
+            // Keep a recent copy even if its file was not found: the directory walk can miss a file that is being
+            // renamed.
             let stays = existing.contains(name) || state.at + WRITE_BACK >= started;
             if !stays {
                 let _ = fs::remove_file(self.directory.join(name));
@@ -216,16 +220,17 @@ impl SyncedFiles {
         if let Some(state) = self.files.lock().get_mut(&name_of(&found))
             && state.at.elapsed().is_ok_and(|past| past < state.took * COPY_INTERVAL_FACTOR)
         {
-            // It is too early for another copy. Treat the whole file as on disk until then, so that no synced data is
-            // lost.
+            // The last copy is too recent to make another (see `COPY_INTERVAL_FACTOR`). Until the next copy, treat
+            // everything in the file as on disk, so that no synced data is lost.
             state.on_disk = OnDisk::All;
             return;
         }
         self.remember(file, mappings);
     }
 
-    /// Marks the file's content as on disk, by copying it. If `mappings` is given, the file is not copied again until
-    /// it changes. That snapshot must have been taken before this call.
+    /// Marks the file's content as on disk, by copying it. `mappings` must be a snapshot from before this call. It
+    /// shows whether the file's change time is reliable; if so, later passes over the volume skip the file until it
+    /// changes.
     fn remember(&self, file: &File, mappings: Option<&Mappings>) {
         let Ok(found) = file.metadata() else { return };
         let name = name_of(&found);
@@ -278,8 +283,8 @@ impl SyncObserver for SyncedFiles {
     }
 
     fn directory(&self, path: &Path) {
-        // New files in the directory may have been written with `O_SYNC` and closed by a command whose calls are not
-        // observed.
+        // Treat the directory's untracked files as on disk. A process whose system calls are not observed, such as an
+        // exec command, may have written them with `O_SYNC` and closed them.
         let entries = fs::read_dir(path).into_iter().flatten().flatten();
         let found = entries.filter_map(|entry| entry.metadata().ok()).filter(Metadata::is_file);
         let names: Vec<String> = found.map(|file| name_of(&file)).collect();
@@ -341,7 +346,8 @@ fn files_below(root: &OwnedFd) -> Vec<PathBuf> {
     files
 }
 
-/// Opens a regular file. Whatever else a pod may have put in its place is not touched.
+/// Opens a regular file. If a pod has put something else at the path, such as a FIFO, returns `None` without opening
+/// it.
 fn open(root: &OwnedFd, path: &Path, options: &OpenOptions) -> io::Result<Option<File>> {
     let found = safe_paths::find(root, path, Links::Refused)?;
     let descriptor_path = descriptor_path(&found);

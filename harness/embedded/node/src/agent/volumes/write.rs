@@ -3,8 +3,9 @@
 //! Files live in a directory of their own; `..data` is a link to it, and every file in the volume is a link through
 //! `..data`. Replacing that one link replaces all files at once (k8s.io/kubernetes/pkg/volume/util/atomic_writer.go).
 //!
-//! Containers mount the volume read-only, but a privileged one may change that. So files are written where no pod sees
-//! them and then moved into the volume, and nothing found there is followed or trusted.
+//! Containers mount the volume read-only, but a privileged container can remount it and plant symlinks. So files are
+//! written to a staging directory that no pod sees, and then moved into the volume. No symlink in the volume is ever
+//! followed.
 
 use std::fs;
 use std::io;
@@ -17,8 +18,8 @@ use super::payload::Payload;
 const DATA: &str = "..data";
 const NEW_DATA: &str = "..data_tmp";
 
-/// Updates the volume at `root` to `payload`. `generation` counts distinct payloads from 1; `staging` is an unused
-/// staging path on the same file system.
+/// Replaces the files of the volume at `root` with `payload`. `generation` is 1 for the first write, and increases by
+/// one with each update. `staging` is an unused path on the same file system.
 pub fn write(root: &Path, staging: &Path, payload: &Payload, generation: u64, group: Option<u32>) -> io::Result<()> {
     remove(staging)?;
     fs::create_dir_all(staging)?;

@@ -1,4 +1,4 @@
-//! One command inside a container: started by the launcher, awaited and killed here.
+//! Starts a command inside a container through the launcher, waits for it, and kills it.
 
 use std::fs::File;
 use std::io;
@@ -24,7 +24,7 @@ pub struct ExecTarget {
     /// The PID of that process.
     pub pid: i32,
     pub config: Arc<ContainerConfig>,
-    /// Membership files of the container's cgroups.
+    /// The `cgroup.procs` files of the container's cgroups.
     pub cgroups: Vec<File>,
 }
 
@@ -96,7 +96,8 @@ pub async fn spawn(
         return Err(exec_error("exec: no command was given"));
     };
     let request = target.request(command, terminal);
-    // A separate task completes even if the caller is cancelled; dropping the process then kills it.
+    // Start the command in a separate task, which completes even if the caller is cancelled. Its result is then
+    // dropped, which kills the command.
     let started = tokio::spawn(start(target, request, stdio)).await.map_err(io::Error::other).flatten();
     started.map_err(|error| explain(program, &error))
 }

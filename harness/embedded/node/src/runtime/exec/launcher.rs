@@ -1,14 +1,16 @@
 //! The launcher: the process from which commands inside containers are forked.
 //!
-//! A child of the cluster's server starts as a copy of it, and the server's memory holds every Secret of the cluster.
-//! So the server re-executes this program as a process without secrets, and sends requests to it:
+//! A process that is forked from the cluster's server gets a copy of the server's memory, which holds every Secret of
+//! the cluster. So the server executes this program again, as a launcher that holds no secrets, and sends requests to
+//! it:
 //!
 //! ```text
 //! server ── request ──▶ launcher ── fork ──▶ attendant ── fork ──▶ entrant ── fork ──▶ command
 //! ```
-//! The entrant joins the container and drops its privileges while no process of the container can see it. Its child is
-//! the first process that they see, and holds nothing that they may not access. The attendant waits for the entrant to
-//! exit, which reparents the command to the server; then the response pipe closes.
+//! The *entrant* joins the container's namespaces and drops its privileges. It stays outside the container's PID
+//! namespace, so the container's processes cannot see it. They see only its child, the command, which holds nothing
+//! that they may not access. The *attendant* waits for the entrant to exit, which makes the command a child of the
+//! server. Only then does the response pipe close.
 
 use std::fs::File;
 use std::io::{self, IoSlice, IoSliceMut, Read, Seek, Write};
@@ -48,7 +50,7 @@ pub struct Request {
     pub uid: u32,
     pub gid: u32,
     pub groups: Vec<u32>,
-    /// The bounding set, as the kernel's bits.
+    /// The capability bounding set, as a bit mask.
     pub capabilities: u64,
     pub no_new_privileges: bool,
     /// Standard input is a terminal, and becomes the command's controlling one.
@@ -60,16 +62,16 @@ pub struct Descriptors<'a> {
     pub stdio: [OwnedFd; 3],
     /// The container's first process.
     pub container: &'a OwnedFd,
-    /// Membership files of the container's control groups.
+    /// The `cgroup.procs` files of the container's cgroups.
     pub cgroups: &'a [File],
 }
 
-/// A line of the answer.
+/// One line of the launcher's response to a request.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Reply {
     /// The id of the command's process, as the server sees it.
     Started(i32),
-    /// The system's error number.
+    /// The command could not be started. Holds the `errno`.
     Failed(i32),
 }
 
@@ -118,7 +120,7 @@ impl Launcher {
 fn start() -> io::Result<OwnedFd> {
     let flags = SockFlag::SOCK_CLOEXEC;
     let (server_end, launcher_end) = socketpair(AddressFamily::Unix, SockType::SeqPacket, None, flags)?;
-    // The file of this program may have been replaced since it was started.
+    // Use `/proc/self/exe`, because the file at this program's path may have been replaced since it was started.
     let mut command = tokio::process::Command::new("/proc/self/exe");
     command.arg(ARGUMENT).env_clear().stdin(launcher_end).stdout(Stdio::null()).stderr(Stdio::null());
     command.spawn()?;
@@ -167,15 +169,15 @@ fn serve() -> io::Result<()> {
     Ok(())
 }
 
-/// A launcher has one thread, and so have its children.
+/// Forks this process. Call this only in the launcher and its children, which have a single thread.
 #[allow(unsafe_code)]
 fn fork_single() -> nix::Result<ForkResult> {
     // SAFETY: with a single thread, no lock can be held by another one that the child lacks.
     unsafe { fork() }
 }
 
-/// Runs the attendant. The response ends when the last copy of its pipe is closed: by this process once the entrant has
-/// exited, and by the command on exec.
+/// Runs the attendant. The server reads the response until all copies of the pipe are closed. The attendant closes its
+/// copy once the entrant has exited, and the command's copy is closed on exec.
 fn attend(descriptors: Vec<OwnedFd>) {
     match fork_single() {
         Ok(ForkResult::Child) => {
@@ -218,7 +220,7 @@ fn enter(mut text: File, mut descriptors: impl Iterator<Item = OwnedFd>) -> io::
     text.read_to_string(&mut json)?;
     let request: Request = serde_json::from_str(&json)?;
     for cgroup in descriptors {
-        // 0 stands for the writer itself.
+        // Writing 0 to `cgroup.procs` moves the writing process into the cgroup.
         File::from(cgroup).write_all(b"0")?;
     }
     let namespaces = CloneFlags::CLONE_NEWNS
@@ -229,7 +231,7 @@ fn enter(mut text: File, mut descriptors: impl Iterator<Item = OwnedFd>) -> io::
     setns(container, namespaces)?;
     std::env::set_current_dir(&request.working_dir)?;
     for stream in stdio.iter().filter(|stream| request.terminal || is_pipe(stream)) {
-        // So that the command can open its own streams by their names in /dev.
+        // Make the command's user the owner, so that the command can open paths such as `/dev/stdout`.
         fchown(stream, Some(Uid::from_raw(request.uid)), None)?;
     }
     give_up_privileges(&request)?;
@@ -246,7 +248,7 @@ fn is_pipe(stream: &OwnedFd) -> bool {
 fn give_up_privileges(request: &Request) -> io::Result<()> {
     let held = CapabilitySet::from_bits_truncate(request.capabilities);
     for capability in CapabilitySet::all().iter().filter(|one| !held.contains(*one)) {
-        // A kernel that does not know a capability does not grant it either.
+        // Ignore errors: a kernel that does not know a capability does not grant it either.
         let _ = remove_capability_from_bounding_set(capability);
     }
     let groups: Vec<Gid> = request.groups.iter().copied().map(Gid::from_raw).collect();

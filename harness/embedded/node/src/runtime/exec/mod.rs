@@ -31,7 +31,7 @@ pub use command::ExecTarget;
 use command::Process;
 pub use launcher::{Launcher, dispatch, receive};
 
-/// How much output may wait for a slow reader.
+/// The number of chunks of a stream that are buffered for a slow reader.
 const CHUNKS: usize = 32;
 
 /// How long a command's output may stay open after it exits.

@@ -1,4 +1,5 @@
-//! Container logs: one file per run of a container, every line with its time and stream.
+//! Container logs. Each start of a container has its own file, in which every line has its time and the name of its
+//! stream.
 //!
 //! The format is CRI's: `2006-01-02T15:04:05.000000000Z stdout F text`, with `P` for a partial line. A file that grows
 //! beyond [`FILE_LIMIT`] is rotated to `<file>.old`, replacing the previous one.

@@ -18,8 +18,8 @@ use super::rotated_path;
 /// Bytes per chunk.
 const CHUNK: usize = 64 << 10;
 
-/// Streams a log, filtered by `options`. `followed` is the log's [`super::Logs::follow`], if it is to be followed and
-/// is still being written. A missing log reads as empty.
+/// Streams a log, filtered by `options`. To follow a log that is still being written, pass the receiver from
+/// [`super::Logs::follow`] as `followed`. A missing log reads as empty.
 pub fn read(path: &Path, options: &LogOptions, followed: Option<watch::Receiver<()>>) -> io::Result<LogStream> {
     let position = Position::open(path, options)?;
     let filter = Filter {
@@ -40,7 +40,8 @@ pub fn read(path: &Path, options: &LogOptions, followed: Option<watch::Receiver<
             if filter.bytes_left == 0 {
                 return None;
             }
-            // EOF is final only if the writer had closed before this read.
+            // When the writer closes, read once more before ending the stream: it may have written more lines since the
+            // last read.
             match followed.as_mut()?.changed().await {
                 Ok(()) => {}
                 Err(_) => followed = None,
@@ -49,7 +50,7 @@ pub fn read(path: &Path, options: &LogOptions, followed: Option<watch::Receiver<
     })))
 }
 
-/// Which lines are wanted, and how.
+/// The options that select and format the lines of a log.
 struct Filter {
     timestamps: bool,
     since: Option<DateTime<Utc>>,
@@ -140,7 +141,8 @@ impl Position {
     }
 }
 
-/// Returns how many of the last `lines` lines the file has, and the offset at which they begin.
+/// Finds the last `lines` lines of a file. Returns the number of lines found, which is lower for a shorter file, and
+/// the offset of the first one.
 fn start_of_tail(path: &Path, lines: u64) -> io::Result<(u64, u64)> {
     let mut file = match File::open(path) {
         Ok(file) => file,

@@ -69,7 +69,7 @@ impl Sink {
     async fn copy_one(&self, mut from: impl AsyncRead + Unpin, stream: &str) {
         let mut buffer = Vec::with_capacity(8 << 10);
         loop {
-            // An error of a pipe means the same as its end.
+            // Treat a read error like the end of the stream.
             let ended = !matches!(from.read_buf(&mut buffer).await, Ok(1..));
             if let Err(error) = self.write(&mut buffer, stream, ended) {
                 tracing::warn!("writing {}: {error}", self.state.path.display());

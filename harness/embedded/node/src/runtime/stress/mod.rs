@@ -1,7 +1,7 @@
 //! CPU and memory stress in the cgroup of a container.
 //!
-//! A [`stressor`] joins the cgroup and none of the container's namespaces. So the limits of the container apply to it,
-//! and it needs nothing from the image.
+//! A [`stressor`] joins the container's cgroup, but none of its namespaces. So the container's limits apply to the
+//! stressor, and the stressor needs nothing from the image.
 
 pub mod stressor;
 
@@ -26,7 +26,8 @@ use super::usage;
 pub struct Stressors(HashMap<Stress, Stressor>);
 
 impl Stressors {
-    /// Starts, renews or ends a stressor, and returns the state that it had.
+    /// Starts or renews a stressor if `is_on` is set, and ends it otherwise. Returns the state that it had. A stressor
+    /// that is not renewed regularly exits by itself.
     pub async fn set(
         &mut self,
         cgroups: &Cgroups,

@@ -1,4 +1,5 @@
-//! The stressor: a process that uses CPU time or memory for as long as bytes arrive on its standard input.
+//! The stressor: a process that uses CPU time or memory. The node keeps it alive by regularly writing a byte to its
+//! standard input.
 
 use std::os::fd::AsFd;
 use std::process::exit;
@@ -45,7 +46,7 @@ fn start(stress: Stress) -> io::Result<()> {
     match stress {
         Stress::Cpu { workers } => (0..workers).try_for_each(|_| thread::Builder::new().spawn(spin).map(drop)),
         Stress::Memory { bytes } => {
-            // Wherever memory runs out, the kernel kills this process first.
+            // Make the kernel kill this process first, whether the container or the whole machine runs out of memory.
             fs::write("/proc/self/oom_score_adj", "1000")?;
             thread::Builder::new().spawn(move || fill(bytes)).map(drop)
         }

@@ -32,7 +32,7 @@ pub enum Frame {
         id: u32,
     },
     GoAway,
-    /// Windows, settings and other frames that need no answer.
+    /// WINDOW_UPDATE, SETTINGS and other frames that need no answer.
     Other,
 }
 

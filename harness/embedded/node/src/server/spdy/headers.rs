@@ -1,5 +1,5 @@
-//! Header blocks of SPDY/3: names and values, compressed in one zlib stream per direction that begins
-//! with a dictionary.
+//! Encodes and decodes the header blocks of SPDY/3. All blocks that one side sends form a single zlib stream, which may
+//! use SPDY's preset dictionary.
 
 use std::collections::HashMap;
 
@@ -7,8 +7,8 @@ use miniz_oxide::inflate::TINFLStatus;
 use miniz_oxide::inflate::core::inflate_flags::TINFL_FLAG_HAS_MORE_INPUT;
 use miniz_oxide::inflate::core::{DecompressorOxide, decompress};
 
-/// The first part of SPDY's compression dictionary. In the dictionary, each of these words is preceded by its length.
-/// The remaining text has no such prefixes (SPDY/3.1, 2.6.10.1).
+/// The first part of SPDY's compression dictionary (SPDY/3.1, 2.6.10.1). In the dictionary, each of these words is
+/// preceded by its length. `REST` follows them unchanged.
 const WORDS: &str = "options,head,post,put,delete,trace,accept,accept-charset,accept-encoding,accept-language,\
     accept-ranges,age,allow,authorization,cache-control,connection,content-base,content-encoding,\
     content-language,content-length,content-location,content-md5,content-range,content-type,date,etag,\
@@ -39,7 +39,7 @@ fn dictionary() -> Vec<u8> {
     dictionary
 }
 
-/// The state of one direction's stream.
+/// Decodes the client's header blocks. They form one zlib stream, so they must be decoded in order.
 pub struct Decoder {
     inflater: Box<DecompressorOxide>,
     /// A ring buffer of the last decompressed bytes. It starts out with the dictionary.
@@ -84,7 +84,8 @@ impl Decoder {
     }
 }
 
-/// A count, and then lengths and bytes of names and values.
+/// Parses a decompressed block. It starts with the number of headers, and each name and value is preceded by its
+/// length.
 fn pairs(mut block: &[u8]) -> Option<HashMap<String, String>> {
     let count = number(&mut block)?;
     let mut headers = HashMap::new();
@@ -110,8 +111,8 @@ fn text(block: &mut &[u8]) -> Option<String> {
 
 /// An empty header block. Set `first` for a connection's first block, which starts the zlib stream.
 ///
-/// It is stored, not compressed: zlib allows that, and there is nothing to gain. The empty block at the end makes the
-/// reader hand out what it has, as a flush does.
+/// The headers are sent in an uncompressed ("stored") deflate block, since there is nothing to compress. An empty
+/// deflate block follows, as after a zlib flush, so that the client's decompressor returns the data at once.
 pub fn empty_block(first: bool) -> Vec<u8> {
     const NO_DICTIONARY: [u8; 2] = [0x78, 0x01];
     const STORED: [u8; 5] = [0, 4, 0, 0xfb, 0xff];
@@ -125,7 +126,8 @@ pub fn empty_block(first: bool) -> Vec<u8> {
 mod tests {
     use super::*;
 
-    /// Every stream that uses the dictionary starts with its checksum.
+    /// The expected value is the dictionary's Adler-32 checksum, which is in the header of every zlib stream that uses
+    /// it.
     #[test]
     fn the_dictionary_is_the_published_one() {
         let mut a = 1_u32;

@@ -81,7 +81,7 @@ async fn read(
                 outgoing.send(Outgoing::Control(reply)).await.ok()?;
                 let (input, stream) = Stream::new(id, outgoing);
                 inputs.extend((!fin).then_some((id, input)));
-                // A stream that is not wanted is ignored.
+                // Sending fails if the handler takes no more streams. The stream is then ignored.
                 let _ = opener.send((headers, stream));
             }
             Frame::Data { stream: id, bytes, fin } => {
