@@ -1,4 +1,5 @@
-//! Conformance of workloads: their inventory entries and the security contexts of their pods.
+//! Compares the workloads in the manifests with the contract: their kinds, replicas, ports, Services, spread over nodes
+//! and security contexts.
 
 use super::{Comparison, Context, rights};
 use gauntlet_core::check::{Check, CheckResult, Situation, Subject};
@@ -84,8 +85,8 @@ pub fn mismatches(context: &Context<'_>) -> Vec<(String, PropertyDifference)> {
     named.collect()
 }
 
-/// A failed result for each workload that has fewer replicas than promised, unless the promise is expected to fail
-/// or unconfirmed.
+/// Returns a failed result for each workload that has fewer replicas than promised. A workload is left out if its
+/// promise is unconfirmed, or is listed under `expectedFailures`.
 pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
     let OverlayContract { contract, overlay_name, .. } = context.deployment;
     let failed = context.deployment.workloads().filter_map(|promised| {
@@ -104,7 +105,8 @@ pub fn too_few_replicas(context: &Context<'_>) -> Vec<CheckResult> {
     failed.collect()
 }
 
-/// A difference where the manifests have fewer replicas than promised. `None` where they lack the workload.
+/// Compares a workload's replicas with the promised number. The comparison has a difference only if the manifests have
+/// fewer replicas. Returns `None` if the manifests lack the workload.
 fn fewer_replicas(context: &Context<'_>, promised: &WorkloadEntry) -> Option<Comparison> {
     let is_promised_workload = |found: &&Workload<'_>| {
         (found.namespace, found.name, found.kind)
@@ -186,7 +188,7 @@ fn absent(context: &Context<'_>, promised: &WorkloadEntry) -> Comparison {
 /// Compares a workload's ports, its Service and its spread over nodes with its entry in the contract.
 fn inventory(context: &Context<'_>, promised: &WorkloadEntry, found: &Workload<'_>) -> Comparison {
     let mut comparison = Comparison::default();
-    // Containers need not list their ports: the list is only informational.
+    // A container may listen on a port that it does not list, so the ports that probes and Services use count too.
     let ports = context.manifests.ports(found);
     for port in &promised.ports {
         let number = port.port.value;
@@ -275,8 +277,8 @@ fn compare_security(context: &Context<'_>, promised: &Security, found: &Workload
     comparison
 }
 
-/// Compares the capabilities that a container drops and adds. The manifests are checked because a cluster may withhold
-/// added capabilities, which its running pods then do not show.
+/// Compares the Linux capabilities that a container drops and adds with the promise. Inspecting the running pods is not
+/// enough: a cluster may withhold a capability that the manifests add.
 fn compare_capabilities(comparison: &mut Comparison, promised: &Security, container: &str, found: &Value) {
     let listed = |key| list(found, key).filter_map(Value::as_str);
     let has = |key, capability: &str| listed(key).any(|name| name == capability || name == "ALL");
