@@ -27,7 +27,8 @@ pub struct Address<'a> {
 }
 
 impl<'a> Address<'a> {
-    /// Parses a URL, `host:port` or a host. `None` if the host or the port is not literal.
+    /// Parses a URL, `host:port` or a host. Returns `None` if the host is not a DNS name or the port is not a number,
+    /// as in `http://db:$(PORT)`.
     pub fn parse(text: &'a str) -> Option<Self> {
         let (scheme, rest) = match text.split_once("://") {
             Some((before, rest)) => (before.rsplit([':', '=']).next(), rest),
@@ -65,7 +66,7 @@ impl<'a> Address<'a> {
     }
 }
 
-/// The words of a setting, each of which may be an address.
+/// Splits the value of a setting into words, each of which may be an address.
 pub fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| c.is_whitespace() || ",;\"'`[]".contains(c)).filter(|word| !word.is_empty())
 }

@@ -6,6 +6,6 @@ use crate::error::Error;
 /// rejection. The outer error means that no API server could be asked.
 pub type Answers = Result<Vec<Result<serde_json::Value, String>>, Error>;
 
-/// Why an object without a name cannot be applied.
+/// The error message for an object without a name.
 pub const WITHOUT_NAME: &str =
     "metadata.name is missing: `kubectl apply` needs a name, and `generateName` works with `kubectl create` only";

@@ -3,13 +3,14 @@
 /// Behaviour that users can expect, based on the documentation of Kubernetes or of a store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BuiltInCheck {
-    /// Used in place of a promise id. Must not change once runs have been recorded with it.
+    /// The id that results carry in place of the id of a promise. It must not change once runs have been recorded with
+    /// it.
     pub id: &'static str,
     /// The expected behaviour, as the sentence that reports show.
     pub says: &'static str,
     /// The rationale: what goes wrong otherwise.
     pub reason: &'static str,
-    /// The documentation page that the built-in check is based on.
+    /// The title of the documentation page that the built-in check is based on.
     pub reference: &'static str,
     /// The page's full URL, or its path below `https://kubernetes.io/docs/`.
     pub page: &'static str,

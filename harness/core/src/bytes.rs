@@ -1,4 +1,4 @@
-//! Bytes as Kubernetes objects and kubeconfigs hold them: in base64, which may be folded over several lines.
+//! Decodes the base64 in Kubernetes objects and kubeconfigs, which may be folded over several lines.
 
 use base64::engine::{GeneralPurpose, GeneralPurposeConfig};
 use base64::{DecodeError, Engine as _, alphabet};

@@ -1,4 +1,4 @@
-//! Certificates that do not cover the names by which clients know their servers.
+//! The check and the finding for a server whose certificate does not cover the host name that clients connect to.
 
 use crate::words::list;
 use crate::{check_kinds, findings};
@@ -25,8 +25,7 @@ pub struct NameNotCovered {
 }
 
 impl NameNotCovered {
-    /// Creates the finding. `presented` are the names of the certificate as rustls writes them, for example
-    /// `DnsName("nats.shop.svc")`.
+    /// `presented` holds the names in the certificate, as rustls formats them: for example, `DnsName("nats.shop.svc")`.
     pub fn new(server: &str, name: &str, presented: &[String]) -> Self {
         let plain = |presented: &String| {
             let inner = presented.split_once('(').and_then(|(_, rest)| rest.strip_suffix(')'));

@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::fmt;
 
-/// The name of a check, and the sentences that reports use for it. [`check_kinds!`](crate::check_kinds!) declares one
-/// beside the code that judges it.
+/// The name of a check, and the sentences that reports use for it. Each kind is declared with
+/// [`check_kinds!`](crate::check_kinds!), beside the code that computes the check's result.
 ///
 /// The sentences may have these placeholders:
 ///
@@ -37,7 +37,8 @@ impl From<&'static str> for CheckKind {
     }
 }
 
-/// Declares constants of [`CheckKind`]: the name, the title and optionally the failure.
+/// Declares constants of type [`CheckKind`]. Each entry gives the `name`, the `title` and, optionally, the `failure`
+/// sentence.
 ///
 /// ```
 /// use gauntlet_core::{Check, Subject, check_kinds};
@@ -212,10 +213,11 @@ pub struct OwnSituation {
 }
 
 impl Situation {
-    /// Declares a situation that has no variant, and in which requests may fail.
+    /// Declares a situation for which this enum has no variant. Requests may fail in an unplanned situation.
     ///
-    /// `kind` is its id. It must differ from the ids of the variants, and must not change once runs have been recorded
-    /// with it. `during` and `after` are the phrases for the placeholders `{during}` and `{after}` of [`CheckKind`].
+    /// `kind` is the situation's id. It must differ from the ids of the variants, and must not change once runs have
+    /// been recorded with it. `during` and `after` are the phrases for the placeholders `{during}` and `{after}` of
+    /// [`CheckKind`].
     pub const fn unplanned(kind: &'static str, during: &'static str, after: &'static str) -> Self {
         Self::own(kind, during, after, false)
     }
@@ -244,7 +246,7 @@ impl Situation {
         matches!(self, Self::Restarted | Self::Upgraded | Self::Own(OwnSituation { planned: true, .. }))
     }
 
-    /// The situation as a phrase for the time while it lasts, such as `while a node is down`.
+    /// Returns the phrase for the placeholder `{during}`, such as `while a node is down`.
     pub fn during(&self) -> String {
         match self {
             Self::PodDown(pod) => format!("while {pod} is down"),
@@ -263,7 +265,7 @@ impl Situation {
         }
     }
 
-    /// The situation as a phrase for the time after it, such as `after the loss of a node`.
+    /// Returns the phrase for the placeholder `{after}`, such as `after the loss of a node`.
     pub fn after(&self) -> String {
         match self {
             Self::PodDown(pod) => format!("after the loss of {pod}"),
@@ -331,7 +333,7 @@ impl Check {
         Self { situation: Some(situation), ..self }
     }
 
-    /// A check of another kind on the same promise, subject and situation.
+    /// Returns a check of the given kind that has the same scenario, promise, subject and situation as this one.
     #[must_use]
     pub fn named(&self, kind: impl Into<CheckKind>) -> Self {
         let subject = self.subject.clone();
@@ -384,7 +386,7 @@ impl Check {
         self.id.name() == kind.name
     }
 
-    /// What is expected, as a sentence.
+    /// Returns the sentence that says what is expected, with its placeholders filled in.
     pub fn title(&self) -> String {
         self.fill_placeholders(&self.title)
     }
@@ -456,8 +458,8 @@ impl CheckResult {
     }
 
     /// Marks this result as belonging to a promise with `unconfirmed: true`, which no person has reviewed yet. A
-    /// failure becomes a warning, and anything else is skipped, so the result does not affect the verdict. Its original
-    /// outcome is kept in `unconfirmed_outcome`.
+    /// failure or a warning is reported as a warning, and any other outcome as skipped, so the result does not affect
+    /// the verdict. The original outcome is kept in `unconfirmed_outcome`.
     #[must_use]
     pub fn unconfirmed(self) -> Self {
         let seen = self.seen_outcome();
@@ -490,8 +492,8 @@ impl CheckResult {
         Self { outcome: Outcome::Inconclusive, finding, metrics: vec![], ..self }
     }
 
-    /// One sentence that says what failed: the finding's summary, or else the check's failure sentence, if either
-    /// exists.
+    /// Returns one sentence that says what failed. The sentence is the finding's summary or, without one, the check's
+    /// `failure` sentence. Returns `None` if neither exists.
     pub fn failure(&self) -> Option<String> {
         let sentence = self.finding.summary.as_deref().or(self.check.failure.as_deref())?;
         let sentence = self.check.fill_placeholders(&sentence.replace("{title}", &self.check.title));
@@ -628,8 +630,9 @@ impl Metric {
     }
 }
 
-/// The metrics of a scenario: those of `checks`, followed by `others`. Of metrics with the same id and subject, only
-/// the worst (largest) is kept. A pod or a node counts as no subject, so the values of all pods and nodes are merged.
+/// Collects the metrics of a scenario: first those of `checks`, then `others`. If several metrics have the same id and
+/// subject, only the largest value, which is the worst, is kept. Pods and nodes are not told apart: for example, the
+/// drain times of three nodes become one metric without a subject.
 pub fn metrics(checks: &[CheckResult], others: &[Metric]) -> Vec<Metric> {
     let of_checks = checks.iter().flat_map(|result| {
         let subject = result.check.subject.as_ref();
@@ -648,7 +651,7 @@ pub fn metrics(checks: &[CheckResult], others: &[Metric]) -> Vec<Metric> {
     worst
 }
 
-/// A check's results in two runs; absent for a run that lacks the check.
+/// The results of one check in the old run and in the new run. A result is `None` if its run lacks the check.
 pub type Pair<'a> = (Option<&'a CheckResult>, Option<&'a CheckResult>);
 
 /// Pairs the results of two runs by check. Identical checks are paired first. The rest are paired, in order, with

@@ -1,6 +1,8 @@
-//! Compares the confinement of a container's processes, as the kernel reports and enforces it, with a promise.
+//! Compares the *confinement* of a running container with the security context that the contract promises. Confinement
+//! is what the kernel reports and enforces: users, capabilities, seccomp filters and a read-only root.
 //!
-//! Manifests only request confinement: the image, the container runtime and the processes themselves affect the result.
+//! Checking the manifests is not enough, because the image, the container runtime and the processes themselves also
+//! affect the confinement.
 
 use crate::contract::workload::Security;
 use crate::property::{Compared, PropertyDifference};
@@ -34,7 +36,7 @@ pub struct Attempts {
 pub struct FileAttempts {
     /// A file was created on the root file system.
     pub wrote: bool,
-    /// A token was opened where clients of the Kubernetes API look for it.
+    /// A ServiceAccount token could be opened at the path where clients of the Kubernetes API look for it.
     pub opened_token: bool,
 }
 
@@ -61,7 +63,7 @@ pub fn is_restricted(promised: &Security) -> bool {
     !compare(promised, &[(String::new(), Confinement::default())]).properties.is_empty()
 }
 
-/// Compares named containers with the promised security context.
+/// Compares containers, each given as its name and its confinement, with the promised security context.
 pub fn compare(promised: &Security, containers: &[(String, Confinement)]) -> Compared {
     let mut comparison = Compared::default();
     for (name, found) in containers {
@@ -219,7 +221,7 @@ fn bits_of(name: &str) -> u64 {
     if name == "ALL" { u64::MAX } else { bit.map_or(0, |bit| 1 << bit) }
 }
 
-/// The capabilities of these bits; `None` where there are none.
+/// Lists the names of the capabilities in this bit mask. Returns `None` if the mask is empty.
 fn names_of(bits: u64) -> Option<String> {
     let held = (0..u64::BITS as usize).filter(|bit| bits & (1_u64 << *bit) != 0);
     let names = held.map(|bit| CAPABILITIES.get(bit).map_or_else(|| bit.to_string(), |name| (*name).to_owned()));

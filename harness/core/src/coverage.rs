@@ -1,4 +1,4 @@
-//! What a scenario or a run has tested of each workload, and what it could not test.
+//! Records, for each workload, what a scenario or a run has tested and what it could not test.
 
 use crate::built_in_check;
 use crate::check::Check;
@@ -106,7 +106,7 @@ pub fn is_untested(check: &Check) -> bool {
     check.promise == built_in_check::COMPLETE.id
 }
 
-/// A file that is not empty, in a place to which a container may write.
+/// A non-empty file that was found in a writable location of a container.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ContainerFile {
     /// The mount point of the file's volume; `/` for the container's own file system.

@@ -15,8 +15,8 @@ pub struct Credentials {
     /// Where the credentials were found.
     pub origin: String,
     pub user: Option<String>,
-    /// The password. Without a user, it is the default user's password or, for NATS, a token, the seed of an nkey, or a
-    /// credentials file.
+    /// The password. If `user` is `None`, this is the default user's password. For NATS without a user, it is a token,
+    /// the seed of an nkey, or a credentials file.
     pub password: Option<String>,
     pub database: Option<String>,
     /// The prefix of the keys or subjects that the user may write.
@@ -45,7 +45,7 @@ pub fn is_nkey_seed(word: &str) -> bool {
 #[serde(default)]
 pub struct Tls {
     pub identity: Option<Identity>,
-    /// For NATS: the handshake comes before the server's greeting.
+    /// For NATS: whether the TLS handshake comes before the server's `INFO` greeting, instead of after it.
     pub is_first: bool,
 }
 
@@ -69,7 +69,8 @@ pub struct Candidates {
     pub prefixes: Vec<String>,
 }
 
-/// The candidate credentials to which a server grants the most permissions.
+/// The result of trying the [`Candidates`] on a server: the credentials to which the server grants the most
+/// permissions.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Granted {
     /// The credentials for reads and writes.
@@ -78,7 +79,8 @@ pub struct Granted {
     pub observer: Credentials,
     /// Why the server refuses writes even with the `client` credentials.
     pub refusal: Option<String>,
-    /// One line with the secrets that the store's `cli` needs and its container lacks.
+    /// The secrets that the store's command-line client needs, but cannot find in the store's container, as one line of
+    /// text.
     #[serde(skip)]
     pub cli_input: Option<String>,
 }

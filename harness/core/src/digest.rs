@@ -1,7 +1,7 @@
 //! Digests of what was deployed, to verify that a rerun uses the same system and overlay.
 //!
-//! Digests are hexadecimal SHA-256. The system digest covers a list of its files in `sha256sum` format; the overlay
-//! digest covers its rendered objects, regardless of order.
+//! Digests are hexadecimal SHA-256. The digest of a system is computed from a list of the system's files in `sha256sum`
+//! format. The digest of an overlay is computed from its rendered objects, regardless of their order.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -9,10 +9,11 @@ use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
-/// Digits shown in a command: short enough to read, and forgery is not a concern.
+/// The number of digits of a digest that a printed command shows. So few are enough, because digests only detect
+/// accidental changes.
 const SHOWN_DIGITS: usize = 12;
 
-/// Minimum number of digits; fewer could match by chance.
+/// The minimum number of digits that `--expect-digest` accepts. Fewer could match by chance.
 const MIN_DIGITS: usize = 8;
 
 /// The digests of one deployment.

@@ -42,7 +42,7 @@ impl Record {
         Self { schema: SCHEMA, at_ms, event }
     }
 
-    /// The line, without its line break.
+    /// Serializes the record as a line of `events.jsonl`, without the line break.
     ///
     /// # Errors
     /// When a value cannot be represented in JSON, such as NaN.
@@ -148,8 +148,8 @@ impl RunHeader {
     pub fn absent_program(&self, result: &CheckResult) -> Option<&str> {
         let promised = self.promises.iter().find(|promised| promised.id == result.check.promise)?;
         let program = promised.absent_program.as_deref()?;
-        // If no stub replaces the program, the cluster itself may provide it. A result about observed behaviour is then
-        // a real test, and only a comparison of settings is not.
+        // If no stub replaces the program, the cluster itself may run it. A result about observed behaviour has then
+        // tested the real program, so the program counts as absent only for results that compare settings.
         let is_setting = result.finding.is::<Compared>();
         (is_setting || self.stubs.contains_key(program)).then_some(program)
     }
@@ -472,8 +472,9 @@ mod tests {
         assert_eq!(Record::from_line(&record.to_line().unwrap()).unwrap(), record);
     }
 
-    /// `GAUNTLET_BLESS=1 cargo test --workspace --lib published_schema` regenerates the schema. It allows unknown
-    /// fields, as readers should. A change that existing readers would misinterpret needs a new schema version instead.
+    /// `GAUNTLET_BLESS=1 cargo test --workspace --lib published_schema` regenerates the schema. The schema allows
+    /// unknown fields, because readers should ignore them. If existing readers would misinterpret a change, raise
+    /// `SCHEMA` before regenerating.
     ///
     /// This crate derives `JsonSchema` only for tests, which shortens the program's build.
     #[test]

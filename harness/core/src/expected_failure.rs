@@ -148,7 +148,8 @@ expectedFailures:
                 "  - {promise: update, reason: known}\n",
                 "system.yaml:13:15: no promise or built-in check is called `update`",
             ),
-            // Such an entry would also match every other check of the promise.
+            // The results of this built-in check carry the id of the promise `updates`, so an entry cannot single them
+            // out by the built-in check's id.
             (
                 "  - {promise: kubernetes.rolling-restart, reason: known}\n",
                 "is checked as part of the promise `updates`",

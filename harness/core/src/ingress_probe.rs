@@ -7,10 +7,11 @@ use std::fmt;
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Response {
     pub status: u16,
-    /// A delay was requested, and the response took at least that long.
+    /// Whether the request asked the backend to delay its response, and the response took at least that long.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_delayed: bool,
-    /// `X-Upstream`, which is absent where nginx answered itself.
+    /// The header `X-Upstream`, which the proxy adds to a response that it got from a pod. nginx sets it to the time
+    /// that the pod took to respond.
     pub upstream: Option<String>,
     /// The header `X-Upstream-Address`. It holds a pod's address if nginx chooses the pod itself, and otherwise a
     /// Service's address.
@@ -42,7 +43,7 @@ impl Response {
 /// The result of a burst of concurrent requests.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Burst {
-    /// Answered with 503 or 429 by the proxy itself.
+    /// The number of requests that the proxy itself answered with 503 or 429.
     pub refused: u32,
     /// The time from the first request to the last answer, in milliseconds.
     pub ms: u64,
@@ -55,11 +56,12 @@ impl fmt::Display for Burst {
     }
 }
 
-/// The result of one TLS handshake for each version.
+/// The result of attempting one handshake with each version of TLS.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Handshakes {
     /// The accepted versions as nginx names them, the oldest first.
     pub versions: Vec<String>,
-    /// The server's certificate in DER, which is not verified. Absent if it accepts neither TLS 1.2 nor 1.3.
+    /// The server's certificate in DER format. It has not been verified. `None` if the server accepts neither TLS 1.2
+    /// nor TLS 1.3.
     pub certificate: Option<Vec<u8>>,
 }

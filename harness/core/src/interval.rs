@@ -18,7 +18,7 @@ pub struct FaultInterval {
 }
 
 impl FaultInterval {
-    /// From the injection until the last of its targets has returned.
+    /// Returns the window from the injection until the fault's last target was back.
     pub fn span(&self) -> TimeWindow {
         let to_us = self.targets.iter().map(|target| target.window.to_us).fold(self.window.to_us, u64::max);
         TimeWindow { to_us, ..self.window }
@@ -86,7 +86,7 @@ impl Impact {
         matches!(self, Self::KeptDown | Self::Paused | Self::PoweredOff | Self::Unreachable)
     }
 
-    /// Whether the pod was hit only because of where it was placed.
+    /// Whether the fault hit the pod's node, and not the pod in particular.
     pub fn is_of_node(self) -> bool {
         matches!(self, Self::PoweredOff | Self::Unreachable)
     }

@@ -1,6 +1,6 @@
 //! The domain of Gauntlet, without any I/O: what a deployment promises, what an experiment is, and how it is judged.
 //!
-//! - [`contract`]: `system.yaml`, what a deployment promises, strictly parsed and checked against itself
+//! - [`contract`]: parses and validates `system.yaml`, which says what a deployment promises
 //! - [`yaml`], [`problem`], [`suggest`]: parsing with positions, and its error messages
 //! - [`scenario`]: scenario metadata, and selection of scenarios on the command line
 //! - [`capability`]: capabilities that a provider may have and a scenario may need
@@ -10,9 +10,9 @@
 //! - [`check`], [`finding`]: one result of one check, as data; [`names`]: ids of metrics
 //! - [`property`], [`startup`]: findings about compared properties, and about workloads that do not start
 //! - [`words`]: numbers, times and lists in sentences
-//! - [`checks`]: results computed from what a run recorded, also in a recheck
+//! - [`checks`]: computes results from what a run recorded, both during the run and for `gauntlet check`
 //! - [`status`]: the members of a store, with role, position and health; [`certificate_names`]: their certificates
-//! - [`inventory`]: what the application has in a store, and whether it survives a fault and is in a backup
+//! - [`inventory`]: lists of the application's data in a store, to check that faults and backups lose none of it
 //! - [`interval`]: when a fault was in place, and what it hit
 //! - [`proof`]: observations that show that a fault took effect and was healed
 //! - [`verdict`]: proofs and results, and the verdict that follows from them
@@ -25,8 +25,8 @@
 //! - [`event`]: the events of a run, the only input of reports
 //! - [`credentials`]: how a client logs in to a store
 //! - [`node_agent`]: requests and responses of the node agent
-//! - [`ingress_probe`]: what the agent reports of a proxy
-//! - [`database_migration`]: requests and responses of the stub that migrates a database schema
+//! - [`ingress_probe`]: the results of the agent's requests to an ingress proxy
+//! - [`database_migration`]: the variables and the exit code of the stub that migrates a database schema
 //! - [`search`]: the progress, the findings and the coverage of a search
 //! - [`seed`]: random choices that a run can repeat
 //! - [`run`]: names of runs, and exit codes

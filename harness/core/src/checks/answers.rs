@@ -34,8 +34,8 @@ findings! {
 /// which is enough to detect a 1% failure rate.
 pub const PAUSE_OF_REQUESTS_MS: u64 = 100;
 
-/// Only this many of the last requests decide whether a Service responds, since a program without a readiness probe may
-/// still be starting during the earlier ones.
+/// Only the last requests decide whether a Service responds, and this is their number. During earlier requests, a
+/// program without a readiness probe may still have been starting.
 const JUDGED_REQUESTS: usize = 50;
 
 /// Checks that one endpoint responds, based on the last requests that a client sent to it.
@@ -46,7 +46,7 @@ pub struct Answers {
     /// The name of the endpoint.
     pub endpoint: String,
     pub url: String,
-    /// The rate that the contract sets.
+    /// The request rate, if the contract sets one.
     pub requests_per_second: Option<u32>,
     /// The result to report instead of a pass if the client reaches the Service only through a NetworkPolicy that
     /// Gauntlet added.
@@ -75,7 +75,8 @@ impl Answers {
         let check = &self.check;
         let requests = self.last_requests(history);
         if self.is_answered(history) {
-            // Nothing requires this path to work, but the Service has not been seen to serve a request either.
+            // A server error counts as an answer, since the contract does not require the requested URL to work. But a
+            // Service that returns only server errors has not been seen to work, so the check cannot pass.
             if let Some(statuses) = only_server_failures(requests.iter().map(|attempt| attempt.reply.as_ref())) {
                 let finding = Finding::from(OnlyServerErrors { endpoint: self.endpoint.clone(), statuses });
                 return check.inconclusive(finding.hint("name a URL that must work: --get URL"));
@@ -99,7 +100,8 @@ impl Answers {
     }
 }
 
-/// The statuses of the replies, if each says that the server is failing. A request without a reply says nothing.
+/// Returns the HTTP statuses of the replies if all of them are server failures, such as 503. Requests without a reply
+/// are ignored.
 fn only_server_failures<'h>(replies: impl Iterator<Item = Option<&'h Reply>>) -> Option<BTreeSet<u16>> {
     let statuses: BTreeSet<u16> = replies.flatten().map(Reply::server_failure).collect::<Option<_>>()?;
     (!statuses.is_empty()).then_some(statuses)
@@ -112,11 +114,12 @@ fn failures(requests: &[&Attempt]) -> u64 {
 /// Minimum number of requests to compute a request rate.
 const MIN_REQUESTS: usize = 10;
 
-/// Maximum ratio of a client's actual request interval to the configured one. Beyond it, results only reflect machine
-/// load.
+/// The machine counts as too busy if the time between a client's requests is more than this many times the intended
+/// time.
 const MAX_SLOWDOWN: u64 = 2;
 
-/// A busy machine can explain responses later than this, and timeouts, but not refused connections.
+/// A request that failed after at least this time may have failed because the machine was busy. A busy machine does not
+/// explain a quicker failure, such as a refused connection.
 pub const LATE_US: u64 = 1_000_000;
 
 /// Returns the finding for an inconclusive result if a busy machine explains all failed requests: each of them waited
@@ -130,15 +133,16 @@ pub fn why_late(attempts: Vec<&Attempt>, requests_per_second: Option<u32>) -> Op
     all_waited.then(|| slowness(&begun_us, failed_us, requests_per_second))?
 }
 
-/// Returns the finding for an inconclusive result if the client fell behind its request rate, either overall or after
-/// each failed request. A client that falls behind was starved of CPU, and so were the servers.
+/// Returns a `BusyMachine` finding if the client fell behind its request rate, either over all requests or in the
+/// seconds after each failed request. A client that falls behind was starved of CPU, and so were the servers.
+/// `begun_us` holds the start times of all requests, and `failed_us` those of the failed requests.
 fn slowness(
     begun_us: &[u64],
     failed_us: impl Iterator<Item = u64>,
     requests_per_second: Option<u32>,
 ) -> Option<Finding> {
-    // Two workers share the requests. If responses stop, requests pile up in flight, so the client cannot exceed the
-    // default rate.
+    // The default interval is half of the pause, because two workers send requests. The client is never expected to be
+    // faster than that, even if the contract sets a higher rate: it cannot keep up such a rate while requests hang.
     let default_us = PAUSE_OF_REQUESTS_MS * 1000 / 2;
     let configured_us = requests_per_second.and_then(|rate| 1_000_000_u64.checked_div(rate.into()));
     let intended_us = configured_us.unwrap_or(default_us).max(default_us);

@@ -38,7 +38,7 @@ findings! {
                 seconds(*within_us)
             ),
         };
-    /// The lowest number of ready members at any moment when members began to terminate.
+    /// The lowest number of ready members, counted only at the moments when a member began to terminate.
     FewestReady { ready: u32, of: u32, quorum: u32, leaving: Vec<String> } = "fewest-ready"
         => format!("{ready} of {of} ready at the lowest point, {quorum} {} a quorum", is(u64::from(*quorum)));
 }
@@ -48,15 +48,15 @@ const ONE_TOO_MANY: &str = "one eviction more than the PDB allows was granted";
 /// Checks that a PDB grants the evictions it allows and refuses one more.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Evictions {
-    /// The check of the workload's PDB.
+    /// The check from which the results take their promise and subject.
     pub check: Check,
-    /// Pods of the workload, all of which were ready.
+    /// The number of the workload's pods. All of them were ready before the evictions.
     pub replicas: u32,
     /// How many concurrent evictions the PDB allows.
     pub limit: u32,
     /// The evictions, in the order in which they were requested.
     pub requested: Vec<Eviction>,
-    /// Pods of other workloads that the PDB counts, too.
+    /// The pods of other workloads that the same PDB selects.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_pods: Vec<String>,
     /// Set if the pods were not all ready again by the deadline.
@@ -83,8 +83,9 @@ pub struct Late {
 }
 
 impl Evictions {
-    /// Checks that allowed evictions were granted, one more was refused, and the pods became ready again. No refusal is
-    /// expected if the PDB allows evicting all pods, and no grant if it allows none.
+    /// Returns the results of up to three checks: at least one eviction was granted and no more than the limit, an
+    /// eviction was refused, and the pods became ready again. No refusal is expected if the PDB allows evicting all
+    /// pods, and no grant is expected if it allows no eviction.
     pub fn check(&self) -> Vec<CheckResult> {
         let granted: Vec<&Eviction> = self.requested.iter().filter(|eviction| eviction.refused.is_none()).collect();
         let refusal = self.requested.iter().find_map(|eviction| eviction.refused.clone());
@@ -127,7 +128,8 @@ impl Evictions {
     }
 }
 
-/// Checks that pods return after evictions for which no contract states a limit.
+/// Checks only that evicted pods become ready again. Used instead of [`Evictions`] if the contract does not limit the
+/// number of evictions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EvictedPods {
     pub check: Check,
@@ -140,7 +142,7 @@ impl EvictedPods {
     }
 }
 
-/// Whether the evicted pods of the subject of `check` became ready again.
+/// Checks that the evicted pods became ready again. `not_back` is set if they did not do so in time.
 fn check_return(check: &Check, not_back: Option<&Late>) -> CheckResult {
     let check = check.named(EVICTED_PODS_RETURN);
     let Some(Late { at_us, after_us, last_seen }) = not_back else { return check.passed(AsExpected) };
@@ -156,9 +158,9 @@ pub struct Quorum {
     pub members: u32,
     /// The minimum number of ready members.
     pub quorum: u32,
-    /// The disruptions during the observation, by start time.
+    /// The drains and evictions that began while the members were watched, in the order of their start times.
     pub disruptions: Vec<DrainStart>,
-    /// The initial state and every change.
+    /// The state of the members at the start, and after every change.
     pub seen: Vec<Members>,
 }
 
@@ -234,7 +236,7 @@ pub enum DrainResult {
         evicted: usize,
         refusals: u64,
     },
-    /// Pods remained on the node.
+    /// Pods remained on the node. `left` describes them.
     NotEmpty {
         left: String,
     },
@@ -272,7 +274,7 @@ pub struct SteadyState {
     pub check: Check,
     pub from_us: u64,
     pub limit_us: u64,
-    /// The unmet condition, recorded whenever it changed.
+    /// What kept the system from its steady state. A new entry is recorded whenever that changes.
     pub seen: Vec<UnmetCondition>,
 }
 

@@ -44,8 +44,8 @@ findings! {
             let allowed = seconds(*limit_us);
             format!("{client} did not serve its clients for {took}{whose}; {allowed} are allowed")
         };
-    /// Unavailability that exceeded the limit only because DNS returned an old address for `name`. The address was
-    /// stale for `stale_us` while the pod with that name was ready.
+    /// Unavailability that exceeded the limit only because DNS returned a pod's old address. `name` is the pod's DNS
+    /// name, and `stale_us` is how long DNS kept returning the old address after the pod was ready again.
     pub StaleAddress { client: String, name: String, us: u64, stale_us: u64, limit_us: u64 } = "stale-address"
         => {
             let took = seconds_beside(*us, *limit_us);
@@ -96,7 +96,8 @@ findings! {
             let allowed = milliseconds(*limit_us);
             format!("99 % of the requests to {{subject}} took up to {took}{{during}}; {allowed} are allowed")
         };
-    /// Outcomes of publishes that must not be acknowledged. The unanswered ones timed out or lost their connection.
+    /// The outcomes of publishes at a time when the broker must acknowledge none, because it has no quorum. An
+    /// unanswered publish timed out or lost its connection.
     pub PublishOutcomes { refused: u64, unanswered: u64, acknowledged: u64 } = "publish-outcomes"
         => format!(
             "{} of {} publishes were acknowledged",
@@ -104,7 +105,7 @@ findings! {
             count(acknowledged + refused + unanswered)
         )
         => "{finding}{during}, but none may be acknowledged";
-    /// Requests that must not succeed, and how many did.
+    /// The number of requests that succeeded at a time when all had to fail, because the store had no quorum.
     pub MustFail { succeeded: u64, of: u64 } = "must-fail"
         => format!("{} of {} requests succeeded", count(*succeeded), count(*of));
     /// The longest time in which no pod of a Service was ready.
@@ -113,7 +114,7 @@ findings! {
         => format!("for {} no pod of {{subject}} was ready{{during}}", seconds(*us));
 }
 
-/// The allowed loss.
+/// The limit on lost writes, as a finding states it.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Allowed {
@@ -124,7 +125,8 @@ pub enum Allowed {
 }
 
 impl Allowed {
-    /// The end of a sentence about lost writes. Empty if no loss is allowed.
+    /// Returns the clause that states this limit at the end of a sentence, such as `; the limit is 2`. The clause is
+    /// empty if no loss is allowed.
     fn clause(self) -> String {
         match self {
             Self::Count(0) => String::new(),

@@ -23,17 +23,17 @@ pub struct Allowance {
 impl Allowance {
     /// No acknowledged write may be lost.
     pub const NONE: Self = Self { plain_percent: 0.0, replicated: 0 };
-    /// Only writes that no replica confirmed may be lost. There is no limit on their number.
+    /// Any number of plain writes may be lost, but no write that a replica confirmed.
     pub const ONLY_UNCONFIRMED: Self = Self { plain_percent: 100.0, replicated: 0 };
 }
 
-/// Checks that acknowledged writes are present, and that there are no phantom values.
+/// Checks that acknowledged writes are present, and that the store holds no value that no client wrote.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Writes {
     pub check: Check,
     pub client: String,
-    /// Whether the store has replicas. If it has, the replicas must have acknowledged some writes, since otherwise the
-    /// check would pass trivially.
+    /// Whether the store has replicas. If so, the check is inconclusive unless replicas have confirmed some writes:
+    /// without such writes, it would pass trivially.
     pub has_replicas: bool,
     pub allowance: Allowance,
     /// The allowance covers only writes that were acknowledged in these windows.
@@ -62,7 +62,7 @@ pub struct Consumer {
     pub client: String,
     pub stream: String,
     pub consumer: String,
-    /// Acknowledgements confirmed in these windows may be rolled back.
+    /// The broker may forget the consumer's acknowledgements that it confirmed in these windows.
     pub tolerated: Vec<TimeWindow>,
 }
 
@@ -71,12 +71,13 @@ pub struct Consumer {
 pub struct Jobs {
     pub check: Check,
     pub client: String,
-    /// Windows in which faults may have interrupted runs; absent if unknown.
+    /// The windows in which faults may have interrupted running jobs, so that a rerun was needed. `None` if the windows
+    /// are unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub faults: Option<Vec<TimeWindow>>,
 }
 
-/// Checks that acknowledged records are kept, current and intact, and there only once.
+/// Checks that no acknowledged record is lost, read with a stale or wrong value, or stored twice.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Records {
     pub check: Check,
@@ -111,19 +112,21 @@ pub struct Unavailability {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tolerated: Vec<TimeWindow>,
     pub limit_us: u64,
-    /// The name of the metric that records the longest period.
+    /// The name of the metric that records the longest period of unavailability.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metric: Option<String>,
-    /// Addresses of the ready members, to compare with the client's DNS lookups.
+    /// The addresses of the ready pods. They are compared with the client's DNS lookups to detect stale answers.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pods: Vec<PodAddress>,
-    /// The names of the clients of the stores on which this client's server depends. The DNS lookups of those clients
-    /// are treated as if this client had made them.
+    /// The names of other clients whose DNS lookups count as if this client had made them. For example, if this client
+    /// calls an API that uses Redis, the lookups of Gauntlet's Redis client show whether stale DNS kept the API from
+    /// reaching Redis.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub depends_on: Vec<String>,
 }
 
-/// Checks the number of requests that servers interrupt, leaving their outcome unknown to the client.
+/// Checks the number of interrupted requests. A request is interrupted if the server closes the connection before it
+/// responds, so that the client does not learn the outcome.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Interruptions {
     pub check: Check,
@@ -163,7 +166,7 @@ pub struct Latency {
     pub limit_us: u64,
 }
 
-/// Checks that no publish was acknowledged without a quorum.
+/// Checks that a broker acknowledged no publish during `window`, in which it had no quorum.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Refusals {
     pub check: Check,
@@ -172,7 +175,7 @@ pub struct Refusals {
     pub window: TimeWindow,
 }
 
-/// Checks that no request of this group succeeded without a quorum.
+/// Checks that no request of `group` succeeded during `window`, in which the store had no quorum.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct NeedsQuorum {
     pub check: Check,
@@ -204,9 +207,9 @@ pub struct Transactions {
 pub enum Model {
     /// Writes of unique keys, which are read back at the end.
     Writes,
-    /// Writes, with registers and transfers between accounts.
+    /// As `Writes`, plus transactions that set and read registers, and that transfer amounts between accounts.
     Transactions,
-    /// Writes, each of which is read at once, and has a revision.
+    /// Writes to which the store assigns revisions, as etcd does. Each write is read back immediately.
     Revisions,
     /// Messages that are published to a stream, and may be consumed.
     Messages,
@@ -231,12 +234,12 @@ pub struct LoadClient {
     pub stream: String,
 }
 
-/// Checks the control, in which the clients run without a fault. The clients must see no anomaly there, since it could
-/// later be blamed on a fault.
+/// Checks the *control*: the period in which the clients run without a fault. The clients must see no anomaly in the
+/// control, since the same anomaly could later be blamed on a fault.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LoadControl {
     pub clients: Vec<LoadClient>,
-    /// How long Services may leave their clients without an answer.
+    /// The longest time for which a Service may give no successful answer during the control.
     pub pause_us: u64,
     pub consumer: String,
 }
@@ -252,20 +255,21 @@ pub struct Dataset {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Read {
-    /// The contents, paired with the earlier contents.
+    /// The store's current contents, together with its contents from before the data was lost.
     Compared(Compared),
     /// The store could not be read.
     Unreadable { message: String },
 }
 
 impl Read {
-    /// Pairs what was read, or the client's error, with the earlier contents.
+    /// Pairs the snapshot `now` with the snapshot `before`. Returns `Unreadable` if `now` is an error, or if the two
+    /// snapshots have different data models.
     pub fn new(before: &Snapshot, now: Result<Snapshot, String>) -> Self {
         let compared = now.and_then(|now| before.pair_with(now).ok_or_else(|| "it has another data model".to_owned()));
         compared.map_or_else(|message| Self::Unreadable { message }, Self::Compared)
     }
 
-    /// Compares the contents with the earlier contents.
+    /// Compares the store's current contents with its earlier contents.
     ///
     /// # Errors
     /// The client's error message, if the store could not be read.
@@ -290,7 +294,8 @@ impl fmt::Display for Read {
 impl Dataset {
     pub fn check(&self) -> CheckResult {
         match self.read.compare() {
-            // The store's other checks determine whether the store is at fault.
+            // An unreadable store does not show that data is missing. Other checks decide whether the store itself is
+            // broken.
             Err(message) => self.check.inconclusive(Finding::quote(message)),
             Ok(comparison) if comparison.is_same() => self.check.passed(DatasetCompared { comparison }),
             Ok(comparison) => self.check.failed(DatasetCompared { comparison }),

@@ -59,14 +59,15 @@ const MIN_OPERATIONS: u64 = 20;
 /// The minimum number of unacknowledged publishes for a conclusive result.
 pub const REFUSALS_NEEDED: u64 = 5;
 
-/// Operations shown on each side of the moment at which a promise failed.
+/// The number of operations that a report shows before, and also after, the moment at which a check failed.
 const OPERATIONS_EACH_SIDE: usize = 8;
 
 pub(super) fn no_history(client: &str) -> Finding {
     Finding::from(Shortfall::NoHistory { client: client.to_owned() })
 }
 
-/// A moment with the surrounding operations, optionally limited to one group.
+/// Builds the `Moment` for a failure at `at_us`, with the client's operations around that time. If `group` is given,
+/// only its operations are included.
 fn moment(history: &History, client: &str, at_us: u64, group: Option<&OperationGroup>) -> Moment {
     let is_selected = |attempt: &Attempt| group.is_none() || attempt.group.as_ref() == group;
     let operations = around(history, (at_us, &[]), OPERATIONS_EACH_SIDE, is_selected);
@@ -79,7 +80,8 @@ fn moment(history: &History, client: &str, at_us: u64, group: Option<&OperationG
     }
 }
 
-/// A typical example of the failed requests that began in this time range, optionally limited to one group.
+/// Describes a typical failed request among those that began in `time_us`. If `group` is given, only its requests are
+/// considered.
 fn failure_in(history: &History, group: Option<&OperationGroup>, time_us: RangeInclusive<u64>) -> Option<String> {
     let begun = history.attempts.iter().filter(|attempt| time_us.contains(&attempt.invoked.wall_us));
     typical_failure(begun.filter(|attempt| group.is_none() || attempt.group.as_ref() == group))
@@ -114,7 +116,7 @@ fn with_anomaly_moment(result: CheckResult, history: &History, client: &str, ano
 }
 
 impl Writes {
-    /// Replicated writes are checked only if the store has replicas.
+    /// Checks the history. The result for writes that a replica confirmed is included only if the store has replicas.
     pub(super) fn check(&self, history: Option<&History>) -> Vec<CheckResult> {
         let [replicated, acknowledged, unknown] = self.results(history);
         self.has_replicas.then_some(replicated).into_iter().chain([acknowledged, unknown]).collect()
@@ -148,8 +150,8 @@ impl Writes {
         [replicated, acknowledged, self.phantoms(&report)]
     }
 
-    /// Whether the allowance covers these losses, which requires that each lost write is in one of the allowance's
-    /// windows.
+    /// Whether the allowance applies to these lost writes. It does if all of them were acknowledged in
+    /// `allowance_windows`.
     fn is_tolerated(&self, lost: &[Anomaly]) -> bool {
         !self.allowance_windows.is_empty() && lost.iter().all(|anomaly| anomaly.is_loss_of(&self.allowance_windows))
     }
@@ -264,7 +266,8 @@ fn failed_dump(history: &History) -> Option<String> {
 }
 
 /// Checks the reads of the keys that a store's client overwrote and deleted. Returns `None` if there are no such keys.
-/// If `tolerated` has any windows, stale reads are possible, so a result is returned only if the check fails.
+/// `tolerated` holds the windows in which writes may be lost. If there are any, reads are allowed to be stale, so a
+/// pass would prove little and only a failure is returned.
 pub(super) fn changed_keys(
     check: &crate::check::Check,
     client: &str,
@@ -330,8 +333,9 @@ impl Records {
         results
     }
 
-    /// Fails the checks for which records from earlier sessions were lost or wrong. A check that has already failed
-    /// keeps its result, because the anomalies of the current session have times and the earlier ones do not.
+    /// The client also reads back a sample of the records that it wrote in its earlier sessions. If any of those
+    /// records is lost or wrong, this fails the matching check in `results`. A check that has already failed keeps its
+    /// result, because that result has the time of the failure, which is unknown for earlier records.
     fn add_earlier_records(&self, results: &mut [CheckResult], history: &History) {
         let earlier = earlier_records::check(history);
         for (kind, anomalies) in [(RECORDS_KEPT, earlier.lost), (RECORDS_INTACT, earlier.wrong)] {
@@ -383,8 +387,8 @@ impl Unavailability {
         let outages = outages.flat_map(|(group, gap)| self.untolerated(gap).map(move |part| (group, part)));
         let (too_long, others): (Vec<_>, Vec<_>) = outages.partition(|(_, gap)| gap.length_us() > self.limit_us);
         let may_be_too_long = self.untolerated(worst.longest_gap).any(|gap| gap.length_us() > self.limit_us);
-        // While a client is idle, its history shows neither availability nor an outage. Outages that it saw at other
-        // times still count.
+        // If the client was idle during a long gap, the history does not show whether the server was available, so the
+        // check is inconclusive. It still fails if the client saw an outage over the limit at another time.
         if too_long.is_empty() && may_be_too_long && !report.insufficient.is_empty() {
             return self.check.inconclusive(Insufficient { reasons: report.insufficient.clone() });
         }
@@ -429,7 +433,7 @@ impl Unavailability {
         let (client, reported_group) = match (&self.proxy, group) {
             // Name the proxy in the finding, since the store behind it may have been available.
             (Some(service), _) => (service.clone(), None),
-            // One client queries many Services, so report the Service's name.
+            // A single client sends the requests to all Services, so name the Service instead of the client.
             (None, Some(OperationGroup::Service(name))) => (name.clone(), None),
             _ => (self.client.clone(), group.cloned()),
         };
@@ -448,8 +452,8 @@ impl Unavailability {
     }
 }
 
-/// The longest window over which the share of failed requests is computed, so that a long disruption elsewhere does not
-/// dilute the failures of one Service. In microseconds.
+/// The share of failed requests is taken from the worst period of this length, in microseconds. Over a whole scenario,
+/// the many successes while other workloads are disrupted would hide a burst of failures of one Service.
 const SHARE_WINDOW_US: u64 = 15_000_000;
 
 /// Whether an attempt belongs to `group` (if given) and was not in flight during a tolerated window.
@@ -463,7 +467,8 @@ impl Failures {
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let Some(history) = history else { return self.check.inconclusive(no_history(&self.client)) };
         let requests = |attempt: &Attempt| counts(attempt, self.group.as_ref(), &self.tolerated);
-        // A single failure among few requests exceeds a small limit but is not significant.
+        // One failure in 50 requests exceeds a limit of 0.1%, but may be chance. So a single failure is judged only
+        // among enough requests for the limit to allow one, which is 1,000 in this example.
         let significant = if self.limit_percent > 0.0 { (100.0 / self.limit_percent).ceil() as u64 } else { 0 };
         let needed_for = |failed: u64| if failed == 1 { MIN_OPERATIONS.max(significant) } else { MIN_OPERATIONS };
         let worst = availability::worst_share(history, self.window, SHARE_WINDOW_US, needed_for, requests);
@@ -555,8 +560,8 @@ impl Latency {
 }
 
 impl Refusals {
-    /// An unanswered publish counts as unacknowledged, like a refused one, because NATS need not respond without a
-    /// quorum.
+    /// Checks the history. An unanswered publish is as acceptable as a refused one, because NATS need not respond
+    /// without a quorum.
     pub(super) fn check(&self, history: Option<&History>) -> CheckResult {
         let check = self.check.named(NOTHING_ACKNOWLEDGED);
         let Some(history) = history else { return check.inconclusive(no_history(&self.client)) };
@@ -655,7 +660,8 @@ impl Transactions {
     }
 }
 
-/// Runs the control's checks of transfers and registers. Clients that only insert rows have none.
+/// Checks the transfers and the registers in a history of the control. A history without transfers is clean, since some
+/// clients only insert rows.
 fn transactions(history: &History) -> Conclusion {
     if !history.attempts.iter().any(|attempt| matches!(attempt.op, Operation::Transfer { .. })) {
         return Conclusion::Clean;
@@ -666,8 +672,8 @@ fn transactions(history: &History) -> Conclusion {
     }
 }
 
-/// A finding if a Service was unavailable for longer than `limit_us`, or if the history is insufficient. The limit
-/// leaves room for the pauses of a busy test machine.
+/// Returns a finding if a Service was unavailable for longer than `limit_us`, or if the history has too few operations
+/// to tell. Shorter gaps are accepted, because a busy machine can cause them.
 fn unanswered(client: &str, history: &History, limit_us: u64) -> Option<Finding> {
     let begin = history.attempts.iter().map(|attempt| attempt.invoked.wall_us).min().unwrap_or(0);
     let end = history.attempts.iter().filter_map(|attempt| attempt.completed).map(|at| at.wall_us).max().unwrap_or(0);

@@ -1,16 +1,17 @@
 //! Computes check results from what a run recorded. A [`CheckInput`] is data: a scenario creates it once its clients
 //! have stopped and saves it next to their histories, so that the same pure code can recheck it later.
 //!
-//! - [`input`]: the check inputs; [`disruption`]: the inputs that record disruptions of the cluster
+//! - [`input`]: the inputs of checks on client histories; [`disruption`]: checks of evictions, quorums and drains
 //! - [`judge`]: judges the histories of all scenarios, and applies the checks of [`load`]
-//! - [`load`]: checks of client histories, and the control
+//! - [`load`]: checks of client histories, including those of the control (the period without a fault)
 //! - [`status`]: checks of the members of a store
 //! - [`returned`]: checks that a restarted primary still has its data
 //! - [`restarts`]: checks that containers keep running
 //! - [`recovery`]: checks that clients are served again after a fault
 //! - [`answers`]: checks that Services answer without a fault
 //! - [`new_jobs`]: checks that jobs succeed after a fault
-//! - [`saved`]: the trait of the inputs; [`recheck`]: rechecks a scenario and compares with its recorded results
+//! - [`saved`]: the trait [`CheckInput`], and the format in which inputs are saved
+//! - [`recheck`]: computes a recorded scenario's results again, and compares them with the recorded ones
 
 pub mod answers;
 pub mod disruption;

@@ -1,5 +1,5 @@
-//! Checks that new jobs succeed after a fault. The data checks accept any final state of a job, so they would pass even
-//! if every job failed.
+//! Checks that new jobs succeed after a fault. The checks for lost and duplicated jobs accept any final state, so they
+//! would pass even if every job failed.
 
 use super::load::no_history;
 use super::recovery::{FAILED_WITHOUT_FAULT_PERCENT, SAMPLE};

@@ -31,11 +31,12 @@ pub struct Recheck {
     pub scenario: String,
     pub old: Verdict,
     pub new: Verdict,
-    /// Differences first.
+    /// One row for each check that was computed again. The rows whose outcome changed come first.
     pub rows: Vec<Row>,
     /// Controls whose result changed, as (recorded, new).
     pub controls: Vec<(Control, Control)>,
-    /// Results without a saved input; they are carried over unchanged.
+    /// The recorded results that cannot be computed again, because their input was not saved. They are carried over
+    /// unchanged.
     pub kept: Vec<CheckResult>,
 }
 
@@ -45,7 +46,8 @@ impl Recheck {
     }
 }
 
-/// Replaces the recorded results with the new ones. Results without a saved input are carried over.
+/// Computes a scenario's verdict again. The new results in `checked` replace the recorded results in `observations`. A
+/// recorded result without a new counterpart is carried over.
 pub fn recheck(scenario: &str, old: &Verdict, observations: &Observations, checked: &[Checked]) -> Recheck {
     let new: Vec<CheckResult> = checked.iter().flat_map(|checked| &checked.results).cloned().collect();
     let mut rows = Vec::new();
@@ -68,8 +70,8 @@ pub fn recheck(scenario: &str, old: &Verdict, observations: &Observations, check
     let controls: Vec<&Control> = checked.iter().filter_map(|checked| checked.control.as_ref()).collect();
     let controls = replace(&controls, &mut now.faults);
     rows.sort_by_key(|row| !row.differs());
-    // The recorded verdict has an error that is not among the observations, such as a failure of the machine. Such an
-    // error invalidates the observations, so the verdict is kept.
+    // The recorded verdict may have an error that is not among the observations, such as a failure of the machine. The
+    // observations cannot be trusted then, so the recorded verdict is kept.
     let is_invalidated = observations.errors.is_empty() && !old.errors().is_empty();
     let new = if is_invalidated || matches!(old, Verdict::Skipped { .. }) { old.clone() } else { now.judge() };
     Recheck { scenario: scenario.to_owned(), old: old.clone(), new, rows, controls, kept }
@@ -110,9 +112,12 @@ fn follows_from_histories(control: &Control) -> bool {
     finding.is::<HistoryChecked>() || finding.is::<Insufficient>()
 }
 
-/// Assigns the new controls to the faults, and returns the changes as (recorded, new). There is either one control for
-/// all faults or one for each fault. A recorded control that was not clean is replaced only if its result came from
-/// client histories.
+/// Replaces the recorded control of each fault with its new control, if one of the two is clean and the other is not.
+/// (A control is the result of running the clients without the fault.) Returns the changes as (recorded, new).
+///
+/// `controls` normally holds one control for all faults, or one for each fault. Otherwise the first control that is not
+/// clean applies to all faults. A recorded control that was not clean is replaced only if its result came from client
+/// histories.
 fn replace(controls: &[&Control], faults: &mut [FaultRecord]) -> Vec<(Control, Control)> {
     let fault_count = faults.len();
     let control_at = |index: usize| match controls {

@@ -56,8 +56,9 @@ pub fn first_ms(restarts: &[Restart], now: &Running) -> Option<u64> {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Restart {
     pub pod: String,
-    /// The restart count before; `now` is the current count, absent if the pod no longer has the container.
+    /// The restart count at the earlier moment.
     pub before: i32,
+    /// The restart count at the later moment; `None` if the pod no longer has the container.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub now: Option<i32>,
 }

@@ -20,7 +20,7 @@ findings! {
 pub struct Returned {
     pub check: Check,
     pub client: String,
-    /// All replicas had the writes that were acknowledged until this time, in microseconds since 1970.
+    /// A time, in microseconds since 1970. Every write that was acknowledged until then had reached all replicas.
     pub replicated_us: u64,
     /// Whether the store is a cache: no member has a PVC, so a loss is only a warning.
     pub is_cache: bool,

@@ -33,12 +33,13 @@ pub fn read<I: CheckInput>(saved: &Value, histories: HistoryOf<'_, '_>) -> Optio
     saved.get(I::KIND).map(|fields| Ok(I::deserialize(fields)?.judge(histories)))
 }
 
-/// Implements [`CheckInput`] for types that have a method `check`, and declares their `READERS`.
+/// Implements [`CheckInput`] for types that have a method `check`, and declares their `READERS`. Each entry has the
+/// form `Type = "kind", form;`, where `form` says which argument `check` takes:
 ///
-/// | after the kind | `check` takes |
+/// | form | `check` takes |
 /// |---|---|
 /// | `alone` | nothing |
-/// | `history` | the history of the field `client` |
+/// | `history` | the history of the client that the field `client` names |
 /// | `histories` | a [`HistoryOf`] for the names that the method `clients` returns |
 #[macro_export]
 macro_rules! check_inputs {

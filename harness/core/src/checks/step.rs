@@ -4,7 +4,7 @@ use crate::check::{Check, CheckResult, Metric};
 use crate::finding::{AsExpected, Finding};
 use serde::{Deserialize, Serialize};
 
-/// How an action has ended.
+/// The recorded outcome of an action.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StepResult {
     pub check: Check,

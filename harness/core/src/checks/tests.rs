@@ -89,7 +89,8 @@ fn jobs() -> Jobs {
     Jobs { check: check("jobs"), client: "jobs".into(), faults }
 }
 
-/// Thirty accepted jobs: the first have the given states, the others succeeded once.
+/// A history of thirty accepted jobs. `first` gives the final states of the first few, and each of the others succeeded
+/// once.
 fn submitted(first: &[Observation]) -> History {
     let ids = || (0..30_u64).map(|n| (n.to_string(), n * 10));
     let attempts = ids().map(|(id, at)| submit(&id, &id, at, OperationOutcome::Ok)).collect();
@@ -195,8 +196,8 @@ fn the_unavailability_of_a_client_of_a_proxy_names_the_proxy() {
     assert_eq!(input.judge(&|_| Some(&history)).results.remove(0).finding, Finding::from(expected));
 }
 
-/// The finding for a client whose store member is ready at a new address from `back_us` on. At 3.4 s, a DNS lookup by
-/// the client named `looked_up` still returned the old address.
+/// Returns the finding for the client `redis`, when the pod `r-1` is ready at a new address from `back_us` on. At 3.4
+/// s, a DNS lookup by the client named `looked_up` still returned the old address.
 fn finding_with_stale_dns(mut history: History, back_us: u64, looked_up: &str, depends_on: &[&str]) -> Finding {
     let name = "r-1.redis".to_owned();
     let addresses = vec!["10.0.0.1".to_owned()];
@@ -299,7 +300,7 @@ fn requests_may_fail_up_to_the_promised_share() {
         Finding::from(FailedRequests { failed: 25, of: 50, limit_percent: 49.0, in_short_bursts: false })
     );
     assert_eq!((failed_checks.outcome, failed_checks.metrics[0].value), (Outcome::Failed, 50.0));
-    // A request that was interrupted counts as failed, even if it was served.
+    // A request with an unknown outcome counts as failed, although the server may have executed it.
     let mut unanswered = interrupted();
     unanswered
         .attempts
@@ -413,7 +414,7 @@ fn without_a_quorum_no_request_may_succeed() {
     for (more, expected) in [
         (vec![], Outcome::Passed),
         (vec![put(120, 130, OperationOutcome::Ok)], Outcome::Failed),
-        // The quorum may have been there when these were answered.
+        // The first request began before the window and the second ended after it, so each may have found a quorum.
         (vec![put(90, 130, OperationOutcome::Ok), put(190, 210, OperationOutcome::Ok)], Outcome::Passed),
     ] {
         let history = history([failed(), more].concat(), vec![], Dump::Values);

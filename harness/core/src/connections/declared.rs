@@ -30,7 +30,7 @@ findings! {
         => format!("it calls {call}, which is blocked by {by}");
 }
 
-/// Everything in the manifests that runs pods.
+/// Returns the workloads in the manifests, including bare Pods.
 pub fn workloads<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
     manifests
         .all
@@ -39,7 +39,7 @@ pub fn workloads<'a>(manifests: &Manifests<'a>) -> Vec<Workload<'a>> {
         .collect()
 }
 
-/// The calls that follow from one address: an edge for each workload that may answer.
+/// Returns the edges for one address in the caller's settings: one for each workload that may answer at that address.
 pub fn edges<'a>(manifests: &Manifests<'a>, caller: &Workload<'a>, mention: &Mention) -> Vec<Edge> {
     Calls::new(manifests).edges(caller, mention)
 }
@@ -150,8 +150,8 @@ impl<'a, 'm> Calls<'a, 'm> {
         }
     }
 
-    /// Whether the name is meant for a Service of these manifests, not for one of another deployment or
-    /// an external host.
+    /// Whether these manifests should define a Service for `name`. They need not if the host may belong to another
+    /// deployment, or may be outside the cluster.
     fn is_expected_in_manifests(&self, caller: &Workload<'a>, name: &ServiceName<'_>, host: &str) -> bool {
         let is_deployed_namespace = self.workloads.iter().any(|workload| workload.namespace == name.namespace);
         if address::is_qualified(host) {
@@ -249,7 +249,7 @@ impl<'a, 'm> Calls<'a, 'm> {
         Some(CallBlocked { call: call(mention), by }.into())
     }
 
-    /// The obstacle if policies deny all of these ports.
+    /// Returns a `CallBlocked` obstacle if NetworkPolicies deny the call on every one of these ports.
     fn blocked(&self, caller: &Workload<'a>, to: &End, ports: &[(u16, Protocol)], call: &str) -> Option<Finding> {
         let denials = ports
             .iter()

@@ -13,8 +13,9 @@ findings! {
         => format!("{obstacle}; the address is in its {setting}");
 }
 
-/// The `observed` failures of calls to addresses in the caller's settings, each with its caller. A failure counts only
-/// if the manifests also show the obstacle, since otherwise it may be specific to this cluster.
+/// Returns a finding, with the caller, for each call that failed in the `observed` graph and whose address is in the
+/// caller's settings. A failure counts only if the manifests also show an obstacle to the call, since otherwise the
+/// failure may be specific to this cluster.
 pub fn declared_calls(manifests: &Manifests<'_>, observed: &Graph) -> Vec<(Peer, Finding)> {
     // Gauntlet does not evaluate a network plugin's own kinds of policy, and such a policy may allow a call.
     let has_plugin_policies = manifests
@@ -41,8 +42,8 @@ pub fn declared_calls(manifests: &Manifests<'_>, observed: &Graph) -> Vec<(Peer,
     observed.edges().iter().filter_map(failure).collect()
 }
 
-/// Returns a `warning` about the manifests without the calls that `failures` already report. Returns `None` if no call
-/// is left.
+/// Removes from `warning`, which lists lint findings, the calls that `failures` already report, so that no call is
+/// reported twice. Returns `None` if no lint finding is left.
 pub fn without_failed_calls(warning: &Finding, failures: &[&Finding]) -> Option<Finding> {
     let all = by_object(warning);
     let failed: Vec<_> = failures.iter().copied().flat_map(by_object).collect();
@@ -60,7 +61,8 @@ pub fn without_failed_calls(warning: &Finding, failures: &[&Finding]) -> Option<
     (!remaining.is_empty()).then(|| Finding { message: by_name(&remaining), ..warning.clone() }.summarized("{finding}"))
 }
 
-/// The lint findings that a finding lists, by the kind and the name of their object.
+/// Reads the findings that are nested in `finding`. They are grouped by the object that they are about, such as
+/// `Deployment web`.
 fn by_object(finding: &Finding) -> BTreeMap<String, Vec<Finding>> {
     let findings = finding.values.get("findings").cloned();
     findings.and_then(|findings| serde_json::from_value(findings).ok()).unwrap_or_default()

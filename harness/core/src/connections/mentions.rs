@@ -8,10 +8,10 @@ use crate::manifests::{Manifests, arguments, list};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// Suffixes of setting names whose value is a host, with or without a port.
+/// If a setting's name ends with one of these, its value is a host, with or without a port.
 const HOST_SUFFIXES: [&str; 4] = ["host", "hosts", "addr", "address"];
 
-/// Suffixes of setting names whose value is an address only if it has a port.
+/// If a setting's name ends with one of these, a value of the form `name:port` is certainly an address.
 const ADDRESS_SUFFIXES: [&str; 13] = [
     "url",
     "urls",
@@ -28,7 +28,8 @@ const ADDRESS_SUFFIXES: [&str; 13] = [
     "upstreams",
 ];
 
-/// Substrings of setting names whose value is not an address that the workload calls.
+/// If a setting's name contains one of these, its value is not an address that the workload calls. For example,
+/// `LISTEN_ADDRESS` is the workload's own address.
 const NOT_CALLED: [&str; 20] = [
     "advertise",
     "allow",
@@ -52,7 +53,7 @@ const NOT_CALLED: [&str; 20] = [
     "whitelist",
 ];
 
-/// The lowest number after a name that is taken as a port. Lower numbers are more often versions, as in `redis:7`.
+/// In `name:number`, a number below this one is not taken as a port. It is more often a version, as in `redis:7`.
 const LOWEST_PORT: u16 = 21;
 
 /// A word in a workload's settings that may be a network address.
@@ -64,7 +65,8 @@ pub struct Mention {
     pub setting: String,
     /// Whether the word is certainly an address, even if no Service has that name.
     pub is_certain: bool,
-    /// Whether the word comes from a ConfigMap that is used as a whole, so that it may be meant for another workload.
+    /// Whether the word comes from a ConfigMap that is mounted, or imported with `envFrom`. Other workloads may share
+    /// such a ConfigMap, so the address may be meant only for them.
     pub may_be_shared: bool,
 }
 
@@ -100,8 +102,9 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
         all_mentions.extend(in_text(&command, &setting, &ports));
     }
     for (setting, text) in files {
-        // A file may define short names that are not hosts, such as nginx's upstreams. The file writes such a name
-        // without a port.
+        // In nginx's `proxy_pass http://backend`, the name `backend` may be an upstream that the file defines, and not
+        // a host. So a name without a dot is dropped if it has a port that the file does not write after it, such as
+        // the scheme's default.
         let is_host = |mention: &Mention| {
             mention.host.contains('.')
                 || mention.port.is_none_or(|port| text.contains(&format!("{}:{port}", mention.host)))
@@ -116,7 +119,8 @@ pub fn in_workload(manifests: &Manifests<'_>, workload: &Workload<'_>) -> Vec<Me
     all_mentions
 }
 
-/// The entries of ConfigMaps that are mounted, each with its name.
+/// Returns the files that the workload mounts from ConfigMaps. Each file is a description, such as
+/// `nginx.conf of ConfigMap web`, and the file's text.
 fn files<'a>(manifests: &Manifests<'a>, workload: &Workload<'_>) -> Vec<(String, &'a str)> {
     let volumes =
         list(workload.spec(), "volumes").flat_map(|volume| list(&volume["projected"], "sources").chain([volume]));
@@ -133,7 +137,7 @@ fn files<'a>(manifests: &Manifests<'a>, workload: &Workload<'_>) -> Vec<(String,
     found
 }
 
-/// Substitutes variables, as Kubernetes and shells write them.
+/// Replaces `$(NAME)` and `${NAME}` in `text` with the values of the variables.
 fn expanded(text: &str, variables: &BTreeMap<String, String>) -> String {
     // Variables whose values refer to other variables are not substituted, so that the text cannot grow exponentially.
     let used = variables.iter().filter(|(name, value)| text.contains(*name) && !value.contains('$'));
@@ -150,8 +154,8 @@ fn port_beside(name: &str, variables: &BTreeMap<String, String>) -> Option<u16> 
     ["PORT", "PORT_NUMBER"].iter().find_map(|ending| variables.get(&format!("{stem}{ending}"))?.parse().ok())
 }
 
-/// The server in a connection string that is no URL: `host=db port=5432` of libpq and ADO.NET,
-/// or `@tcp(db:3306)/` of Go's MySQL driver.
+/// Returns the host and the port of a connection string that is not a URL, such as `host=db port=5432` (libpq and
+/// ADO.NET) or `@tcp(db:3306)/` (Go's MySQL driver).
 fn in_connection_string(text: &str) -> Option<(&str, u16)> {
     let pairs = || address::words(text).filter_map(|word| word.split_once('='));
     let value_of =
@@ -167,8 +171,8 @@ fn may_be_called(name: &str) -> bool {
     !NOT_CALLED.iter().any(|part| name.contains(part))
 }
 
-/// Whether a setting's feature is switched off. For `TRACING_URL`, this looks at `TRACING_ENABLED`, `ENABLE_TRACING`
-/// and `TRACING`.
+/// Whether the variable `name` belongs to a feature that is switched off. For example, `TRACING_URL` does if
+/// `TRACING_ENABLED`, `ENABLE_TRACING` or `TRACING` is false.
 fn is_disabled(name: &str, variables: &BTreeMap<String, String>) -> bool {
     let false_variables =
         variables.iter().filter(|(_, value)| ["false", "0", "no"].iter().any(|word| value.eq_ignore_ascii_case(word)));
@@ -182,7 +186,7 @@ fn in_text(text: &str, setting: &str, ports: &SeparatePorts) -> Vec<Mention> {
         text.lines().map(str::trim).filter(|line| !["#", "//", ";"].iter().any(|marker| line.starts_with(marker)));
     let lines: Vec<&str> = lines.map(|line| line.split(" # ").next().unwrap_or(line)).collect();
     let mut found = Vec::new();
-    // The variable that a `map` block of nginx sets.
+    // Inside a `map` block of nginx, this holds the variable that the block sets, such as `$backend`.
     let mut map_variable = None;
     for (at, line) in lines.iter().enumerate() {
         map_variable = line.strip_prefix("map ").and_then(|rest| rest.split_whitespace().nth(1)).or(map_variable);

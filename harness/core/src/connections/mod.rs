@@ -87,7 +87,8 @@ impl Graph {
         self.edges.iter().flat_map(|edge| edge.obstacles.iter().map(|obstacle| (&edge.from, obstacle)))
     }
 
-    /// Merges edges into the graph. What was observed replaces the obstacles that the manifests suggest.
+    /// Merges edges into the graph. If a call was both observed and derived from the manifests, only the observed
+    /// obstacles are kept.
     pub fn add(&mut self, edges: impl IntoIterator<Item = Edge>) {
         for mut edge in edges {
             let key = (&edge.from, &edge.to, edge.port);

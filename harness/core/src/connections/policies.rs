@@ -21,7 +21,7 @@ const NAMESPACE_NAME_LABEL: &str = "kubernetes.io/metadata.name";
 pub struct Subject {
     pub namespace: String,
     pub labels: Labels,
-    /// Ports by the names that its containers give them.
+    /// The numbers of the pod's named container ports, by name.
     pub ports: BTreeMap<String, u16>,
 }
 
@@ -50,7 +50,8 @@ fn named_ports(container: &Value) -> impl Iterator<Item = (String, u16)> {
     list(container, "ports").filter_map(named)
 }
 
-/// One end of a connection. Both fields are `None` for an address that is rewritten in transit.
+/// One end of a connection. Both fields are `None` if the end is not a pod and its address is unknown. The API server
+/// is an example: its Service address is rewritten before policies see it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct End {
     pub pod: Option<Subject>,
@@ -58,7 +59,8 @@ pub struct End {
 }
 
 impl End {
-    /// The end that is any pod of a workload. Policies usually do not apply to pods with `hostNetwork`.
+    /// Returns an end that stands for any pod of the workload. With `hostNetwork`, `pod` is `None`, because policies
+    /// usually do not apply to such pods.
     pub fn from_workload(workload: &Workload<'_>) -> Self {
         let mut labels = workload.labels();
         if workload.kind == "Job" {
@@ -118,7 +120,8 @@ impl Policies {
         effects.collect()
     }
 
-    /// The rules that certainly deny a connection, such as `the ingress rules of NetworkPolicy db`.
+    /// Describes the rules that deny a connection, as in `the ingress rules of NetworkPolicy db`. Returns `None` unless
+    /// the connection is certainly denied.
     pub fn denial(&self, from: &End, to: &End, port: u16, protocol: Protocol) -> Option<String> {
         let denied =
             self.explain(from, to, port, protocol).into_iter().filter(|decision| decision.effect == Effect::Denied);
@@ -197,7 +200,8 @@ fn labels(object: &Value) -> Labels {
     labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect()
 }
 
-/// Without `policyTypes` a policy is about ingress, and about egress if it has egress rules.
+/// Whether the policy applies to this end of a connection: egress rules apply to the source, and ingress rules to the
+/// destination. Without `policyTypes`, a policy always restricts ingress, and restricts egress if it has egress rules.
 fn acts_on(policy: &Value, end: ConnectionEnd) -> bool {
     let mut types = list(&policy["spec"], "policyTypes").filter_map(Value::as_str).peekable();
     match types.peek() {
@@ -217,7 +221,7 @@ fn is_port(wanted: &Value, to: &End, port: u16, protocol: Protocol) -> bool {
     is_wanted_port && wanted["protocol"].as_str().unwrap_or("TCP").eq_ignore_ascii_case(&protocol.to_string())
 }
 
-/// Whether an address lies in `address/length`.
+/// Whether `address` lies in the range `cidr`, such as `10.0.0.0/8`.
 fn is_within(cidr: &str, address: IpAddr) -> bool {
     let Some((network, length)) = cidr.split_once('/') else { return false };
     let Ok(network) = network.parse::<IpAddr>() else { return false };

@@ -1,4 +1,5 @@
-//! Finds ports that are configured separately from their URL. Such a URL does not imply the default port of its scheme.
+//! Finds ports that are configured separately from their URL, as in `--db-url=http://db --db-port=8080`. The default
+//! port of the URL's scheme must not be assumed then.
 
 use crate::address;
 use regex::Regex;

@@ -20,8 +20,8 @@ pub struct Candidate {
     pub redundancy: Option<Redundancy>,
     /// Why Gauntlet's clients cannot use the store.
     pub obstacle: Option<String>,
-    /// Why a person has to complete the store's entry in a generated contract. A run resolves the doubt by querying the
-    /// cluster.
+    /// What the manifests leave unclear about the store. In a generated contract, a person has to complete the store's
+    /// entry. A run queries the cluster instead.
     pub doubt: Option<String>,
 }
 

@@ -11,7 +11,7 @@ use crate::problem::Problem;
 use crate::suggest;
 use crate::yaml::Located;
 
-/// Everything wrong with a contract that parsed, in the order of the file.
+/// Returns all problems of a parsed contract, in the order of their positions in the file.
 pub(super) fn problems(
     file: &str,
     contract: &Contract,
@@ -64,19 +64,19 @@ impl<'a> Validation<'a> {
         self.problems.push(problem);
     }
 
-    /// Reports the id unless a promise has it.
+    /// Reports a problem if the contract has no promise with this id.
     pub fn promise(&mut self, id: &Ref) {
         let known: Vec<&str> = self.contract.promises.iter().map(|promise| promise.id.as_str()).collect();
         self.require_known("promise", id, &known);
     }
 
-    /// Reports the name unless a workload has it.
+    /// Reports a problem if the contract has no workload with this name.
     pub fn workload(&mut self, name: &Ref) {
         let known: Vec<&str> = self.contract.workloads.iter().map(|workload| workload.name.as_str()).collect();
         self.require_known("workload", name, &known);
     }
 
-    /// Reports the name unless a store has it.
+    /// Reports a problem if the contract has no store with this name.
     pub fn store(&mut self, name: &Ref) {
         let known: Vec<&str> = self.contract.stores.iter().map(|store| store.name.as_str()).collect();
         self.require_known("store", name, &known);

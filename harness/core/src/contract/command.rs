@@ -1,5 +1,6 @@
-//! The `kubectl` commands that a contract may have. Subcommands and options are allowed by name, so that a command
-//! cannot choose a cluster or credentials, start a program, or use a file outside of the contract's directory.
+//! Parses and validates the `kubectl` commands in a contract. Only listed subcommands and options are allowed, so that
+//! a command cannot choose a cluster or credentials, start a program, or use a file outside of the contract's
+//! directory.
 
 use std::path::{Component, Path};
 
@@ -42,12 +43,12 @@ pub struct Command {
     pub arguments: Vec<String>,
     /// The subcommand and the other arguments that are not options, up to `--`.
     operands: Vec<String>,
-    /// Long names, with their values.
+    /// The options, each as its long name and its value.
     options: Vec<(String, String)>,
 }
 
 impl Command {
-    /// Parses a command as a document prints it.
+    /// Parses a command as it would be typed in a shell, with quotes and line continuations.
     ///
     /// # Errors
     /// The reason why the command is not allowed.
@@ -108,8 +109,8 @@ impl Command {
             }
             Some(value) => value,
             None if is_switch => "true",
-            // If `kubectl` treats this option as a switch, it would parse a value that starts with `-` as another
-            // option.
+            // A value must not look like an option. Otherwise, in `--name --context=other`, a subcommand for which
+            // `--name` takes no value would obey the forbidden `--context`.
             None => following
                 .next()
                 .filter(|value| !value.starts_with('-') || value.parse::<i64>().is_ok())

@@ -55,8 +55,8 @@ impl Contract {
         }
     }
 
-    /// The namespaces in which entries expect objects of the system. The namespaces of network peers are excluded,
-    /// since they are not part of the system.
+    /// The namespaces that the contract names for its workloads, prerequisites, overlays and sections. The namespaces
+    /// of network peers are left out, since peers are not part of the system.
     pub(super) fn named_namespaces(&self) -> impl Iterator<Item = &Ref> {
         let prerequisites = &self.prerequisites;
         (self.workloads.iter().map(|x| &x.namespace))

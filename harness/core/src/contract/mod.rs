@@ -5,20 +5,20 @@
 //! - [`prerequisites`]: what must exist before the overlay is applied
 //! - [`workload`]: workloads, their ports and security; images
 //! - [`tokens`]: the tokens that clients send
-//! - [`store`]: data stores, and the steps of a restore; [`candidate`]: a workload that looks like one
+//! - [`store`]: data stores, and the steps of a restore; [`candidate`]: a workload that looks like a store
 //! - [`object`]: promises about the fields of individual objects, some of which scenarios also test on a cluster
 //! - [`policy`]: quorums, nodes, ingress, monitoring
 //! - [`series`]: example time series for testing alerts
 //! - [`network`]: allowed connections, and the expectation for each cell of the network matrix
-//! - [`command`]: commands as they are printed
-//! - [`objective`]: steady state, pipeline, budgets of time and loss
-//! - [`records`]: what clients write through an HTTP API; [`request`]: the templates for that
+//! - [`command`]: the `kubectl` commands that a contract may contain
+//! - [`objective`]: the steady state, job pipelines, endpoints, and limits on downtime and data loss
+//! - [`records`]: what clients write through an HTTP API; [`request`]: the templates of their requests
 //! - [`own_client`]: programs that write and read records in any protocol
 //! - [`check`]: validation: dangling references and contradictions
 //! - `defaults`: what a contract may leave out because it follows from the rest
-//! - [`overlay_contract`]: the contract as one overlay deploys it
+//! - [`overlay_contract`]: the entries of the contract that apply to one overlay
 //! - [`expected_failure`]: known failures that do not affect the verdict
-//! - [`section`]: the keys that scenarios own
+//! - [`section`]: top-level keys that scenarios define outside of this crate
 //! - `schema`: the JSON schema of values that are parsed from text. The schema and the reference page are generated
 //!   from the doc comments of the types, which are therefore written for users
 
@@ -57,8 +57,8 @@ use section::Section;
 use store::Store;
 
 impl Contract {
-    /// Parses and validates the core keys of a contract. The keys that scenarios own and the kinds of stores are not
-    /// read. `file` is the file name to use in messages.
+    /// Parses and validates the keys of a contract that this crate defines. The keys that scenarios define, and the
+    /// `kind` of each store, are not read. `file` is the file name to use in messages.
     ///
     /// ```
     /// use gauntlet_core::Contract;
@@ -85,7 +85,7 @@ impl Contract {
         Self::read_core_keys(file, &document)?.validated(file, &[])
     }
 
-    /// Parses and checks a whole contract, which may have the keys of these sections.
+    /// Parses and validates a whole contract, including the top-level keys that `sections` define.
     ///
     /// # Errors
     /// As [`Self::parse`].

@@ -1,4 +1,4 @@
-//! The contract as a whole: promises, overlays, and the tables that say what is promised.
+//! The top level of a contract: its promises, its overlays, and the lists of entries that say what to check.
 
 use super::expected_failure::ExpectedFailureEntry;
 use super::network::Network;
@@ -136,7 +136,7 @@ pub struct Origin {
     /// All definitions of objects that the manifests define more than once with different contents. Only the last
     /// definition of each object is deployed.
     pub twins: Vec<serde_json::Value>,
-    /// The ids of the lint findings that are individually listed as expected.
+    /// The ids of the lint findings that the user has listed, one by one, as expected.
     pub expected_findings: Vec<String>,
 }
 
@@ -150,8 +150,8 @@ pub enum ManifestName {
     WithPvcs(Ref),
     /// A Service, or another endpoint that clients request.
     Endpoint(Ref),
-    /// The `kind` of an object that is not written as a custom resource. Kubernetes or the manifests must have this
-    /// kind.
+    /// The `kind` of an object whose `apiVersion` does not mark it as a custom resource. The kind must be built into
+    /// Kubernetes, or appear in the manifests.
     Kind(Ref),
 }
 

@@ -2,9 +2,10 @@
 //! *row* of a table in the document that the contract is based on. A *cell* of the matrix is the connection from one
 //! source to one port of one destination.
 //!
-//! A connection must be allowed by both the source's egress and the destination's ingress. A restricted end allows only
-//! what a row lists. For an unrestricted end, a row can still state that a connection must work. A cell is *open*,
-//! which means undecided, if no row covers it and no restriction denies it.
+//! A connection must be allowed by both the source's egress and the destination's ingress. An end is *restricted* if it
+//! is listed under `restrictedEgress` or `restrictedIngress`, and then allows only what a row lists. For an
+//! unrestricted end, a row can still state that a connection must work. A cell is *open*, which means undecided, if no
+//! row covers it and no restriction denies it.
 
 use super::reference::{OverlayFilter, Ref};
 use crate::manifests::selector::Labels;
@@ -147,7 +148,8 @@ impl Expected {
     }
 }
 
-/// A connection to look up in the contract. An end that the document does not name is `None`.
+/// A connection to look up in the contract. `from` and `to` are names of workloads or peers, and are `None` for an end
+/// that the contract does not name.
 #[derive(Debug, Clone, Copy)]
 pub struct Flow<'a> {
     pub from: Option<&'a str>,
@@ -204,14 +206,15 @@ impl Network {
         }
     }
 
-    /// Finds an unconfirmed `open` row that covers the flow. Such a row is generated for a rule that could not be
-    /// interpreted, and keeps this end from counting as denied. Rows with `anywhere` at this end are ignored.
+    /// Finds an unconfirmed `open` row that covers the flow. Gauntlet generates such a row for a NetworkPolicy rule
+    /// that it cannot interpret. That rule may allow the flow, so this end does not count as denying it. A row with
+    /// `anywhere` at this end is ignored, because it stands for a rule of the other end.
     fn doubt<'a>(&'a self, side: &Side<'a>, flow: Flow<'_>) -> Option<&'a Rule> {
         let names_this_end = |rule: &Rule| !(side.column)(rule).iter().any(|name| name.value == ANYWHERE);
         self.open.iter().find(|rule| rule.unconfirmed && rule.covers(flow) && names_this_end(rule))
     }
 
-    /// The rows of all tables.
+    /// All rows of `ingress`, `egress` and `open`.
     pub fn rules(&self) -> impl Iterator<Item = &Rule> {
         self.ingress.iter().chain(&self.egress).chain(&self.open)
     }
@@ -233,7 +236,7 @@ impl Network {
         self.restricted_egress.iter().any(|name| name.value == workload)
     }
 
-    /// What is expected of one cell.
+    /// Returns whether the contract allows the connection, denies it or leaves it open.
     pub fn expect(&self, flow: Flow<'_>) -> Expected {
         if let Some(rule) = self.open.iter().find(|rule| !rule.unconfirmed && rule.covers(flow)) {
             return Expected::Open(rule.reference.clone());

@@ -1,5 +1,6 @@
-//! Promises about fields of individual objects that no other table covers: settings, images, probes, resources,
-//! autoscalers, PDBs, quotas, storage classes, permissions. Scenarios on a cluster test some of them too.
+//! The entries under `objects`: promises about any fields of individual objects, such as images, probes, resources or
+//! permissions. They are compared with the manifests. Some of them, such as PDBs and autoscalers, are also tested on a
+//! cluster.
 
 use super::reference::{OverlayFilter, Ref};
 use super::workload::WorkloadEntry;
@@ -79,7 +80,7 @@ pub struct Autoscaler<'a> {
     pub promise: &'a Ref,
 }
 
-/// The promised requests and limits of containers that set none.
+/// The default requests and limits that a LimitRange is promised to give to containers without their own.
 #[derive(Debug, Clone, Copy)]
 pub struct DefaultResources<'a> {
     pub namespace: &'a str,
@@ -89,14 +90,15 @@ pub struct DefaultResources<'a> {
 }
 
 impl ObjectFields {
-    /// Whether this entry is about that object.
+    /// Whether this entry applies to the object with this kind, namespace and name.
     pub fn refers_to(&self, kind: &str, namespace: &str, name: &str) -> bool {
         self.kind.value == kind
             && self.name.as_deref().is_none_or(|stated| stated == name)
             && self.namespace.as_ref().is_none_or(|stated| stated.value == namespace)
     }
 
-    /// The `scaleUp` or `scaleDown` rules of `spec.behavior`, if this entry promises them of an autoscaler.
+    /// Returns the rules that this entry requires under an autoscaler's `spec.behavior`. `direction` is `scaleUp` or
+    /// `scaleDown`.
     pub fn scaling_rules(&self, direction: &str) -> Option<&Value> {
         self.required("HorizontalPodAutoscaler", &format!("/spec/behavior/{direction}"))
             .filter(|rules| rules.is_object())
@@ -151,7 +153,8 @@ impl ObjectFields {
         Some(DefaultResources { namespace: self.namespace.as_ref()?.as_str(), item, promise: &self.promise })
     }
 
-    /// The value that the entry requires at a JSON pointer, if it is about objects of this kind.
+    /// Returns the value that this entry requires at a JSON pointer. Returns `None` unless the entry is about objects
+    /// of `kind`.
     fn required(&self, kind: &str, pointer: &str) -> Option<&Value> {
         let value = self.exactly.pointer(pointer).or_else(|| self.has.pointer(pointer));
         value.filter(|_| self.kind.value == kind && !self.absent)

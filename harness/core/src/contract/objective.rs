@@ -202,8 +202,9 @@ fn service_of(url: &str) -> Option<&str> {
 pub struct Percent(pub f64);
 
 impl Percent {
-    /// The request rate that is needed to detect, within 15 s, one failure more than this limit allows. The rate is
-    /// capped at what a client can send while other clients run too.
+    /// Returns a request rate that is high enough to test this limit: 15 s must contain so many requests that the limit
+    /// allows two failures. For 0.1%, that is 134 requests a second. The rate is at least 20, and at most what a client
+    /// can send while other clients run too.
     fn detecting_rate(self) -> u32 {
         const AT_MOST: f64 = 200.0;
         (2.0 * 100.0 / self.0 / 15.0).ceil().clamp(20.0, AT_MOST) as u32
@@ -388,7 +389,8 @@ pub struct Jobs {
     pub promise: Ref,
 }
 
-/// Applies a contract's request settings to these endpoints.
+/// Applies the URL, expected status, token and rate from each of the contract's entries to the endpoint of the entry's
+/// Service. An entry whose name differs from that of its Service adds a further endpoint instead.
 pub fn with_request_settings<'a>(
     mut endpoints: Vec<Endpoint>,
     objectives: impl IntoIterator<Item = &'a Serving>,

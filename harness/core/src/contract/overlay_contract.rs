@@ -48,7 +48,8 @@ impl Contract {
         self.promises.iter().map(|promise| promise.id.value.as_str()).filter(|id| self.is_unconfirmed(id))
     }
 
-    /// The promise that a check counts for: the one that lists `id` under `builtInChecks`, or else `id` itself.
+    /// Returns the id of the promise under which results for `id` are reported: the promise that lists `id` under
+    /// `builtInChecks`, or else `id` itself.
     pub fn promise_of<'a>(&'a self, id: &'a str) -> &'a str {
         let lists_check = |promise: &&Promise| promise.built_in_checks.iter().any(|expected| expected.value == id);
         self.promises.iter().find(lists_check).map_or(id, |promise| &promise.id.value)
@@ -116,12 +117,13 @@ impl<'a> OverlayContract<'a> {
         self.objects().filter_map(move |entry| entry.pdb(self.listed_workloads()))
     }
 
-    /// The HorizontalPodAutoscalers that `objects` promises, each with the kind and name of its workload.
+    /// The HorizontalPodAutoscalers that the contract promises under `objects`. An autoscaler is included only if its
+    /// `scaleTargetRef` gives the kind and the name of a workload.
     pub fn autoscalers(self) -> impl Iterator<Item = Autoscaler<'a>> {
         self.objects().filter_map(move |entry| entry.autoscaler(self.workloads()))
     }
 
-    /// The defaults that `objects` promises of the LimitRanges in a namespace.
+    /// The default requests and limits of the LimitRanges that the contract promises under `objects`.
     pub fn default_resources(self) -> impl Iterator<Item = DefaultResources<'a>> {
         self.objects().filter_map(ObjectFields::default_resources)
     }
@@ -132,7 +134,8 @@ impl<'a> OverlayContract<'a> {
         self.contract.security.iter().find(|security| security.name.value == name.value)
     }
 
-    /// Security contexts that also apply to unlisted workloads, if their promise applies to this overlay.
+    /// The security contexts that also apply to workloads that the contract does not list. A context is left out if its
+    /// promise does not apply to this overlay.
     pub fn security_of_unlisted(self) -> impl Iterator<Item = &'a Security> {
         let is_promised = move |id| self.is_promised(id);
         self.contract

@@ -1,4 +1,4 @@
-//! The user's own clients: programs that write and read records as the agent tells them to.
+//! The user's own clients: programs that write and read records when Gauntlet's agent asks them to.
 
 use super::check::Validation;
 use super::records::VISIBLE_AT_THE_LATEST;

@@ -1,4 +1,4 @@
-//! Rules around the workloads: quorums, nodes, ingress, monitoring.
+//! The contract's entries for quorums, node sizes, Ingresses and monitoring.
 
 use super::reference::{OverlayFilter, Ref};
 use super::series::Series;

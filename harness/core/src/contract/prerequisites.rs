@@ -1,4 +1,5 @@
-//! What must exist before the overlay is applied: the part of the installation guide that is not manifests.
+//! What must exist before the overlay is applied, such as the Secrets that an installation guide tells the user to
+//! create by hand.
 
 use super::reference::{OverlayFilter, Ref};
 use crate::yaml::Located;
@@ -162,9 +163,9 @@ pub struct SourcedSecret {
 /// A piece of a value of a [`SourcedSecret`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Piece {
-    /// Text of the manifests, which may be secret.
+    /// Text that is copied from the manifests. It may be secret.
     Given(String),
-    /// Pieces with the same `id` get the same text.
+    /// Text that the run generates. Pieces with the same `id` get the same text.
     Generated { id: String, value: SecretValue },
 }
 

@@ -10,10 +10,11 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-/// The allowed range of `writesPerSecond`. At a lower rate, the control would not collect enough operations in time.
+/// The allowed range of `writesPerSecond`. At a lower rate, the control (the period before the first fault) would not
+/// collect enough operations in time.
 pub const WRITES_PER_SECOND: RangeInclusive<u32> = 1..=200;
 
-/// The maximum of `visibleWithin`. The control has one minute in which to read its records back.
+/// The maximum of `visibleWithin`. A client has only one minute to read its records back during the control.
 pub const VISIBLE_AT_THE_LATEST: HumanDuration = HumanDuration::from_secs(30);
 
 /// One kind of records that a client writes through an HTTP API, and reads back.

@@ -8,7 +8,7 @@ pub type Ref = Located<String>;
 /// Names of the overlays in which something exists; empty means in all of them.
 pub type OverlayFilter = Vec<Ref>;
 
-/// Whether something that is limited to these overlays exists in `overlay`.
+/// Whether an entry with the filter `only` applies to `overlay`.
 pub fn exists(only: &OverlayFilter, overlay: &str) -> bool {
     only.is_empty() || only.iter().any(|name| name.value == overlay)
 }

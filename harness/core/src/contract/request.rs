@@ -1,4 +1,5 @@
-//! Templates of HTTP requests, and what is taken from their responses. Records and pipelines are described with them.
+//! Templates of HTTP requests, and the values that are extracted from their responses. The entries under `records` and
+//! `pipelines` use these templates.
 
 use regex::Regex;
 use serde::{Deserialize, Serialize};
@@ -197,7 +198,7 @@ pub enum Part {
     /// A JSON pointer (RFC 6901).
     Pointer(String),
     Header(String),
-    /// The first group of a pattern in the body.
+    /// The first capture group of a regular expression that is matched against the body.
     Pattern(Regex),
     Body,
 }

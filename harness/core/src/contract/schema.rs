@@ -1,4 +1,4 @@
-//! The JSON schema of the contract's values that do not derive it.
+//! Hand-written JSON schemas for the contract's types that cannot derive `JsonSchema`.
 
 use super::objective::Percent;
 use super::series::Series;

@@ -27,23 +27,23 @@ pub trait SectionEntry: Entry + DeserializeOwned + JsonSchema {
 
 /// Something that is validated against a contract: an entry of a section, or an experiment in a file of its own.
 pub trait Entry: Send + Sync + 'static {
-    /// The promise that the entry is checked for. It must exist.
+    /// The promise under which the entry's results are reported. Validation fails if the contract lacks it.
     fn promise(&self) -> Option<&Ref>;
 
-    /// The overlays to which the entry applies. They must exist.
+    /// The overlays to which the entry applies. Validation fails if the contract lacks one of them.
     fn overlays(&self) -> &OverlayFilter;
 
-    /// The namespace of the system that the entry names, which a run then creates.
+    /// The namespace in which the entry expects objects of the system, if it names one. A run creates that namespace.
     fn namespace(&self) -> Option<&Ref> {
         None
     }
 
-    /// The names that are looked up in the manifests of the overlay, before a cluster starts.
+    /// The names in the entry that must exist in the overlay's manifests. They are checked before a cluster starts.
     fn manifest_names(&self) -> Vec<ManifestName> {
         vec![]
     }
 
-    /// Reports the entry's other dangling references and its contradictions.
+    /// Reports the entry's contradictions, and any dangling references besides its promise and its overlays.
     fn validate(&self, _validation: &mut Validation<'_>) {}
 }
 
@@ -56,7 +56,7 @@ pub struct Section {
     pub validate: fn(&mut Validation<'_>),
     /// The key's JSON schema; `None` if the section only adds definitions to a key that this crate defines.
     pub schema: fn(&mut SchemaGenerator) -> Option<Schema>,
-    /// Recognises the stores whose server may run in a container.
+    /// Returns a candidate for each kind of store whose server the container may run.
     pub recognise: fn(&Container<'_>) -> Vec<Candidate>,
 }
 

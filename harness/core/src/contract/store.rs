@@ -80,8 +80,8 @@ pub struct Inferred {
     /// Whether this is a failover manager, such as a Sentinel: it has no data, and only chooses the primary among other
     /// servers.
     pub is_manager: bool,
-    /// Set if this server responds as a primary although the manifests configure it as a replica. The value is the
-    /// primary that the manifests configure for it, which runs in another workload.
+    /// The host from which this server should replicate according to the manifests. Set only if the server responds as
+    /// a primary instead, and that host belongs to another workload.
     pub stated_primary: Option<String>,
     /// The servers that choose the store's primary, such as Sentinels. They may run in the same pods as the members.
     pub managers: Vec<Part>,
@@ -135,8 +135,9 @@ impl Store {
         self.runs_in(workload) || self.managers().iter().any(|part| part.workload == workload)
     }
 
-    /// If `command` begins with one of this store's `cli` commands, returns the secret input that the command needs,
-    /// with the name of the environment variable in which to pass it.
+    /// Returns the secrets that `command` needs to log in to this store, as the name of an environment variable and its
+    /// value. Returns `None` if `command` does not begin with one of the store's `cli` commands, or needs no secret
+    /// from Gauntlet.
     pub fn secret_for(&self, command: &[&str]) -> Option<(&'static str, &str)> {
         let main_part = self.inferred.as_ref().map(|inferred| (&self.cli, &inferred.credentials));
         let parts = self.others.iter().chain(self.managers()).map(|part| (&part.cli, &part.credentials));
@@ -159,13 +160,14 @@ impl Store {
         self.inferred.as_ref().is_some_and(|inferred| inferred.is_cache)
     }
 
-    /// The promise that acknowledged data is durable: replication, and when it is synced to disk.
+    /// The promise under which checks of durability are reported, such as those of replication and of syncing to disk.
     pub fn durability(&self) -> Option<&Ref> {
         self.durability_promise.as_ref().or(self.promise.as_ref())
     }
 }
 
-/// What this crate knows about a kind of store. The [section](super::section) of the store drivers fills it in.
+/// The properties of a kind of store that this crate needs. Deserializing gives only the defaults. The store drivers
+/// fill in the values later, when their [section](super::section) reads the contract.
 #[derive(Debug, Clone, Default)]
 pub struct StoreKind {
     /// The official image of the store's server. If the manifests are not known, it determines which packaged programs
@@ -191,7 +193,7 @@ pub enum StatusQuery {
     Cli(&'static [&'static str]),
     /// A title, and a shell script for the server's container.
     Script(&'static str, &'static str),
-    /// A path on the workload's port `monitor`.
+    /// An HTTP path to request on the workload's port that is named `monitor`.
     Http(&'static str),
 }
 
@@ -201,7 +203,7 @@ impl<'de> Deserialize<'de> for StoreKind {
     }
 }
 
-/// The schema is only a reference. The section of the store drivers adds its definition.
+/// The schema is only a `$ref`. The section of the store drivers adds the definition that it points to.
 impl JsonSchema for StoreKind {
     fn inline_schema() -> bool {
         true
@@ -229,7 +231,7 @@ pub struct SecretKey {
     pub in_manifests: bool,
 }
 
-/// The default time limit of a documented step.
+/// The default time limit of a step that a contract describes.
 pub fn five_minutes() -> HumanDuration {
     HumanDuration::from_secs(300)
 }

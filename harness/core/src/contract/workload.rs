@@ -1,4 +1,4 @@
-//! Workloads as the inventory lists them: kind, replicas, ports, security; and their images.
+//! The contract's entries for workloads, for their security contexts, and for what runs in place of their images.
 
 use super::reference::{OverlayFilter, Ref};
 use crate::manifests::selector::Labels;
@@ -239,7 +239,7 @@ struct Parts {
     migrate: Option<String>,
 }
 
-/// The parts of one image, by name: `{accept: DATABASE_URL, migrate: DATABASE_URL}`.
+/// Reads the `jobs` of an image, such as `{accept: DATABASE_URL, migrate: DATABASE_URL}`, as a list of roles.
 fn parts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<JobPart>, D::Error> {
     let Parts { accept, r#do, migrate } = Parts::deserialize(deserializer)?;
     let parts = [accept.map(JobPart::Accept), r#do.map(JobPart::Do), migrate.map(JobPart::Migrate)];

@@ -1,4 +1,5 @@
-//! How the data of a store differs from what it was before a loss.
+//! The result of comparing a store's restored data with its original data, and the finding that describes the
+//! differences.
 
 use super::{Change, Difference, Property};
 use crate::findings;
@@ -33,7 +34,7 @@ pub struct DatasetComparison {
 #[serde(rename_all = "kebab-case")]
 pub enum DatasetItems {
     Keys,
-    /// The streams that hold the messages and consumers are counted too.
+    /// Messages and consumers, and also the streams that hold them.
     MessagesAndConsumers,
     TablesAndSequences,
 }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use std::str::FromStr;
 
-/// The lowest bit of one byte of a file is flipped.
+/// A change to a file, in which the lowest bit of one byte was flipped.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BitFlip {
     /// The file's path, relative to the root of its volume.

@@ -7,10 +7,11 @@ use std::collections::BTreeMap;
 /// The prefix of the test dataset's keys, which only Gauntlet writes.
 pub const OWN: &str = "gauntlet-kept:";
 
-/// How far an expiry may drift: a key is transferred between servers with its remaining TTL.
+/// How far a key's expiry time may move without counting as changed. A key is copied between servers with its remaining
+/// TTL, so the time that the copy takes shifts the expiry.
 const EXPIRY_MAY_MOVE_MS: u64 = 5_000;
 
-/// The keys of a store at one time, by the server's clock.
+/// The keys of a store at one moment. Times are taken from the server's clock.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeysDump {
     /// Milliseconds since 1970 when reading began.
@@ -55,7 +56,8 @@ impl KeysDump {
         shards
     }
 
-    /// The keys that are missing or changed in `now`, and new keys with the prefix `own`. Expired keys must be gone.
+    /// Returns the keys that are missing or changed in `now`, and the new keys that have the prefix `own`. A key whose
+    /// expiry time has passed is a difference only if it still exists.
     pub fn against(&self, now: &Self, own: &str) -> Vec<Difference> {
         let mut differences = Vec::new();
         for (key, before) in &self.keys {

@@ -1,5 +1,5 @@
-//! Test datasets: dumps of a store's contents as digests, and the differences between dumps from before a loss and
-//! after the restore.
+//! Dumps of a store's contents, which hold digests instead of values. A backup test writes a *test dataset* to the
+//! store, and compares a dump from before the data is lost with a dump from after the restore.
 //!
 //! - [`keys`]: keys with type, value and expiry
 //! - [`streams`]: messages and consumers of streams
@@ -66,8 +66,8 @@ impl Snapshot {
     }
 }
 
-/// A store's earlier and current contents. Externally tagged, because serde cannot read numeric map keys inside an
-/// internally tagged enum.
+/// A store's earlier and current contents. The enum is externally tagged, because serde cannot read numeric map keys
+/// inside an internally tagged enum.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Compared {
@@ -160,13 +160,13 @@ pub enum Change {
     New,
     /// The item still exists although its TTL has expired.
     Outlived,
-    /// A property that has another value.
+    /// A property has changed from `before` to `now`.
     Changed {
         property: Property,
         before: String,
         now: String,
     },
-    /// A property that has another value, of which only digests are known.
+    /// A property has changed, but its values are not shown, for example because only their digests are known.
     Other {
         property: Property,
     },
@@ -218,7 +218,8 @@ mod tests {
         items.iter().map(|(name, digest)| ((*name).to_owned(), item((*digest).to_owned()))).collect()
     }
 
-    /// The same items, compared in each of the three data models that count differences in the same way.
+    /// Builds the same comparison for three data models: revisions, keys and tables. All three count differences in the
+    /// same way.
     fn compared(before: Items, now: Items) -> [Compared; 3] {
         let etcd = |items| RevisionsDump {
             keys: map(items, |digest| RevisedKey { digest, created: 1, modified: 1, version: 1 }),

@@ -26,8 +26,8 @@ pub struct RevisedKey {
 }
 
 impl RevisionsDump {
-    /// The keys that are missing, changed or new in `now`. A snapshot must preserve revisions, because watches resume
-    /// from them.
+    /// Returns the keys that are missing, changed or new in `now`. A different revision counts as a change, because
+    /// clients resume their watches from revisions, so a backup must preserve them.
     pub fn against(&self, now: &Self) -> Vec<Difference> {
         let mut differences = Vec::new();
         for (name, before) in &self.keys {

@@ -5,8 +5,8 @@ use crate::finding::Finding;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The name of the test dataset's schema, and also of the dataset's one table outside of that schema. Only Gauntlet
-/// uses this name.
+/// The name of the schema that holds the test dataset. The dataset also has one table outside of that schema, with this
+/// same name. Only Gauntlet uses the name.
 pub const OWN: &str = "gauntlet_kept";
 
 /// The relations of the test dataset by schema-qualified name, as written in SQL.
@@ -44,7 +44,8 @@ pub struct RecoveryMoment {
 }
 
 impl TablesDump {
-    /// The relations that are missing, changed or new in `now`. A sequence may advance: it skips values after a crash.
+    /// Returns the relations that are missing, changed or new in `now`. A sequence that has advanced does not count as
+    /// changed, because sequences skip values after a crash.
     pub fn against(&self, now: &Self) -> Vec<Difference> {
         let mut differences = Vec::new();
         for (name, before) in &self.relations {

@@ -1,4 +1,5 @@
-//! Checks that a backup contains everything that was in the store both before and after the backup was taken.
+//! Checks that a backup is complete. The store is listed before and after the backup is taken, and whatever appears in
+//! both inventories must be in the backup.
 
 use super::row_sample::{Lacking, RowSample};
 use super::shortfall::{self, Shortfall};
@@ -34,7 +35,7 @@ pub enum OtherBackup {
     None,
     /// The other backup is an entry of the contract's `backups`, and is tested separately.
     Documented,
-    /// Files that Gauntlet cannot restore, such as an encrypted dump.
+    /// A backup Job has left files that Gauntlet cannot restore, such as an encrypted dump.
     Unreadable,
 }
 
@@ -86,8 +87,9 @@ impl BackupComplete {
         }
     }
 
-    /// Counts how many of a table's sampled old rows are missing from the backup. Applies only to a table that has
-    /// grown during the backup without any deletions.
+    /// Samples the rows that the table had both before and after the backup, and counts how many of them the backup
+    /// lacks. Returns `None` unless the table grew during the backup without any deletions, and the restored table has
+    /// at least its earlier size.
     fn sampled(&self, table: &Item) -> Option<Lacking> {
         let before = self.source.first()?.find(table)?;
         let after = self.source.last()?.find(table)?;
@@ -118,8 +120,8 @@ impl BackupComplete {
         let restored = |item: &Item| self.restored.find(item).map_or(0, |found| found.size);
         let items: Vec<Item> =
             expected.iter().map(|item| Item { size: item.size.min(restored(item)), ..item.clone() }).collect();
-        // Only tables are considered, because a dump can filter rows. Snapshots of keys and streams are always
-        // complete.
+        // Extra rows are counted because they could hide as many missing ones. That concerns only tables: a dump can
+        // filter rows, whereas snapshots of keys and streams are always complete.
         let tables = expected.iter().filter(|item| item.kind == Kind::Table && !item.is_estimate);
         let tables = tables.filter(|table| self.sampled(table).is_none());
         let added = tables.map(|table| restored(table).saturating_sub(table.size)).sum();

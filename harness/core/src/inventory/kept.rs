@@ -1,7 +1,7 @@
 //! Checks that none of the application's data in a store has vanished or shrunk because of a fault.
 //!
-//! Queues drain, keys expire and applications delete. So the store is also watched without a fault, before the
-//! experiment and after it, and what shrinks then is not counted as lost.
+//! Data also shrinks without a fault: queues drain, keys expire and applications delete rows. So the store is also
+//! watched before and after the experiment, and an item that shrinks at those times may shrink during the faults too.
 
 use super::shortfall::{self, Shortfall};
 use super::{Inventory, Item, Kind, Retention, summary};
@@ -22,7 +22,8 @@ findings! {
         => format!("the application's data could not be listed: {why}");
 }
 
-/// An item that shrinks without a fault may shrink this many times faster during one, for example to catch up.
+/// If an item shrinks without a fault, it may shrink this many times faster during the faults. For example, a queue
+/// drains faster while its workers catch up.
 const SHRINK_RATE_FACTOR: u64 = 4;
 
 /// An inventory, and when it was taken in microseconds since 1970.
@@ -40,15 +41,17 @@ pub struct DataKept {
     pub workload: String,
     /// Patterns of the items that the contract declares as transient.
     pub transient: Vec<String>,
-    /// Why a loss would not be a defect in this experiment. The text completes the sentence "this may be a loss, but".
+    /// Set if missing data may not be a defect, for example because a new release may migrate the data. A loss is then
+    /// only a warning. The text gives the reason, and completes the sentence "this may be a loss, but".
     pub doubt: Option<String>,
-    /// Taken before the first fault.
+    /// The inventories from before the first fault.
     pub before: Vec<Sample>,
-    /// Taken after the recovery. The first one is judged, and the others show what changes without a fault.
+    /// The inventories from after the recovery. The first one is compared with `before`. The others show what changes
+    /// without a fault.
     pub after: Vec<Sample>,
 }
 
-/// What the evidence says about an item that has shrunk.
+/// The reason why an item has shrunk, as far as the inventories show it.
 enum Cause {
     Application,
     /// The evidence is inconclusive, for the given reason.

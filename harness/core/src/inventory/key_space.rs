@@ -1,5 +1,5 @@
-//! Groups the keys of Redis and etcd into key spaces by their first word. The rest of a key may be a session id or a
-//! user's name, and never reaches a report.
+//! Groups the keys of Redis and etcd into *key spaces* by their first word: for example, `cart:17` and `cart:18` belong
+//! to `cart:*`. The rest of a key never reaches a report, since it may be a session id or a user's name.
 
 use super::{Inventory, Item, Kind, Retention};
 use std::collections::BTreeMap;

@@ -1,11 +1,11 @@
-//! The inventory of a store: what the application has there, with the size of each item and without any value.
-//! Gauntlet's own test data is not part of it. Every kind of store reports in this form, so all stores share the same
-//! checks.
+//! The *inventory* of a store: a list of the application's tables, key spaces, streams and other *items*, with their
+//! sizes but without their contents. Gauntlet's own test data is left out. Every kind of store reports in this form, so
+//! all stores share the same checks.
 //!
 //! - [`key_space`]: how keys are grouped into items
 //! - [`row_sample`]: which rows a table has, without their values
 //! - `shortfall`: how an item differs between inventories
-//! - [`kept`]: the check of an experiment; [`backed_up`]: the check of a backup
+//! - [`kept`]: checks that the data survives an experiment; [`backed_up`]: checks that a backup has all the data
 
 pub mod backed_up;
 pub mod kept;
@@ -33,7 +33,7 @@ pub struct Inventory {
     pub extensions: Vec<String>,
 }
 
-/// One thing that the application has in a store.
+/// A part of the application's data, such as a table, a key space or a stream.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Item {
@@ -82,7 +82,7 @@ pub enum Kind {
     Stream,
     /// A key-value or object store. Its size is in entries.
     Bucket,
-    /// A durable consumer. Its size is the sequence up to which all messages are acknowledged.
+    /// A durable consumer. Its size is the sequence number up to which it has acknowledged all messages.
     Consumer,
 }
 
@@ -93,10 +93,10 @@ pub enum Retention {
     /// Entries stay until the application deletes them.
     #[default]
     Permanent,
-    /// The application may remove entries from items of this type, but the store does not report which items are
-    /// affected.
+    /// The application may be using the item as a queue. For example, Redis reports that the application has popped
+    /// elements from lists, but not from which lists.
     MaybeConsumed,
-    /// The size goes down by design, as that of a work queue does. The item itself has to stay.
+    /// The item shrinks by design, as a work queue does. The item itself must still exist.
     Consumed,
     /// The whole item may be lost, for example an unlogged table.
     Cache,
@@ -173,13 +173,14 @@ impl Kind {
         plural(size as usize, unit)
     }
 
-    /// Whether an item of this kind is only a group of entries, and so is not listed when it is empty.
+    /// Whether an item of this kind exists only through its entries, as a key space does. Such an item disappears from
+    /// the inventory when it is empty, unlike a table.
     fn is_group(self) -> bool {
         matches!(self, Self::LargeObjects | Self::Keys | Self::Collections | Self::ExpiringKeys)
     }
 }
 
-/// How much the items hold, for example `3 tables, 2,204 rows, 1 sequence`.
+/// Summarizes how much the items hold, as in `3 tables, 2,204 rows, 1 sequence`.
 pub fn summary(items: &[Item]) -> String {
     let mut by_kind: BTreeMap<Kind, Vec<&Item>> = BTreeMap::new();
     for item in items {

@@ -5,7 +5,8 @@
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// The size of a sample. This many rows detect the loss of 2% of a table 99 times out of 100.
+/// The number of rows in a sample. If 2% of a table's rows are lost, a sample of this size shows it 99 times out of
+/// 100.
 pub const SAMPLED_ROWS: usize = 256;
 
 /// The smallest 32-bit hashes of a table's primary keys, or of its whole rows if it has no primary key.
@@ -24,14 +25,18 @@ impl RowSample {
         self.0.is_empty()
     }
 
-    /// Combines the samples of two parts of a table. `None` unless both samples have rows and share none.
+    /// Combines the samples of two parts of a table. Returns `None` if either sample is empty, or if the two have a row
+    /// in common.
     pub fn joined(&self, other: &Self) -> Option<Self> {
         let are_parts = !self.is_empty() && !other.is_empty() && self.0.is_disjoint(&other.0);
         are_parts.then(|| Self(self.0.union(&other.0).copied().take(SAMPLED_ROWS).collect()))
     }
 
-    /// How many of the rows that were unchanged from `before` to `after` this copy lacks. `None` if the copy has none
-    /// of these rows, which means that its values were changed on purpose or that its server formats them differently.
+    /// Counts the rows that a copy of a table lacks. `self` is the sample of the copy. `before` and `after` are samples
+    /// of the original from before and after the copy was made, and only rows that are in both are counted.
+    ///
+    /// Returns `None` if the copy has none of those rows. The rows then cannot be compared: the copy's values were
+    /// changed on purpose, or its server formats them differently.
     pub fn lacking(&self, before: &Self, after: &Self) -> Option<Lacking> {
         let largest = self.0.last().filter(|_| self.0.len() >= SAMPLED_ROWS).copied().unwrap_or(i64::MAX);
         let unchanged: Vec<&i64> = before.0.intersection(&after.0).filter(|hash| **hash <= largest).collect();

@@ -1,5 +1,5 @@
-//! Finds *shortfalls*: items that a store had in all of its reference inventories, but that are missing or smaller in
-//! the inventory under test. Also measures how much an item changes without a fault.
+//! Finds *shortfalls*: items that are missing or too small in one inventory, such as that of a restored backup,
+//! compared with other inventories of the same store. Also measures how much an item shrinks without a fault.
 
 use super::row_sample::Lacking;
 use super::{Inventory, Item, Kind, Retention};
@@ -45,7 +45,7 @@ pub(super) fn turnover(item: &Item, inventories: &[&Inventory]) -> u64 {
 pub(super) struct Shortfall<'a> {
     pub expected: &'a Item,
     pub found: Option<&'a Item>,
-    /// Set if only a sample of its rows shows the shortfall.
+    /// Set if the table has the expected size, and only the sample of its rows shows that some are missing.
     pub sampled: Option<Lacking>,
 }
 
@@ -100,7 +100,8 @@ impl<'a> Shortfall<'a> {
     }
 }
 
-/// A sentence for each of the largest shortfalls. `holder` names what has too little, such as `the backup`.
+/// Returns a sentence for each of the largest shortfalls. `holder` names the place that lacks the data, such as
+/// `the backup`.
 pub(super) fn sentences(shortfalls: &mut [Shortfall<'_>], holder: &str) -> Vec<String> {
     let is_counter = |item: &Item| matches!(item.kind, Kind::Sequence | Kind::Consumer);
     shortfalls.sort_by_key(|shortfall| (is_counter(shortfall.expected), std::cmp::Reverse(shortfall.missing())));

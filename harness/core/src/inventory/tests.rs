@@ -37,7 +37,8 @@ fn series(items: &[Item]) -> Vec<Inventory> {
     items.iter().map(|item| Inventory { items: vec![item.clone()], ..Inventory::default() }).collect()
 }
 
-/// Samples are five seconds apart, and the faults last a minute.
+/// Builds the input of an experiment, with one inventory for each item in `before` and `after`. The inventories are
+/// five seconds apart, and the faults last a minute.
 fn experiment(before: &[Item], after: &[Item]) -> DataKept {
     let samples = |items: &[Item], from: u64| {
         let times = (from..).step_by(5).map(|seconds| seconds * 1_000_000);

@@ -5,8 +5,8 @@ use super::workload::Workload;
 use super::{Manifest, Manifests, is_of_kubernetes, rights};
 use std::collections::BTreeSet;
 
-/// The custom resources whose CRD is not in the manifests, and those for which no workload in the manifests can be the
-/// operator.
+/// Returns the custom resources whose operator is absent: either the manifests lack their CRD, or no workload in the
+/// manifests can be their operator.
 pub fn resources<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
     let kind = |manifest: &'a Manifest| (manifest.group(), manifest.kind());
     let undefined: BTreeSet<(&str, &str)> = manifests.undefined().map(kind).collect();
@@ -20,8 +20,9 @@ pub fn resources<'a>(manifests: &Manifests<'a>) -> Vec<&'a Manifest> {
     custom().filter(|manifest| kinds.contains(&kind(manifest))).collect()
 }
 
-/// Whether the workload may be the operator of this kind. Dashboards and backup tools have permissions on all API
-/// groups, so a workload with such broad permissions must also resemble the operator.
+/// Whether the workload may be the operator of this kind. It may if its RBAC rules name the kind's API group. A rule
+/// for all groups (`*`) is not enough, because dashboards and backup tools have such rules too. In that case, the
+/// workload's name or manifest must also suggest the group, the kind or an operator.
 fn may_operate(manifests: &Manifests<'_>, workload: &Workload<'_>, (group, kind): (&str, &str)) -> bool {
     let has_rule_for =
         |group: &str| rights::names_group(manifests, (workload.namespace, service_account(workload.spec())), group);

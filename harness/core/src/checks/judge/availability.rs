@@ -41,16 +41,16 @@ pub struct Demand {
     /// The group of operations to check; `None` for all operations of the client.
     pub group: Option<OperationGroup>,
     pub window: TimeWindow,
-    /// The keys of the workloads that serve the requests.
+    /// The workloads that serve the requests, each as `NAMESPACE/NAME`.
     pub servers: BTreeSet<String>,
-    /// Whether the replicas must be spread out. If they must, a fault that takes down all replicas at once never makes
-    /// an outage tolerable, even if the fault also hits other workloads.
+    /// Whether the serving replicas must be spread out, so that no single fault takes them all down. If so, a fault
+    /// that does take them all down never makes an outage tolerable, even if it also hits a workload that they call.
     pub needs_spread: bool,
     /// The longest time without a success, in microseconds.
     pub unavailable_us: Limit<u64>,
     pub failed_percent: Option<Limit<f64>>,
-    /// Whether the faults hit only stores, and none of the serving workloads. In that case only a few requests may
-    /// fail, even if no limit is set.
+    /// Whether the faults hit only stores, and none of the serving workloads. If so, and `failed_percent` is `None`,
+    /// the limit `FAILED_AFTER_STORE_CHANGE_PERCENT` applies.
     #[serde(default)]
     pub follows_stores: bool,
     /// The 99th percentile of the latency, in microseconds.
@@ -88,8 +88,8 @@ impl Demand {
         if let Some(failures) = self.failed_percent.map(failures) {
             results.push(unless_tolerated(failures.check(history), &failures.tolerated));
         } else if self.follows_stores && !results[0].is_failed() {
-            // A fault is healed as soon as the application serves again. That leaves too few requests for this check to
-            // pass, so it is reported only if it fails.
+            // Gauntlet heals a fault as soon as the application serves again. Too few requests are sent by then to
+            // justify a pass, so this check is reported only if it fails.
             let limit = Limit { at_most: FAILED_AFTER_STORE_CHANGE_PERCENT, tolerable: Tolerable::Downtime };
             results.extend(Some(failures(limit).check(history)).filter(CheckResult::is_failed));
         }
@@ -146,7 +146,7 @@ impl Demand {
             depends_on: self.depends_on.clone(),
         };
         let mut result = input.check(histories);
-        // A value of zero means that all the time was tolerated, so nothing was measured.
+        // The metric is zero if the whole window was tolerated. Drop it, since nothing was measured.
         result.metrics.retain(|metric| metric.value > 0.0);
         let Some((us, reason)) = outage else { return result };
         if result.outcome == Outcome::Passed {
@@ -156,8 +156,11 @@ impl Demand {
     }
 
     /// Finds the client's outage that overlaps the tolerated windows for the longest time. Returns the length of that
-    /// overlap, and the reason of the tolerated window that began closest to the outage. A fault on the servers, or on
-    /// a workload that they call, is preferred as the reason over a fault on another member of the same store.
+    /// overlap, and the reason why it is tolerated, such as `db-0 was killed`.
+    ///
+    /// If several faults could be the reason, faults on the servers and on the workloads that they call are preferred
+    /// to faults on other members of the same store. Among those, the fault whose window began closest to the outage is
+    /// chosen.
     fn longest_tolerated(&self, history: &History, tolerated_outages: &[ToleratedOutage<'_>]) -> Option<(u64, String)> {
         let is_selected = |attempt: &Attempt| self.group.is_none() || attempt.group == self.group;
         let tolerated = windows(tolerated_outages);

@@ -23,7 +23,7 @@ findings! {
         => format!("{} ended as failed, which is tolerated during the fault", plural(*failed, "job"));
 }
 
-/// The share of jobs that may fail: a pod that stops may have been working on some.
+/// The share of jobs that may fail, because a pod may be in the middle of some jobs when it is stopped.
 const INTERRUPTED_PERCENT: usize = 5;
 
 /// Checks that the jobs of a pipeline end in the state that means success.
@@ -55,8 +55,9 @@ impl Completion {
         )
     }
 
-    /// The windows in which jobs are judged: a job that was accepted in one of them can have been affected only by
-    /// graceful shutdowns. The faults on all workloads are considered, since any workload may take part in a job.
+    /// Returns the windows in which accepted jobs must succeed. These are the times of graceful shutdowns, without the
+    /// times in which a job could also meet an abrupt fault or a tolerated outage. Faults on all workloads are
+    /// considered, since any workload may take part in a job.
     fn graceful_shutdown_windows(&self, judgement: &Judgement) -> Vec<TimeWindow> {
         let targets = || judgement.faults.iter().flat_map(|fault| &fault.targets);
         let window_until_settled = |target: &Target| target.window.widened(0, SETTLES_WITHIN_US);

@@ -1,4 +1,5 @@
-//! Integrity and durability of what a client wrote.
+//! Checks that the data that a client wrote is still there and unchanged, except for losses that the faults make
+//! tolerable.
 
 use super::tolerance::{LossWindows, Tolerance};
 use super::{Hit, Judgement, SETTLES_WITHIN_US, hits};
@@ -45,12 +46,12 @@ pub enum Data {
     },
 }
 
-/// The data of a store's client.
+/// Describes a store, and what Gauntlet's client writes to it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StoreData {
-    /// The key of the store's workload.
+    /// The store's workload, as `NAMESPACE/NAME`.
     pub workload: String,
-    /// The keys of all workloads of the store, if it has several.
+    /// All workloads of the store, in the same form, if the store has several.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub members: BTreeSet<String>,
     pub model: Model,
@@ -62,11 +63,13 @@ pub struct StoreData {
     pub consumer: Option<DurableConsumer>,
 }
 
-/// A consumer of the stream. Its leader confirms an acknowledgement before the other replicas have it.
+/// A durable JetStream consumer of the stream. The consumer's state is replicated, but the member that leads it
+/// confirms an acknowledgement before the other members have received it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DurableConsumer {
     pub name: String,
-    /// Acknowledgements that a member confirmed within this time before it was lost may be lost too.
+    /// The time that an acknowledgement may take to reach the other members. If the leader is lost sooner, the
+    /// acknowledgement may be lost too.
     pub replicated_within: Duration,
     /// How long a leader keeps acting as the leader after it has lost its quorum.
     pub leads_alone_for: Duration,
@@ -91,8 +94,8 @@ impl Writer {
     }
 }
 
-/// The windows in which faults may have interrupted running jobs. Returns `None` if no fault was injected while the
-/// clients ran. The windows are then unknown, since a fault from before that time may still have effects.
+/// Returns the windows in which faults may have interrupted running jobs. Returns `None`, which means unknown, if no
+/// fault was injected while the clients ran: a fault from before the clients started may still have interrupted jobs.
 fn interruptions(judgement: &Judgement) -> Option<Vec<TimeWindow>> {
     let is_called = |target: &Target| judgement.workloads.values().any(|role| role.calls.contains(&target.key()));
     let targets = judgement.faults.iter().flat_map(|fault| &fault.targets);
@@ -152,10 +155,10 @@ impl StoreData {
             tolerated: windows.unsynced,
         };
         let mut results = writes.check(history);
-        // A lost write can also undo an overwrite or a delete. If a loss is already reported, skip the checks that
-        // would report its consequences again.
+        // A lost write can also undo an overwrite or a delete. If a loss is already reported, skip the check of
+        // overwritten and deleted keys, which would report the same loss again.
         let history_without_loss = history.filter(|_| !results.iter().any(CheckResult::is_failed));
-        // A store with revisions promises one order of all operations (etcd, "API guarantees").
+        // A store with revisions promises that its operations are linearizable (etcd, "API guarantees").
         let is_ordered = matches!(self.model, Model::Revisions) && !may_lose;
         let consistency = if is_ordered { Consistency::Linearizable } else { Consistency::Current };
         let changed_keys_result =

@@ -1,9 +1,9 @@
 //! The judge, which all scenarios share: a pure function from client histories, fault intervals and the tolerances of
 //! stores to check results. The judge does not know the scenario, so a fault is judged the same way in every scenario.
 //!
-//! - `data`: integrity and durability; `tolerance`: which writes a store may lose
-//! - `availability`: the limits of requests; `outages`: when a workload may be down
-//! - `completion`: whether jobs succeed; `deliveries`: whether messages that are not stored arrive
+//! - `data` checks that written data is kept; `tolerance` decides which writes a store may lose
+//! - `availability` checks requests against their limits; `outages` decides when a workload may be down
+//! - `completion` checks that jobs succeed; `deliveries` checks that messages arrive if the broker does not store them
 
 mod availability;
 mod completion;
@@ -32,9 +32,9 @@ pub use tolerance::{Failover, Persistence, Replicas, Share, Tolerance, WRITTEN_B
 /// liveness probe with default settings takes about 30 s to restart a program that does not reconnect.
 const SETTLES_WITHIN_US: u64 = 60_000_000;
 
-/// How long an application may take to adapt to a change in its store. The value is the time for which DNS caches an
-/// address. The time starts when the store loses a member that it can do without. It starts again at the end of each
-/// period in which the store did not serve Gauntlet's own client.
+/// How long an application may take to adapt to a change in its store, such as a new primary. The value is the time for
+/// which DNS caches an address. The application gets this time after the store loses a member that it can do without,
+/// and again after each period in which the store did not serve Gauntlet's own client.
 pub const FOLLOWS_STORE_WITHIN: Duration = Duration::from_secs(30);
 
 /// Everything that the judge needs besides the histories.
@@ -42,7 +42,7 @@ pub const FOLLOWS_STORE_WITHIN: Duration = Duration::from_secs(30);
 pub struct Judgement {
     /// The faults that were injected while the clients ran.
     pub faults: Vec<FaultInterval>,
-    /// The situations by which the scenario describes the faults, each with its start time.
+    /// The situations that the scenario went through, such as the loss of a node, each with its start time.
     pub situations: Vec<(u64, Situation)>,
     /// The role of each workload, by [`workload_key`](crate::interval::workload_key).
     pub workloads: BTreeMap<String, Role>,
@@ -76,8 +76,9 @@ impl Judgement {
         data.chain(availability).chain(jobs).filter(|result| result.is_failed() || !is_undisturbed).collect()
     }
 
-    /// If the result reports lost writes, sets its situation to the situation of the faults during which the writes
-    /// were lost. The result is unchanged unless those faults have exactly one situation.
+    /// If the result reports lost writes, finds the faults during which the writes were lost, and gives the result
+    /// their situation. The result is unchanged if there is no such fault, or if the faults belong to different
+    /// situations.
     fn with_situation_of_loss(&self, mut result: CheckResult) -> CheckResult {
         let Some(loss) = result.moment.as_ref().and_then(|moment| moment.loss.as_ref()) else { return result };
         let situation_of = |fault: &FaultInterval| {
@@ -103,7 +104,7 @@ struct Hit<'a> {
     lost: usize,
 }
 
-/// All hits of faults on `workload`, or on one of the `members` of its store.
+/// Returns the hits on `workload`, and on `members`, which are all workloads of the same store.
 fn hits<'a>(faults: &'a [FaultInterval], workload: &str, members: &BTreeSet<String>) -> Vec<Hit<'a>> {
     let targets = faults.iter().flat_map(|fault| fault.targets.iter().map(move |target| (fault, target)));
     let is_in_store = |key: String| key == workload || members.contains(&key);

@@ -11,7 +11,8 @@ use gauntlet_histories::history::History;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A node may learn that a pod was deleted this much earlier than Gauntlet does.
+/// A node may learn of a pod's deletion before Gauntlet does, so a tolerated outage begins this long before the
+/// recorded start of its fault.
 const NOTICED_WITHIN_US: u64 = 1_000_000;
 
 /// A period without a success is not an outage if it is shorter than this and no request failed in it.
@@ -24,11 +25,11 @@ pub(super) type StoreOutages = BTreeMap<String, Vec<TimeWindow>>;
 /// A workload's place in the deployment: which workloads it calls, and how it fails over.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Role {
-    /// The keys of the workloads that this workload calls.
+    /// The workloads that this workload calls, each as `NAMESPACE/NAME`.
     pub calls: BTreeSet<String>,
     /// Set if the workload's pods are not interchangeable, as in a store with a primary.
     pub failover: Option<Failover>,
-    /// The keys of all workloads of the same store, if the store has several.
+    /// All workloads of the store that this workload belongs to, in the same form, if the store has several.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub members: BTreeSet<String>,
 }
@@ -48,14 +49,14 @@ pub enum Tolerable {
     LossOfMember,
 }
 
-/// A time in which requests need not be served.
+/// A window in which requests may fail, with the fault that is the reason.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ToleratedOutage<'a> {
     pub window: TimeWindow,
     pub fault: &'a FaultInterval,
     target: &'a Target,
-    /// Whether the target matters only as another member of a store: it does not serve the requests itself, and the
-    /// workloads that serve them do not call it.
+    /// Whether the target neither serves the requests nor is called by a workload that does. It then matters only
+    /// because it belongs to the same store as such a workload, as a replica in a separate StatefulSet does.
     pub is_of_other_member: bool,
 }
 
@@ -96,7 +97,8 @@ impl Judgement {
         outages
     }
 
-    /// The tolerated outages of these workloads.
+    /// Returns the outages that are tolerated for requests to `servers`. They follow from faults on the servers, on the
+    /// workloads that the servers call, and on other members of the stores among those workloads.
     pub(super) fn tolerated_outages(
         &self,
         servers: &BTreeSet<String>,
@@ -149,9 +151,9 @@ impl Judgement {
 
 /// The windows in which this hit makes an outage tolerable.
 ///
-/// `store_outages` is set only when the callers of the hit workload are judged. It holds the periods in which the store
-/// in that workload did not serve. `hits_last_pod` says that the hit takes down the last pod that the requests can
-/// reach.
+/// `store_outages` is `Some` if the requests do not go to the hit workload itself, but to a workload that calls it. It
+/// then holds the periods in which the hit store did not serve Gauntlet's own client. `hits_last_pod` is true if the
+/// hit takes down the last pod that the requests can reach.
 fn downtimes(
     hit: &Hit<'_>,
     tolerable: Tolerable,
@@ -178,9 +180,9 @@ fn downtimes(
     }
 }
 
-/// The windows in which the callers of a store may fail although the store can do without the member that was hit.
-/// Callers need time to adapt to the member's loss, to its return, and to any of the store's `outages` that are `near`
-/// the hit.
+/// Returns the windows in which a store's callers may fail after a hit on a member that the store can do without. The
+/// callers get time to adapt after the member is lost, after it returns, and after each of the store's `outages` that
+/// overlaps the window `near`.
 fn adaptation_windows(hit: &Hit<'_>, outages: &[TimeWindow], near: TimeWindow) -> Vec<TimeWindow> {
     let away = hit.target.window;
     let changes = match hit.target.impact.is_absence() {

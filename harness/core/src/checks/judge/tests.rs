@@ -17,7 +17,8 @@ fn window(from: u64, to: u64) -> TimeWindow {
     TimeWindow { from_us: from * SECOND, to_us: to * SECOND }
 }
 
-/// A fault from 100 to 200 that hits this number of `pods`. The workload is back at 210.
+/// A fault from second 100 to second 200 that hits `pods` of the workload's `replicas` pods. The workload is back at
+/// second 210.
 fn fault(workload: &str, impact: Impact, pods: usize, replicas: usize) -> FaultInterval {
     let target = Target {
         namespace: "shop".to_owned(),
@@ -37,7 +38,8 @@ fn fault(workload: &str, impact: Impact, pods: usize, replicas: usize) -> FaultI
     }
 }
 
-/// A write every second. Those in `failed` fail, and those in `lost` are missing in the end.
+/// A history with one write every second. The writes of the seconds in `failed` fail, and those of the seconds in
+/// `lost` are missing from the final read.
 fn history(failed: Range<u64>, lost: Range<u64>) -> History {
     history_where(|at| failed.contains(&at), lost)
 }
@@ -78,7 +80,7 @@ fn replicated(alone_for: Option<u64>, percent: Option<f64>) -> Tolerance {
     }
 }
 
-/// The outcome of `acknowledged-writes` for the store `db`, if it has one.
+/// The outcome of the check `acknowledged-writes` for the store `db`; `None` if that check is not reported.
 fn durability(tolerance: Tolerance, faults: Vec<FaultInterval>, lost: Range<u64>) -> Option<Outcome> {
     outcomes("acknowledged-writes", Model::Writes, tolerance, faults, &history(0..0, lost)).pop()
 }

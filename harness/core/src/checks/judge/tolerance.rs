@@ -15,7 +15,7 @@ pub const WRITTEN_BACK: Duration = Duration::from_secs(30);
 /// Extra time on top of a store's sync interval: the interval starts only when the previous sync has finished, and a
 /// busy disk takes longer. Redis falls a second behind before it blocks its clients.
 const SYNC_LAG: Duration = Duration::from_secs(1);
-/// Writes from this long before a fault may not have reached an asynchronous replica.
+/// Writes that were acknowledged within this time before a fault may not have reached an asynchronous replica.
 const REPLICATION_LAG_US: u64 = 1_000_000;
 
 /// The settings of a store that determine which writes it may lose in a fault.
@@ -24,7 +24,8 @@ pub struct Tolerance {
     pub persistence: Persistence,
     /// How the store replicates; `None` if no member has a copy of another's data.
     pub replicas: Option<Replicas>,
-    /// The contract's limit on lost writes. The limit only applies to losses that the store's settings explain.
+    /// The contract's limit on lost writes. The limit does not excuse a loss: a write may be lost only if the store's
+    /// settings explain the loss too.
     pub share: Option<Share>,
 }
 
@@ -68,7 +69,7 @@ pub struct Share {
     pub promise: String,
 }
 
-/// The time windows whose acknowledged writes may be lost.
+/// The time windows in which a store may have acknowledged writes that it is allowed to lose.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct LossWindows {
     /// Writes in these windows may not have reached any disk, even if a replica confirmed them.
@@ -77,7 +78,8 @@ pub(super) struct LossWindows {
     pub tolerated: Vec<TimeWindow>,
 }
 
-/// For a store that syncs within `synced_within`: how far back before a power loss its writes may be lost.
+/// Returns the time before a power loss in which acknowledged writes may be lost, for a store that syncs its files
+/// within `synced_within`.
 pub fn unsynced_time(synced_within: Duration) -> Duration {
     if synced_within.is_zero() { Duration::ZERO } else { synced_within + SYNC_LAG }
 }
@@ -88,7 +90,8 @@ impl Tolerance {
         self.loss_windows(&super::hits(faults, workload, members)).is_none()
     }
 
-    /// The windows whose acknowledged writes these hits may destroy. `None` if all data may be lost.
+    /// Returns the windows in which the store may have acknowledged writes that these hits destroy. Returns `None` if
+    /// all data may be lost.
     pub(super) fn loss_windows(&self, hits: &[Hit<'_>]) -> Option<LossWindows> {
         let is_cache = self.persistence == Persistence::Never && self.replicas.is_none();
         let mut windows = LossWindows::default();
@@ -125,7 +128,8 @@ impl Tolerance {
         self.replicas.is_none_or(|replicas| hit.lost > replicas.failover.spare)
     }
 
-    /// How far back before the hit writes may be lost because they were not yet synced to disk.
+    /// Returns the time before the hit in which acknowledged writes may be lost because they were not yet synced to
+    /// disk. Returns `None` if the hit is not a power loss, if the store syncs every write, or if a replica takes over.
     fn unsynced(&self, hit: &Hit<'_>) -> Option<Duration> {
         let Persistence::SyncedWithin(within) = self.persistence else { return None };
         let takes_over = |replicas: Replicas| replicas.is_synchronous() || has_lasted(hit, replicas.failover.within);
@@ -155,7 +159,7 @@ impl Replicas {
     }
 }
 
-/// The time within which the fault took effect.
+/// The window from the injection of the fault until it had taken effect.
 fn onset(hit: &Hit<'_>) -> TimeWindow {
     TimeWindow { to_us: hit.fault.effective_us, ..hit.fault.window }
 }

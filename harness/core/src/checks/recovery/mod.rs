@@ -2,7 +2,7 @@
 //! pods and intact data do not prove this: a database may have come back read-only, and an application may never
 //! reconnect to it.
 //!
-//! - `sampler`: when one group of operations counts as served
+//! - `sampler`: decides whether one group of operations is served again
 
 mod sampler;
 
@@ -20,13 +20,14 @@ use std::time::Duration;
 /// requests fail if half of a Service's pods do not listen.
 pub const FAILED_WITHOUT_FAULT_PERCENT: u64 = 15;
 
-/// One wait for the recovery of a client.
+/// The record of one wait for a client to be served again, during which Gauntlet reads the client's counters
+/// repeatedly.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recovery {
     pub client: String,
     /// The checks, each with the group of operations that it covers (`None` for all operations).
     pub checks: Vec<(Check, Option<OperationGroup>)>,
-    /// The share of a sample that may fail.
+    /// The share of operations that may still fail in a group that has recovered.
     pub may_fail_percent: u64,
     /// The groups that already had failures before the fault. They are allowed to have failures after it too.
     pub unreliable: Vec<OperationGroup>,
@@ -38,8 +39,8 @@ pub struct Recovery {
 pub struct Reading {
     /// The time of the reading, in microseconds since the wait began.
     pub after_us: u64,
-    /// The counters by group. An error means that the client could not be queried, and says nothing about the
-    /// deployment.
+    /// The counters of each group. An error means that Gauntlet could not query its own client, which is no failure of
+    /// the deployment.
     pub tallies: Result<Vec<(OperationGroup, Tally)>, String>,
 }
 

@@ -1,7 +1,8 @@
 //! Decides from the counters of a group of operations whether the group is served again. Does no I/O.
 //!
-//! Operations are divided into consecutive samples. If a few percent of them keep failing, a short sample will
-//! eventually be clean by luck, so each failed sample makes the next one longer.
+//! Operations are divided into consecutive samples. The group has recovered once a sample has enough successes and few
+//! enough failures. If a few percent of the operations keep failing, a short sample will eventually have no failure by
+//! luck. So if no operation may fail, a failure ends the sample, and may make the next one longer.
 
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -9,11 +10,12 @@ use std::time::Duration;
 /// The minimum number of successes in a sample.
 pub const SAMPLE: u64 = 20;
 
-/// The minimum number of successes in a sample if no request may fail and some already have. At a failure rate of 10%,
-/// only one such sample in 200 is clean.
+/// The minimum number of successes in a sample if no failure is allowed, and some operations have already failed. If
+/// 10% of the operations still fail, only one such sample in 200 has no failure.
 const SAMPLE_AFTER_FAILURES: u64 = 50;
 
-/// A sample needs this many times as many successes as the longest sample that failed.
+/// If no failure is allowed, a sample needs this many times as many successes as the longest earlier sample that had a
+/// failure.
 const GROWTH: u64 = 4;
 
 /// A sample that has lasted this long needs only [`SAMPLE`] successes.

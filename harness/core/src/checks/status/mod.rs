@@ -1,5 +1,5 @@
-//! The checks of a store's [status](crate::status). Each check is computed from the status samples taken while Gauntlet
-//! waits for a condition, and also decides when that wait can end.
+//! The checks of a store's [status](crate::status). While Gauntlet waits for a [`Condition`], it samples the status
+//! repeatedly. The samples determine both when the wait can end and the results of the check.
 //!
 //! - `replicas`: replicas are in sync, and catch up
 //! - `primaries`: a replica takes over, and there is one primary at a time
@@ -46,19 +46,19 @@ pub struct StatusCheck {
 pub enum Condition {
     /// Each group has one primary, which all other members follow. A result is reported only if the check fails.
     Replicating,
-    /// Like `Replicating`, and the writes that a primary has in one sample are on its replicas in the next.
+    /// Like `Replicating`, and each replica has all the writes that its primary had in the previous sample.
     WritesArrive,
     /// The members that vote form one cluster, and all have the current data.
     MembersAgree,
     /// Like `MembersAgree`, but after a fault.
     CaughtUp,
-    /// Each of these groups must, at some point, have as many members in sync as it had before a fault. The map has
-    /// that number for each group.
+    /// Each of these groups is back to its full strength in at least one sample. The map gives, for each group, the
+    /// number of members that were in sync before the fault.
     Copies(BTreeMap<String, usize>),
     /// Each of these groups gets a primary that is not one of the lost members.
     Takeover { groups: Vec<String>, lost: Vec<String> },
-    /// Every shard has a primary that is not one of the lost members. `obstacle` is a reason, known before the fault,
-    /// why this may not happen.
+    /// Every shard has a primary that is not one of the lost members. `obstacle` is set if Gauntlet knew before the
+    /// fault why a takeover may fail. A failed result then quotes it.
     SlotsServed { lost: Vec<String>, obstacle: Option<String> },
     /// This member is a replica in sync.
     Rejoined(String),
@@ -66,7 +66,7 @@ pub enum Condition {
     PrimaryAnswers,
     /// No group has several primaries in the last sample or, if `throughout` is set, in any sample.
     OnePrimary { throughout: bool },
-    /// A warning if a group has several primaries.
+    /// No group has several primaries. A result is reported only if one has, and that result is a warning.
     NoSecondPrimary,
     /// All Sentinels know the primary, its replicas and each other, and a failover is still possible if one Sentinel is
     /// lost.
@@ -152,7 +152,7 @@ impl StatusCheck {
         self.samples.last().map_or(0, |sample| sample.answered_us.saturating_sub(self.from_us))
     }
 
-    /// The time that the wait took, with its limit.
+    /// Builds a metric of the time that the wait has taken, with the wait's time limit.
     fn time(&self, metric: &str) -> Metric {
         Metric::seconds(metric, self.elapsed_us() as f64 / 1e6).limit(self.limit_us as f64 / 1e6)
     }

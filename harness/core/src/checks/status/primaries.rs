@@ -61,8 +61,8 @@ impl StatusCheck {
         }])
     }
 
-    /// Checks that every slot has a working primary. A lost primary still counts as working until the other members'
-    /// timeout has passed, so its slots may only appear to be served.
+    /// Checks that every hash slot of a Redis Cluster has a working primary that is not among the `lost` members. The
+    /// members' own view is not enough: they regard a lost primary as working until their node timeout has passed.
     pub(super) fn slots_served(&self, status: &Status, lost: &[String], obstacle: Option<&str>) -> Decision {
         let Some(slots) = status.slots else { return self.inconclusive(status.silence().unwrap_or_default()) };
         if slots.is_majority() && status.groups.iter().all(|group| group.successor(lost).is_some()) {
@@ -113,8 +113,9 @@ fn several_primaries(status: &Status) -> Option<Vec<String>> {
     status.loaded().map(Group::primaries).find(|primaries| primaries.len() > 1)
 }
 
-/// The servers that were certainly primaries at the same time. A server that responds as a primary twice without
-/// restarting was a primary the whole time from its first response until the last query was sent.
+/// Returns the servers that were certainly primaries at the same time. If a server answers as a primary in two samples
+/// and has not restarted in between, it is taken to have been a primary from its first answer until the later sample
+/// was requested.
 fn concurrent_primaries(samples: &[Sample]) -> Vec<String> {
     let mut terms: BTreeMap<(&str, &str), TimeWindow> = BTreeMap::new();
     for sample in samples {

@@ -127,8 +127,8 @@ impl StatusCheck {
         }
     }
 
-    /// Whether the member was in sync in some sample, and has been at worst lagging in all later samples. This is
-    /// enough, because under load the members are rarely all in sync at once.
+    /// Whether the member was in sync in some sample, and either in sync or `Lagging` in every later sample. The
+    /// members need not be in sync in the same sample, because that rarely happens under load.
     fn has_caught_up(&self, group: &str, pod: &str) -> bool {
         let members = self.samples.iter().rev().map(|sample| sample.status.group(group)?.member(pod));
         let mut healths = members.map(|member| member.map(|member| &member.health));

@@ -1,4 +1,5 @@
-//! Checks the settings of running servers. Arguments and later commands override the files in the manifests.
+//! Checks the settings that running servers report. The configuration files in the manifests are not enough, because
+//! arguments and later commands can override them.
 
 use super::{Decision, StatusCheck, StatusUnknown};
 use crate::check::{Check, CheckResult};

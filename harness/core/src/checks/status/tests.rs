@@ -26,7 +26,8 @@ fn store(words: &str) -> Status {
     Status { groups: vec![Group::of_everything(members)], ..Status::default() }
 }
 
-/// Samples are four seconds apart, each takes one second, and the time limit is ten seconds.
+/// Decides the condition from one sample for each status. Samples are four seconds apart, each takes one second, and
+/// the time limit is ten seconds.
 fn decide(condition: Condition, statuses: impl IntoIterator<Item = Status>) -> Decision {
     let sample = |(status, number): (Status, u64)| Sample {
         asked_us: number * 4 * SECOND_US,

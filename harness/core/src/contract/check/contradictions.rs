@@ -72,7 +72,8 @@ fn sizes<'a>(contract: &'a Contract, name: &Ref) -> Vec<(&'a str, &'a WorkloadEn
         .collect()
 }
 
-/// Reports link to the document, so only HTTP(S) URLs and plain fragments are allowed.
+/// Validates `documentUrl`, and the `at` of each promise. Both become links in reports, so only HTTP(S) URLs and plain
+/// fragments are allowed.
 fn document(validation: &mut Validation<'_>) {
     let url = validation.contract.document_url.as_ref();
     if let Some(url) = url.filter(|url| !["https://", "http://"].iter().any(|scheme| url.value.starts_with(scheme))) {
@@ -231,7 +232,7 @@ fn endpoints(validation: &mut Validation<'_>) {
             validation.add(location, format!("expect: {status} is not an HTTP status code"));
         }
         if serving.planned.p99.is_some_and(|limit| limit.0.is_zero() || limit >= CLIENTS_WAIT) {
-            // Such a limit could never be exceeded.
+            // Clients give up at their timeout, so they could never measure a latency above it.
             validation.add(location, format!("p99 is not between 0 and {CLIENTS_WAIT}, the client timeout"));
         }
         let Some(url) = &serving.url else { continue };

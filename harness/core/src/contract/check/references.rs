@@ -23,10 +23,10 @@ fn names<'a>(items: impl IntoIterator<Item = &'a Located<String>>) -> Vec<&'a st
     items.into_iter().map(|name| name.value.as_str()).collect()
 }
 
-/// A name and the overlays it exists in.
+/// The name of an entry, and the overlays to which the entry applies. An empty list means all overlays.
 type Name = (Located<String>, Vec<Ref>);
 
-/// Names must be unique per table and overlay.
+/// Reports entries that have the same name as an earlier entry of the same list, if both apply to the same overlay.
 fn unique(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     let everywhere = |name: &Located<String>| (name.clone(), vec![]);
@@ -137,7 +137,7 @@ fn promises(validation: &mut Validation<'_>) {
     }
 }
 
-/// `enforcedBy` must name an image, or the source of a CRD file.
+/// The `enforcedBy` of a promise must be the `name` of an entry of `images`, or the `from` of an entry of `crds`.
 fn programs(validation: &mut Validation<'_>) {
     let contract = validation.contract;
     let images = contract.images.iter().map(|image| image.name.as_str());

@@ -1,4 +1,5 @@
-//! Finds templates of records and pipelines that cannot be sent, or that could not verify anything.
+//! Validates the HTTP request templates under `records` and `pipelines`. Reports templates that cannot be sent, and
+//! templates with which a client could not verify anything, such as a `write` without `{value}`.
 
 use super::Validation;
 use crate::contract::objective::Pipeline;
@@ -7,7 +8,7 @@ use crate::contract::request::{Request, no_value, placeholders};
 use crate::yaml::Located;
 use std::collections::BTreeSet;
 
-/// The placeholders that clients supply.
+/// The placeholders whose values Gauntlet's clients fill in. A contract cannot define placeholders with these names.
 const SUPPLIED: [&str; 5] = ["client", "id", "page", "previous", "value"];
 
 pub(super) fn check(validation: &mut Validation<'_>) {
@@ -26,8 +27,8 @@ fn with(known: &BTreeSet<String>, more: &[&str]) -> BTreeSet<String> {
     known.iter().cloned().chain(more.iter().map(|name| (*name).to_owned())).collect()
 }
 
-/// Validates one request template. `allowed` lists the keys about the response, such as `id`, that this request may
-/// set.
+/// Validates one request template. `known` holds the placeholders that have a value. Some keys, such as `id` and
+/// `save`, make sense only in certain requests, and `allowed` lists those that this request may set.
 fn request(validation: &mut Validation<'_>, request: &Located<Request>, known: &BTreeSet<String>, allowed: &[&str]) {
     request.problems(known).into_iter().for_each(|problem| validation.add(request, problem));
     let keys = [
